@@ -50,7 +50,8 @@ inline LatePeerOutcome exchange_with_a_late_peer(Transport& transport) {
   const double elapsed_seconds = monotonic_seconds() - start_seconds;
   const CommunicationCount& counted = transport.ledger().of(Purpose::kGradients);
   LatePeerOutcome outcome;
-  outcome.counted_once = counted.waiting_seconds + counted.transfer_seconds <= elapsed_seconds;
+  // The transport has another clock (interval_clock.hpp).
+  outcome.counted_once = counted.waiting_seconds + counted.transfer_seconds <= 1.01 * elapsed_seconds + 1e-6;
   for (std::size_t i = 0; i < peers.size(); ++i) {
     const auto expected = static_cast<std::byte>(16 * peers[i] + rank);
     outcome.arrived_whole = outcome.arrived_whole && in[i] == std::vector<std::byte>(kBytes, expected);

@@ -130,6 +130,22 @@ TEST_CASE("a wait ends with what its watch throws") {
   CHECK_THROWS_AS(doorbell.wait([] { return false; }, waiter), WorkerDied);
 }
 
+TEST_CASE("the clock of messages counts the monotonic clock's seconds, also asleep and on another thread") {
+  const IntervalClock clock;
+  const double outer_start = monotonic_seconds();
+  const double start = clock.seconds();
+  const double inner_start = monotonic_seconds();
+  double inner_seconds = 0.0;
+  double seconds = 0.0;
+  std::thread([&] {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    inner_seconds = monotonic_seconds() - inner_start;
+    seconds = clock.seconds() - start;
+  }).join();
+  CHECK(seconds >= 0.99 * inner_seconds);
+  CHECK(seconds <= 1.01 * (monotonic_seconds() - outer_start));
+}
+
 TEST_CASE("threads exchange messages of any length through rings smaller than them") {
   for (const int members : {2, 3, 5}) {
     SharedMailboxes mailboxes(members, 1024);

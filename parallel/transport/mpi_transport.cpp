@@ -23,17 +23,17 @@ int count_of(std::size_t bytes) {
 // in which no message that has come is on its way in is waiting. A long message is moved only once its receive is
 // posted, so nothing is copied twice.
 void MpiTransport::exchange_all(std::span<const Outgoing> out, std::span<const Incoming> in, Purpose purpose) {
-  const double start_seconds = monotonic_seconds();
+  const double start_seconds = clock_.seconds();
   post_sends(out, purpose);
   receives_.assign(in.size(), MPI_REQUEST_NULL);
   expected_.assign(in.begin(), in.end());
   std::erase_if(expected_, [](const Incoming& message) { return message.bytes.empty(); });
   double waiting_seconds = 0.0;
-  double last_seconds = monotonic_seconds();
+  double last_seconds = clock_.seconds();
   session_.waiting().until([&] {
     const bool on_its_way = !all_finished(receives_);
     const bool has_come = post_receives_of_arrivals(purpose);
-    const double now_seconds = monotonic_seconds();
+    const double now_seconds = clock_.seconds();
     if (!on_its_way && !has_come && !expected_.empty()) waiting_seconds += now_seconds - last_seconds;
     last_seconds = now_seconds;
     return expected_.empty() && all_finished(receives_);
@@ -43,7 +43,7 @@ void MpiTransport::exchange_all(std::span<const Outgoing> out, std::span<const I
     if (!message.bytes.empty()) session_.ring(message.from);
   }
   ledger_.add_waiting(purpose, waiting_seconds);
-  ledger_.add_transfer(purpose, monotonic_seconds() - start_seconds - waiting_seconds);
+  ledger_.add_transfer(purpose, clock_.seconds() - start_seconds - waiting_seconds);
 }
 
 void MpiTransport::post_sends(std::span<const Outgoing> out, Purpose purpose) {

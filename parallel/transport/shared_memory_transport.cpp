@@ -45,7 +45,7 @@ SharedMemoryTransport::SharedMemoryTransport(SharedMailboxes& mailboxes, int ran
 }
 
 void SharedMemoryTransport::exchange_all(std::span<const Outgoing> out, std::span<const Incoming> in, Purpose purpose) {
-  const double start_seconds = monotonic_seconds();
+  const double start_seconds = clock_.seconds();
   double waiting_seconds = 0.0;
   sending_.clear();
   receiving_.clear();
@@ -61,12 +61,12 @@ void SharedMemoryTransport::exchange_all(std::span<const Outgoing> out, std::spa
     const std::size_t sent = send_some();
     const std::size_t received = receive_some();
     if (sent + received > 0) continue;
-    const double stall_seconds = monotonic_seconds();
+    const double stall_seconds = clock_.seconds();
     mailboxes_.doorbell(rank_).wait([this] { return can_move(); }, waiter_);
-    if (awaits_peers()) waiting_seconds += monotonic_seconds() - stall_seconds;
+    if (awaits_peers()) waiting_seconds += clock_.seconds() - stall_seconds;
   }
   ledger_.add_waiting(purpose, waiting_seconds);
-  ledger_.add_transfer(purpose, monotonic_seconds() - start_seconds - waiting_seconds);
+  ledger_.add_transfer(purpose, clock_.seconds() - start_seconds - waiting_seconds);
 }
 
 std::size_t SharedMemoryTransport::send_some() {

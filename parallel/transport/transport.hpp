@@ -8,6 +8,7 @@
 #include <span>
 
 #include "parallel/transport/communication.hpp"
+#include "parallel/transport/interval_clock.hpp"
 
 namespace prl {
 
@@ -51,6 +52,7 @@ class Transport {
 
  protected:
   CommunicationLedger ledger_;
+  IntervalClock clock_;  // of the ledger's seconds
 };
 
 }  // namespace prl
