@@ -32,6 +32,7 @@ target_link_libraries(prl_mpi_benchmark PUBLIC prl_benchmark prl_mpi prl_runner)
 
 prl_add_benchmark(transport prl_mpi_benchmark)
 prl_add_benchmark(agreement prl_mpi_benchmark)
+prl_add_benchmark(collection prl_mpi_benchmark)
 prl_add_benchmark(parameter_meetings prl_mpi_benchmark)
 prl_add_benchmark(parameter_server prl_mpi_benchmark)
 prl_add_benchmark(table_agreements prl_mpi_benchmark)

@@ -51,9 +51,17 @@ CellParts parts_of(const RunConfiguration& c, const NetworkLayout& layout, const
                              c.episodes_per_round() / c.environments,
                              c.reset_cost,
                              states_before(c)};
-  const CollectionPlan plan{
-      c.workers, c.environments, c.pipelined() ? 1 : 0, layout.parameter_count,         segment_layout(c),
-      c.grain,   c.slow_worker,  c.slow_factor,         c.cut_stragglers.value_or(0.0), c.balance == Balance::kSpeed};
+  const CollectionPlan plan{.workers = c.workers,
+                            .environments = c.environments,
+                            .beside = c.pipelined() ? 1 : 0,
+                            .parameter_count = layout.parameter_count,
+                            .layout = segment_layout(c),
+                            .grain = c.grain,
+                            .slow_worker = c.slow_worker,
+                            .slow_factor = c.slow_factor,
+                            .cut_share = c.cut_stragglers.value_or(0.0),
+                            .by_speed = c.balance == Balance::kSpeed,
+                            .broadcast = c.broadcast};
   return {c, layout, with_threads(environment.actors(setting), c.threads_per_worker, c.workers),
           environment.batches(setting), plan};
 }

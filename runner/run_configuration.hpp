@@ -19,6 +19,7 @@
 #include "parallel/agree/gossip/gossip_graph.hpp"
 #include "parallel/agree/gradient_collective.hpp"
 #include "parallel/agree/hogwild_parameters.hpp"
+#include "parallel/collect/collection_plan.hpp"
 #include "parallel/transport/codec/codec_setting.hpp"
 
 namespace prl {
@@ -94,6 +95,7 @@ struct RunConfiguration {
   InferencePlace inference = InferencePlace::kWorkers;
   Agreement agreement = Agreement::kNone;
   AllReduce all_reduce = AllReduce::kDirect;     // of MPI ranks
+  Broadcast broadcast = Broadcast::kToRanks;     // of a central learner's weights over MPI
   int agree_every = 1;                           // rounds between meetings on parameters
   GossipTopology graph = GossipTopology::kRing;  // of a gossip
   int server_shards = 1;                         // that serve a range of the parameters each (serving_ranks())
@@ -198,6 +200,7 @@ std::string name_of(GpuKernels kernels);
 std::string name_of(InferencePlace place);
 std::string name_of(Agreement agreement);
 std::string name_of(AllReduce all_reduce);
+std::string name_of(Broadcast broadcast);
 std::string name_of(ServerTakes takes);
 std::string name_of(Schedule schedule);
 std::string name_of(AverageSharing averages);

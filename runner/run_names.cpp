@@ -41,6 +41,8 @@ std::string name_of(AllReduce all_reduce) {
   return "";
 }
 
+std::string name_of(Broadcast broadcast) { return broadcast == Broadcast::kToRanks ? "ranks" : "hosts"; }
+
 std::string name_of(ServerTakes takes) { return takes == ServerTakes::kParameters ? "parameters" : "gradients"; }
 
 std::string name_of(AverageSharing averages) { return averages == AverageSharing::kShared ? "shared" : "per-worker"; }

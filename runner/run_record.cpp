@@ -184,6 +184,7 @@ Json configuration_json(const RunConfiguration& c) {
           {"inference", name_of(c.inference)},
           {"agreement", name_of(c.agreement)},
           {"all_reduce", name_of(c.all_reduce)},
+          {"broadcast", name_of(c.broadcast)},
           {"agree_every", c.agree_every},
           {"server_shards", c.server_shards},
           {"server_takes", name_of(c.server_takes)},

@@ -140,6 +140,16 @@ void validate_round(const RunConfiguration& c) {
   }
 }
 
+void validate_broadcast(const RunConfiguration& c) {
+  if (c.broadcast == Broadcast::kToRanks) return;
+  require(c.collect == CollectMode::kMpi,
+          "--broadcast hosts is a way for MPI ranks to get weights, and others read them in place anyway: give "
+          "--collect mpi with it");
+  require(c.agreement == Agreement::kNone && c.inference == InferencePlace::kWorkers && !c.free_running(),
+          "--broadcast hosts is for ranks that all act with the same weights of a central learner: leave --agreement, "
+          "--inference and --schedule free-running away");
+}
+
 void validate_agreement(const RunConfiguration& c) {
   require(
       c.all_reduce == AllReduce::kDirect || (c.agreement == Agreement::kAllReduce && c.collect == CollectMode::kMpi),
@@ -276,6 +286,7 @@ void validate(const RunConfiguration& c) {
   }
   validate_actions(c);
   validate_agreement(c);
+  validate_broadcast(c);
   validate_division(c);
   validate_schedule(c);
   validate_stragglers(c);

@@ -107,6 +107,10 @@ void add_mode_options(CLI::App& command, TrainOptions& o) {
                         "how MPI ranks add gradients up: every rank to every rank at once, on a ring, by recursive "
                         "halving and doubling, by the MPI library's collectives, or, all on one host, where each has "
                         "its own in memory that they share [direct]");
+  add_choice<Broadcast>(
+      command, "--broadcast", c.broadcast, {{"ranks", Broadcast::kToRanks}, {"hosts", Broadcast::kToHosts}},
+      "whom a central learner sends its weights over MPI: every rank, or one rank of each other host, "
+      "whose ranks read them in memory that they share [ranks]");
   add_value(command, "--codec", o.codec, "CODEC",
             "what gradients are encoded with before processes or MPI ranks send them to each other: none, fp16, bf16, "
             "int8, top-k:F, random-k:F (F the fraction of the values that is sent) or power-sgd:R (R a rank)");

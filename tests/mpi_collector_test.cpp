@@ -18,8 +18,9 @@ namespace {
 constexpr int kRounds = 3;
 constexpr int kEnvironments = 17;  // enough for 16 ranks, divided by none
 
-void carried_policy_equals_serial(MpiSession& session, MpiCheck& check) {
-  const CollectionPlan plan = fake_plan(session.size(), kEnvironments);
+void carried_policy_equals_serial(MpiSession& session, MpiCheck& check, Broadcast broadcast) {
+  CollectionPlan plan = fake_plan(session.size(), kEnvironments);
+  plan.broadcast = broadcast;
   if (session.rank() > 0) return serve_mpi_collector(plan, fake_actors(plan.parameter_count), session);
   MpiCollector collector(plan, fake_actors(plan.parameter_count), session);
   check(segments_of(collector, kRounds) == serial_segments(plan, fake_actors(plan.parameter_count), kRounds),
@@ -89,9 +90,10 @@ void real_environments_equal_serial(MpiSession& session, MpiCheck& check) {
   }
 }
 
-void moving_environments_equal_serial(MpiSession& session, MpiCheck& check) {
+void moving_environments_equal_serial(MpiSession& session, MpiCheck& check, Broadcast broadcast) {
   for (const EnvironmentEntry* entry : environments()) {
-    const MovingRun run = moving_run(*entry, session.size());
+    MovingRun run = moving_run(*entry, session.size());
+    run.plan.broadcast = broadcast;
     const ActorFactory make_actor = entry->actors(run.setting);
     if (session.rank() > 0) {
       serve_mpi_collector(run.plan, make_actor, session);
@@ -165,10 +167,12 @@ void foreign_plans_are_refused(MpiSession& session, MpiCheck& check) {
 int main() {
   MpiSession session;
   MpiCheck check(session);
-  carried_policy_equals_serial(session, check);
+  for (const Broadcast broadcast : {Broadcast::kToRanks, Broadcast::kToHosts}) {
+    carried_policy_equals_serial(session, check, broadcast);
+    moving_environments_equal_serial(session, check, broadcast);
+  }
   large_messages_equal_serial(session, check);
   real_environments_equal_serial(session, check);
-  moving_environments_equal_serial(session, check);
   stop_reaches_all_ranks(session, check);
   stop_reaches_central_inference(session, check);
   foreign_plans_are_refused(session, check);

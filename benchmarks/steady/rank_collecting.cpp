@@ -36,7 +36,7 @@ class CountedActor final : public Actor {
 
 }  // namespace
 
-long allocations_while_collecting(MpiSession& session, int rounds) {
+long allocations_while_collecting(MpiSession& session, Broadcast broadcast, int rounds) {
   constexpr int kEnvironments = 8;
   const PresetNetwork network = make_preset_network("d4", "Pendulum-v1", kSeed);
   const ActorFactory actors = network.environment->actors({network.layout, kSeed, {}, {}});
@@ -48,6 +48,7 @@ long allocations_while_collecting(MpiSession& session, int rounds) {
   plan.environments = kEnvironments;
   plan.parameter_count = network.layout.parameter_count;
   plan.layout = {16, network.layout.spec.observation_size, network.layout.spec.action_size()};
+  plan.broadcast = broadcast;
   const long before = allocations();
   if (session.rank() > 0) {
     serve_mpi_collector(plan, counted, session);

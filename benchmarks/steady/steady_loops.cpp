@@ -107,8 +107,11 @@ void run(int iterations) {
     loops.push_back(count(loop, iterations, counter, session));
   }
   if (session) {
-    const long collecting = added_up(allocations_while_collecting(*session, iterations), session);
-    loops.push_back({{"name", "collect/ppo/mpi"}, {"allocations", collecting}, {"instructions", nullptr}});
+    for (const Broadcast broadcast : {Broadcast::kToRanks, Broadcast::kToHosts}) {
+      const char* const name = broadcast == Broadcast::kToRanks ? "collect/ppo/mpi" : "collect/ppo/mpi_hosts";
+      const long collecting = added_up(allocations_while_collecting(*session, broadcast, iterations), session);
+      loops.push_back({{"name", name}, {"allocations", collecting}, {"instructions", nullptr}});
+    }
     if (session->rank() > 0) return;
   }
   const nlohmann::json document{{"schema_version", 1},

@@ -156,6 +156,15 @@ class MeasuredLink:
     bits_per_second: float  # of a long stream
 
 
+def sent_bytes() -> int:
+    """By host a so far, as its kernel counts them: with headers and acknowledgements. Raises LinkError."""
+    for line in Path("/proc/self/net/dev").read_text(encoding="utf-8").splitlines():
+        device, _, counts = line.partition(":")
+        if device.strip() == DEVICES[0]:
+            return int(counts.split()[8])  # behind eight counts of what was received
+    raise LinkError(f"there is no device {DEVICES[0]}: the link has gone")
+
+
 _PROBE_SERVER = """
 import socket, sys
 udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); udp.bind((sys.argv[1], int(sys.argv[2])))

@@ -4,7 +4,8 @@
 
 Other options are those of `prl train`. prl is the unchanged program under mpirun, half of the ranks on each host, TCP between
 them.
-The record is prl's own with `link` (as asked for), `measured_link` and `cores_of_hosts` beside it, of kind 'hosts'.
+The record is prl's own with `link` (as asked for), `measured_link`, `cores_of_hosts` and `link_sent_bytes` (by rank 0's host, as
+its kernel counts them) beside it, of kind 'hosts'.
 Exit status: prl's, 1 if it left no record, 2 on bad input, 3 if two hosts cannot be had here.
 """
 
@@ -23,7 +24,7 @@ from pathlib import Path
 from experiments.build import Build, BuildError
 from experiments.freshness import write_json
 from experiments.hosts import isolation
-from experiments.hosts.link import NETWORK, HostB, Link, LinkError, measure, parse_bandwidth, parse_delay, two_hosts
+from experiments.hosts.link import NETWORK, HostB, Link, LinkError, measure, parse_bandwidth, parse_delay, sent_bytes, two_hosts
 
 ROOT = Path(__file__).resolve().parents[2]
 MODULE = "experiments.hosts.run"
@@ -91,7 +92,9 @@ def run_inside(options: argparse.Namespace, link: Link) -> int:
             measured = measure(link, host_b)
             arguments = ["train", "--workers", str(options.workers), *options.of_training]
             arguments += ["--progress", "none", "--record", str(own)]
+            bytes_before = sent_bytes()
             status = run_on(host_b, str(folder), options.prl, options.workers, arguments, options.timeout)
+            link_sent_bytes = sent_bytes() - bytes_before
         if status != 0:
             return status
         if not own.is_file():
@@ -101,7 +104,7 @@ def run_inside(options: argparse.Namespace, link: Link) -> int:
     cores = [len(cores.split(",")) for cores in cores_of_hosts()]
     command = record["command"].replace(str(own), own.name)  # the folder is this machine's, and gone
     more = {"kind": "hosts", "command": command, "link": asdict(link), "measured_link": asdict(measured)}
-    more["cores_of_hosts"] = cores
+    more |= {"cores_of_hosts": cores, "link_sent_bytes": link_sent_bytes}
     write_json(options.record, {**record, **more})
     return 0
 

@@ -7,6 +7,9 @@
 
 namespace prl {
 
+// Whom a learner sends its weights over MPI: every rank, or one of each other host (mpi_weights.hpp).
+enum class Broadcast { kToRanks, kToHosts };
+
 struct CollectionPlan {
   int workers = 1;       // W, all that collect; worker 0 is the learner's own
   int environments = 1;  // N, over all workers
@@ -18,6 +21,7 @@ struct CollectionPlan {
   double slow_factor = 1.0;
   double cut_share = 0.0;  // of the workers, when the others' rounds are cut (core/early_cut.hpp); 0: they are whole
   bool by_speed = false;   // environments move to faster workers (environment_division.hpp); blocks keep states then
+  Broadcast broadcast = Broadcast::kToRanks;
 
   std::size_t segment_bytes() const { return static_cast<std::size_t>(environments) * layout.block_bytes(); }
   std::size_t parameter_bytes() const { return parameter_count * sizeof(float); }

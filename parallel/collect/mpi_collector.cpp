@@ -47,7 +47,7 @@ std::span<const T> one(const T& value) {
 MpiCollector::MpiCollector(const CollectionPlan& plan, const ActorFactory& make_actor, MpiSession& session)
     : plan_(checked(plan, session)),
       session_(session),
-      parameters_(plan.parameter_count),
+      weights_(plan, session),
       blocks_(plan.segment_bytes()),
       segment_(plan.layout, blocks_.data(), 0, plan.environments),
       division_(plan),
@@ -95,7 +95,7 @@ bool MpiCollector::collect(const std::atomic<bool>& stop) {
   slow_down_this_thread(plan_.slowness_of(0));
   actor_->charge_step_cost(charge_);
   const double start_seconds = monotonic_seconds();
-  answers_[0].flag = rounds_.collect(parameters_.data(), part_of(0), stop) ? 1 : 0;
+  answers_[0].flag = rounds_.collect(parameters().data(), part_of(0), stop) ? 1 : 0;
   answers_[0].collecting_seconds = monotonic_seconds() - start_seconds;
   if (plan_.workers > 1) receive_trajectories(stop);
   if (stop.load()) session_.stop().store(false);
@@ -124,6 +124,7 @@ void MpiCollector::send_weights() {
   command_.flag = charge_ ? 1 : 0;
   other_command_.flag = command_.flag;
   sends_.clear();
+  weights_.publish();
   for (int rank = 1; rank < plan_.workers; ++rank) {
     if (division_.changed(rank)) {
       const std::span<const std::byte> change(changes_[static_cast<std::size_t>(rank)]);
@@ -132,7 +133,7 @@ void MpiCollector::send_weights() {
     } else {
       sends_.push_back(post_send(session_, rank, kHeaderTag, one(command_)));
     }
-    sends_.push_back(post_send(session_, rank, kWeightsTag, std::span<const float>(parameters_.span())));
+    if (weights_.sent_to(rank)) sends_.push_back(post_send<float>(session_, rank, kWeightsTag, parameters()));
     ledger_.add_message(Purpose::kControl, sizeof(command_));
     ledger_.add_message(Purpose::kWeights, plan_.parameter_bytes());
   }
@@ -218,7 +219,7 @@ std::vector<WorkerSeconds> MpiCollector::worker_seconds() const {
 void serve_mpi_collector(const CollectionPlan& plan, const ActorFactory& make_actor, MpiSession& session) {
   check_mpi_plan(plan, session);
   const EnvironmentRange range = environments_of(session.rank(), plan.workers, plan.environments);
-  AlignedBuffer<float> parameters(plan.parameter_count);
+  MpiWeights weights(plan, session);
   AlignedBuffer<std::byte> blocks(static_cast<std::size_t>(range.count) * plan.layout.block_bytes());
   SegmentView part(plan.layout, blocks.data(), range.first, range.count);
   AlignedBuffer<std::byte> message(plan.layout.whole_episodes ? most_crossing_bytes(part) : 0);
@@ -234,10 +235,10 @@ void serve_mpi_collector(const CollectionPlan& plan, const ActorFactory& make_ac
       blocks = receive_change(plan, session, part);
       actor->take_over(part);
     }
-    receive(session, 0, kWeightsTag, parameters.span());
+    weights.pick_up();
     actor->charge_step_cost(command.flag != 0);
     const double start_seconds = monotonic_seconds();
-    const bool complete = rounds.collect(parameters.data(), part, session.stop());
+    const bool complete = rounds.collect(weights.values().data(), part, session.stop());
     const RoundHeader answer{RoundCommand::kCollect, static_cast<std::uint16_t>(complete ? 1 : 0),
                              static_cast<float>(start_seconds - arrival_seconds), monotonic_seconds() - start_seconds};
     const std::span<const std::byte> trajectories =

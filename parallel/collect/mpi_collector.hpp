@@ -2,7 +2,7 @@
 // collects its own part; every other rank runs serve_mpi_collector().
 //
 // What is counted at rank 0, for W ranks and S bytes of parameters, a round:
-//   weights        (W - 1) S                           a message to each rank
+//   weights        (W - 1) S                           a message to each rank, or read in its host's copy (mpi_weights.hpp)
 //   trajectories   the blocks of ranks 1 .. W - 1    a message from each, received in place; of whole
 //                  episodes the steps that were taken, copied into place (taken_steps.hpp)
 //   control        (W - 1) 2 * 16                      a command to each, an answer from each; where environments
@@ -22,6 +22,7 @@
 #include "parallel/collect/collector.hpp"
 #include "parallel/collect/cut_rounds.hpp"
 #include "parallel/collect/environment_division.hpp"
+#include "parallel/collect/mpi_weights.hpp"
 #include "parallel/collect/round_header.hpp"
 #include "parallel/transport/mpi_session.hpp"
 
@@ -29,12 +30,13 @@ namespace prl {
 
 class MpiCollector final : public Collector {
  public:
-  // On rank 0. `session` must outlive it. Throws std::invalid_argument for a plan that cannot be.
+  // On rank 0. `session` must outlive it. Throws std::invalid_argument for a plan that cannot be, and what
+  // MpiWeights throws.
   MpiCollector(const CollectionPlan& plan, const ActorFactory& make_actor, MpiSession& session);
   // Tells the other ranks to return from serve_mpi_collector().
   ~MpiCollector() override;
 
-  std::span<float> parameters() override { return parameters_.span(); }
+  std::span<float> parameters() override { return weights_.values(); }
   // `stop` reaches the ranks of this host at once, those of others at the end of their round.
   bool collect(const std::atomic<bool>& stop) override;
   SegmentView segment() const override { return segment_; }
@@ -56,7 +58,7 @@ class MpiCollector final : public Collector {
 
   CollectionPlan plan_;
   MpiSession& session_;
-  AlignedBuffer<float> parameters_;
+  MpiWeights weights_;
   AlignedBuffer<std::byte> blocks_;
   SegmentView segment_;
   EnvironmentDivision division_;

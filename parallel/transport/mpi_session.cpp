@@ -108,7 +108,7 @@ void MpiSession::keep_to_own_cores() const {
 void MpiSession::share_memory_on_host() {
   static_assert(std::atomic<bool>::is_always_lock_free, "shared between processes: must not need a lock");
   const auto bell_count = static_cast<std::size_t>(ranks_on_host_);
-  const bool first = host_rank_of_[static_cast<std::size_t>(rank_)] == 0;
+  const bool first = first_on_host();
   const std::size_t bytes = (bell_count + 2) * kCacheLineBytes;
   void* start = nullptr;
   check_mpi(
@@ -163,6 +163,10 @@ void MpiSession::ring(int rank) const {
   const int on_host = host_rank_of_[static_cast<std::size_t>(rank)];
   if (on_host == MPI_UNDEFINED) return;
   bells_[static_cast<std::size_t>(on_host)].ring_after_any_store();
+}
+
+void MpiSession::ring_host() const {
+  for (Doorbell& bell : bells_) bell.ring_after_any_store();
 }
 
 // What follows polls: ranks that are done would take the cores of those that still work.

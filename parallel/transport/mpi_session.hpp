@@ -50,6 +50,9 @@ class MpiSession {
   int rank() const { return rank_; }
   int size() const { return size_; }
   int ranks_on_host() const { return ranks_on_host_; }
+  // The ranks of this host, in the order that they have in the job, and whether this is the first of them.
+  MPI_Comm host_communicator() const { return host_; }
+  bool first_on_host() const { return host_rank_of_[static_cast<std::size_t>(rank_)] == 0; }
   // Cores that the ranks of this host may use together.
   int cores_on_host() const { return cores_on_host_; }
   // Keeps the calling thread to this rank's share of the host's cores (transport/core_share.hpp), unless the launcher has
@@ -62,6 +65,8 @@ class MpiSession {
   // Wakes `rank` if it is on this host and sleeps: after sending to it, and after taking a message it may wait to be
   // rid of.
   void ring(int rank) const;
+  // Wakes all ranks of this host that sleep.
+  void ring_host() const;
 
   // Whether a long message between ranks of this job is delivered while its sender does other things than call MPI: all
   // ranks are on one host, and the receiver copies straight from the sender's memory. Tried out, at the start.

@@ -17,17 +17,23 @@ void require_one_host(const MpiSession& session, std::string_view purpose) {
 
 }  // namespace
 
-std::unique_ptr<SharedRegion> share_region(const MpiSession& session, std::string_view purpose, std::size_t bytes) {
+std::unique_ptr<SharedRegion> share_region_on_host(const MpiSession& session, std::string_view purpose,
+                                                   std::size_t bytes) {
   std::unique_ptr<SharedRegion> region;
   SharedRegion::Handle handle;
-  if (session.rank() == 0) {
-    require_one_host(session, purpose);  // here, so that one line says it: then the session ends the job
+  if (session.first_on_host()) {
     region = std::make_unique<SharedRegion>(purpose, bytes);
     handle = region->handle();
   }
-  check_mpi(MPI_Bcast(&handle, sizeof(handle), MPI_BYTE, 0, session.communicator()), "share memory");
-  if (session.rank() != 0) region = std::make_unique<SharedRegion>(purpose, handle);
+  check_mpi(MPI_Bcast(&handle, sizeof(handle), MPI_BYTE, 0, session.host_communicator()), "share memory");
+  if (!session.first_on_host()) region = std::make_unique<SharedRegion>(purpose, handle);
   return region;
+}
+
+std::unique_ptr<SharedRegion> share_region(const MpiSession& session, std::string_view purpose, std::size_t bytes) {
+  // By one rank, so that one line says it: then the session ends the job.
+  if (session.rank() == 0) require_one_host(session, purpose);
+  return share_region_on_host(session, purpose, bytes);
 }
 
 }  // namespace prl

@@ -59,6 +59,20 @@ def test_weights_take_as_long_as_the_link_needs_for_them(tmp_path: Path) -> None
     assert weights["transfer_seconds"] >= 0.9 * weights["bytes"] * 8 / 10e6
 
 
+@pytest.mark.parametrize(
+    ("broadcast", "schedule", "copies"), [("ranks", "lock-step", 2), ("hosts", "lock-step", 1), ("hosts", "pipelined", 1)]
+)
+def test_weights_cross_the_link_once_a_rank_or_once_a_host(tmp_path: Path, broadcast: str, schedule: str, copies: int) -> None:
+    """Two of four ranks are on the other host. The link is so slow that one which did not wait for its host's copy would act
+    with the old one."""
+    training = [*SMALL, "--hidden", "256,256", "--rounds", "6", "--workers", "4", "--schedule", schedule]
+    there = two_hosts(tmp_path, "--bandwidth", "100mbit", *training, "--collect", "mpi", "--broadcast", broadcast)
+    assert there["parameters_digest"] == train(tmp_path, *training, "--collect threads")["parameters_digest"]
+    weights = there["communication"]["weights"]
+    bytes_of_a_rank = there["counts"]["rounds"] * weights["bytes"] / weights["messages"]
+    assert copies <= there["link_sent_bytes"] / bytes_of_a_rank < copies + 0.5
+
+
 def test_a_record_without_a_folder_is_refused_before_anything_runs(tmp_path: Path) -> None:
     ended = subprocess.run(command(tmp_path / "nowhere", *TRAINING), cwd=ROOT, capture_output=True, text=True, check=False)
     assert ended.returncode == 2
