@@ -14,6 +14,7 @@
 #include "core/step_cost.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/mpi_error.hpp"
+#include "parallel/transport/mpi_leaks.hpp"
 #include "parallel/transport/mpi_spawner.hpp"
 #include "parallel/transport/usable_cores.hpp"
 
@@ -54,6 +55,7 @@ bool launched_by_mpi() {
 
 MpiSession::MpiSession(std::optional<JobBeside> beside, RankThreads threads)
     : exceptions_at_start_(std::uncaught_exceptions()), beside_(beside) {
+  const LeaksOfMpi of_its_start;
   int level = MPI_THREAD_SINGLE;
   if (beside_) limit_mpi_start();
   const bool together = threads == RankThreads::kTogether;
@@ -184,6 +186,7 @@ MpiSession::~MpiSession() {
   await_all();
   MPI_Win_free(&window_);
   MPI_Comm_free(&host_);
+  check_leaks_before_mpi_ends();
   MPI_Finalize();
 }
 
