@@ -27,6 +27,7 @@ if(PRL_WARNINGS_AS_ERRORS)
   target_compile_options(prl_settings INTERFACE -Werror)
 endif()
 if(PRL_SANITIZE)
-  target_compile_options(prl_settings INTERFACE -fsanitize=${PRL_SANITIZE} -fno-omit-frame-pointer -g)
+  # Reports need lines alone. With -O2 and the places of variables, instrumented kernels take three times as long to compile.
+  target_compile_options(prl_settings INTERFACE -fsanitize=${PRL_SANITIZE} -fno-omit-frame-pointer -O1 -g1)
   target_link_options(prl_settings INTERFACE -fsanitize=${PRL_SANITIZE})
 endif()
