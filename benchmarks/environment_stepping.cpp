@@ -5,14 +5,20 @@
 //                                                          libraries' step() does: for the comparison with them
 //   environment/segment/ENVIRONMENT/steps:T/environments:N/threads:W     one call steps N environments T times, which W
 //                                                          threads share, each with its own: they meet once a segment
+//   environment/in_turns/ENVIRONMENT/steps:T/environments:N/threads:2    the same, in turns of milliseconds with one thread
+//                                                          on either core: counters have the median speedup over each
 //
 // Actions are drawn beforehand. With random actions a CartPole episode lasts some 22 steps, so that resets, with their
 // random numbers, are part of the figure, as they are of other libraries'.
+#include <algorithm>
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "benchmarks/harness.hpp"
+#include "benchmarks/limits/neighbours.hpp"
 #include "core/actor.hpp"
 #include "core/vector_env.hpp"
 #include "envs/acrobot.hpp"
@@ -80,28 +86,93 @@ class alignas(kCacheLineBytes) RandomActor final : public Actor {
   AlignedBuffer<float> actions_;
 };
 
+constexpr int kSegmentSteps = 32;
+constexpr int kSegmentEnvironments = 1024;
+
+// Threads that share the environments of a segment. The others run where the one that makes it may, at that moment.
 template <Environment E>
-void step_segments(benchmark::State& state, int steps, int environments, int threads) {
-  const auto make_actor = [](int first, int count) { return std::make_unique<RandomActor<E>>(first, count); };
-  ThreadedActor actor(make_actor, 0, environments, threads, threads);
-  const SegmentLayout layout{steps, E::kObservationSize, E::kActionSize};
-  AlignedBuffer<std::byte> blocks(static_cast<std::size_t>(environments) * layout.block_bytes());
-  const SegmentView segment(layout, blocks.data(), 0, environments);
-  const std::atomic<bool> stop{false};
-  for (auto _ : state) actor.collect(nullptr, segment, stop);
-  set_rate(state, "steps/s", static_cast<double>(state.iterations()) * steps * environments);
+class SegmentTeam {
+ public:
+  explicit SegmentTeam(int threads)
+      : actor_([](int first, int count) { return std::make_unique<RandomActor<E>>(first, count); }, 0,
+               kSegmentEnvironments, threads, threads) {}
+
+  void step() { actor_.collect(nullptr, segment_, stop_); }
+
+ private:
+  ThreadedActor actor_;
+  SegmentLayout layout_{kSegmentSteps, E::kObservationSize, E::kActionSize};
+  AlignedBuffer<std::byte> blocks_{kSegmentEnvironments * layout_.block_bytes()};
+  SegmentView segment_{layout_, blocks_.data(), 0, kSegmentEnvironments};
+  std::atomic<bool> stop_{false};
+};
+
+void count_segments(benchmark::State& state) {
+  set_rate(state, "steps/s", static_cast<double>(state.iterations()) * kSegmentSteps * kSegmentEnvironments);
+}
+
+template <Environment E>
+void step_segments(benchmark::State& state, int threads) {
+  SegmentTeam<E> team(threads);
+  for (auto _ : state) team.step();
+  count_segments(state);
   label_oversubscribed(state, threads);
+}
+
+constexpr int kSegmentsOfTurn = 50;
+
+// With the calling thread on `core`, 0 or 1, and a second one on the other. A team a turn: one that waited would spin.
+template <Environment E>
+double seconds_of_turn(int threads, int core) {
+  constexpr int kWarmUpSegments = 10;
+  std::optional<NeighbouringCores> place(1 - core);
+  SegmentTeam<E> team(threads);
+  place.emplace(core);
+  for (int i = 0; i < kWarmUpSegments; ++i) team.step();
+  const double start_seconds = monotonic_seconds();
+  for (int i = 0; i < kSegmentsOfTurn; ++i) team.step();
+  return monotonic_seconds() - start_seconds;
+}
+
+double lower_median(std::vector<double> values) {
+  std::sort(values.begin(), values.end());
+  return values[(values.size() - 1) / 2];
+}
+
+template <Environment E>
+void step_in_turns(benchmark::State& state) {
+  std::vector<double> over_slower;
+  std::vector<double> over_faster;
+  for (int core = 0; state.KeepRunningBatch(kSegmentsOfTurn); core = 1 - core) {
+    const double first_seconds = seconds_of_turn<E>(1, core);
+    const double both_seconds = seconds_of_turn<E>(2, core);
+    const double second_seconds = seconds_of_turn<E>(1, 1 - core);
+    state.SetIterationTime(both_seconds);
+    over_slower.push_back(std::max(first_seconds, second_seconds) / both_seconds);
+    over_faster.push_back(std::min(first_seconds, second_seconds) / both_seconds);
+  }
+  count_segments(state);
+  state.counters["over_slower_core"] = lower_median(over_slower);
+  state.counters["over_faster_core"] = lower_median(over_faster);
+}
+
+template <Environment E>
+std::string segment_name(const std::string& subject, int threads) {
+  return "environment/" + subject + "/" + std::string(E::kName) + "/steps:" + std::to_string(kSegmentSteps) +
+         "/environments:" + std::to_string(kSegmentEnvironments) + "/threads:" + std::to_string(threads);
 }
 
 template <Environment E>
 void register_segments() {
-  constexpr int kSteps = 32;
-  constexpr int kEnvironments = 1024;
   for (int threads = 1; threads <= usable_cores(); threads *= 2) {
-    const std::string name = "environment/segment/" + std::string(E::kName) + "/steps:" + std::to_string(kSteps) +
-                             "/environments:" + std::to_string(kEnvironments) + "/threads:" + std::to_string(threads);
-    benchmark::RegisterBenchmark(name.c_str(), step_segments<E>, kSteps, kEnvironments, threads)->UseRealTime();
+    benchmark::RegisterBenchmark(segment_name<E>("segment", threads).c_str(), step_segments<E>, threads)->UseRealTime();
   }
+}
+
+template <Environment E>
+void register_turns() {
+  if (usable_cores() < 2) return;
+  benchmark::RegisterBenchmark(segment_name<E>("in_turns", 2).c_str(), step_in_turns<E>)->UseManualTime();
 }
 
 template <Environment E>
@@ -145,5 +216,7 @@ int main(int argc, char** argv) {
   prl::register_segments<prl::MountainCar<float>>();
   prl::register_segments<prl::MountainCarContinuous<float>>();
   prl::register_segments<prl::Pendulum<float>>();
+  prl::register_turns<prl::CartPole<float>>();
+  prl::register_turns<prl::Pendulum<float>>();
   return prl::run_benchmarks(argc, argv);
 }

@@ -28,6 +28,8 @@ from benchmarks.targets import (
     pipelined,
     speed,
     split_gradients,
+    stepping,
+    time_to_learn,
     wait,
 )
 from benchmarks.targets.interleave import launch_interleaved
@@ -50,6 +52,8 @@ GROUPS: dict[str, ModuleType] = {
     "communication": communication,
     "agreement": agreement,
     "speed": speed,
+    "stepping": stepping,
+    "time_to_learn": time_to_learn,
 }
 
 

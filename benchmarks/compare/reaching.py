@@ -24,6 +24,12 @@ from plots.statistics import paired_ratio
 _OWN_STEPS = {"Pendulum-v1": 300_000, "CartPole-v1": 200_000}
 
 
+def own_options(environment: str, seed: int) -> str:
+    """Of `prl train`, but for --env."""
+    evaluation = f"--evaluate-every 1 --evaluation-episodes {EVALUATION_EPISODES}"
+    return f"--preset fast --steps {_OWN_STEPS[environment]} --seed {seed} {evaluation}"
+
+
 @dataclass(frozen=True)
 class Arrival:
     """`seconds` and `steps` until the goal; of the whole run where `reached` is false."""
@@ -56,13 +62,9 @@ class Reaching:
 
     def entrants(self, setting: Setting, peer: str, index: int) -> list[Entrant]:
         seed = index + 1
-        own = (
-            f"--preset fast --steps {_OWN_STEPS[self.environment]} --seed {seed} "
-            f"--evaluate-every 1 --evaluation-episodes {EVALUATION_EPISODES}"
-        )
         theirs = f"reach --environment {self.environment} --seed {seed}"
         return [
-            training_entrant(setting, self.environment, "fast", own),
+            training_entrant(setting, self.environment, "fast", own_options(self.environment, seed)),
             peer_entrant(setting, self.environment, peer, "tuned", theirs),
         ]
 

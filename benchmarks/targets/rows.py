@@ -70,9 +70,9 @@ def benchmark_row(name: str, setting: Setting, program: str, benchmark: str) -> 
     return Row(name, command, _of_benchmark)
 
 
-def repeated_row(name: str, setting: Setting, program: str, benchmarks: Sequence[str]) -> Row:
+def repeated_row(name: str, setting: Setting, program: str, benchmarks: Sequence[str], counters: Sequence[str] = ()) -> Row:
     """Some of a program's benchmarks, in one launch; of MPI ranks, one alone. The sample has of each, by name, what its
-    fastest repetition gives: `seconds` of an iteration and `rate`."""
+    fastest repetition gives: `seconds` of an iteration, `rate`, and the `counters`."""
     made = [Benchmark((setting.benchmark_programs / program).resolve(), benchmark) for benchmark in benchmarks]
     # Google Benchmark puts the clock before threads of its own, and behind all else.
     names = "|".join(re.sub(r"(?=/threads:\d+$)", "(/real_time)?", benchmark) for benchmark in benchmarks)
@@ -84,7 +84,7 @@ def repeated_row(name: str, setting: Setting, program: str, benchmarks: Sequence
         "--benchmark_out_format=json",
         *repeated(made, 1 if made[0].ranks else REPETITIONS, 0.02 if setting.quick else 0.1),
     ]
-    return Row(name, command, _of_repetitions)
+    return Row(name, command, lambda document: _of_repetitions(document, counters))
 
 
 def results_of(document: dict[str, Any]) -> list[dict[str, Any]]:
@@ -96,15 +96,25 @@ def results_of(document: dict[str, Any]) -> list[dict[str, Any]]:
     return results
 
 
-def _of_repetitions(document: dict[str, Any]) -> Sample:
+def _of_repetitions(document: dict[str, Any], counters: Sequence[str]) -> Sample:
     results = {
         short_name(result["name"]): {
             "seconds": float(result["real_time"]) * SECONDS[result["time_unit"]],
             "rate": next((float(value) for key, value in result.items() if key.endswith("/s")), None),
+            **{counter: float(result[counter]) for counter in counters},
         }
         for result in results_of(document)
     }
     return {"benchmarks": results}
+
+
+def by_benchmark(samples: Samples, value: str) -> dict[str, list[float]]:
+    """Of rows of repetitions, in the order of the passes."""
+    found: dict[str, list[float]] = {}
+    for sample in (each for row in samples.values() for each in row):
+        for name, result in sample["benchmarks"].items():
+            found.setdefault(name, []).append(result[value])
+    return found
 
 
 def _of_benchmark(document: dict[str, Any]) -> Sample:

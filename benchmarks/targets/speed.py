@@ -16,7 +16,7 @@ from dataclasses import dataclass
 
 from benchmarks.programs import Benchmark
 from benchmarks.table import time_text
-from benchmarks.targets.rows import Row, Samples, repeated_row
+from benchmarks.targets.rows import Row, Samples, by_benchmark, repeated_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from plots.statistics import paired_ratio
@@ -71,6 +71,12 @@ ASKED = (
     Asked("transport", "transport/stream/processes/bytes:16384", 64 * 16_384 / 10e9, CROSSING, cores=2),
     Asked("transport", "transport/stream/processes/bytes:262144", 64 * 262_144 / 10e9, CROSSING, cores=2),
     Asked("schedule", "schedule/publish", 35e-6, CROSSING, cores=2),
+    Asked("schedule", "schedule/version/processes", 35e-6, CROSSING, cores=2),
+    Asked("collection", "collection/weights/new/processes/workers:2", 35e-6, CROSSING, cores=2),
+    Asked("collection", "collection/weights/new/mpi/workers:2", 50e-6, CROSSING, cores=2),
+    Asked("collection", "collection/weights/new/mpi_hosts/workers:2", 50e-6, CROSSING, cores=2),
+    # 27 GB/s, twice of what crosses there: a broadcast of bytes that the receiver's caches still have.
+    Asked("collection", "collection/weights/unchanged/mpi_hosts/workers:2", 20e-6, CROSSING, cores=2),
     Asked("agreement", "agreement/all_reduce/processes/members:2", 105e-6, CROSSING, cores=2),
     Asked("agreement", "agreement/all_reduce/mpi/members:2", 105e-6, CROSSING, cores=2),
     Asked("agreement", "agreement/all_reduce/mpi_shared_memory/members:2", 105e-6, CROSSING, cores=2),
@@ -95,15 +101,6 @@ def rows(setting: Setting) -> list[Row]:
     return [repeated_row(row, setting, program, names) for row, (program, names) in launches.items()]
 
 
-def _by_benchmark(samples: Samples, value: str) -> dict[str, list[float]]:
-    """In the order of the passes."""
-    found: dict[str, list[float]] = {}
-    for sample in (each for row in samples.values() for each in row):
-        for name, result in sample["benchmarks"].items():
-            found.setdefault(name, []).append(result[value])
-    return found
-
-
 def _mean_text(seconds: Sequence[float]) -> str:
     return time_text(sum(seconds) / len(seconds))
 
@@ -121,7 +118,7 @@ def _share_of_two_cores(
 
 
 def judge(samples: Samples, setting: Setting) -> list[Target]:
-    seconds, rates = _by_benchmark(samples, "seconds"), _by_benchmark(samples, "rate")
+    seconds, rates = by_benchmark(samples, "seconds"), by_benchmark(samples, "rate")
     needs_more = f"needs 2 cores, {setting.usable_cores} usable"
     targets = []
     for asked in ASKED:
