@@ -4,7 +4,8 @@
 
 One panel a benchmark, time of an iteration from zero up, commits in the order in which they were made, equally far
 apart: an old one may be measured late. Hollow points were measured while the machine did other things,
-too. Exit status: 0, 2 on bad input.
+too. A grey dash is the base of the same run: where it has moved with the point, the run's own change was not the cause.
+Exit status: 0, 2 on bad input.
 """
 
 from __future__ import annotations
@@ -31,6 +32,7 @@ _PANEL_INCHES = (3.3, 1.62)  # labels included
 _TOP_INCHES, _BOTTOM_INCHES = 0.85, 0.85
 _TITLE_LETTERS = 38
 _MOST_LABELS = 6
+_LEGEND = "The machine's speed differs between runs. Grey dash: the base, measured in the same run. Hollow: the machine was busy."
 Line = dict[str, Any]
 
 
@@ -45,6 +47,12 @@ def names_of(lines: Sequence[Line]) -> list[str]:
     for line in reversed(lines):
         names.update(dict.fromkeys(line["medians_seconds"]))
     return list(names)
+
+
+def bases_of(lines: Sequence[Line], name: str) -> dict[int, float]:
+    """Seconds of the base, by the number of each line that has measured one."""
+    medians = (line.get("base", {}).get("medians_seconds", {}) for line in lines)
+    return {x: of_line[name] for x, of_line in enumerate(medians) if name in of_line}
 
 
 def title_of(name: str) -> str:
@@ -69,10 +77,12 @@ def _panel(axes: Axes, lines: Sequence[Line], name: str) -> None:
     axes.plot([x for x, _, _ in points], [y for _, y, _ in points], color=BLUE, linewidth=1.2, zorder=2)
     for x, y, busy in points:
         axes.plot([x], [y], marker="o", markersize=4, color=BLUE, markerfacecolor="white" if busy else BLUE, zorder=3)
+    bases = bases_of(lines, name)
+    axes.plot(list(bases), list(bases.values()), linestyle="none", marker="_", markersize=10, markeredgewidth=1.6, color=GREY)
     last = points[-1]
     axes.annotate(time_text(last[1]), last[:2], xytext=(6, 0), textcoords="offset points", fontsize=7.5, va="center")
     axes.set_title(title_of(name), fontsize=7.5, fontweight="normal", pad=3)
-    axes.set_ylim(0, 1.25 * max(y for _, y, _ in points))
+    axes.set_ylim(0, 1.25 * max([*(y for _, y, _ in points), *bases.values()]))
     axes.set_xlim(-0.4, len(lines) - 0.3)
     axes.yaxis.set_major_locator(MaxNLocator(3))
     axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: _tick(value)))
@@ -111,7 +121,7 @@ def history_figure(lines: Sequence[Line]) -> bytes:
         drawing.text(
             0.02, 1 - 0.2 / height, f"Time of an iteration by commit: {title}", fontsize=10.5, fontweight="bold"
         )
-        drawing.text(0.02, 1 - 0.4 / height, "hollow: the machine was busy", fontsize=8, color=GREY)
+        drawing.text(0.02, 1 - 0.4 / height, _LEGEND, fontsize=8, color=GREY)
         return svg_bytes(drawing)
 
 

@@ -111,7 +111,9 @@ def check_machine(base: SavedBase, head: dict[str, Any]) -> None:
         raise BenchmarkError(f"the record is of another machine: {dict(base.machine)}, this one is {head['machine']}")
 
 
-def keep_history(described: dict[str, Any], batches: Batches, setting: MeasureSetting, load: Load) -> Path:
+def keep_history(described: dict[str, Any], base_commit: str, batches: Batches, setting: MeasureSetting, load: Load) -> Path:
+    # A record as base was not measured in these rounds.
+    of_base = {name: [pair[0] for pair in rounds] for name, rounds in batches.first.items() if len(rounds[0]) == 2}
     path = file_of(described["machine"])
     append_line(
         path,
@@ -124,6 +126,7 @@ def keep_history(described: dict[str, Any], batches: Batches, setting: MeasureSe
             "flags": described["flags"],
             "rounds": setting.rounds,
             "busy": load.busy,
+            "base": {"commit": base_commit, "medians_seconds": {name: median(own) for name, own in of_base.items()}},
             "medians_seconds": {name: median(pair[-1] for pair in rounds) for name, rounds in batches.first.items()},
         },
     )
@@ -183,7 +186,7 @@ def run_check(request: Request) -> bool:
     check.first, check.second, check.regressions = batches.first, batches.second, batches.regressions
     check.load = load.document()
     if request.history:
-        notes.append(f"a line was added to {keep_history(head, batches, request.measure, load)}")
+        notes.append(f"a line was added to {keep_history(head, check.base['commit'], batches, request.measure, load)}")
     return finish(request, Outcome(batches, request.measure.threshold, rows, counted, notes), check)
 
 

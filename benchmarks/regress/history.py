@@ -11,6 +11,7 @@ A line is a JSON object:
   rounds           fresh processes that a median is over
   busy             whether the machine did other things, too (machine_load.py)
   medians_seconds  of an iteration, by benchmark
+  base             its commit, and its medians_seconds in the same rounds: none of a record; older lines lack it
 
 Lines are compared with care: the machine drifts between runs, by more than most commits change. `make regress` measures
 both sides in one run instead; this shows the long way. plots/benchmark_history.py draws it.

@@ -13,7 +13,7 @@ from benchmarks.regress import check
 from benchmarks.regress.batches import Batches, MeasureSetting
 from benchmarks.regress.history import append_line, file_of, read_history
 from benchmarks.regress.machine_load import Load
-from plots.benchmark_history import by_commit, history_figure, names_of
+from plots.benchmark_history import bases_of, by_commit, history_figure, names_of
 
 MACHINE = {"cpu": "AMD EPYC 7B13", "usable_cores": 2, "instruction_set": "AVX2"}
 
@@ -43,13 +43,15 @@ def test_a_run_adds_a_line_and_leaves_the_others(tmp_path: Path) -> None:
     assert [file.name for file in path.parent.iterdir()] == ["m.jsonl"]
 
 
-def test_a_line_has_the_medians_of_head(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_line_has_the_medians_of_both_sides(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(check, "file_of", lambda _: tmp_path / "m.jsonl")
     monkeypatch.setattr(check, "git", lambda *_: "2026-12-20T20:00:00+00:00")
     described = {"commit": "a" * 40, "machine": MACHINE, "compiler": "", "flags": ""}
-    batches = Batches({"x": [[1.0, 2.0], [1.0, 9.0], [1.0, 3.0]]}, {})
-    path = check.keep_history(described, batches, MeasureSetting(3, 0.05, 0.1), Load(0.0, 0.0, 0.0, 2))
-    assert [entry["medians_seconds"] for entry in read_history(path)] == [{"x": 3.0}]
+    batches = Batches({"x": [[1.0, 2.0], [7.0, 9.0], [1.5, 3.0]], "beside a record": [[4.0]] * 3}, {})
+    path = check.keep_history(described, "b" * 40, batches, MeasureSetting(3, 0.05, 0.1), Load(0.0, 0.0, 0.0, 2))
+    assert [entry["medians_seconds"] for entry in read_history(path)] == [{"x": 3.0, "beside a record": 4.0}]
+    lines = [line("c", x=1.0), *read_history(path)]
+    assert (bases_of(lines, "x"), bases_of(lines, "beside a record")) == ({1: 1.5}, {})
 
 
 def test_the_figure_has_a_panel_for_every_benchmark_of_any_line() -> None:
