@@ -45,13 +45,13 @@ inline LatePeerOutcome exchange_with_a_late_peer(Transport& transport) {
   } else {
     transport.send(transport.size() - 1, word, Purpose::kControl);
   }
-  const double start_seconds = monotonic_seconds();
+  const IntervalClock clock;  // as the transport's: another one would differ by its rate
+  const double start_seconds = clock.seconds();
   transport.exchange_all(outgoing, incoming, Purpose::kGradients);
-  const double elapsed_seconds = monotonic_seconds() - start_seconds;
+  const double elapsed_seconds = clock.seconds() - start_seconds;
   const CommunicationCount& counted = transport.ledger().of(Purpose::kGradients);
   LatePeerOutcome outcome;
-  // The transport has another clock (interval_clock.hpp).
-  outcome.counted_once = counted.waiting_seconds + counted.transfer_seconds <= 1.01 * elapsed_seconds + 1e-6;
+  outcome.counted_once = counted.waiting_seconds + counted.transfer_seconds <= elapsed_seconds;
   for (std::size_t i = 0; i < peers.size(); ++i) {
     const auto expected = static_cast<std::byte>(16 * peers[i] + rank);
     outcome.arrived_whole = outcome.arrived_whole && in[i] == std::vector<std::byte>(kBytes, expected);
