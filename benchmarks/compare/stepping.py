@@ -55,7 +55,7 @@ _VARIANTS = {
         ("arrays", _EVERY, "--form vector_entry_point"),
     ],
     "Stable-Baselines3": [("DummyVecEnv", _EVERY, "")],
-    "TorchRL": [("SerialEnv", _FEW, "")],
+    "TorchRL": [("GymWrapper", _EVERY, "")],
 }
 
 

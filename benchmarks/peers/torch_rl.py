@@ -5,12 +5,13 @@ from __future__ import annotations
 
 import argparse
 
+import gymnasium
 import torch
 from tensordict.nn import AddStateIndependentNormalScale, TensorDictModule
 from torchrl.collectors import Collector
 from torchrl.data import LazyTensorStorage, TensorDictReplayBuffer
 from torchrl.data.replay_buffers.samplers import SamplerWithoutReplacement
-from torchrl.envs import EnvBase, GymEnv, SerialEnv
+from torchrl.envs import EnvBase, GymWrapper
 from torchrl.modules import MLP, ActorValueOperator, IndependentNormal, ProbabilisticActor, ValueOperator
 from torchrl.objectives import ClipPPOLoss
 from torchrl.objectives.value import GAE
@@ -25,7 +26,9 @@ _MINIBATCH = 64
 
 
 def make_environments(name: str, count: int) -> EnvBase:
-    return SerialEnv(count, lambda: GymEnv(name)) if count > 1 else GymEnv(name)
+    """Not a SerialEnv of GymEnv, which makes a TensorDict for each of them and is the slower for it."""
+    batch = gymnasium.make_vec(name, count, "sync", {"autoreset_mode": gymnasium.vector.AutoresetMode.SAME_STEP})
+    return GymWrapper(batch, categorical_action_encoding=True)
 
 
 def step(arguments: argparse.Namespace) -> Document:
@@ -33,7 +36,7 @@ def step(arguments: argparse.Namespace) -> Document:
     for environments in arguments.environments:
         batch = make_environments(arguments.environment, environments)
         state = batch.reset()
-        actions = [batch.rand_action(batch.reset())["action"] for _ in range(16)]
+        actions = [batch.rand_action()["action"] for _ in range(16)]
 
         def step_once(action: torch.Tensor) -> None:
             nonlocal state
@@ -93,8 +96,8 @@ def train(arguments: argparse.Namespace) -> Document:
 
 
 _WORKS = {
-    "step": Work(step, "SerialEnv of GymEnv; resets in the same step, as ours do"),
-    "train": Work(train, "the same network; SerialEnv of GymEnv"),
+    "step": Work(step, "GymWrapper of a SyncVectorEnv; resets in the same step, as ours do"),
+    "train": Work(train, "the same network; GymWrapper of a SyncVectorEnv"),
 }
 
 if __name__ == "__main__":
