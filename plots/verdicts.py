@@ -9,7 +9,7 @@ from enum import Enum
 
 from plots.statistics import Estimate
 
-_REPLICATES_AT_LEAST = 3
+REPLICATES_AT_LEAST = 3
 
 
 class Kind(Enum):
@@ -48,7 +48,7 @@ NO_FIGURE = not_judged("–")  # the document has none
 
 
 def _too_few(estimate: Estimate) -> Verdict | None:
-    if estimate.n < _REPLICATES_AT_LEAST:
+    if estimate.n < REPLICATES_AT_LEAST:
         return Verdict(Kind.INCONCLUSIVE, f"n = {estimate.n}")
     if math.isnan(estimate.low) or math.isnan(estimate.high):
         return Verdict(Kind.INCONCLUSIVE, "no interval")

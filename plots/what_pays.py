@@ -20,7 +20,7 @@ from plots.drawing import BLACK, GREEN, GREY, VERMILION, style, svg_bytes
 from plots.formats import NOTHING, interval, number
 from plots.records import Record, RecordSet
 from plots.statistics import Estimate, paired_ratio
-from plots.verdicts import Kind, judge_above
+from plots.verdicts import REPLICATES_AT_LEAST, Kind, judge_above
 
 _FILE = Path(__file__).resolve().parent.parent / "experiments" / "what_pays.toml"
 _COLOURS = {Kind.CONFIRMED: GREEN, Kind.INCONCLUSIVE: GREY, Kind.REFUTED: VERMILION}
@@ -79,7 +79,9 @@ def what_pays_table(found: list[Situation]) -> Table:
     for situation in found:
         pays = [str(way) for way in situation.ways if way.kind is Kind.CONFIRMED]
         others = [str(way) for way in situation.ways if way.kind is not Kind.CONFIRMED]
-        shown = ("; ".join(pays) or "nothing clearly", "; ".join(others) or NOTHING)
+        launches = max(way.gain.n for way in situation.ways)
+        nothing = "nothing clearly" if launches >= REPLICATES_AT_LEAST else f"a verdict needs {REPLICATES_AT_LEAST} launches"
+        shown = ("; ".join(pays) or nothing, "; ".join(others) or NOTHING)
         rows.append(Row((situation.when, situation.against, *shown)))
     columns = ("situation", "held against", "what pays, times as fast", "what does not, or not clearly")
     return Table("what_pays", "Steps a second over those without it, with 95 % intervals", columns, tuple(rows))

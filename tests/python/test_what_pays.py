@@ -44,7 +44,9 @@ def test_ways_are_held_against_doing_without_and_the_fastest_comes_first() -> No
 
 def test_two_launches_are_too_few_to_say_that_something_pays() -> None:
     (row,) = what_pays_table(situations(records_of({"busy.serial": 100.0, "busy.threads-2": 200.0}, launches=2))).rows
-    assert row.cells[2] == "nothing clearly" and row.cells[3].startswith("2 threads act 2.00")
+    assert row.cells[2] == "a verdict needs 3 launches" and row.cells[3].startswith("2 threads act 2.00")
+    (row,) = what_pays_table(situations(records_of({"busy.serial": 100.0, "busy.threads-2": 90.0}, launches=3))).rows
+    assert row.cells[2] == "nothing clearly"
 
 
 def test_more_busy_workers_than_cores_say_nothing() -> None:
