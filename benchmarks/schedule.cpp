@@ -3,6 +3,7 @@
 //   schedule/publish                          the learner publishes a version of 135,000 parameters
 //   schedule/pick_up                          an actor takes the latest version, read in place, and lets it go
 //   schedule/version/PLACE                    a version published, then copied by an actor, which says so
+//   schedule/version_in_place/PLACE           the same, read where it lies, as prl's actors do
 //   schedule/trajectories/PLACE/actors:W/bytes:B     a segment of B bytes written by one of W actors into its queue,
 //                                             taken by the learner and copied
 //
@@ -11,6 +12,7 @@
 // (ppo/round/..._free).
 #include <algorithm>
 #include <atomic>
+#include <bit>
 #include <functional>
 #include <string>
 
@@ -59,34 +61,47 @@ void pick_up(benchmark::State& state) {
 
 struct Turns {
   std::atomic<std::uint64_t> published{0};
-  std::atomic<std::uint64_t> copied{0};
+  std::atomic<std::uint64_t> read{0};
   std::atomic<bool> ended{false};
   Doorbell news;
   Doorbell thanks;
 };
 
-void copy_versions(ParameterVersions& versions, Turns& turns, const Waiter& waiter) {
+enum class Reading { kByCopy, kInPlace };
+
+void read_in_place(const float* parameters) {
+  std::uint32_t bits = 0;
+#pragma GCC unroll 4
+  for (std::size_t i = 0; i < kParameters; ++i) bits ^= std::bit_cast<std::uint32_t>(parameters[i]);
+  benchmark::DoNotOptimize(bits);
+}
+
+void read_versions(ParameterVersions& versions, Turns& turns, Reading reading, const Waiter& waiter) {
   const CoreShare share(1, 2);
   AlignedBuffer<float> own(kParameters);
-  for (std::uint64_t copied = 0;;) {
-    turns.news.wait([&] { return turns.published.load() > copied || turns.ended.load(); }, waiter);
+  for (std::uint64_t read = 0;;) {
+    turns.news.wait([&] { return turns.published.load() > read || turns.ended.load(); }, waiter);
     if (turns.ended.load()) return;
     const ParameterVersions::Held held = versions.hold_latest(0);
-    std::copy_n(held.parameters, own.size(), own.data());
+    if (reading == Reading::kInPlace) {
+      read_in_place(held.parameters);
+    } else {
+      std::copy_n(held.parameters, own.size(), own.data());
+    }
     benchmark::ClobberMemory();
     versions.release(0);
-    turns.copied.store(copied = held.number + 1);
+    turns.read.store(read = held.number + 1);
     turns.thanks.ring();
   }
 }
 
-void pass_versions(benchmark::State& state, CompanionPlace place) {
+void pass_versions(benchmark::State& state, CompanionPlace place, Reading reading) {
   Versions v;
   SharedRegion region("turns", SharedRegion::bytes_for<Turns>(1));
   Turns& turns = region.make<Turns>();
   const Waiter waiter = waiter_for(2);
   const Companions actor(
-      place, 2, [&](int) { copy_versions(v.versions, turns, waiter); },
+      place, 2, [&](int) { read_versions(v.versions, turns, reading, waiter); },
       [&turns] {
         turns.ended.store(true);
         turns.news.ring();
@@ -96,7 +111,7 @@ void pass_versions(benchmark::State& state, CompanionPlace place) {
     v.versions.publish(v.parameters.span());
     turns.published.store(v.versions.published());
     turns.news.ring();
-    turns.thanks.wait([&] { return turns.copied.load() == v.versions.published(); }, waiter);
+    turns.thanks.wait([&] { return turns.read.load() == v.versions.published(); }, waiter);
   }
   set_rate(state, "versions/s", static_cast<double>(state.iterations()));
   label_oversubscribed(state, 2);
@@ -153,7 +168,9 @@ void add(const std::string& name, const std::function<void(benchmark::State&)>& 
 }
 
 void register_place(const std::string& name, CompanionPlace place) {
-  add("schedule/version/" + name, [place](benchmark::State& state) { pass_versions(state, place); });
+  add("schedule/version/" + name, [place](benchmark::State& state) { pass_versions(state, place, Reading::kByCopy); });
+  add("schedule/version_in_place/" + name,
+      [place](benchmark::State& state) { pass_versions(state, place, Reading::kInPlace); });
   for (const int actors : {1, 2, 4}) {
     for (const std::size_t bytes : {4096, 65'536, 1'048'576}) {
       add("schedule/trajectories/" + name + "/actors:" + std::to_string(actors) + "/bytes:" + std::to_string(bytes),

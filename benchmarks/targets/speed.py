@@ -72,6 +72,7 @@ ASKED = (
     Asked("transport", "transport/stream/processes/bytes:262144", 64 * 262_144 / 10e9, CROSSING, cores=2),
     Asked("schedule", "schedule/publish", 35e-6, CROSSING, cores=2),
     Asked("schedule", "schedule/version/processes", 35e-6, CROSSING, cores=2),
+    Asked("schedule", "schedule/version_in_place/processes", 35e-6, CROSSING, cores=2),
     Asked("collection", "collection/weights/new/processes/workers:2", 35e-6, CROSSING, cores=2),
     Asked("collection", "collection/weights/new/mpi/workers:2", 50e-6, CROSSING, cores=2),
     Asked("collection", "collection/weights/new/mpi_hosts/workers:2", 50e-6, CROSSING, cores=2),
