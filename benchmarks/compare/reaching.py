@@ -1,4 +1,7 @@
-"""Training until the policy is good enough: seconds and steps, settings tuned for each side, a seed a launch.
+"""Training until the policy is good enough: seconds and steps, a seed a launch.
+
+Every peer trains with the suite's preset `fast`, and with its own settings where it has published some. Both have their rows:
+the first compares programs, the second what a user of the library begins with.
 
 What is good enough and how it is found out is the same for all (benchmarks/peers/training.py): the first evaluation whose
 mean return reaches the goal. A seed that never gets there counts with its whole run, in the ratio too, and the number of
@@ -9,25 +12,22 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, training_entrant
 from benchmarks.compare.lines import Line, missing
-from benchmarks.peers.training import EVALUATION_EPISODES, GOALS
+from benchmarks.peers.fast_preset import ADJUSTED, FAST
+from benchmarks.peers.training import EVALUATION_EPISODES, GOALS, PUBLISHED
 from benchmarks.targets.rows import Sample
 from benchmarks.targets.setting import Setting
 from plots.formats import number, whole
 from plots.statistics import paired_ratio
 
-# Over which our preset's learning rate falls to 0. Its rounds are 4,096 steps, after each of which the policy is evaluated:
-# less often than a peer's on CartPole-v1.
-_OWN_STEPS = {"Pendulum-v1": 300_000, "CartPole-v1": 200_000}
-
 
 def own_options(environment: str, seed: int) -> str:
-    """Of `prl train`, but for --env."""
+    """Of `prl train`, but for --env. An evaluation after each round is less often than a peer may have one on CartPole-v1."""
     evaluation = f"--evaluate-every 1 --evaluation-episodes {EVALUATION_EPISODES}"
-    return f"--preset fast --steps {_OWN_STEPS[environment]} --seed {seed} {evaluation}"
+    return f"--preset fast --steps {FAST[environment].steps} --seed {seed} {evaluation}"
 
 
 @dataclass(frozen=True)
@@ -53,8 +53,8 @@ class Reaching:
     """A group of `benchmarks.compare`, like the modules stepping and ppo."""
 
     environment: str
-    PEERS: tuple[str, ...]
-    ELSEWHERE: dict[str, str]  # peers without such a run, and why
+    PEERS: tuple[str, ...] = ("Stable-Baselines3", "CleanRL", "RLlib", "TorchRL")
+    ELSEWHERE: dict[str, str] = field(default_factory=dict)
 
     @property
     def TITLE(self) -> str:  # noqa: N802
@@ -63,27 +63,34 @@ class Reaching:
     def entrants(self, setting: Setting, peer: str, index: int) -> list[Entrant]:
         seed = index + 1
         theirs = f"reach --environment {self.environment} --seed {seed}"
-        return [
+        made = [
             training_entrant(setting, self.environment, "fast", own_options(self.environment, seed)),
-            peer_entrant(setting, self.environment, peer, "tuned", theirs),
+            peer_entrant(setting, self.environment, peer, "adjusted" if (peer, self.environment) in ADJUSTED else "fast", theirs),
         ]
+        if peer in PUBLISHED[self.environment]:
+            made.append(peer_entrant(setting, self.environment, peer, "published", f"{theirs} --published"))
+        return made
 
     def judge(self, taken: Sequence[Taken], peer: str) -> list[Line]:
         goal = GOALS[self.environment].mean_return
-        (ours,), (theirs,) = of(taken, self.environment, OURS), of(taken, self.environment, peer)
-        if theirs.failure:
-            return [missing(self.environment, peer, theirs.failure)]
+        (ours,) = of(taken, self.environment, OURS)
         own = [arrival(sample, goal) for sample in ours.samples]
-        return _lines(self.environment, peer, own, [arrival(sample, goal) for sample in theirs.samples])
+        lines = []
+        for theirs in of(taken, self.environment, peer):
+            if theirs.failure:
+                lines.append(missing(self.environment, peer, f"{theirs.variant}: {theirs.failure}"))
+            else:
+                lines += _lines(self.environment, peer, theirs.variant, own, [arrival(one, goal) for one in theirs.samples])
+        return lines
 
 
 def _mean(values: Sequence[float]) -> float:
     return math.fsum(values) / len(values)
 
 
-def _lines(environment: str, peer: str, own: Sequence[Arrival], theirs: Sequence[Arrival]) -> list[Line]:
+def _lines(environment: str, peer: str, variant: str, own: Sequence[Arrival], theirs: Sequence[Arrival]) -> list[Line]:
     counts = [f"{sum(a.reached for a in side)}/{len(side)} reached" for side in (own, theirs)]
-    remark = f"ours {counts[0]}, {peer} {counts[1]}"
+    remark = f"{variant}: ours {counts[0]}, {peer} {counts[1]}"
     own_seconds, seconds = [a.seconds for a in own], [a.seconds for a in theirs]
     own_steps, steps = [a.steps for a in own], [a.steps for a in theirs]
     return [
@@ -94,15 +101,5 @@ def _lines(environment: str, peer: str, own: Sequence[Arrival], theirs: Sequence
     ]  # fmt: skip
 
 
-PENDULUM = Reaching(
-    "Pendulum-v1",
-    ("Stable-Baselines3",),
-    {
-        "CleanRL": "publishes no settings for Pendulum-v1",
-        "RLlib": "publishes settings that aim at -300 within 400,000 steps",
-        "TorchRL": "publishes no settings for Pendulum-v1",
-    },
-)
-CARTPOLE = Reaching(
-    "CartPole-v1", ("Stable-Baselines3", "CleanRL", "RLlib"), {"TorchRL": "publishes no settings for CartPole-v1"}
-)
+PENDULUM = Reaching("Pendulum-v1")
+CARTPOLE = Reaching("CartPole-v1")

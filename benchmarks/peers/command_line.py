@@ -2,12 +2,12 @@
 
     python -m benchmarks.peers.NAME step  --environment E --environments N,... --output FILE
     python -m benchmarks.peers.NAME train --environments N --rounds R --output FILE
-    python -m benchmarks.peers.NAME reach --environment E --seed S --output FILE
+    python -m benchmarks.peers.NAME reach --environment E --seed S [--published] --output FILE
 
   step    environments alone, under random actions that were drawn beforehand (stepping.py)
   train   PPO on Pendulum-v1 with document D4's settings, R rounds of 2048 steps after one that warms up
-  reach   PPO with settings tuned for the environment, until an evaluation has the mean return that is looked for, or its
-          steps are used up (training.py)
+  reach   PPO with the suite's preset (fast_preset.py), or the settings that the peer has published for the environment,
+          until an evaluation has the mean return that is looked for, or its steps are used up (training.py)
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from importlib.metadata import version
 from pathlib import Path
 from typing import Any
 
-from benchmarks.peers.training import GOALS
+from benchmarks.peers.training import GOALS, PUBLISHED
 
 Document = dict[str, Any]
 
@@ -40,11 +40,14 @@ def run_peer(peer: str, packages: Sequence[str], works: Mapping[str, Work]) -> N
     parser.add_argument("--environment", choices=list(GOALS), default="Pendulum-v1")
     parser.add_argument("--environments", type=lambda words: [int(word) for word in words.split(",")], default=[4])
     parser.add_argument("--form", default="", help="of the environments or the network, where the peer has several")
+    parser.add_argument("--published", action="store_true", help="reach with the peer's own settings")
     parser.add_argument("--threads", type=int, default=1)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--output", type=Path, required=True)
     arguments = parser.parse_args()
+    if arguments.published and peer not in PUBLISHED[arguments.environment]:
+        parser.error(f"{peer} has no settings of its own for {arguments.environment}: leave --published away")
     work = works[arguments.work]
     document = {
         "kind": "peer",

@@ -1,7 +1,7 @@
 """RLlib: PPO of its new API stack, on the processor (command_line.py has the usage).
 
 With one thread it collects and learns in one process; with more, as many processes of its own collect beside the learner.
-`reach` has the settings of its example cartpole_ppo.py, and that example's budget.
+`reach --published` has the settings of its example cartpole_ppo.py, and that example's budget.
 """
 
 from __future__ import annotations
@@ -24,9 +24,11 @@ from ray.rllib.core.rl_module.default_model_config import DefaultModelConfig  # 
 
 from benchmarks.peers.command_line import Document, Work, run_peer  # noqa: E402
 from benchmarks.peers.evaluation import Evaluation  # noqa: E402
+from benchmarks.peers.fast_preset import FAST, FastPreset  # noqa: E402
 from benchmarks.peers.training import GOALS, STEPS_PER_ROUND, CountedRounds, Search  # noqa: E402
 
 _CARTPOLE_STEPS = 300_000
+_MAX_TORQUE = 2.0  # of Pendulum-v1, to which RLlib stretches an action of 1
 
 
 def _built(config: PPOConfig, arguments: argparse.Namespace, environments: int) -> Algorithm:
@@ -69,21 +71,46 @@ def train(arguments: argparse.Namespace) -> Document:
     return rounds.document()
 
 
-def reach(arguments: argparse.Namespace) -> Document:
-    config = PPOConfig().environment("CartPole-v1").training(lr=3e-4, num_epochs=6, vf_loss_coeff=0.01)
-    config = config.rl_module(
-        model_config=DefaultModelConfig(fcnet_hiddens=[32], fcnet_activation="linear", vf_share_layers=True)
+def _published_config() -> PPOConfig:
+    network = DefaultModelConfig(fcnet_hiddens=[32], fcnet_activation="linear", vf_share_layers=True)
+    return PPOConfig().training(lr=3e-4, num_epochs=6, vf_loss_coeff=0.01).rl_module(model_config=network)
+
+
+def _fast_config(preset: FastPreset, continuous: bool) -> PPOConfig:
+    """Its log standard deviation begins at 0, which is the preset's 0.7 once actions are stretched."""
+    network = DefaultModelConfig(
+        fcnet_hiddens=[*preset.hidden], fcnet_activation="relu", vf_share_layers=False, free_log_std=continuous
     )
-    algorithm = _built(config, arguments, environments=16)
+    config = PPOConfig().rl_module(model_config=network)
+    return config.training(
+        train_batch_size_per_learner=preset.steps_per_round,
+        minibatch_size=preset.minibatch,
+        num_epochs=preset.epochs,
+        lr=[[0, preset.learning_rate], [preset.steps, 0.0]],
+        gamma=preset.gamma,
+        lambda_=preset.gae_lambda,
+        clip_param=preset.clip,
+        vf_clip_param=math.inf,
+        vf_loss_coeff=preset.value_coefficient,
+        grad_clip=preset.max_gradient_norm,
+        use_kl_loss=False,
+    )
+
+
+def reach(arguments: argparse.Namespace) -> Document:
+    environment = arguments.environment
+    preset, continuous = FAST[environment], environment == "Pendulum-v1"
+    config = _published_config() if arguments.published else _fast_config(preset, continuous)
+    algorithm = _built(config.environment(environment), arguments, preset.environments)
 
     def act(observations: numpy.ndarray) -> numpy.ndarray:
         with torch.no_grad():
-            outputs = algorithm.get_module().forward_inference({"obs": torch.from_numpy(observations)})
-        return outputs["action_dist_inputs"].argmax(dim=1).numpy()
+            outputs = algorithm.get_module().forward_inference({"obs": torch.from_numpy(observations)})["action_dist_inputs"]
+        return (_MAX_TORQUE * outputs[:, :1] if continuous else outputs.argmax(dim=1)).numpy()
 
-    search = Search(GOALS["CartPole-v1"], Evaluation("CartPole-v1", act))
+    search = Search(GOALS[environment], Evaluation(environment, act))
     steps = 0
-    while steps < _CARTPOLE_STEPS:
+    while steps < (_CARTPOLE_STEPS if arguments.published else preset.steps):
         steps = algorithm.train()["num_env_steps_sampled_lifetime"]
         if search.ends_after(int(steps)):
             break
@@ -92,7 +119,11 @@ def reach(arguments: argparse.Namespace) -> Document:
 
 _WORKS = {
     "train": Work(train, "the same network; advantages are normalised over a whole round"),
-    "reach": Work(reach, "settings of its example cartpole_ppo.py, 300,000 steps"),
+    "reach": Work(
+        reach,
+        "fast has PyTorch's initial weights and Adam's epsilon, and advantages normalised over a whole round; published are "
+        "the settings of its example cartpole_ppo.py, 300,000 steps",
+    ),
 }
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 
 D4's network is a trunk that policy and value share, which Stable-Baselines3 builds as an extractor of features; `--form
 separate` gives the two networks of 256x256 of our preset sb3 instead. What else the settings are is the library's
-defaults. `reach` has the settings of RL Baselines3 Zoo for PPO (hyperparams/ppo.yml).
+defaults. `reach --published` has the settings of RL Baselines3 Zoo for PPO (hyperparams/ppo.yml).
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from stable_baselines3.common.torch_layers import BaseFeaturesExtractor
 
 from benchmarks.peers.command_line import Document, Work, run_peer
 from benchmarks.peers.evaluation import Evaluation
+from benchmarks.peers.fast_preset import FAST, FastPreset
 from benchmarks.peers.stepping import random_actions, time_stepping
 from benchmarks.peers.training import GOALS, STEPS_PER_ROUND, CountedRounds, Search
 
@@ -125,13 +126,31 @@ def zoo_settings(environment: str) -> dict[str, Any]:
             "ent_coef": 0.0, "learning_rate": lambda left: 1e-3 * left, "clip_range": lambda left: 0.2 * left}  # fmt: skip
 
 
+def fast_settings(preset: FastPreset) -> dict[str, Any]:
+    """Likewise. Orthogonal weights and Adam's epsilon are the library's defaults."""
+    return {
+        "environments": preset.environments,
+        "n_steps": preset.steps_per_round // preset.environments,
+        "batch_size": preset.minibatch,
+        "n_epochs": preset.epochs,
+        "learning_rate": lambda left: preset.learning_rate * left,
+        "gamma": preset.gamma,
+        "gae_lambda": preset.gae_lambda,
+        "clip_range": preset.clip,
+        "vf_coef": preset.value_coefficient,
+        "max_grad_norm": preset.max_gradient_norm,
+        "policy_kwargs": {"net_arch": [*preset.hidden], "activation_fn": torch.nn.ReLU, "log_std_init": preset.initial_log_std},
+    }
+
+
 def reach(arguments: argparse.Namespace) -> Document:
     torch.set_num_threads(arguments.threads)
-    settings = zoo_settings(arguments.environment)
+    preset = FAST[arguments.environment]
+    settings = zoo_settings(arguments.environment) if arguments.published else fast_settings(preset)
     batch = make_vec_env(arguments.environment, n_envs=settings.pop("environments"), seed=arguments.seed)
     model = PPO("MlpPolicy", batch, device="cpu", seed=arguments.seed, **settings)
     callback = SearchCallback(arguments.environment)
-    model.learn(_ZOO_STEPS, callback=callback)
+    model.learn(_ZOO_STEPS if arguments.published else preset.steps, callback=callback)
     assert callback.search is not None
     return callback.search.document()
 
@@ -139,7 +158,7 @@ def reach(arguments: argparse.Namespace) -> Document:
 _WORKS = {
     "step": Work(step, "DummyVecEnv; resets in the same step, as ours do"),
     "train": Work(train, "the same network; DummyVecEnv; the same number of samples and gradient steps"),
-    "reach": Work(reach, "settings of RL Baselines3 Zoo, 100,000 steps"),
+    "reach": Work(reach, "fast is as ours; published are the settings of RL Baselines3 Zoo, 100,000 steps"),
 }
 
 if __name__ == "__main__":

@@ -4,7 +4,9 @@ programs in the place of the peers'."""
 from __future__ import annotations
 
 import json
+import os
 import re
+import subprocess
 import sys
 from dataclasses import asdict
 from pathlib import Path
@@ -17,9 +19,10 @@ from benchmarks.compare import groups, ppo, stepping
 from benchmarks.compare.entrants import OURS, PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line
 from benchmarks.compare.passes import launch_all
-from benchmarks.compare.reaching import PENDULUM
+from benchmarks.compare.reaching import CARTPOLE, PENDULUM, Reaching, own_options
 from benchmarks.compare.report import Measured, report_blocks
 from benchmarks.peers import training
+from benchmarks.peers.fast_preset import FAST
 from benchmarks.programs import BenchmarkError
 from benchmarks.targets.rows import OUTPUT, Row, Sample
 from benchmarks.targets.setting import Setting
@@ -27,6 +30,7 @@ from experiments.build import Build
 from experiments.core_distance import CoreDistance, Look
 from plots.markdown import render_markdown
 
+BUILD = Path(os.environ.get("PRL_BUILD_DIR", compare.ROOT / "build"))
 CORES = CoreDistance(Look)
 
 
@@ -112,6 +116,37 @@ def test_a_seed_that_never_gets_there_counts_with_its_whole_run() -> None:
     assert "ours 2/2 reached, Stable-Baselines3 1/2 reached" in seconds.remark
 
 
+@pytest.mark.parametrize("environment", FAST)
+def test_peers_are_given_the_settings_that_ours_trains_with(environment: str, tmp_path: Path) -> None:
+    record = tmp_path / "record.json"
+    options = ["--env", environment, *own_options(environment, seed=1).split(), "--record", record]
+    subprocess.run([BUILD / "prl", "train", *options], check=True, capture_output=True)
+    configuration = json.loads(record.read_text())["configuration"]
+    ours = configuration | configuration["hyperparameters"]
+    taken_for_granted = {"activation": "relu", "trunk": "separate", "anneal_learning_rate": True, "clip_value": False,
+                         "entropy_coefficient": 0.0, "normalise_advantages": True}  # fmt: skip
+    given = json.loads(json.dumps(asdict(FAST[environment]))) | taken_for_granted
+    assert given == {name: ours[name] for name in given}
+
+
+@pytest.mark.parametrize("group, published", [(CARTPOLE, [False, True]), (PENDULUM, [False])])
+def test_a_peer_has_our_settings_and_its_own_if_any(group: Reaching, published: list[bool], tmp_path: Path) -> None:
+    _, *theirs = group.entrants(setting(tmp_path), "CleanRL", 0)
+    assert ["--published" in one.row.command for one in theirs] == published
+    assert [one.variant == "published" for one in theirs] == published
+
+
+def test_settings_of_a_peer_are_judged_apart() -> None:
+    taken = [
+        Taken("Pendulum-v1", OURS, "fast", [], [curve(-900, -150, seconds=1.0)] * 2),
+        Taken("Pendulum-v1", "RLlib", "fast", [], [curve(-900, -150, seconds=3.0)] * 2),
+        Taken("Pendulum-v1", "RLlib", "published", [], [curve(-150, seconds=20.0)] * 2),
+    ]
+    lines = PENDULUM.judge(taken, "RLlib")
+    assert [ratio(line) for line in lines] == pytest.approx([3.0, 1.0, 10.0, 0.5])
+    assert [line.remark.partition(":")[0] for line in lines] == ["fast", "fast", "published", "published"]
+
+
 def test_a_failed_peer_and_one_without_such_a_run_have_rows_that_say_why(tmp_path: Path) -> None:
     own = Taken("CartPole-v1", OURS, "tuned", [], [curve(500, seconds=1.0)])
     taken = [own, Taken("CartPole-v1", "RLlib", "tuned", [], [], "no such module")]
@@ -127,10 +162,10 @@ def test_a_failed_peer_and_one_without_such_a_run_have_rows_that_say_why(tmp_pat
     (tmp_path / "cartpole.rllib.json").write_text(json.dumps(document))
     measured = groups.read_measured("cartpole", tmp_path)
     remarks = {line.peer: line.remark for line in measured.lines}
-    assert remarks["RLlib"] == "no such module"
+    assert remarks["RLlib"] == "tuned: no such module"
     assert remarks["CleanRL"] == "not run"
-    assert "publishes no settings" in remarks["TorchRL"]
     assert set(remarks) == set(PEERS) - {"EnvPool", "Gymnasium"}  # which have environments alone
+    assert "Gymnasium's" in find(list(groups.read_measured("stepping", tmp_path).lines), "", "CleanRL").remark
 
 
 def program(side: str, code: str) -> Entrant:
