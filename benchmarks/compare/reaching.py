@@ -63,9 +63,10 @@ class Reaching:
     def entrants(self, setting: Setting, peer: str, index: int) -> list[Entrant]:
         seed = index + 1
         theirs = f"reach --environment {self.environment} --seed {seed}"
+        given = "adjusted" if (peer, self.environment) in ADJUSTED else "fast"
         made = [
             training_entrant(setting, self.environment, "fast", own_options(self.environment, seed)),
-            peer_entrant(setting, self.environment, peer, "adjusted" if (peer, self.environment) in ADJUSTED else "fast", theirs),
+            peer_entrant(setting, self.environment, peer, given, theirs),
         ]
         if peer in PUBLISHED[self.environment]:
             made.append(peer_entrant(setting, self.environment, peer, "published", f"{theirs} --published"))

@@ -129,11 +129,11 @@ def test_peers_are_given_the_settings_that_ours_trains_with(environment: str, tm
     assert given == {name: ours[name] for name in given}
 
 
-@pytest.mark.parametrize("group, published", [(CARTPOLE, [False, True]), (PENDULUM, [False])])
-def test_a_peer_has_our_settings_and_its_own_if_any(group: Reaching, published: list[bool], tmp_path: Path) -> None:
+@pytest.mark.parametrize("group, variants", [(CARTPOLE, ["fast", "published"]), (PENDULUM, ["adjusted"])])
+def test_a_peer_has_our_settings_and_its_own_if_any(group: Reaching, variants: list[str], tmp_path: Path) -> None:
     _, *theirs = group.entrants(setting(tmp_path), "CleanRL", 0)
-    assert ["--published" in one.row.command for one in theirs] == published
-    assert [one.variant == "published" for one in theirs] == published
+    assert [one.variant for one in theirs] == variants
+    assert ["--published" in one.row.command for one in theirs] == [variant == "published" for variant in variants]
 
 
 def test_settings_of_a_peer_are_judged_apart() -> None:
