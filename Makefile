@@ -11,6 +11,7 @@
 ## make install [PREFIX=/usr/local]             install the runner
 ## make prerequisites                           only the set-up that the others do first (see below)
 ## make peers                                   the libraries that make compare runs, in .venv-peers
+## make lint                                    ruff, mypy, clang-format and clang-tidy on files added since the first release
 ## make format, make check, make tidy           rewrite the code's layout; check it and the layers; clang-tidy
 ## make clean, make distclean                   remove the builds; remove the Python environments too
 ##
@@ -25,7 +26,7 @@ MAKEFLAGS += --no-builtin-rules --no-print-directory
 .SUFFIXES:
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
-.PHONY: help reproduce test plots bench limits bench-targets modes compare regress build install prerequisites peers format check tidy clean distclean FORCE
+.PHONY: help reproduce test plots bench limits bench-targets modes compare regress build install prerequisites peers format check lint tidy clean distclean FORCE
 
 PROFILE ?= default
 PRESET ?= release
@@ -127,6 +128,10 @@ $(packages): tools/system_packages.sh
 	  "LibTorch (about 200 MB to download for the build without CUDA, 2.5 GB with)"
 	@touch $@
 
+.venv/requirements-lint.stamp: requirements-lint.txt tools/python_environment.sh | .venv/requirements.stamp
+	@tools/python_environment.sh .venv $< $(setup_log) "the linters"
+	@touch $@
+
 # One at a time, as they share an environment; what went wrong is kept for the peer's row in `make compare`.
 peer_environment := .venv-peers
 peer_settings :=
@@ -172,6 +177,10 @@ check:
 	@$(sources) | xargs -r $(CLANG_FORMAT) --dry-run --Werror
 	@! command -v shellcheck >/dev/null || shellcheck tools/*.sh experiments/*.sh .ci/run
 	@python3 tests/check_include_layers.py .
+
+lint: $(build_dir)/configured.stamp .venv/requirements-lint.stamp
+	@ninja -C $(build_dir) prl_build_info_file >/dev/null
+	@$(python) tools/lint.py --build $(build_dir)
 
 tidy: build
 	@run-clang-tidy -quiet -p $(build_dir)

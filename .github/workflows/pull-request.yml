@@ -41,6 +41,9 @@ jobs:
       - name: Test
         run: make test
 
+      - name: Lint
+        run: make lint
+
       - name: Reproduce the smoke profile
         run: make reproduce PROFILE=smoke
 

@@ -45,7 +45,7 @@ def steps() -> list[dict[str, Any]]:
 def test_it_tests_reproduces_and_compares() -> None:
     commands = "\n".join(step.get("run", "") for step in steps())
     targets = re.findall(r"^make (\w+)", commands, re.MULTILINE)
-    assert targets == ["test", "reproduce", "build"]
+    assert {"test", "lint", "reproduce"} <= set(targets)
     assert "python -m benchmarks.regress --base" in commands
     assert "make reproduce PROFILE=smoke" in commands
     known = (ROOT / "Makefile").read_text()

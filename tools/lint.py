@@ -1,0 +1,96 @@
+"""Lints the files that were added after the first release: `make lint`.
+
+ruff, clang-format and clang-tidy check all of them, and mypy those that are not tests. Files of that release are
+exempt, also after a move.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+RELEASE = "f21396c9"
+ROOT = Path(__file__).resolve().parent.parent
+# Clang cannot read GCC's precompiled headers or its tuning parameters.
+GCC_ONLY = re.compile(r' (-include ("[^"]*|\S*)cmake_pch\.hxx"?|-Winvalid-pch|--param=\S+)')
+
+
+def git(root: Path, command: str, *words: str) -> list[str]:
+    output = subprocess.run(["git", command, "-z", *words], cwd=root, capture_output=True, text=True, check=True).stdout
+    return [word.strip("\n") for word in output.split("\0") if word.strip("\n")]
+
+
+def new_files(root: Path, release: str) -> list[str]:
+    """Moves are followed commit by commit, so a file stays exempt however much it changes after its move."""
+    exempt = set(git(root, "ls-tree", "-r", "--name-only", release))
+    moves = ("--find-renames", "-l0", "--name-status", "--diff-filter=R")
+    words = git(root, "log", "--reverse", "--topo-order", "--format=", *moves, f"{release}..HEAD")
+    words += git(root, "diff", *moves, "HEAD")
+    for old, new in zip(words[1::3], words[2::3], strict=True):
+        if old in exempt:
+            exempt.remove(old)
+            exempt.add(new)
+    present = git(root, "ls-files", "--cached", "--others", "--exclude-standard")
+    return sorted(name for name in present if name not in exempt and (root / name).is_file())
+
+
+def tidy_commands(files: Sequence[str], database: Path) -> list[list[str]]:
+    """A header is checked with the new sources that include it, or else by itself."""
+    headers = [name for name in files if name.endswith(".hpp")]
+    sources = [name for name in files if name.endswith(".cpp")]
+    text = "".join((ROOT / name).read_text(encoding="utf-8") for name in sources + headers)
+    units = sources + [name for name in headers if f'#include "{name}"' not in text]
+    only_new = f"--header-filter=/({'|'.join(map(re.escape, headers)) or '/'})$"
+    options = ["--quiet", "--warnings-as-errors=*", only_new, "-p", str(database)]
+    return [["clang-tidy", *options, unit] for unit in units]
+
+
+def commands_for(files: Sequence[str], database: Path) -> list[list[str]]:
+    python = [name for name in files if name.endswith(".py")]
+    checks = [
+        ("ruff check", python),
+        ("ruff format --check", python),
+        ("mypy --strict", [name for name in python if "tests" not in Path(name).parts]),
+        ("clang-format --dry-run --Werror", [name for name in files if name.endswith((".cpp", ".hpp", ".cu", ".cuh"))]),
+    ]
+    return [[*tool.split(), *names] for tool, names in checks if names] + tidy_commands(files, database)
+
+
+def passes(command: Sequence[str]) -> bool:
+    program = Path(sys.executable).with_name(command[0])
+    result = subprocess.run([str(program), *command[1:]], cwd=ROOT, capture_output=True, text=True, check=False)
+    if result.returncode != 0:
+        print(f"lint: {command[0]} failed\n{result.stdout}{result.stderr}", flush=True)
+    return result.returncode == 0
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--build", type=Path, default=ROOT / "build", help="a configured build (default: build)")
+    parser.add_argument("files", nargs="*", help="default: all new files")
+    arguments = parser.parse_args()
+    try:
+        files = arguments.files or new_files(ROOT, RELEASE)
+        units = json.loads((arguments.build / "compile_commands.json").read_text(encoding="utf-8"))
+    except subprocess.CalledProcessError as error:
+        parser.exit(2, f"lint: the history back to {RELEASE} is needed (git fetch --unshallow): {error.stderr}")
+    except OSError as error:
+        parser.exit(2, f"lint: {error}: run make lint\n")
+    with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for_clang = [{**unit, "command": GCC_ONLY.sub("", unit["command"])} for unit in units]
+        Path(folder, "compile_commands.json").write_text(json.dumps(for_clang), encoding="utf-8")
+        results = list(pool.map(passes, commands_for(files, Path(folder))))
+    print(f"lint: {sum(results)} of {len(results)} checks passed")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
