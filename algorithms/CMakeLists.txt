@@ -16,6 +16,8 @@ add_library(prl_algorithms STATIC
   initialisation.cpp
   minibatch_plan.cpp
   network_setting.cpp
+  normalisation/normalising_learner.cpp
+  normalisation/running_moments.cpp
   optimiser.cpp
   orthogonal.cpp
   policy_rows.cpp
@@ -23,6 +25,8 @@ add_library(prl_algorithms STATIC
   ppo_loss.cpp
   ppo_presets.cpp
   ppo_setting.cpp
+  presets/cleanrl.cpp
+  presets/zoo.cpp
   replay/prioritised_replay.cpp
   replay/replay_buffer.cpp
   reinforce.cpp

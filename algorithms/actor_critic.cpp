@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "algorithms/generalised_advantage.hpp"
+#include "algorithms/returns/explained_variance.hpp"
 #include "algorithms/vtrace.hpp"
 #include "core/action_rows.hpp"
 #include "core/policy_kernel.hpp"
@@ -73,6 +74,8 @@ struct ActorCriticLearner::Shard {
   AlignedBuffer<float> d_values;
   std::unique_ptr<DifferentiableNetwork> network;
   std::unique_ptr<BehaviourColumns> behaviour;  // null where targets do not need it
+  ActorCriticTerms terms;
+  double share = 0.0;  // of the batch, that the terms are of
 };
 
 ActorCriticLearner::ActorCriticLearner(const NetworkLayout& layout, const ActorCriticSetting& setting,
@@ -188,14 +191,27 @@ void ActorCriticLearner::compute_gradient(int /*update*/, int shard_index) {
                              shard.heads.data(),   shard.values.data(),
                              shard.actions.data(), shard.advantages.data(),
                              shard.returns.data()};
-  actor_critic_loss(layout_.spec, setting_.loss, rows, parameters + layout_.log_std_offset, shard.d_heads.data(),
-                    shard.d_values.data(), d_log_std.data());
+  shard.share = shard.rows / all_rows;
+  shard.terms = actor_critic_loss(layout_.spec, setting_.loss, rows, parameters + layout_.log_std_offset,
+                                  shard.d_heads.data(), shard.d_values.data(), d_log_std.data());
   shard.network->backward(parameters, shard.d_heads.data(), shard.d_values.data(), gradient);
 }
 
 void ActorCriticLearner::apply_gradient(ParameterRange range, std::span<const float> gradient,
                                         double gradient_square_sum) {
   optimiser_.step(range, storage_.parameters, gradient, gradient_square_sum);
+}
+
+Diagnostics ActorCriticLearner::diagnostics() const {
+  ActorCriticTerms sum;
+  double share = 0.0;
+  ExplainedVariance explained;
+  for (const auto& shard : shards_) {
+    sum += shard->terms;
+    share += shard->share;
+    explained.add(shard->returns.data(), shard->values.data(), shard->rows);
+  }
+  return sum.means(share, explained.value());
 }
 
 }  // namespace prl

@@ -44,6 +44,7 @@ class ActorCriticLearner final : public Learner {
   void finish_round() override { optimiser_.finish_round(); }
   void pass_to_round(long finished) override { optimiser_.pass_to_round(finished); }
   void add_state(RunState& state) override { optimiser_.add_state(state); }
+  Diagnostics diagnostics() const override;
 
  private:
   struct Shard;

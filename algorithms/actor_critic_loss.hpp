@@ -8,6 +8,7 @@
 // 1/2 of the value error is left to c_v. Deviation: none.
 #pragma once
 
+#include "core/diagnostics.hpp"
 #include "core/network_layout.hpp"
 
 namespace prl {
@@ -39,6 +40,15 @@ struct ActorCriticTerms {
     value += other.value;
     entropy += other.entropy;
     return *this;
+  }
+
+  // As means over rows, where these terms are of rows whose weights 1 / M add up to `weight`.
+  Diagnostics means(double weight, std::optional<double> explained_variance) const {
+    if (weight == 0.0) return {};
+    return {.policy_loss = policy / weight,
+            .value_loss = value / weight,
+            .entropy = entropy / weight,
+            .explained_variance = explained_variance};
   }
 };
 

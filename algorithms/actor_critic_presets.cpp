@@ -5,7 +5,7 @@ namespace {
 
 // Of either rule: `Setting` holds ActorCriticSetting as `learner`.
 template <typename Setting>
-RulePreset tuned_preset() {
+RulePreset tuned_preset(std::string_view environment) {
   RulePreset preset;
   preset.name = "tuned";
   preset.description = "settings tuned for CartPole-v1: two separate 64x64 networks, Adam, lambda 0.95";
@@ -19,6 +19,7 @@ RulePreset tuned_preset() {
   setting.learner.loss.entropy_coefficient = 0.01F;
   setting.targets.lambda = 0.95F;
   preset.setting = setting;
+  if (environment != "CartPole-v1") preset.caveat = kNotTuned;
   return preset;
 }
 
@@ -39,12 +40,12 @@ RulePreset paper_preset() {
 
 }  // namespace
 
-std::vector<RulePreset> a2c_presets(std::string_view /*environment*/) {
-  return {tuned_preset<A2cSetting>(), paper_preset<A2cSetting>()};
+std::vector<RulePreset> a2c_presets(std::string_view environment) {
+  return {tuned_preset<A2cSetting>(environment), paper_preset<A2cSetting>()};
 }
 
-std::vector<RulePreset> vtrace_presets(std::string_view /*environment*/) {
-  return {tuned_preset<VtraceSetting>(), paper_preset<VtraceSetting>()};
+std::vector<RulePreset> vtrace_presets(std::string_view environment) {
+  return {tuned_preset<VtraceSetting>(environment), paper_preset<VtraceSetting>()};
 }
 
 }  // namespace prl

@@ -93,6 +93,8 @@ struct DqnLearner::Shard {
   AlignedBuffer<float> errors;
   PolicyKernel kernel;
   std::unique_ptr<DifferentiableNetwork> network;
+  double loss = 0.0;     // of this round's updates
+  double batches = 0.0;  // that the loss is of; a shard has a share of each
 };
 
 DqnLearner::DqnLearner(const NetworkLayout& layout, const DqnSetting& setting, const LearnerPlan& plan,
@@ -120,7 +122,11 @@ void DqnLearner::ingest(const SegmentView& segment) {
   }
   if (steps_taken_ == 0) refresh_target();
   joint_ = {};
+  for (int i = 0; i < segment.count(); ++i) {
+    if (segment.restarted(i)) lose_steps(segment.first() + i, 1);
+  }
   for (const auto& shard : shards_) {
+    shard->loss = shard->batches = 0.0;
     joint_[kAdded] += take_steps(segment, *shard);
     joint_[kHeld] += shard->replay.size();
     if (shard->replay.size() >= shard->rows) joint_[kReadyShards] += 1.0;
@@ -249,8 +255,9 @@ void DqnLearner::compute_gradient(int /*update*/, int local_shard) {
                       shard.batch.actions.data(),
                       shard.targets.data(),
                       shard.priorities ? shard.weights.data() : nullptr};
-  dqn_loss(layout_.spec, setting_.loss, batch, shard.derivatives.heads.data(), shard.derivatives.values.data(),
-           shard.errors.data());
+  shard.batches += static_cast<double>(shard.rows) / setting_.batch;
+  shard.loss += dqn_loss(layout_.spec, setting_.loss, batch, shard.derivatives.heads.data(),
+                         shard.derivatives.values.data(), shard.errors.data());
   shard.network->backward(parameters, shard.derivatives.heads.data(), shard.derivatives.values.data(),
                           gradient(local_shard));
 }
@@ -282,6 +289,16 @@ void DqnLearner::finish_round() {
   counts_.added += static_cast<long>(joint_[kAdded]);
   counts_.sampled = static_cast<long>(adam_.updates()) * setting_.batch;
   counts_.size = static_cast<long>(joint_[kHeld]);
+}
+
+Diagnostics DqnLearner::diagnostics() const {
+  double loss = 0.0;
+  double batches = 0.0;
+  for (const auto& shard : shards_) {
+    loss += shard->loss;
+    batches += shard->batches;
+  }
+  return batches > 0.0 ? Diagnostics{.value_loss = loss / batches} : Diagnostics{};
 }
 
 void DqnLearner::add_state(RunState& state) {

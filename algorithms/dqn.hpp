@@ -66,6 +66,7 @@ class DqnLearner final : public Learner {
   void pass_to_round(long finished) override { round_ = finished; }
   void take_agreed() override;
   std::optional<ReplayCounts> replay_counts() const override { return counts_; }
+  Diagnostics diagnostics() const override;
   // Of every local shard its replay, priorities, and the steps that are held back.
   void add_state(RunState& state) override;
 

@@ -14,7 +14,7 @@ RulePreset preset_with(std::string_view name, std::string_view description, std:
   return preset;
 }
 
-RulePreset tuned_preset() {
+RulePreset tuned_preset(std::string_view environment) {
   RulePreset preset = preset_with("tuned", "settings tuned for CartPole-v1", {128, 128});
   DqnSetting setting;
   setting.loss.loss = TdLoss::kSquared;
@@ -23,6 +23,7 @@ RulePreset tuned_preset() {
   setting.exploration.epsilon_end = 0.02F;
   setting.exploration.decay_steps = 5000;
   preset.setting = setting;
+  if (environment != "CartPole-v1") preset.caveat = kNotTuned;
   return preset;
 }
 
@@ -75,8 +76,8 @@ RulePreset repaired_document_preset() {
 
 }  // namespace
 
-std::vector<RulePreset> dqn_presets(std::string_view /*environment*/) {
-  return {tuned_preset(), apex_preset(), document_preset(), repaired_document_preset()};
+std::vector<RulePreset> dqn_presets(std::string_view environment) {
+  return {tuned_preset(environment), apex_preset(), document_preset(), repaired_document_preset()};
 }
 
 }  // namespace prl

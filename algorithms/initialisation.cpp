@@ -32,6 +32,10 @@ void initialise_parameters(const NetworkLayout& layout, std::uint64_t seed, std:
   initialise_layer(layout.value_head, 1.0F, seed, index++, parameters);
   std::fill_n(parameters.begin() + static_cast<std::ptrdiff_t>(layout.log_std_offset), layout.log_std_count,
               layout.spec.initial_log_std);
+  // No samples yet, means of 0 and variances of 1.
+  std::fill(parameters.data() + layout.log_std_offset + layout.log_std_count,
+            parameters.data() + layout.parameter_count, 0.0F);
+  std::fill_n(parameters.data() + layout.parameter_count - layout.buffers.features, layout.buffers.features, 1.0F);
 }
 
 }  // namespace prl

@@ -16,6 +16,8 @@ std::span<const float> PolicyRows::backward(const float* d_log_probs, float d_en
                                             float* d_log_std) {
   if (spec_.action_kind == ActionKind::kContinuous) {
     gaussian_backward(d_log_probs, d_entropy, d_heads, d_log_std);
+  } else if (spec_.action_kind == ActionKind::kMultiDiscrete) {
+    multi_categorical_backward(d_log_probs, d_entropy, d_heads);
   } else {
     categorical_backward(d_log_probs, d_entropy, d_heads);
   }
@@ -60,6 +62,20 @@ void PolicyRows::categorical_backward(const float* d_log_probs, float d_entropy,
       const float log_prob = heads_[r * size + k] - normalisers[n];
       const bool chosen = static_cast<int>(actions_[r]) == k;
       d_heads[r * size + k] = categorical_derivative(log_prob, chosen, d_log_probs[r], d_entropy, entropies_[n]);
+    }
+  }
+}
+
+void PolicyRows::multi_categorical_backward(const float* d_log_probs, float d_entropy, float* d_heads) {
+  const float* logits = heads_;
+  const float* action = actions_;
+  entropies_.fill(0.0F);
+  for (std::size_t r = 0; r < static_cast<std::size_t>(rows_); ++r) {
+    for (const int count : spec_.action_counts) {
+      entropies_[r] +=
+          prl::categorical_backward(logits, count, static_cast<int>(*action++), d_log_probs[r], d_entropy, d_heads);
+      logits += count;
+      d_heads += count;
     }
   }
 }

@@ -31,6 +31,7 @@ class PolicyRows {
  private:
   void gaussian_backward(const float* d_log_probs, float d_entropy, float* d_heads, float* d_log_std);
   void categorical_backward(const float* d_log_probs, float d_entropy, float* d_heads);
+  void multi_categorical_backward(const float* d_log_probs, float d_entropy, float* d_heads);
 
   const NetworkSpec& spec_;
   const float* log_std_;

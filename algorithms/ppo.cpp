@@ -5,6 +5,7 @@
 
 #include "algorithms/generalised_advantage.hpp"
 #include "algorithms/gradient_step.hpp"
+#include "algorithms/returns/explained_variance.hpp"
 
 namespace prl {
 namespace {
@@ -36,6 +37,7 @@ struct alignas(kCacheLineBytes) PpoLearner::Part {
 
   SampleColumns batch;
   PpoLossTerms terms;
+  double minibatches = 0.0;  // that the terms are of; a shard has a share of each
 };
 
 struct PpoLearner::Shard {
@@ -95,7 +97,10 @@ void PpoLearner::ingest(const SegmentView& segment) {
     const int count = take_samples(segment, *shard);
     shard->order.resize(static_cast<std::size_t>(count) * static_cast<std::size_t>(setting_.epochs));
     plan_.shuffle(seed_, static_cast<std::uint64_t>(round_), shard->index, shard->order);
-    for (const auto& part : shard->parts) part->terms = {};
+    for (const auto& part : shard->parts) {
+      part->terms = {};
+      part->minibatches = 0.0;
+    }
     if (!statistics_.empty()) add_statistics(*shard);
   }
 }
@@ -218,14 +223,15 @@ void PpoLearner::compute_gradient_part(int update, int local_shard, int part_ind
                       part.batch.values.data(),
                       part.batch.advantages.data(),
                       part.batch.returns.data()};
+  part.minibatches += static_cast<double>(batch.rows) / batch.total_rows;
   if (has_policy(part_index)) {
     normalise(part, update, row_count);
     const std::span<float> d_log_std = gradient.subspan(layout_.log_std_offset, layout_.log_std_count);
     std::fill(d_log_std.begin(), d_log_std.end(), 0.0F);
-    part.terms += ppo_policy_loss(layout_.spec, setting_.loss, batch, parameters + layout_.log_std_offset,
+    part.terms += ppo_policy_loss(layout_.spec, loss_setting(), batch, parameters + layout_.log_std_offset,
                                   shard.d_heads.data(), d_log_std.data());
   }
-  if (has_value(part_index)) part.terms += ppo_value_loss(setting_.loss, batch, shard.d_values.data());
+  if (has_value(part_index)) part.terms += ppo_value_loss(loss_setting(), batch, shard.d_values.data());
   shard.network->backward_part(part_index, parameters, shard.d_heads.data(), shard.d_values.data(), gradient);
 }
 
@@ -243,6 +249,12 @@ float PpoLearner::learning_rate() const {
   return annealed_learning_rate(setting_.learning_rate, round_, total_rounds_);
 }
 
+PpoLossSetting PpoLearner::loss_setting() const {
+  PpoLossSetting loss = setting_.loss;
+  if (setting_.anneal_clip) loss.clip = annealed_learning_rate(loss.clip, round_, total_rounds_);
+  return loss;
+}
+
 void PpoLearner::add_state(RunState& state) {
   rounds_.add_state(state);
   state.add_value("round", round_);
@@ -255,6 +267,24 @@ PpoLossTerms PpoLearner::loss_terms() const {
     for (const auto& part : shard->parts) sum += part->terms;
   }
   return sum;
+}
+
+Diagnostics PpoLearner::diagnostics() const {
+  double minibatches = 0.0;
+  ExplainedVariance explained;
+  for (const auto& shard : shards_) {
+    minibatches += shard->parts.front()->minibatches;
+    explained.add(shard->samples.returns.data(), shard->samples.values.data(),
+                  static_cast<int>(shard->order.size()) / setting_.epochs);
+  }
+  if (minibatches == 0.0) return {};
+  const PpoLossTerms sum = loss_terms();
+  return {.policy_loss = sum.policy / minibatches,
+          .value_loss = sum.value / minibatches,
+          .entropy = sum.entropy / minibatches,
+          .approximate_kl = sum.approximate_kl / minibatches,
+          .clip_fraction = sum.clip_fraction / minibatches,
+          .explained_variance = explained.value()};
 }
 
 }  // namespace prl

@@ -47,6 +47,7 @@ class PpoLearner final : public Learner {
   void finish_round() override;
   void pass_to_round(long finished) override;
   void add_state(RunState& state) override;
+  Diagnostics diagnostics() const override;
 
   // Loss terms added up over the updates of the round so far, over local shards.
   PpoLossTerms loss_terms() const;
@@ -64,6 +65,7 @@ class PpoLearner final : public Learner {
   void gather_rows(const Shard& shard, std::span<const int> rows, int part, Part& to) const;
   void normalise(Part& batch, int update, int rows) const;
   float learning_rate() const;
+  PpoLossSetting loss_setting() const;
   // Of all holders of shards together.
   int total_rows(int update) const;
 

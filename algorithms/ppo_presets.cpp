@@ -37,6 +37,7 @@ RulePreset tuned_preset(std::string_view environment) {
     setting.minibatch = 128;
   } else {
     setting.minibatch = 256;
+    if (environment != "CartPole-v1") preset.caveat = kNotTuned;
   }
   preset.setting = setting;
   return preset;

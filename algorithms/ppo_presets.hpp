@@ -11,6 +11,7 @@
 //          Baselines3 Zoo has it, and minibatch 128. Chosen by small sweeps over gamma, lambda, minibatch and initial
 //          standard deviation with other seeds than the reports'. The two MountainCars are not solved: PPO without
 //          normalised observations, state-dependent exploration or shaped rewards hardly ever meets the goal there.
+//          algorithms/presets/ has published settings that normalise.
 //   fast   a good policy in the fewest seconds: two separate 64x64 relu networks, rounds of 4096 steps, 2 epochs of
 //          minibatches of 256, lr 4e-3 annealed to 0. Found by a search on Pendulum-v1 and CartPole-v1.
 #pragma once

@@ -19,6 +19,7 @@ std::vector<SettingField> fields_of(PpoSetting& s) {
           number_field("gamma", s.gamma, 0.0, 1.0, "discount"),
           number_field("gae_lambda", s.gae_lambda, 0.0, 1.0, "lambda of generalised advantage estimation"),
           number_field("clip", s.loss.clip, 0.0, 10.0, "PPO's clip range"),
+          truth_field("anneal_clip", s.anneal_clip, "decrease the clip range linearly to 0 over the run"),
           truth_field("clip_value", s.loss.clip_value, "clip the value function's change too"),
           count_field("epochs", s.epochs, "passes over a round's samples"),
           count_field("minibatch", s.minibatch, "samples a gradient step, all shards together"),

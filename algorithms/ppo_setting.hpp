@@ -22,6 +22,7 @@ struct PpoSetting {
   bool normalise_advantages = true;
   AdamSetting adam;
   Backpropagation backpropagation = Backpropagation::kFlat;
+  bool anneal_clip = false;  // like the learning rate
 };
 
 std::vector<SettingField> fields_of(PpoSetting& setting);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "algorithms/discounted_returns.hpp"
+#include "algorithms/returns/explained_variance.hpp"
 
 namespace prl {
 namespace {
@@ -44,6 +45,7 @@ struct ReinforceLearner::Shard {
   AlignedBuffer<float> d_values;
   AlignedBuffer<float> chunk;  // one chunk's gradient
   std::unique_ptr<DifferentiableNetwork> network;
+  ActorCriticTerms terms;
 };
 
 ReinforceLearner::ReinforceLearner(const NetworkLayout& layout, const ReinforceSetting& setting,
@@ -123,6 +125,7 @@ void ReinforceLearner::compute_gradient(int /*update*/, int shard_index) {
   Shard& shard = *shards_[static_cast<std::size_t>(shard_index)];
   const std::span<float> gradient = storage_.gradients[static_cast<std::size_t>(shard_index)];
   std::fill(gradient.begin(), gradient.end(), 0.0F);
+  shard.terms = {};
   for (int begin = 0; begin < shard.rows; begin += kChunkRows) {
     chunk_gradient(shard, begin, std::min(kChunkRows, shard.rows - begin), shard.chunk.span());
     for (std::size_t p = 0; p < gradient.size(); ++p) gradient[p] += shard.chunk[p];
@@ -142,14 +145,30 @@ void ReinforceLearner::chunk_gradient(Shard& shard, int begin, int rows, std::sp
                               shard.actions.data() + area(begin, layout_.spec.action_size()),
                               scaled_advantages(shard, begin, rows).data(),
                               shard.returns.data() + begin};
-  actor_critic_loss(layout_.spec, setting_.loss, batch, parameters + layout_.log_std_offset, shard.d_heads.data(),
-                    shard.d_values.data(), d_log_std.data());
+  shard.terms += actor_critic_loss(layout_.spec, setting_.loss, batch, parameters + layout_.log_std_offset,
+                                   shard.d_heads.data(), shard.d_values.data(), d_log_std.data());
   shard.network->backward(parameters, shard.d_heads.data(), shard.d_values.data(), gradient);
 }
 
 void ReinforceLearner::apply_gradient(ParameterRange range, std::span<const float> gradient,
                                       double gradient_square_sum) {
   optimiser_.step(range, storage_.parameters, gradient, gradient_square_sum);
+}
+
+Diagnostics ReinforceLearner::diagnostics() const {
+  ActorCriticTerms sum;
+  double rows = 0.0;
+  ExplainedVariance explained;
+  for (const auto& shard : shards_) {
+    sum += shard->terms;
+    rows += shard->rows;
+    for (std::size_t r = 0; setting_.baseline && r < static_cast<std::size_t>(shard->rows); ++r) {
+      explained.add(shard->returns[r], shard->returns[r] - shard->advantages[r]);
+    }
+  }
+  Diagnostics means = sum.means(rows / setting_.episodes, explained.value());
+  if (!setting_.baseline) means.value_loss.reset();
+  return means;
 }
 
 }  // namespace prl

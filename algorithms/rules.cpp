@@ -8,8 +8,11 @@
 #include "algorithms/actor_critic_presets.hpp"
 #include "algorithms/dqn.hpp"
 #include "algorithms/dqn_presets.hpp"
+#include "algorithms/normalisation/normalising_learner.hpp"
 #include "algorithms/ppo.hpp"
 #include "algorithms/ppo_presets.hpp"
+#include "algorithms/presets/cleanrl.hpp"
+#include "algorithms/presets/zoo.hpp"
 #include "algorithms/reinforce.hpp"
 #include "algorithms/reinforce_presets.hpp"
 
@@ -61,6 +64,13 @@ void check(const Rule& setting, int steps_per_round, int /*environments*/, int s
 
 void check(const DqnSetting& setting, int /*steps_per_round*/, int environments, int shards) {
   check_round(setting, environments, shards);
+}
+
+float discount_of(RuleSetting setting) {
+  for (const SettingField& field : fields_of(setting)) {
+    if (field.name == "gamma") return *std::get<float*>(field.value);
+  }
+  return 1.0F;
 }
 
 std::unique_ptr<Learner> make(const PpoSetting& setting, const NetworkLayout& layout, const LearnerPlan& plan,
@@ -124,6 +134,7 @@ RuleSetting rule_of_part(RuleSetting setting, int workers) {
 
 std::string_view why_not(std::string_view rule, ActionKind actions) {
   if (actions == ActionKind::kDiscrete || !std::holds_alternative<DqnSetting>(default_setting(rule))) return "";
+  if (actions == ActionKind::kMultiDiscrete) return "it needs Discrete actions, and these are MultiDiscrete";
   return "its greatest action value is looked for among discrete actions";
 }
 
@@ -138,9 +149,15 @@ std::vector<SettingField> fields_of(RuleSetting& setting) {
   return std::visit([](auto& rule) { return fields_of(rule); }, setting);
 }
 
-std::vector<RulePreset> presets_of(std::string_view rule, std::string_view environment) {
-  return std::visit([environment](const auto& alternative) { return presets_of_alternative(alternative, environment); },
-                    default_setting(rule));
+std::vector<RulePreset> presets_of(std::string_view rule, std::string_view environment, ActionKind actions) {
+  if (environment.starts_with("gym:")) environment.remove_prefix(4);
+  const RuleSetting defaults = default_setting(rule);
+  std::vector<RulePreset> presets = std::visit(
+      [environment](const auto& alternative) { return presets_of_alternative(alternative, environment); }, defaults);
+  for (const auto& published : {cleanrl_preset(defaults, actions), zoo_preset(defaults, environment)}) {
+    if (published) presets.push_back(*published);
+  }
+  return presets;
 }
 
 void check_round(const RuleSetting& setting, int steps_per_round, int environments, int shards) {
@@ -155,7 +172,10 @@ int gradient_parts_of(const RuleSetting& setting, const NetworkSpec& network) {
 
 std::unique_ptr<Learner> make_learner(const RuleSetting& setting, const NetworkLayout& layout, const LearnerPlan& plan,
                                       LearnerStorage storage) {
-  return std::visit([&](const auto& rule) { return make(rule, layout, plan, std::move(storage)); }, setting);
+  const SharedParameters* const shared = storage.shared;
+  auto learner = std::visit([&](const auto& rule) { return make(rule, layout, plan, std::move(storage)); }, setting);
+  if (layout.buffers.size() == 0) return learner;
+  return with_normalisation(std::move(learner), layout, plan, discount_of(setting), shared);
 }
 
 }  // namespace prl

@@ -34,8 +34,12 @@ struct RulePreset {
   std::string_view description;
   NetworkSpec network;  // hidden layers, trunk, activation, initial log std; sizes come from the environment
   RuleSetting setting;
-  int steps_per_round = 2048;  // of rules whose rounds are a fixed number of steps
+  int steps_per_round = 2048;    // of rules whose rounds are a fixed number of steps
+  int environments = 0;          // 0: the run's default
+  std::string_view caveat = {};  // what a user who chose it for this environment should know
 };
+
+inline constexpr std::string_view kNotTuned = "it has no settings for this environment and uses those of CartPole-v1";
 
 // As --algorithm takes them, in the order in which they are listed.
 std::vector<std::string_view> rule_names();
@@ -61,7 +65,8 @@ RuleSetting rule_of_part(RuleSetting setting, int workers);
 std::string_view why_not(std::string_view rule, ActionKind actions);
 
 // The presets of a rule for an environment, the default first.
-std::vector<RulePreset> presets_of(std::string_view rule, std::string_view environment);
+std::vector<RulePreset> presets_of(std::string_view rule, std::string_view environment,
+                                   ActionKind actions = ActionKind::kDiscrete);
 
 // Throws std::invalid_argument with one line unless rounds of that size can be learned from with that many shards.
 void check_round(const RuleSetting& setting, int steps_per_round, int environments, int shards);

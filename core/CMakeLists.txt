@@ -1,6 +1,7 @@
 add_library(prl_core STATIC
   action_rows.cpp
   episode_recorder.cpp
+  installed_file.cpp
   learner.cpp
   matrix_product.cpp
   network_layout.cpp

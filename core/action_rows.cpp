@@ -4,6 +4,7 @@
 
 #include "core/action_distribution.hpp"
 #include "core/loop_hints.hpp"
+#include "core/multi_categorical.hpp"
 #include "core/random_blocks.hpp"
 
 namespace prl {
@@ -17,6 +18,8 @@ constexpr int kWordsOfNormal = 2;
 std::span<const float> ActionRows::log_probs(const float* heads, const float* actions, int rows) {
   if (spec_.action_kind == ActionKind::kContinuous) {
     gaussian_log_probs(heads, actions, rows);
+  } else if (spec_.action_kind == ActionKind::kMultiDiscrete) {
+    multi_categorical_log_probs(heads, actions, rows);
   } else {
     normalise(heads, rows);
     categorical_log_probs(heads, actions, rows);
@@ -37,6 +40,13 @@ void ActionRows::sample(const float* heads, std::uint64_t seed, std::uint64_t st
     if (gaussian) {
       sample_gaussians(group, count, seed, step, numbers.data(), chosen);
       gaussian_log_probs(group, chosen, count);
+    } else if (spec_.action_kind == ActionKind::kMultiDiscrete) {
+      for (int r = 0; r < count; ++r) {
+        Rng rng(seed, RandomPurpose::kAction, numbers[static_cast<std::size_t>(r)], step);
+        choose_multi_categorical(group + r * spec_.head_size, spec_.action_counts, &rng,
+                                 chosen + r * spec_.action_size());
+      }
+      multi_categorical_log_probs(group, chosen, count);
     } else {
       normalise(group, count);
       sample_categories(group, count, seed, step, numbers.data(), chosen);
@@ -85,6 +95,13 @@ void ActionRows::categorical_log_probs(const float* heads, const float* actions,
   for (int r = 0; r < rows; ++r) {
     const auto n = static_cast<std::size_t>(r);
     log_probs_[n] = heads[r * spec_.head_size + static_cast<int>(actions[r])] - normalisers_[n];
+  }
+}
+
+void ActionRows::multi_categorical_log_probs(const float* heads, const float* actions, int rows) {
+  for (int r = 0; r < rows; ++r) {
+    log_probs_[static_cast<std::size_t>(r)] =
+        multi_categorical_log_prob(heads + r * spec_.head_size, spec_.action_counts, actions + r * spec_.action_size());
   }
 }
 

@@ -38,6 +38,7 @@ class ActionRows {
   void normalise(const float* heads, int rows);
   // Of the actions taken, once the rows are normalised.
   void categorical_log_probs(const float* heads, const float* actions, int rows);
+  void multi_categorical_log_probs(const float* heads, const float* actions, int rows);
   // For as many rows as a register has lanes, or fewer; `environments` has kLaneCount numbers.
   void sample_gaussians(const float* heads, int rows, std::uint64_t seed, std::uint64_t step,
                         const std::uint32_t* environments, float* actions) const;

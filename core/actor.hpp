@@ -20,7 +20,8 @@ class Actor {
 
   // Advances all environments of this actor by out.layout().steps steps, or until the round is cut, with `parameters`
   // (flat, NetworkLayout) and writes every field of `out`, whose first() and count() are this actor's. Episodes go on
-  // where the last call left them. Pays the step cost. Returns false, with `out` partly written, once `stop` is set.
+  // where the last call left them. Pays the step cost. Returns false, with `out` partly written, once `stop` is set or an
+  // environment has failed.
   virtual bool collect(const float* parameters, const SegmentView& out, const std::atomic<bool>& stop) = 0;
 
   // From now on this actor has the environments of `kept` and no others, which go on from the states that are kept in its
@@ -48,7 +49,7 @@ class EnvironmentBatch {
   virtual void observe(float* observations) const = 0;
 
   // Steps every environment by `actions` [environments][action_size], resetting those that end, and pays the step
-  // cost. Returns false once `stop` is set.
+  // cost. Returns false once `stop` is set or an environment has failed; after a failure ends() are kAbsent.
   virtual bool step(const float* actions, const std::atomic<bool>& stop) = 0;
 
   // Outcomes of the last step: [environments] rewards and ends (core/episode_end.hpp); final observations are valid in

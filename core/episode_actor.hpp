@@ -16,14 +16,14 @@
 
 namespace prl {
 
-template <Environment E>
-class EpisodeActor final : public Actor {
+template <typename Source>
+class BasicEpisodeActor final : public Actor {
  public:
   // setting.episodes_each is the quota.
-  EpisodeActor(const ActorSetting& setting, int first, int count)
-      : environments_(setting.seed, static_cast<std::uint32_t>(first), count),
+  BasicEpisodeActor(const ActorSetting& setting, int first, int count, const Source& source = {})
+      : environments_(source.make(setting.seed, first, count)),
         recorder_(setting.layout, setting.seed, first, count, setting.episodes_each),
-        observations_(static_cast<std::size_t>(count) * E::kObservationSize),
+        observations_(area(count, source.observation_size())),
         cost_(setting.step_cost),
         first_step_(setting.states != nullptr ? setting.states->steps : 0) {}
 
@@ -46,12 +46,15 @@ class EpisodeActor final : public Actor {
   void start_anew(std::uint64_t step) override { first_step_ = step; }
 
  private:
-  VectorEnv<E> environments_;
+  typename Source::Environments environments_;
   EpisodeRecorder recorder_;
   AlignedBuffer<float> observations_;
   StepCost cost_;
   std::uint64_t first_step_;
   bool charge_ = true;
 };
+
+template <Environment E>
+using EpisodeActor = BasicEpisodeActor<BuiltIn<E>>;
 
 }  // namespace prl

@@ -36,6 +36,7 @@ class EpisodeReturns {
     for (int i = 0; i < segment.count(); ++i) {
       const TrajectoryView trajectory = segment.trajectory(i);
       double& sum = running_[static_cast<std::size_t>(i)];
+      if (segment.restarted(i)) sum = 0.0;
       const int steps = present_steps(trajectory.ends, segment.layout().steps);
       for (int t = 0; t < steps; ++t) {
         sum += static_cast<double>(trajectory.rewards[t]);

@@ -16,6 +16,7 @@
 #include <stdexcept>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "core/relaxed_floats.hpp"
 #include "core/run_state.hpp"
 #include "core/segment.hpp"
@@ -48,6 +49,11 @@ struct LearnerPlan {
   int cut_rows = 0;       // of each environment in a round (core/segment.hpp)
   // Whether an environment's last steps may be absent, in rounds that are cut early (core/early_cut.hpp).
   bool absent_steps = false;
+  // Of all workers, where a learner takes one worker's segment at a time as its whole batch; otherwise 0.
+  int source_environments = 0;
+  // Whether normalisation statistics go on from this learner's own and not from those in the parameters. For learners that
+  // average asynchronously, whose parameters may be a mixture with the initial ones.
+  bool own_statistics = false;
 
   // Of the environments that `shard` owns, where shards divide environments.
   int first_environment(int shard) const {
@@ -79,6 +85,10 @@ class Learner {
 
   // The flat parameters, read by actors between rounds. The pointer never changes.
   virtual std::span<float> parameters() = 0;
+
+  // Sums over the segment for normalisation statistics, to be added up over all holders of shards, in place, before ingest().
+  // Empty if there are none. A sole holder needs to call it only if it renumbers the environments for ingest().
+  virtual std::span<double> measure(const SegmentView& /*segment*/) { return {}; }
 
   // Takes the trajectories of this learner's shards. Does not keep the segment.
   virtual void ingest(const SegmentView& segment) = 0;
@@ -116,6 +126,9 @@ class Learner {
   virtual void apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) = 0;
   virtual void finish_update() = 0;
 
+  // For a learner whose gradients another applies: after their square sum is taken, puts changed buffers into gradient(0).
+  virtual void attach_buffers() {}
+
   // Called after the last update of a round, e.g. to anneal the learning rate.
   virtual void finish_round() = 0;
 
@@ -130,6 +143,9 @@ class Learner {
   // Adds what the next rounds depend on beside the parameters and the plan. Between rounds only. Throws std::logic_error
   // where that is not known: every rule that a run may have overrides it.
   virtual void add_state(RunState& /*state*/) { throw std::logic_error("this learner's state cannot be kept"); }
+
+  // Of the last round's updates, over this learner's shards.
+  virtual Diagnostics diagnostics() const { return {}; }
 
   // As of the last finished round; empty for rules without a replay.
   virtual std::optional<ReplayCounts> replay_counts() const { return std::nullopt; }

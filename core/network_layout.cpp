@@ -36,7 +36,12 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
   value_head = place_layer(spec.hidden.back(), 1, next);
   log_std_offset = next;
   log_std_count = spec.action_kind == ActionKind::kContinuous ? static_cast<std::size_t>(spec.head_size) : 0;
-  parameter_count = next + log_std_count;
+  next += log_std_count;
+  buffers.features = static_cast<std::size_t>(spec.normalise_observations ? spec.observation_size : 0) +
+                     (spec.normalise_rewards ? 1 : 0);
+  // Parameters that are shared without locks are written in pairs (core/relaxed_floats.hpp).
+  buffers.offset = buffers.features > 0 ? next + next % 2 : next;
+  parameter_count = buffers.offset + buffers.size();
 }
 
 int NetworkLayout::network_of(std::size_t parameter) const {

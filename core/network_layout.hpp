@@ -15,8 +15,9 @@ namespace prl {
 
 enum class Activation { kTanh, kRelu };
 
-// How the policy head's outputs are read: means of a diagonal Gaussian, or logits of a categorical distribution.
-enum class ActionKind { kContinuous, kDiscrete };
+// How the policy head's outputs are read: means of a diagonal Gaussian, or logits of one or several categorical
+// distributions.
+enum class ActionKind { kContinuous, kDiscrete, kMultiDiscrete };
 
 struct NetworkSpec {
   int observation_size = 0;
@@ -26,9 +27,15 @@ struct NetworkSpec {
   bool shared_trunk = true;
   Activation activation = Activation::kTanh;
   float initial_log_std = 0.0F;
+  std::vector<int> action_counts = {};  // of MultiDiscrete actions: choices in each dimension, head_size in all
+  bool normalise_observations = false;
+  bool normalise_rewards = false;
 
   // Floats that describe one action: its vector, or the index of a discrete one.
-  int action_size() const { return action_kind == ActionKind::kContinuous ? head_size : 1; }
+  int action_size() const {
+    if (action_kind == ActionKind::kMultiDiscrete) return static_cast<int>(action_counts.size());
+    return action_kind == ActionKind::kContinuous ? head_size : 1;
+  }
 };
 
 struct DenseLayer {
@@ -37,6 +44,17 @@ struct DenseLayer {
   std::size_t weight_offset = 0;  // [inputs][outputs]
   std::size_t bias_offset = 0;    // [outputs]
   std::size_t weight_count() const { return static_cast<std::size_t>(inputs) * static_cast<std::size_t>(outputs); }
+};
+
+// Normalisation statistics behind the trainable parameters: a count of samples, then the features' means, then their
+// variances. Features are the observation's values and the discounted return, as far as these are normalised.
+struct BufferLayout {
+  std::size_t offset = 0;
+  std::size_t features = 0;
+
+  std::size_t size() const { return features == 0 ? 0 : 1 + 2 * features; }
+  std::size_t means_offset() const { return offset + 1; }
+  std::size_t variances_offset() const { return offset + 1 + features; }
 };
 
 // One stack of hidden layers. A shared trunk is one stack that feeds both heads; otherwise there are two, the policy's
@@ -49,9 +67,10 @@ struct NetworkLayout {
   std::vector<std::vector<DenseLayer>> stacks;
   DenseLayer policy_head;
   DenseLayer value_head;
-  std::size_t log_std_offset = 0;  // [head_size] of a Gaussian policy
-  std::size_t log_std_count = 0;   // 0 for a categorical policy
-  std::size_t parameter_count = 0;
+  std::size_t log_std_offset = 0;   // [head_size] of a Gaussian policy
+  std::size_t log_std_count = 0;    // 0 for a categorical policy
+  std::size_t parameter_count = 0;  // buffers included
+  BufferLayout buffers;
 
   std::size_t value_stack() const { return stacks.size() - 1; }
   // The network that a parameter belongs to: 0 the policy's, 1 the value's. With a shared trunk all is one network, 0.

@@ -20,15 +20,16 @@
 namespace prl {
 
 // Returns of these episodes, in environment order. Fewer, namely none, once `stop` is set.
-template <Environment E>
-std::vector<double> evaluate_policy(const NetworkLayout& layout, const float* parameters, EpisodeRange range,
-                                    std::uint64_t seed, EvaluationAction mode, const std::atomic<bool>& stop) {
+// `environments` are those of the range, just reset.
+template <typename Environments>
+std::vector<double> play_episodes(Environments& environments, const NetworkLayout& layout, const float* parameters,
+                                  EpisodeRange range, std::uint64_t seed, EvaluationAction mode,
+                                  const std::atomic<bool>& stop) {
   const NetworkSpec& spec = layout.spec;
   const int episodes = range.count;
-  VectorEnv<E> environments(seed, range.first, episodes, RandomPurpose::kEvaluationReset);
   PolicyKernel kernel(layout, episodes);
   const auto rows = static_cast<std::size_t>(episodes);
-  AlignedBuffer<float> observations(rows * E::kObservationSize);
+  AlignedBuffer<float> observations(area(episodes, spec.observation_size));
   AlignedBuffer<float> heads(rows * static_cast<std::size_t>(spec.head_size));
   AlignedBuffer<float> values(rows);
   AlignedBuffer<float> actions(rows * static_cast<std::size_t>(spec.action_size()));
@@ -55,6 +56,13 @@ std::vector<double> evaluate_policy(const NetworkLayout& layout, const float* pa
     }
   }
   return returns;
+}
+
+template <Environment E>
+std::vector<double> evaluate_policy(const NetworkLayout& layout, const float* parameters, EpisodeRange range,
+                                    std::uint64_t seed, EvaluationAction mode, const std::atomic<bool>& stop) {
+  VectorEnv<E> environments(seed, range.first, range.count, RandomPurpose::kEvaluationReset);
+  return play_episodes(environments, layout, parameters, range, seed, mode, stop);
 }
 
 }  // namespace prl

@@ -28,7 +28,7 @@ void forward_dense(const DenseLayer& layer, const float* parameters, const float
             .c_stride = layer.outputs});
 }
 
-PolicyKernel::PolicyKernel(const NetworkLayout& layout, int max_rows) : layout_(layout) {
+PolicyKernel::PolicyKernel(const NetworkLayout& layout, int max_rows) : layout_(layout), inputs_(layout, max_rows) {
   for (auto& buffer : hidden_) buffer = AlignedBuffer<float>(area(max_rows, layout_.widest_layer()));
   head_weights_ = AlignedBuffer<float>(layout_.policy_head.weight_count());
 }
@@ -54,6 +54,7 @@ void PolicyKernel::forward_head(const DenseLayer& head, const float* parameters,
 }
 
 void PolicyKernel::forward(const float* parameters, const float* observations, int rows, float* heads, float* values) {
+  observations = inputs_.apply(parameters, observations, rows);
   const float* hidden = forward_stack(parameters, 0, observations, rows);
   forward_head(layout_.policy_head, parameters, hidden, rows, heads);
   if (!layout_.spec.shared_trunk) hidden = forward_stack(parameters, layout_.value_stack(), observations, rows);
@@ -61,6 +62,7 @@ void PolicyKernel::forward(const float* parameters, const float* observations, i
 }
 
 void PolicyKernel::forward_value(const float* parameters, const float* observations, int rows, float* values) {
+  observations = inputs_.apply(parameters, observations, rows);
   const float* hidden = forward_stack(parameters, layout_.value_stack(), observations, rows);
   forward_head(layout_.value_head, parameters, hidden, rows, values);
 }

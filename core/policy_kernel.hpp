@@ -8,6 +8,7 @@
 
 #include "core/aligned_buffer.hpp"
 #include "core/network_layout.hpp"
+#include "core/observation_normaliser.hpp"
 
 namespace prl {
 
@@ -34,6 +35,7 @@ class PolicyKernel {
   void forward_head(const DenseLayer& head, const float* parameters, const float* hidden, int rows, float* outputs);
 
   NetworkLayout layout_;
+  ObservationNormaliser inputs_;
   AlignedBuffer<float> hidden_[2];
   AlignedBuffer<float> head_weights_;  // [head_size][width]
 };

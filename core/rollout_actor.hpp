@@ -1,5 +1,5 @@
-// Actor and EnvironmentBatch for one environment type. The loop over the steps of a segment is compiled with the
-// environment, so nothing in it is a virtual call.
+// Actor and EnvironmentBatch for one source of environments (BuiltIn, core/vector_env.hpp). The loop over the steps of a
+// segment is compiled with it, so for built-in environments nothing in it is a virtual call.
 #pragma once
 
 #include <algorithm>
@@ -17,22 +17,23 @@
 namespace prl {
 
 // Puts the environments from `first` on where those of a run stood; where it did not keep them, into new episodes.
-template <Environment E>
-void go_on_from(const EnvironmentStates& states, int first, VectorEnv<E>& environments) {
+template <typename Environments>
+void go_on_from(const EnvironmentStates& states, int first, Environments& environments) {
   if (states.bytes_each == 0) return environments.restart(states.steps);
   environments.continue_at(states.steps);
   for (int i = 0; i < environments.count(); ++i) environments.restore(i, states.of(first + i));
 }
 
 // Collects with the policy inside the worker.
-template <Environment E>
-class RolloutActor final : public Actor {
+template <typename Source>
+class BasicRolloutActor final : public Actor {
  public:
-  RolloutActor(const ActorSetting& setting, int first, int count)
-      : setting_(setting),
-        environments_(setting.seed, static_cast<std::uint32_t>(first), count),
+  BasicRolloutActor(const ActorSetting& setting, int first, int count, const Source& source = {})
+      : source_(source),
+        setting_(setting),
+        environments_(source.make(setting.seed, first, count)),
         recorder_(setting.layout, setting.seed, first, count, setting.exploration),
-        observations_(static_cast<std::size_t>(count) * E::kObservationSize),
+        observations_(area(count, source.observation_size())),
         cost_(setting.step_cost, setting.reset_cost, setting.seed, first, count) {
     if (setting.states != nullptr) {
       recorder_.continue_at(setting.states->steps);
@@ -63,9 +64,9 @@ class RolloutActor final : public Actor {
 
   void take_over(const SegmentView& kept) override {
     const std::uint64_t steps = recorder_.step();
-    environments_ = VectorEnv<E>(setting_.seed, static_cast<std::uint32_t>(kept.first()), kept.count());
+    environments_ = source_.make(setting_.seed, kept.first(), kept.count());
     recorder_ = RolloutRecorder(setting_.layout, setting_.seed, kept.first(), kept.count(), setting_.exploration);
-    observations_ = AlignedBuffer<float>(static_cast<std::size_t>(kept.count()) * E::kObservationSize);
+    observations_ = AlignedBuffer<float>(area(kept.count(), source_.observation_size()));
     cost_.pay_for(kept.first(), kept.count());
     recorder_.continue_at(steps);
     environments_.continue_at(steps);
@@ -95,8 +96,9 @@ class RolloutActor final : public Actor {
     cost_.continue_at(next_round);
   }
 
+  Source source_;
   ActorSetting setting_;
-  VectorEnv<E> environments_;
+  typename Source::Environments environments_;
   RolloutRecorder recorder_;
   AlignedBuffer<float> observations_;
   CostPayer cost_;
@@ -104,11 +106,12 @@ class RolloutActor final : public Actor {
 };
 
 // Steps environments for a learner that chooses the actions.
-template <Environment E>
-class RemoteEnvironments final : public EnvironmentBatch {
+template <typename Source>
+class BasicRemoteEnvironments final : public EnvironmentBatch {
  public:
-  RemoteEnvironments(const ActorSetting& setting, int first, int count)
-      : environments_(setting.seed, static_cast<std::uint32_t>(first), count),
+  BasicRemoteEnvironments(const ActorSetting& setting, int first, int count, const Source& source = {})
+      : state_bytes_(source.state_bytes()),
+        environments_(source.make(setting.seed, first, count)),
         cost_(setting.step_cost, setting.reset_cost, setting.seed, first, count) {
     if (setting.states == nullptr) return;
     go_on_from(*setting.states, first, environments_);
@@ -128,14 +131,21 @@ class RemoteEnvironments final : public EnvironmentBatch {
   const float* final_observations() const override { return environments_.final_observations(); }
   void keep(std::byte* states) const override {
     for (int i = 0; i < environments_.count(); ++i) {
-      environments_.keep(i, states + static_cast<std::size_t>(i) * VectorEnv<E>::kKeptBytes);
+      environments_.keep(i, states + static_cast<std::size_t>(i) * state_bytes_);
     }
   }
   void charge_step_cost(bool charge) override { cost_.charge(charge); }
 
  private:
-  VectorEnv<E> environments_;
+  std::size_t state_bytes_;
+  typename Source::Environments environments_;
   CostPayer cost_;
 };
+
+template <Environment E>
+using RolloutActor = BasicRolloutActor<BuiltIn<E>>;
+
+template <Environment E>
+using RemoteEnvironments = BasicRemoteEnvironments<BuiltIn<E>>;
 
 }  // namespace prl

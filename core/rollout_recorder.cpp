@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <numeric>
+#include <stdexcept>
 
 #include "core/action_distribution.hpp"
 #include "core/action_rows.hpp"
 #include "core/action_values.hpp"
 #include "core/episode_end.hpp"
+#include "core/multi_categorical.hpp"
 #include "core/random.hpp"
 
 namespace prl {
@@ -24,6 +26,10 @@ float choose_action(const NetworkSpec& spec, const float* head, const float* log
       std::copy_n(head, spec.head_size, action);
     }
     return gaussian_log_prob(head, log_std, action, spec.head_size);
+  }
+  if (spec.action_kind == ActionKind::kMultiDiscrete) {
+    choose_multi_categorical(head, spec.action_counts, rng, action);
+    return multi_categorical_log_prob(head, spec.action_counts, action);
   }
   const int index =
       rng != nullptr ? sample_categorical(head, spec.head_size, *rng) : greedy_categorical(head, spec.head_size);
@@ -131,6 +137,9 @@ void RolloutRecorder::write_bootstrap(const float* parameters, const std::uint8_
     cut_rows_[static_cast<std::size_t>(cuts++)] = i;
     if (out.layout().cut_rows == 0) continue;
     const int row = cuts_so_far_[static_cast<std::size_t>(i)]++;
+    if (row >= out.layout().cut_rows) {
+      throw std::length_error("an environment truncated more often than its segment has room for: see most_cuts()");
+    }
     std::copy_n(observation, observation_size, out.trajectory(i).cut_observations + row * observation_size);
   }
   if (cuts == 0) return;

@@ -4,7 +4,7 @@
 //
 //   observations[T][observation_size]  actions[T][action_size]  log_probs[T]  values[T]  rewards[T]  bootstrap[T]
 //   cut_observations[cut_rows][observation_size]  chosen_values[T or none]  ends[T] (bytes of core/episode_end.hpp)
-//   kept_state[state_bytes]
+//   kept_state[state_bytes]  restarts[2 bytes or none]
 //
 // bootstrap[t] is V(s_{t+1}) of the behaviour policy's parameters where the value recursion is cut at t, that is where
 // the episode was truncated (its final observation) or the segment ends; 0 elsewhere and after termination.
@@ -18,6 +18,9 @@
 //
 // kept_state is the environment's state after the segment (VectorEnv::keep), where a checkpoint may be made of it; it comes
 // with the trajectories, wherever they were collected. Without checkpoints there is no such part.
+//
+// restarts say whether the environment began a new episode before this segment because its simulator had crashed, and, in
+// the block of a simulator's first environment, how often that was replaced. Only asynchronous runs have them.
 //
 // Of a round that is cut early (core/early_cut.hpp) an environment's last steps are absent; its segment ends with the last
 // one that was taken.
@@ -45,6 +48,7 @@ struct SegmentLayout {
   bool action_values = false;   // whether chosen values are kept
   bool whole_episodes = false;  // whether steps may be absent
   int state_bytes = 0;          // of an environment's state
+  bool notes_restarts = false;
 
   std::size_t floats() const {
     const int each_step = observation_size + action_size + (action_values ? 5 : 4);
@@ -52,13 +56,14 @@ struct SegmentLayout {
            static_cast<std::size_t>(cut_rows) * static_cast<std::size_t>(observation_size);
   }
   std::size_t block_bytes() const {
-    return round_up_to_cache_line(floats() * sizeof(float) + static_cast<std::size_t>(steps + state_bytes));
+    return round_up_to_cache_line(floats() * sizeof(float) +
+                                  static_cast<std::size_t>(steps + state_bytes + (notes_restarts ? 2 : 0)));
   }
 };
 
-// How often the recursion of an environment with that time limit can be cut in a segment of `steps` steps: truncations are
-// time_limit steps apart, and the segment's end may follow the last one.
-constexpr int most_cuts(int steps, int time_limit) { return (steps - 1) / time_limit + 2; }
+// How often the recursion can be cut in a segment of `steps` steps. If nothing but `time_limit` truncates, truncations are
+// that far apart, and the segment's end may follow the last one. With 0, any step may truncate.
+constexpr int most_cuts(int steps, int time_limit = 0) { return time_limit > 0 ? (steps - 1) / time_limit + 2 : steps; }
 
 // Whether a bootstrap value belongs to step t of a segment of `steps` steps, none of them absent.
 constexpr bool is_cut(const std::uint8_t* ends, int steps, int t) {
@@ -118,7 +123,24 @@ class SegmentView {
     return {layout_, blocks_ + static_cast<std::size_t>(from - first_) * layout_.block_bytes(), from, count};
   }
 
+  // By the actor of one simulator, for every segment.
+  void note_restarts(int replaced) const {
+    for (int i = 0; layout_.notes_restarts && i < count_; ++i) {
+      restarts(i)[0] = replaced > 0 ? 1 : 0;
+      restarts(i)[1] = static_cast<std::uint8_t>(i == 0 ? replaced : 0);
+    }
+  }
+  // Whether trajectory(i) does not continue the environment's last one.
+  bool restarted(int i) const { return layout_.notes_restarts && restarts(i)[0] != 0; }
+  int simulators_replaced() const {
+    int replaced = 0;
+    for (int i = 0; layout_.notes_restarts && i < count_; ++i) replaced += restarts(i)[1];
+    return replaced;
+  }
+
  private:
+  std::uint8_t* restarts(int i) const { return trajectory(i).ends + layout_.steps + layout_.state_bytes; }
+
   SegmentLayout layout_;
   std::byte* blocks_ = nullptr;
   int first_ = 0;

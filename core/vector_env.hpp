@@ -184,4 +184,16 @@ class VectorEnv {
   int finished_ = 0;
 };
 
+// How actors make the environments of type E. envs/runtime/ has the counterpart for simulators.
+template <Environment E>
+struct BuiltIn {
+  using Environments = VectorEnv<E>;
+
+  static constexpr int observation_size() { return E::kObservationSize; }
+  static constexpr std::size_t state_bytes() { return Environments::kKeptBytes; }
+  static Environments make(std::uint64_t seed, int first, int count) {
+    return {seed, static_cast<std::uint32_t>(first), count};
+  }
+};
+
 }  // namespace prl

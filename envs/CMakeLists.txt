@@ -19,3 +19,39 @@ add_library(prl_envs STATIC
   tabular/taxi.cpp
   tabular/transition_table.cpp)
 target_link_libraries(prl_envs PUBLIC prl_core PRIVATE prl_environment_loops)
+
+if(PRL_ONLY_KERNELS)
+  return()
+endif()
+
+# Environments that are chosen at run time: MuJoCo and the bridge to Python.
+include(Mujoco)
+add_library(prl_simulators STATIC
+  external/child_process.cpp
+  external/python_backend.cpp
+  external/python_host.cpp
+  external/python_request.cpp
+  mujoco/tasks.cpp
+  runtime/simulator_entry.cpp
+  runtime/simulator_vector_env.cpp
+  runtime/simulator_workers.cpp)
+target_link_libraries(prl_simulators PUBLIC prl_envs PRIVATE fmt::fmt ${CMAKE_DL_LIBS})
+set_source_files_properties(external/python_request.cpp PROPERTIES
+  COMPILE_DEFINITIONS "PRL_PROJECT_PYTHON=\"${Python3_EXECUTABLE}\"")
+if(prl_mujoco_root)
+  add_library(prl_mujoco_headers INTERFACE)
+  target_include_directories(prl_mujoco_headers SYSTEM INTERFACE ${prl_mujoco_root}/include)
+  target_link_libraries(prl_simulators PRIVATE prl_mujoco_headers)
+  target_sources(prl_simulators PRIVATE mujoco/library.cpp mujoco/mujoco_backend.cpp)
+  set_property(SOURCE mujoco/library.cpp PROPERTY COMPILE_DEFINITIONS
+    PRL_MUJOCO_LIBRARY="${prl_mujoco_library}"
+    PRL_MUJOCO_VERSION="${prl_mujoco_version}"
+    PRL_MUJOCO_MODELS="${prl_gymnasium_root}/envs/mujoco/assets")
+else()
+  target_sources(prl_simulators PRIVATE mujoco/without_mujoco.cpp)
+endif()
+
+# The environment host, where core/installed_file.hpp looks for it.
+file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
+file(CREATE_LINK ${CMAKE_SOURCE_DIR}/python ${CMAKE_BINARY_DIR}/lib/python SYMBOLIC)
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/python/prl DESTINATION lib/python PATTERN __pycache__ EXCLUDE)

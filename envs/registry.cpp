@@ -53,6 +53,24 @@ class Entry final : public EnvironmentEntry {
 
 }  // namespace
 
+ActionKind EnvironmentInfo::action_kind() const {
+  if (!action_counts.empty()) return ActionKind::kMultiDiscrete;
+  return discrete ? ActionKind::kDiscrete : ActionKind::kContinuous;
+}
+
+NetworkSpec EnvironmentInfo::fitted(NetworkSpec network) const {
+  network.observation_size = observation_size;
+  network.head_size = head_size;
+  network.action_kind = action_kind();
+  network.action_counts = action_counts;
+  return network;
+}
+
+bool EnvironmentInfo::fits(const NetworkSpec& network) const {
+  return network.observation_size == observation_size && network.head_size == head_size &&
+         network.action_kind == action_kind() && network.action_counts == action_counts;
+}
+
 const std::vector<const EnvironmentEntry*>& environments() {
   static const Entry<CartPole<float>> cartpole(475.0);
   static const Entry<Acrobot<float>> acrobot(-100.0);

@@ -19,10 +19,20 @@ struct EnvironmentInfo {
   int observation_size = 0;
   int head_size = 0;  // action dimensions, or number of discrete actions
   bool discrete = false;
-  int time_limit = 0;
+  int time_limit = 0;  // 0: none is known
   std::string_view autoreset;
-  int state_bytes = 0;         // of one environment (VectorEnv::kKeptBytes)
+  int state_bytes = 0;         // of one environment (VectorEnv::kKeptBytes); 0: it cannot be saved
   double solved_return = 0.0;  // the mean return that counts as solved: Gymnasium's, or the documents' for Pendulum-v1
+  std::vector<int> action_counts = {};  // of MultiDiscrete actions
+  bool truncates_anywhere = false;      // otherwise only at the time limit
+  bool built_in = true;
+  std::string software = {};  // the simulator's version, for the record
+
+  ActionKind action_kind() const;
+  int action_size() const { return fitted({}).action_size(); }
+  // `network` with this environment's inputs and outputs.
+  NetworkSpec fitted(NetworkSpec network) const;
+  bool fits(const NetworkSpec& network) const;
 };
 
 class EnvironmentEntry {
@@ -31,16 +41,18 @@ class EnvironmentEntry {
   virtual EnvironmentInfo info() const = 0;
   virtual ActorFactory actors(const ActorSetting& setting) const = 0;
   virtual EnvironmentBatchFactory batches(const ActorSetting& setting) const = 0;
-  // core/policy_evaluation.hpp
+  // core/policy_evaluation.hpp. No returns either if the environment fails.
   virtual std::vector<double> evaluate(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
                                        std::uint64_t seed, EvaluationAction mode,
                                        const std::atomic<bool>& stop) const = 0;
+  // In one line, why the environment has failed in this process; empty if it has not.
+  virtual std::string failure() const { return ""; }
 };
 
-// All environments, in the order in which they are listed.
+// The built-in environments, in the order in which they are listed.
 const std::vector<const EnvironmentEntry*>& environments();
 
-// The environment of that name; null if there is none.
+// The built-in environment of that name; null if there is none.
 const EnvironmentEntry* find_environment(std::string_view name);
 
 }  // namespace prl

@@ -10,6 +10,9 @@ add_library(prl_runner STATIC
   checkpoint.cpp
   checkpoint_file.cpp
   config_file.cpp
+  config/environment_choice.cpp
+  config/environment_options.cpp
+  config/environment_validation.cpp
   evaluate_command.cpp
   free_learner_rounds.cpp
   free_rounds.cpp
@@ -17,6 +20,7 @@ add_library(prl_runner STATIC
   gpu_collector.cpp
   help_format.cpp
   interrupt.cpp
+  io/diagnostics_log.cpp
   joined_rounds.cpp
   list_command.cpp
   machine.cpp
@@ -73,7 +77,7 @@ add_library(prl_runner STATIC
   tune/trial_words.cpp
   tune/tune_command.cpp)
 target_link_libraries(prl_runner
-  PUBLIC prl_atomic_file prl_envs prl_device prl_algorithms prl_tabular prl_parallel prl_mpi
+  PUBLIC prl_atomic_file prl_envs prl_simulators prl_device prl_algorithms prl_tabular prl_parallel prl_mpi
          nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt
   PRIVATE prl_build_info)
 # What takes longer to read than the runner's own sources.

@@ -61,7 +61,8 @@ CellParts parts_of(const RunConfiguration& c, const NetworkLayout& layout, const
                             .slow_factor = c.slow_factor,
                             .cut_share = c.cut_stragglers.value_or(0.0),
                             .by_speed = c.balance == Balance::kSpeed,
-                            .broadcast = c.broadcast};
+                            .broadcast = c.broadcast,
+                            .slow_start = is_python_environment(c.environment)};
   return {c, layout, with_threads(environment.actors(setting), c.threads_per_worker, c.workers),
           environment.batches(setting), plan};
 }

@@ -64,6 +64,10 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
   RunState state;
   add_learner_state(state);
   restore_state(c, state);
+  if (resumes_with_new_episodes(c)) {
+    episodes_.restart();
+    learner_->lose_steps(0, c.environments);
+  }
 }
 
 void CentralRounds::add_learner_state(RunState& state) {

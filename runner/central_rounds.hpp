@@ -28,6 +28,7 @@ class CentralRounds final : public RoundRunner {
   std::optional<ReplayCounts> replay_counts() const override { return learner_->replay_counts(); }
   void add_state(RunState& state) override;
   int updates_of_round() const override { return learner_->updates_due(); }
+  Diagnostics diagnostics() const override { return learner_->diagnostics(); }
   CommunicationLedger communication() override { return collector_->ledger(); }
   void reset_communication() override { collector_->ledger().reset(); }
 

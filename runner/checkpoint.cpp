@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <fmt/ranges.h>
 #include <set>
 #include <span>
 #include <string>
@@ -58,6 +59,12 @@ Json defining_settings(const RunConfiguration& c) {
         "warmup_rounds", "seed", "solved_return", "hyperparameters", "evaluation"}) {
     defining[name] = all.at(name);
   }
+  // Null where they are not given, as they are in files from before there were such options.
+  const Json& arguments = all.at("environment_arguments");
+  defining["env_arg"] = arguments.empty()
+                            ? Json(nullptr)
+                            : Json(fmt::format("{}", fmt::join(arguments.get<std::vector<std::string>>(), " ")));
+  defining["max_episode_steps"] = all.at("max_episode_steps");
   defining["lag"] = c.pipelined() ? 1 : c.lag;
   defining["agreement"] = agreement_of_bits(c);
   return defining.flatten();
@@ -101,6 +108,10 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
   auto environments = std::make_shared<EnvironmentStates>();
   environments->steps = static_cast<std::uint64_t>(reached_.rounds_done * c.steps_per_environment());
   if (const std::size_t bytes = file_.size_of(kKeptEnvironments); bytes > 0) {
+    if (use == CheckpointUse::kResume && bytes != area(c.environments, environment_of(c).info().state_bytes)) {
+      throw UsageError(fmt::format("{} holds states of another version of {}: resume it with the build that wrote it",
+                                   file_.source(), c.environment));
+    }
     environments->bytes.resize(bytes);
     environments->bytes_each = bytes / static_cast<std::size_t>(c.environments);
     file_.restore({kKeptEnvironments, 0, bytes, environments->bytes});
@@ -127,6 +138,10 @@ void Checkpoint::hand_over_learner(RoundRunner& rounds) const {
 
 RunConfiguration going_on(RunConfiguration c) {
   if (!c.checkpoint.resume.empty()) c.checkpoint.resumed = std::make_shared<Checkpoint>(CheckpointUse::kResume, c);
+  if (resumes_with_new_episodes(c) && environment_of(c).info().state_bytes == 0) {
+    c.warnings.push_back(
+        fmt::format("the state of {} cannot be saved, so the resumed run starts new episodes", c.environment));
+  }
   return c;
 }
 
@@ -139,6 +154,10 @@ RunStart reached_before(const RunConfiguration& c) {
 
 long rounds_done_before(const RunConfiguration& c) {
   return c.checkpoint.resumed ? c.checkpoint.resumed->reached().rounds_done : 0;
+}
+
+bool resumes_with_new_episodes(const RunConfiguration& c) {
+  return c.checkpoint.resumed && states_before(c)->bytes_each == 0 && c.episodes_per_round() == 0;
 }
 
 std::uint64_t weight_bytes_before(const RunConfiguration& c) {

@@ -66,6 +66,8 @@ RunConfiguration going_on(RunConfiguration configuration);
 // as it is then.
 RunStart reached_before(const RunConfiguration& configuration);
 long rounds_done_before(const RunConfiguration& configuration);
+// Whether the run is resumed without the episodes that were under way.
+bool resumes_with_new_episodes(const RunConfiguration& configuration);
 // By all workers, in the rounds that count.
 std::uint64_t weight_bytes_before(const RunConfiguration& configuration);
 std::shared_ptr<const EnvironmentStates> states_before(const RunConfiguration& configuration);

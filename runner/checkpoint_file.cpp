@@ -181,7 +181,8 @@ void CheckpointFile::check_settings(const Json& settings,
     const Json& of_file = header.at("settings");
     for (const auto& [name, value] : settings.items()) {
       if (may_differ(name)) continue;
-      const Json there = of_file.value(name, Json(nullptr));
+      // A switch that was added after the file was written is off in it.
+      const Json there = of_file.value(name, value.is_boolean() ? Json(false) : Json(nullptr));
       if (there == value) continue;
       throw UsageError(
           fmt::format("{} is of another run: its {} is {}, not {}: give the options that it was written with", source_,

@@ -26,6 +26,7 @@ struct EvaluateOptions {
   std::uint64_t seed = 1;
   EvaluationAction action = EvaluationAction::kMean;
   std::filesystem::path record;
+  EnvironmentOptions environment_options;
 };
 
 struct ListOptions {

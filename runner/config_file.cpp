@@ -4,7 +4,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <sstream>
 
+#include "runner/config/environment_options.hpp"
 #include "runner/run_configuration.hpp"
 #include "runner/toml_file.hpp"
 
@@ -25,6 +27,27 @@ std::vector<std::string> as_settings(const std::vector<std::string>& options) {
   return settings;
 }
 
+// Keyword arguments are a table, whose values keep their types as JSON, or one KEY=VALUE string, or an array of those.
+std::vector<std::string> keyword_arguments(const toml::node& node, const std::string& key) {
+  std::vector<std::string> arguments;
+  if (const toml::table* table = node.as_table()) {
+    for (const auto& [name, value] : *table) {
+      std::ostringstream json;
+      json << toml::json_formatter(value, toml::format_flags::allow_unicode_strings);
+      std::string text = json.str();
+      std::erase(text, '\n');
+      // The formatter would print 0.1 with all its digits, and infinity as a string.
+      if (const auto* number = value.as_floating_point()) text = fmt::format("{:#}", number->get());
+      arguments.push_back(fmt::format("{}={}", name.str(), text));
+    }
+  } else if (const toml::array* array = node.as_array()) {
+    for (const toml::node& element : *array) arguments.push_back(option_text(element, key));
+  } else {
+    arguments.push_back(option_text(node, key));
+  }
+  return arguments;
+}
+
 }  // namespace
 
 std::vector<std::string> options_from_toml(const std::filesystem::path& path, const std::vector<std::string>& known,
@@ -39,6 +62,11 @@ std::vector<std::string> options_from_toml(const std::filesystem::path& path, co
     if (option == "--config" || option == "--help" || std::find(known.begin(), known.end(), option) == known.end()) {
       throw UsageError(fmt::format("{} line {}: '{}' is no setting: give some of {}", path.string(),
                                    key.source().begin.line, key.str(), fmt::join(as_settings(known), ", ")));
+    }
+    if (option == kEnvironmentArgument) {
+      for (const std::string& argument : keyword_arguments(node, std::string(key.str())))
+        options.push_back(option + "=" + argument);
+      continue;
     }
     options.push_back(fmt::format("{}={}", option, option_text(node, std::string(key.str()))));
   }

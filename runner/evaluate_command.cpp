@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <map>
 #include <nlohmann/json.hpp>
 
 #include "envs/registry.hpp"
@@ -15,22 +16,41 @@ namespace {
 
 constexpr int kMostWorkers = 4096;
 
-const EnvironmentEntry& environment_for(const Policy& policy, const std::string& asked) {
-  const std::string name = asked.empty() ? policy.environment : asked;
-  const EnvironmentEntry& entry = known_environment(name);
-  const EnvironmentInfo info = entry.info();
-  const bool discrete = policy.network.action_kind == ActionKind::kDiscrete;
-  if (info.observation_size != policy.network.observation_size || info.head_size != policy.network.head_size ||
-      info.discrete != discrete) {
-    throw UsageError(
-        fmt::format("the policy was trained on {} and does not fit {}: leave --env away", policy.environment, name));
-  }
-  return entry;
+// By name and time limit: policies of the same environment share its interpreters.
+using OpenEnvironments = std::map<std::pair<std::string, int>, std::shared_ptr<const EnvironmentEntry>>;
+
+// As JSON, since what a file says may hold any character.
+std::string trained_on(const Policy& policy) {
+  const std::string name = Json(policy.environment).dump();
+  return policy.environment_arguments.empty() ? name : name + " with " + Json(policy.environment_arguments).dump();
 }
 
-EvaluationTask task_of(const std::filesystem::path& path, const EvaluateOptions& options) {
+const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOptions& options, OpenEnvironments& open) {
+  if (options.environment.empty() && is_python_environment(policy.environment)) {
+    throw UsageError(fmt::format(
+        "the policy was trained on {}, and prl imports no code that a file names: give the environment as --env",
+        trained_on(policy)));
+  }
+  const std::string name = options.environment.empty() ? policy.environment : options.environment;
+  EnvironmentOptions given = options.environment_options;
+  if (given.max_episode_steps == 0 && name == policy.environment) given.max_episode_steps = policy.max_episode_steps;
+  std::shared_ptr<const EnvironmentEntry>& entry = open[{name, given.max_episode_steps}];
+  if (entry == nullptr) entry = open_environment(name, given);
+  if (!entry->info().fits(policy.network)) {
+    throw UsageError(fmt::format(
+        "the policy was trained on {} and does not fit {}: {}", trained_on(policy), name,
+        is_python_environment(policy.environment) ? "give the same --env and --env-arg" : "leave --env away"));
+  }
+  if (given.keyword_arguments() != policy.environment_arguments) {
+    fmt::print(stderr, "prl: warning: the policy was trained on {}, and is evaluated with other --env-arg\n",
+               trained_on(policy));
+  }
+  return *entry;
+}
+
+EvaluationTask task_of(const std::filesystem::path& path, const EvaluateOptions& options, OpenEnvironments& open) {
   EvaluationTask task{nullptr, load_policy(path)};
-  task.environment = &environment_for(task.policy, options.environment);
+  task.environment = &environment_for(task.policy, options, open);
   if (task.policy.action_values && options.action == EvaluationAction::kSampled) {
     throw UsageError(
         "--sampled: the policy's action values are no distribution to sample from; leave it away, and the greatest is "
@@ -84,15 +104,17 @@ int run_evaluate(const EvaluateOptions& options) {
   if (options.workers < 1 || options.workers > kMostWorkers) {
     throw UsageError(fmt::format("--workers is {}: give a whole number from 1 to {}", options.workers, kMostWorkers));
   }
+  OpenEnvironments open;
   std::vector<EvaluationTask> tasks;
-  for (const std::filesystem::path& path : options.policies) tasks.push_back(task_of(path, options));
+  for (const std::filesystem::path& path : options.policies) tasks.push_back(task_of(path, options, open));
   if (!options.record.empty()) check_writable(options.record);
   const bool several = tasks.size() > 1;
   const double begin = monotonic_seconds();
   const std::vector<Evaluation> evaluations =
       evaluate_policies(tasks, options.episodes, options.seed, options.action, options.workers, stop_requested());
   const double seconds = monotonic_seconds() - begin;
-  if (evaluations.empty()) return kExitInterrupted;
+  // An environment that fails has printed why.
+  if (evaluations.empty()) return stop_requested().load() ? kExitInterrupted : kExitFailed;
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     fmt::print("{}{}: mean return {:.2f} over {} episodes, standard error {:.2f}\n",
                several ? options.policies[i].string() + " " : "", tasks[i].environment->info().name,

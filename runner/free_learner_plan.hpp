@@ -32,7 +32,10 @@ inline LearnerPlan plan_of_segments(const RunConfiguration& c, int worker, std::
           c.steps_per_environment(),
           c.seed_of_learner(worker, start),
           (c.rounds + c.warmup_rounds) * c.workers,
-          segment_layout(c).cut_rows};
+          segment_layout(c).cut_rows,
+          false,
+          0,
+          learns_on_own(c)};
 }
 
 // Whether optimisers' averages and replays stay with those who have them when the run is kept: they are in nobody else's

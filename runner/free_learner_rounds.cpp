@@ -115,6 +115,7 @@ FreeLearnerMember::FreeLearnerMember(const RunConfiguration& c, const NetworkLay
     RunState state;
     learner_->add_state(state);
     restore_state(c, state);
+    learner_->lose_steps(0, c.environments / c.workers);
   }
   const SegmentView segment = segment_of(c, worker, blocks_.data());
   if (stepped != nullptr) {
@@ -186,6 +187,7 @@ bool FreeLearnerRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& o
       tickets.finish(0, report, waiter);
     } else {
       tickets.give_up(0);
+      if (report.failed) tickets.end();
     }
   }
   ++round_;

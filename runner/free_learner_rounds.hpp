@@ -113,6 +113,7 @@ class FreeLearnerRounds final : public RoundRunner {
   void add_state(RunState& state) override;
   // By all workers, those of the segments of the round.
   int updates_of_round() const override { return counts_.updates(); }
+  Diagnostics diagnostics() const override { return member_.learner().diagnostics(); }
   std::optional<ReplayCounts> replay_counts() const override { return counts_.replay_counts(); }
   CommunicationLedger communication() override { return counts_.ledger(); }
   void reset_communication() override { counts_.ledger().reset(); }

@@ -18,7 +18,9 @@ LearnerPlan plan_of_segments(const RunConfiguration& c) {
           c.steps_per_environment(),
           c.seed,
           (c.rounds + c.warmup_rounds) * c.workers,
-          segment_layout(c).cut_rows};
+          segment_layout(c).cut_rows,
+          false,
+          c.environments};
 }
 
 }  // namespace
@@ -45,7 +47,7 @@ FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, s
   add_learner_state(state);
   restore_state(c, state);
   // Its actors begin new episodes.
-  if (continued_ && c.checkpoint.resumed) learner_->lose_steps(0, c.environments);
+  if (c.checkpoint.resumed) learner_->lose_steps(0, c.environments);
   actors_->publish(publish_ ? parameters_.span() : acting_.span());
 }
 
@@ -96,7 +98,9 @@ void FreeRounds::learn(const SegmentSource::Arrival& arrival, RoundOutcome& outc
   } else if (arrival.after_loss) {
     episodes_[actor].lose_steps();
   }
-  if (continued_ && (restarted || arrival.after_loss)) learner_->lose_steps(segment.first(), segment.count());
+  if (restarted || arrival.after_loss) learner_->lose_steps(segment.first(), segment.count());
+  outcome.simulators_replaced += segment.simulators_replaced();
+  learner_->measure(segment);
   learner_->ingest(SegmentView(segment.layout(), segment.bytes(), continued_ ? segment.first() : 0, segment.count()));
   const std::vector<double>& returns = episodes_[actor].finish(arrival.trajectories);
   outcome.training_return_sum += std::accumulate(returns.begin(), returns.end(), 0.0);

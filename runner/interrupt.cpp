@@ -2,6 +2,7 @@
 
 #include <signal.h>
 #include <unistd.h>
+#include <cerrno>
 
 namespace prl {
 namespace {
@@ -17,6 +18,11 @@ std::atomic<bool> child_was_first{false};
 
 void on_end_of_child(int /*signal*/, siginfo_t* end, void* /*context*/) {
   if (end->si_code == CLD_EXITED && end->si_status == 0) return;
+  // Python interpreters lead process groups of their own, and their worker reports their end.
+  const int error = errno;
+  const bool is_worker = ::getpgid(end->si_pid) == ::getpgrp();
+  errno = error;
+  if (!is_worker) return;
   if (!stop_requested().exchange(true)) child_was_first.store(true);
 }
 

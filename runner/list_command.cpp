@@ -5,6 +5,7 @@
 
 #include "algorithms/tensor/tensor_learner.hpp"
 #include "device/cuda_device.hpp"
+#include "envs/mujoco/tasks.hpp"
 #include "envs/registry.hpp"
 #include "envs/tabular/registry.hpp"
 #include "runner/cell_matrix.hpp"
@@ -61,13 +62,24 @@ Json environments_json() {
   return json;
 }
 
+Json mujoco_json() {
+  Json json = Json::array();
+  for (const MujocoTask& task : mujoco_tasks()) {
+    json.push_back({{"name", std::string(task.name)},
+                    {"observation_size", task.observation_size},
+                    {"action_size", task.action_size},
+                    {"time_limit", kMujocoTimeLimit}});
+  }
+  return json;
+}
+
 Json presets_json() {
   Json json = Json::array();
   for (const std::string_view rule : rule_names()) {
     for (const EnvironmentEntry* entry : environments()) {
-      const ActionKind actions = entry->info().discrete ? ActionKind::kDiscrete : ActionKind::kContinuous;
+      const ActionKind actions = entry->info().action_kind();
       if (!why_not(rule, actions).empty()) continue;
-      for (const RulePreset& preset : presets_of(rule, entry->info().name)) {
+      for (const RulePreset& preset : presets_of(rule, entry->info().name, actions)) {
         Json settings = settings_json(preset.setting, preset.network);
         settings["steps_per_round"] = steps_per_round(preset, entry->info());
         json.push_back({{"name", std::string(preset.name)},
@@ -143,6 +155,12 @@ void print_environments() {
                info.head_size, info.discrete ? "discrete actions" : "continuous action(s)", info.time_limit,
                info.solved_return);
   }
+  for (const MujocoTask& task : mujoco_tasks()) {
+    fmt::print("  {:<24} observations {}, {} continuous action(s), at most {} steps, MuJoCo\n", task.name,
+               task.observation_size, task.action_size, kMujocoTimeLimit);
+  }
+  fmt::print("  {:<24} whatever gymnasium.make takes, like gym:LunarLander-v3\n", "gym:ID");
+  fmt::print("  {:<24} a class or factory in a file or module, like py:my_env.py:MyEnv\n", "py:FILE:CALLABLE");
 }
 
 void print_presets() {
@@ -216,6 +234,7 @@ int run_list(const ListOptions& options) {
                      {"machine", machine_json(describe_machine())},
                      {"gpu", gpu_json()},
                      {"environments", environments_json()},
+                     {"mujoco_environments", mujoco_json()},
                      {"presets", presets_json()},
                      {"known_names", known_names_json()},
                      {"cells", cells_json()},

@@ -14,8 +14,10 @@
 #include <vector>
 
 #include "core/error_text.hpp"
+#include "core/simulator.hpp"
 #include "runner/add_option.hpp"
 #include "runner/commands.hpp"
+#include "runner/config/environment_options.hpp"
 #include "runner/config_file.hpp"
 #include "runner/help_format.hpp"
 #include "runner/interrupt.hpp"
@@ -34,6 +36,8 @@ constexpr const char* kTrainExamples =
     "Examples:\n"
     "  prl train --env Pendulum-v1 --preset tuned --steps 200000 --evaluate-every 10\n"
     "  prl train --collect processes --workers 4 --record run.json\n"
+    "  prl train --env HalfCheetah-v5 --preset cleanrl --steps 1000000\n"
+    "  prl train --env py:my_env.py:MyEnv --env-arg size=8\n"
     "  prl train --collect mpi --workers 4 --agreement all-reduce --envs 16\n"
     "  prl train --algorithm a2c --env CartPole-v1 --collect threads --workers 2 \\\n"
     "            --schedule free-running --agreement hogwild   (A3C; see prl list)\n"
@@ -98,7 +102,9 @@ struct CommandLine {
         ->type_name("FILE")
         ->check(file_name());
     add_value(*evaluate, "--workers", o.workers, "N", "threads that the episodes are shared out over");
-    evaluate->add_option("--env", o.environment, "environment [the policy's own]")->type_name("NAME");
+    evaluate->add_option("--env", o.environment, "environment; a Python one must be named [the policy's own]")
+        ->type_name("NAME");
+    add_environment_options(*evaluate, o.environment_options);
     add_value(*evaluate, "--episodes", o.episodes, "N", "episodes, one an environment");
     add_value(*evaluate, "--seed", o.seed, "N", "seed of start states and samples")->check(seed_number());
     evaluate->add_flag_callback(
@@ -246,6 +252,8 @@ int main(int argc, char** argv) {
     const int status = prl::run({argv + 1, argv + argc});
     prl::flush_output();
     return status;
+  } catch (const prl::EnvironmentStopped&) {
+    return prl::kExitInterrupted;
   } catch (const prl::UsageError& error) {
     // All ranks of a launcher's job have the same command line, and those of a host the same files: one of them says what is
     // wrong.

@@ -72,6 +72,7 @@ Json progress_json(const TrainingResult& result) {
                {"first_episode_above", nullptr}};
   for (const RoundSeconds& round : result.rounds) json["rounds"].push_back({round.collect, round.learn, round.overlap});
   for (const CurvePoint& point : result.curve) json["curve"].push_back(point_json(point));
+  json["diagnostics"] = result.diagnostics.json();
   json["divisions"] = Json::array();
   for (const Division& division : result.divisions)
     json["divisions"].push_back({division.round, division.environments});
@@ -87,6 +88,7 @@ Json progress_json(const TrainingResult& result) {
 
 TrainingResult progress_from(const Json& json) {
   TrainingResult result;
+  result.diagnostics = DiagnosticsLog(json.value("diagnostics", Json::array()));
   for (const Json& round : json.at("rounds")) {
     result.rounds.push_back({round.at(0).get<double>(), round.at(1).get<double>(), round.at(2).get<double>()});
   }

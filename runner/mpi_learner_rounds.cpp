@@ -74,8 +74,8 @@ bool MpiLearnerRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& ou
   while (true) {
     SegmentReport report;
     while (segments.taken() < last && segments.take(report)) take(outcome, report);
-    if (segments.taken() == last) break;
-    if (stop.load()) {
+    if (segments.taken() == last && !failed_) break;
+    if (stop.load() || failed_) {
       give_up();
       return false;
     }
@@ -88,6 +88,7 @@ bool MpiLearnerRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& ou
       outcome.seconds.learn += report.learning_seconds;
       segments.finish(report);
     }
+    failed_ = report.failed;
   }
   ++round_;
   running_since_seconds_ = monotonic_seconds();
@@ -105,6 +106,8 @@ void MpiLearnerRounds::average_members(RoundOutcome& outcome) {
 }
 
 void MpiLearnerRounds::take(RoundOutcome& outcome, const SegmentReport& report) {
+  failed_ = failed_ || report.failed;
+  if (report.failed) return;
   counts_.take(outcome, report);
   CommunicationCount control{MpiSegments::kBytesOfSegment, MpiSegments::kMessagesOfSegment, 0.0, 0.0};
   if (configuration_.gossips()) {

@@ -71,6 +71,7 @@ class MpiLearnerRounds final : public RoundRunner {
   void add_state(RunState& state) override;
   // By all workers, those of the segments of the round.
   int updates_of_round() const override { return counts_.updates(); }
+  Diagnostics diagnostics() const override { return member_.learner().diagnostics(); }
   std::optional<ReplayCounts> replay_counts() const override { return counts_.replay_counts(); }
   CommunicationLedger communication() override { return counts_.ledger(); }
   void reset_communication() override { counts_.ledger().reset(); }
@@ -87,6 +88,7 @@ class MpiLearnerRounds final : public RoundRunner {
   AlignedBuffer<float> seen_;  // what parameters() found
   bool charged_ = true;
   bool ended_ = false;
+  bool failed_ = false;        // an environment of some worker
   std::uint64_t first_round_;  // of this job
   std::uint64_t round_;
   double running_since_seconds_ = 0.0;  // 0: nobody works

@@ -56,6 +56,10 @@ ParameterRounds::ParameterRounds(const RunConfiguration& c, const NetworkLayout&
   RunState state;
   add_own_state(state);
   restore_state(c, state);
+  if (resumes_with_new_episodes(c)) {
+    episodes_.restart();
+    learner_->lose_steps(0, range.count);
+  }
   weights_sent_before_ = weights_sent_;
   replay_counts_ = learner_->replay_counts();
   if (rounds_done_ > 0) join_replay_counts();

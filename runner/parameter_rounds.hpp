@@ -45,6 +45,7 @@ class ParameterRounds final : public RoundRunner {
   void add_state(RunState& state) override;
   // Of all workers together, which take as many each.
   int updates_of_round() const override { return transport_.size() * learner_->updates_due(); }
+  Diagnostics diagnostics() const override { return learner_->diagnostics(); }
   CommunicationLedger communication() override { return transport_.ledger(); }
   void reset_communication() override { transport_.ledger().reset(); }
 

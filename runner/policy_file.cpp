@@ -19,7 +19,8 @@ namespace {
 static_assert(std::endian::native == std::endian::little, "policy files are little-endian");
 
 constexpr const char* kFormat = "prl-policy-1";
-constexpr std::size_t kLongestHeader = 65536;
+constexpr const char* kExtendedFormat = "prl-policy-2";
+constexpr std::size_t kLongestHeader = 1 << 22;
 
 [[noreturn]] void refuse(const std::filesystem::path& path, const std::string& why) {
   throw UsageError(fmt::format("{} {}: give a file that 'prl train --save-policy' wrote", path.string(), why));
@@ -38,6 +39,10 @@ NetworkSpec network_from(const nlohmann::json& json) {
   }
   network.shared_trunk = trunk == "shared";
   network.activation = activation == "relu" ? Activation::kRelu : Activation::kTanh;
+  network.normalise_observations = json.value("normalise_observations", false);
+  network.normalise_rewards = json.value("normalise_rewards", false);
+  network.action_counts = json.value("action_counts", std::vector<int>());
+  if (!network.action_counts.empty()) network.action_kind = ActionKind::kMultiDiscrete;
   return network;
 }
 
@@ -45,16 +50,24 @@ NetworkSpec network_from(const nlohmann::json& json) {
 
 void save_policy(const std::filesystem::path& path, const Policy& policy) {
   const NetworkSpec& network = policy.network;
-  const nlohmann::ordered_json header = {{"format", kFormat},
-                                         {"environment", policy.environment},
-                                         {"observation_size", network.observation_size},
-                                         {"head_size", network.head_size},
-                                         {"discrete", network.action_kind == ActionKind::kDiscrete},
-                                         {"hidden", network.hidden},
-                                         {"trunk", network.shared_trunk ? "shared" : "separate"},
-                                         {"activation", network.activation == Activation::kTanh ? "tanh" : "relu"},
-                                         {"action_values", policy.action_values},
-                                         {"parameters", policy.parameters.size()}};
+  nlohmann::ordered_json header = {{"format", kFormat},
+                                   {"environment", policy.environment},
+                                   {"observation_size", network.observation_size},
+                                   {"head_size", network.head_size},
+                                   {"discrete", network.action_kind != ActionKind::kContinuous},
+                                   {"hidden", network.hidden},
+                                   {"trunk", network.shared_trunk ? "shared" : "separate"},
+                                   {"activation", network.activation == Activation::kTanh ? "tanh" : "relu"},
+                                   {"action_values", policy.action_values},
+                                   {"parameters", policy.parameters.size()}};
+  if (network.normalise_observations || network.normalise_rewards || !network.action_counts.empty()) {
+    header["format"] = kExtendedFormat;
+    header["normalise_observations"] = network.normalise_observations;
+    header["normalise_rewards"] = network.normalise_rewards;
+    header["action_counts"] = network.action_counts;
+  }
+  if (!policy.environment_arguments.empty()) header["environment_arguments"] = policy.environment_arguments;
+  if (policy.max_episode_steps > 0) header["max_episode_steps"] = policy.max_episode_steps;
   std::string content = header.dump() + "\n";
   const std::size_t text = content.size();
   content.resize(text + policy.parameters.size() * sizeof(float));
@@ -75,10 +88,14 @@ Policy load_policy(const std::filesystem::path& path) {
   std::size_t count = 0;
   try {
     const nlohmann::json header = nlohmann::json::parse(line);
-    if (header.at("format") != kFormat) refuse(path, "is no policy of this format");
+    if (header.at("format") != kFormat && header.at("format") != kExtendedFormat) {
+      refuse(path, "is no policy of this format");
+    }
     policy.environment = header.at("environment").get<std::string>();
     policy.network = network_from(header);
     policy.action_values = header.value("action_values", false);
+    policy.environment_arguments = header.value("environment_arguments", std::vector<std::string>());
+    policy.max_episode_steps = header.value("max_episode_steps", 0);
     count = header.at("parameters").get<std::size_t>();
     if (count != NetworkLayout(policy.network).parameter_count) refuse(path, "contradicts itself about its size");
   } catch (const nlohmann::json::exception&) {

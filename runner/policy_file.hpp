@@ -1,5 +1,6 @@
 // A trained policy on disk: one line of JSON that describes the network, then its flat parameters as little-endian
-// 32-bit floats.
+// 32-bit floats. prl-policy-2 adds normalisation statistics (core/network_layout.hpp) and MultiDiscrete actions; a policy
+// with neither is written as prl-policy-1.
 #pragma once
 
 #include <filesystem>
@@ -15,6 +16,9 @@ struct Policy {
   NetworkSpec network;
   std::vector<float> parameters;  // NetworkLayout(network).parameter_count floats
   bool action_values = false;     // what the network's head gives: these, or a distribution of actions
+  // What the environment was given in training. They are shown to the user and never passed to an environment.
+  std::vector<std::string> environment_arguments = {};
+  int max_episode_steps = 0;  // that training imposed; 0: the environment's own
 };
 
 // Written whole or not at all; throws std::runtime_error.

@@ -36,6 +36,7 @@ struct RoundOutcome {
   std::optional<long> steps_to_solved;  // of environment_steps, until the first episode above solved_return had ended
   std::vector<long> lags;  // of the segments learned from: versions by which the acting parameters were behind
   std::optional<MemberAverage> members;  // where parameters() has become the average of what the workers hold
+  long simulators_replaced = 0;
 };
 
 class RoundRunner {
@@ -45,8 +46,8 @@ class RoundRunner {
   // The learner's flat parameters.
   virtual std::span<float> parameters() = 0;
 
-  // Runs one round. Returns false if it was given up because `stop` was set; parameters are then those of the last
-  // whole round or part of an update after it. Throws WorkerDied.
+  // Runs one round. Returns false if it was given up because `stop` was set or an environment failed; parameters are
+  // then those of the last whole round or part of an update after it. Throws WorkerDied.
   virtual bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) = 0;
 
   // Lets nobody work until the next round, so that parameters() stay and others' work takes no time from what is done
@@ -62,6 +63,9 @@ class RoundRunner {
 
   // Optimiser updates of the last round.
   virtual int updates_of_round() const = 0;
+
+  // Of the last updates of worker 0's learner.
+  virtual Diagnostics diagnostics() const { return {}; }
 
   // Of a rule with a replay: what went through it so far.
   virtual std::optional<ReplayCounts> replay_counts() const = 0;

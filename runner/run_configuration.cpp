@@ -27,18 +27,24 @@ bool RunConfiguration::evaluates_after(long round) const {
   return counted % evaluation.every_rounds == 0 || counted == rounds_to_run();
 }
 
+const EnvironmentEntry& environment_of(const RunConfiguration& c) {
+  return c.opened_environment != nullptr ? *c.opened_environment : *find_environment(c.environment);
+}
+
 SegmentLayout segment_layout(const RunConfiguration& c) {
   SegmentLayout layout{c.steps_per_environment(), c.network.observation_size, c.network.action_size()};
+  const EnvironmentInfo info = environment_of(c).info();
   if (needs_of(c.rule).cut_observations) {
-    layout.cut_rows = most_cuts(layout.steps, find_environment(c.environment)->info().time_limit);
+    layout.cut_rows = most_cuts(layout.steps, info.truncates_anywhere ? 0 : info.time_limit);
   }
   layout.action_values = needs_of(c.rule).action_values;
   layout.whole_episodes = c.episodes_per_round() > 0;
   const bool moves = c.balance == Balance::kSpeed;
   const bool keeps = c.checkpoint.every_rounds > 0 && !c.free_running();
   if ((moves || keeps) && !layout.whole_episodes) {
-    layout.state_bytes = find_environment(c.environment)->info().state_bytes;
+    layout.state_bytes = info.state_bytes;
   }
+  layout.notes_restarts = c.free_running() && is_python_environment(c.environment);
   return layout;
 }
 

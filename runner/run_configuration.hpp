@@ -21,6 +21,7 @@
 #include "parallel/agree/hogwild_parameters.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/transport/codec/codec_setting.hpp"
+#include "runner/config/environment_choice.hpp"
 
 namespace prl {
 
@@ -132,6 +133,9 @@ struct RunConfiguration {
   RuleSetting rule;
   EvaluationSetting evaluation;
   CheckpointSetting checkpoint;
+  EnvironmentOptions environment_options;
+  std::shared_ptr<const EnvironmentEntry> opened_environment;  // null: the built-in one of that name
+  std::vector<std::string> warnings;                           // for the user and the record
 
   std::string_view algorithm() const { return name_of(rule); }
   int steps_per_environment() const { return steps_per_round / environments; }
@@ -179,6 +183,8 @@ struct RunConfiguration {
   // Workers of the run that do work at the same time: they, not the waiting ones, need a core each.
   bool oversubscribed(const Machine& machine) const;
 };
+
+const EnvironmentEntry& environment_of(const RunConfiguration& configuration);
 
 // The blocks of the run's rounds: what its rule needs recorded of its environments.
 SegmentLayout segment_layout(const RunConfiguration& configuration);

@@ -177,6 +177,9 @@ Json settings_json(RuleSetting rule, NetworkSpec network) {
 Json configuration_json(const RunConfiguration& c) {
   return {{"algorithm", std::string(c.algorithm())},
           {"environment", c.environment},
+          {"environment_arguments", c.environment_options.keyword_arguments()},
+          {"max_episode_steps",
+           c.environment_options.max_episode_steps > 0 ? Json(c.environment_options.max_episode_steps) : Json(nullptr)},
           {"preset", c.preset},
           {"collect", name_of(c.collect)},
           {"gpu_kernels", c.collect == CollectMode::kGpu ? Json(name_of(c.gpu_kernels)) : Json(nullptr)},
@@ -238,6 +241,7 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   Json json = {{"schema_version", kSchemaVersion}, {"kind", "train"}, {"command", command}};
   json["configuration"] = configuration_json(c);
   json["provenance"] = build_json();
+  if (const EnvironmentInfo info = environment_of(c).info(); !info.built_in) json["simulator"] = info.software;
   json["machine"] = machine_json(machine);
   json["counts"] = {{"rounds", result.rounds.size()},
                     {"environment_steps", result.environment_steps},
@@ -255,6 +259,7 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   if (result.replay) json["replay"] = replay_json(*result.replay, result.sum().total());
   if (result.faults) json["faults"] = faults_json(*result.faults);
   json["curve"] = curve_json(result.curve);
+  json["diagnostics"] = result.diagnostics.json();
   if (result.final_evaluation) {
     json["final_evaluation"] = {{"episodes", result.final_evaluation->returns.size()},
                                 {"action", name_of_action(c.evaluation.action)},
@@ -265,7 +270,9 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   json["parameters_digest"] = result.parameters_digest;
   json["oversubscribed"] = c.oversubscribed(machine);
   json["interrupted"] = result.interrupted;
+  json["environment_failed"] = result.environment_failed;
   json["warnings"] = warnings_json(c.oversubscribed(machine), c.workers, machine);
+  for (const std::string& warning : c.warnings) json["warnings"].push_back(warning);
   return json;
 }
 

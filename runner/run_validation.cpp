@@ -284,6 +284,7 @@ void validate(const RunConfiguration& c) {
                                  c.algorithm(), name_of(c.collect), name_of(c.inference), name_of(c.agreement),
                                  name_of(c.schedule), cell.reason));
   }
+  validate_environment(c);
   validate_actions(c);
   validate_agreement(c);
   validate_broadcast(c);

@@ -17,6 +17,7 @@ void SegmentCounts::begin_round(RoundOutcome& outcome) {
 void SegmentCounts::take(RoundOutcome& outcome, const SegmentReport& report) {
   outcome.training_return_sum += report.return_sum;
   outcome.training_episodes += report.episodes;
+  outcome.simulators_replaced += report.simulators_replaced;
   if (report.steps_to_solved > 0 && !outcome.steps_to_solved) {
     outcome.steps_to_solved = outcome.environment_steps + report.steps_to_solved;
   }

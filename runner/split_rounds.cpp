@@ -26,6 +26,10 @@ SplitRounds::SplitRounds(const RunConfiguration& c, const NetworkLayout& layout,
   RunState state;
   add_own_state(state);
   restore_state(c, state);
+  if (resumes_with_new_episodes(c)) {
+    episodes_.restart();
+    learner_->lose_steps(0, c.environments);
+  }
 }
 
 void SplitRounds::await_members() {
@@ -85,6 +89,7 @@ void SplitRounds::add_state(RunState& state) {
 }
 
 void SplitRounds::learn() {
+  member_.agreement->sum(learner_->measure(segment_));
   learner_->ingest(segment_);
   member_.agreement->sum(learner_->joint_statistics());
   for (int update = 0; update < learner_->updates_due(); ++update) {

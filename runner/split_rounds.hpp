@@ -41,6 +41,7 @@ class SplitRounds final : public RoundRunner {
   std::optional<ReplayCounts> replay_counts() const override { return learner_->replay_counts(); }
   void add_state(RunState& state) override;
   int updates_of_round() const override { return learner_->updates_due(); }
+  Diagnostics diagnostics() const override { return learner_->diagnostics(); }
   CommunicationLedger communication() override { return member_.agreement->ledger(); }
   void reset_communication() override { member_.agreement->ledger().reset(); }
 

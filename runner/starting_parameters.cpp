@@ -13,17 +13,19 @@ namespace {
 
 bool same_network(const NetworkSpec& a, const NetworkSpec& b) {
   return a.observation_size == b.observation_size && a.head_size == b.head_size && a.action_kind == b.action_kind &&
-         a.hidden == b.hidden && a.shared_trunk == b.shared_trunk && a.activation == b.activation;
+         a.hidden == b.hidden && a.shared_trunk == b.shared_trunk && a.activation == b.activation &&
+         a.action_counts == b.action_counts && a.normalise_observations == b.normalise_observations &&
+         a.normalise_rewards == b.normalise_rewards;
 }
 
 Policy initial_policy(const RunConfiguration& c) {
   Policy policy = load_policy(c.initial_policy);
   if (policy.environment != c.environment || policy.action_values == samples_actions(c) ||
       !same_network(policy.network, c.network)) {
-    throw UsageError(
-        fmt::format("--initial-policy {}: it is of another environment, kind of policy or network than this run; give "
-                    "one with the same --env, --hidden, --activation and --trunk, by a rule of the same kind",
-                    c.initial_policy));
+    throw UsageError(fmt::format(
+        "--initial-policy {}: it is of another environment, kind of policy or network than this run; give "
+        "one with the same --env, --hidden, --activation, --trunk and normalisation, by a rule of the same kind",
+        c.initial_policy));
   }
   return policy;
 }

@@ -24,9 +24,17 @@
 namespace prl {
 namespace {
 
+// As a shell reads it back: an argument of an environment may hold any character.
+std::string shell_word(const std::string& word) {
+  if (!word.empty() && word.find_first_of(" \t\n\r\"'\\$`|&;<>()[]{}*?!#~") == std::string::npos) return word;
+  std::string quoted = "'";
+  for (const char character : word) quoted += character == '\'' ? "'\\''" : std::string(1, character);
+  return quoted + "'";
+}
+
 std::string command_text(const std::vector<std::string>& arguments) {
   std::string text = "prl";
-  for (const std::string& argument : arguments) text += " " + argument;
+  for (const std::string& argument : arguments) text.append(" ").append(shell_word(argument));
   return text;
 }
 
@@ -89,7 +97,11 @@ void write_outputs(const TrainOptions& options, const RunConfiguration& c, const
   };
   attempt(options.record, [&] { write_file_atomically(options.record, text_of(record)); });
   attempt(options.save_policy, [&] {
-    save_policy(options.save_policy, {c.environment, c.network, result.parameters, !samples_actions(c)});
+    // An untrained policy is not worth the file that it would replace.
+    if (result.environment_failed && result.warmup_steps + result.environment_steps == 0) return;
+    save_policy(options.save_policy,
+                {c.environment, c.network, result.parameters, !samples_actions(c),
+                 c.environment_options.keyword_arguments(), c.environment_options.max_episode_steps});
   });
   if (failure) std::rethrow_exception(failure);
 }
@@ -120,10 +132,11 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   start_where_it_runs(configuration, options, arguments);
   check_initial_policy(configuration);
   const NetworkLayout layout(configuration.network);
-  const EnvironmentEntry& environment = *find_environment(configuration.environment);
+  const EnvironmentEntry& environment = environment_of(configuration);
   TrainingResult result;
   const CheckpointWatch kept(configuration.checkpoint.file);
   const auto train = [&](RoundRunner& rounds) {
+    for (const std::string& warning : configuration.warnings) fmt::print(stderr, "prl: warning: {}\n", warning);
     Progress progress(options.progress, configuration.rounds_to_run(), configuration.warmup_rounds,
                       rounds_done_before(configuration));
     const double start_up_seconds = monotonic_seconds() - begin;
@@ -157,6 +170,13 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     throw WorkerDied(error.what() + kept.way_to_go_on());
   }
   if (!learner) return 0;
+  if (result.environment_failed) {
+    const std::string cause = environment.failure();
+    throw std::runtime_error(fmt::format("{} failed after {} of {} rounds: {}{}", configuration.environment,
+                                         result.rounds.size(), configuration.rounds_to_run(),
+                                         cause.empty() ? "a worker has named the cause above" : cause,
+                                         kept.way_to_go_on()));
+  }
   if (options.progress != ProgressStyle::kNone) print_summary(configuration, result);
   return result.interrupted ? kExitInterrupted : 0;
 }

@@ -7,9 +7,11 @@
 #include <algorithm>
 #include <charconv>
 
+#include "envs/mujoco/tasks.hpp"
 #include "envs/registry.hpp"
 #include "runner/add_option.hpp"
 #include "runner/cell_matrix.hpp"
+#include "runner/config/environment_options.hpp"
 #include "runner/option_values.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
@@ -30,7 +32,9 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
   add_value(command, "--config", o.config_file, "FILE",
             "TOML file with any of these options (gae_lambda = 0.9); the command line has the last word");
   add_value(command, "--algorithm", o.algorithm, "NAME", "learning rule (see prl list)");
-  add_value(command, "--env", c.environment, "NAME", "environment (see prl list)");
+  add_value(command, "--env", c.environment, "NAME",
+            "environment: a name from prl list, gym:ID, or py:FILE_OR_MODULE:CALLABLE");
+  add_environment_options(command, c.environment_options);
   add_value(command, "--preset", c.preset, "NAME",
             "named settings of rule and network (see prl list) [the rule's first: d4 of ppo]");
   add_value(
@@ -65,7 +69,9 @@ void add_mode_options(CLI::App& command, TrainOptions& o) {
       "processor's learner, as in the other modes; auto: LibTorch where it has a GPU and the rule is ppo, a2c or "
       "vtrace [auto]");
   add_value(command, "--workers", c.workers, kWhole, "workers that collect; in lock-step worker 0 also learns");
-  add_value(command, "--envs", c.environments, kWhole, "environments, shared out over the workers");
+  add_value(command, "--envs", c.environments, kWhole,
+            "environments, shared out over the workers; presets cleanrl and zoo have their own default")
+      ->each([&o](const std::string&) { o.environments_given = true; });
   add_choice<InferencePlace>(
       command, "--inference", c.inference,
       {{"workers", InferencePlace::kWorkers}, {"learner", InferencePlace::kLearner}},
@@ -188,8 +194,8 @@ void add_output_options(CLI::App& command, TrainOptions& o) {
       "one rewritten line on a terminal (auto), plain lines, or nothing, the summary included [auto]");
 }
 
-RulePreset known_preset(std::string_view rule, const std::string& name, const std::string& environment) {
-  std::vector<RulePreset> presets = presets_of(rule, environment);
+RulePreset known_preset(std::string_view rule, const std::string& name, const EnvironmentInfo& environment) {
+  std::vector<RulePreset> presets = presets_of(rule, environment.name, environment.action_kind());
   if (name.empty()) return std::move(presets.front());
   std::vector<std::string_view> names;
   for (RulePreset& preset : presets) {
@@ -209,6 +215,10 @@ void set_length(const TrainOptions& options, RulePreset preset, const Environmen
   if (c.episodes_per_round() > 0 && options.steps_per_round) {
     throw UsageError(fmt::format(
         "--steps-per-round is no setting of {}, whose rounds are whole episodes: give --episodes", c.algorithm()));
+  }
+  if (c.episodes_per_round() > 0 && info.time_limit == 0) {
+    throw UsageError(fmt::format("{} collects whole episodes, and {} declares no time limit: give --max-episode-steps",
+                                 c.algorithm(), c.environment));
   }
   preset.setting = c.rule;
   preset.steps_per_round = options.steps_per_round.value_or(preset.steps_per_round);
@@ -258,7 +268,9 @@ const EnvironmentEntry& known_environment(const std::string& name) {
   if (entry != nullptr) return *entry;
   std::vector<std::string_view> names;
   for (const EnvironmentEntry* known : environments()) names.push_back(known->info().name);
-  throw UsageError(fmt::format("--env '{}' is unknown: give one of {}", name, fmt::join(names, ", ")));
+  for (const MujocoTask& task : mujoco_tasks()) names.push_back(task.name);
+  throw UsageError(fmt::format("--env '{}' is unknown: give one of {}, gym:ID or py:FILE_OR_MODULE:CALLABLE", name,
+                               fmt::join(names, ", ")));
 }
 
 void add_train_options(CLI::App& command, TrainOptions& options) {
@@ -267,7 +279,7 @@ void add_train_options(CLI::App& command, TrainOptions& options) {
   add_rule_options(command, options.settings);
   add_output_options(command, options);
   for (CLI::Option* option : command.get_options()) {
-    option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
+    if (option->get_name() != kEnvironmentArgument) option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   }
 }
 
@@ -280,13 +292,15 @@ RunConfiguration configure(const TrainOptions& options) {
     throw UsageError(
         fmt::format("--algorithm '{}' is unknown: give one of {}", options.algorithm, fmt::join(names, ", ")));
   }
-  const EnvironmentInfo info = known_environment(c.environment).info();
-  const RulePreset preset = known_preset(options.algorithm, c.preset, c.environment);
+  c.opened_environment = open_environment(c.environment, c.environment_options);
+  const EnvironmentInfo info = c.opened_environment->info();
+  const RulePreset preset = known_preset(options.algorithm, c.preset, info);
+  if (!c.preset.empty() && !preset.caveat.empty()) {
+    c.warnings.push_back(fmt::format("--preset {} on {}: {}", c.preset, c.environment, preset.caveat));
+  }
   c.preset = preset.name;
-  c.network = preset.network;
-  c.network.observation_size = info.observation_size;
-  c.network.head_size = info.head_size;
-  c.network.action_kind = info.discrete ? ActionKind::kDiscrete : ActionKind::kContinuous;
+  c.network = info.fitted(preset.network);
+  if (preset.environments > 0 && !options.environments_given) c.environments = preset.environments;
   c.rule = preset.setting;
   apply_rule_options(options.settings, c);
   set_length(options, preset, info, c);

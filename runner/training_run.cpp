@@ -84,8 +84,16 @@ ReplayCounts counts_before(const ReplayCounts& now, const ReplayCounts& counted)
 // With what the run had counted before it went on.
 std::optional<FaultCounts> faults_since(const std::optional<FaultCounts>& before, const RoundRunner& rounds) {
   std::optional<FaultCounts> counts = rounds.faults();
-  if (counts && before) counts->add(*before);
+  if (!counts) return before;
+  if (before) counts->add(*before);
   return counts;
+}
+
+// A simulator that was replaced counts like a worker: each has lost the segment that it was collecting.
+void count_replaced_simulators(long replaced, std::optional<FaultCounts>& faults) {
+  if (replaced == 0) return;
+  if (!faults) faults.emplace();
+  faults->add({.ended = replaced, .replaced = replaced, .segments_begun = replaced, .segments_lost = replaced});
 }
 
 long busiest(const std::vector<long>& worker_steps) {
@@ -148,7 +156,7 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
                             RunStart start) {
   TrainingResult result = std::move(start.so_far);
   const CommunicationLedger communication_before = result.communication;
-  const std::optional<FaultCounts> faults_before = result.faults;
+  std::optional<FaultCounts> faults_before = result.faults;
   const double seconds_before = result.total_seconds;
   const double begin = monotonic_seconds();
   const long all_rounds = c.warmup_rounds + c.rounds_to_run();
@@ -159,7 +167,8 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
     result.replay = replay_before;
   }
   bool given_up = false;
-  for (long round = start.rounds_done; round < all_rounds; ++round) {
+  long rounds_done = start.rounds_done;
+  for (long round = start.rounds_done; round < all_rounds && !result.environment_failed; ++round) {
     if (round == c.warmup_rounds || round == start.rounds_done) rounds.reset_communication();
     if (round == c.warmup_rounds) replay_before = rounds.replay_counts();
     rounds.charge_step_cost(c.pays_step_cost(round));
@@ -167,9 +176,11 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
     RoundOutcome outcome;
     if (!rounds.run_round(stop, outcome)) {
       given_up = true;
+      result.environment_failed = !stop.load();
       break;
     }
     check_finite(rounds.parameters(), round + 1);
+    count_replaced_simulators(outcome.simulators_replaced, faults_before);
     const long counted = round - c.warmup_rounds;
     const long steps_before = result.warmup_steps + result.environment_steps;
     if (counted < 0) result.warmup_steps += outcome.environment_steps;
@@ -186,6 +197,8 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
                        busiest(outcome.worker_steps),
                        std::nullopt,
                        outcome.members};
+      if (DiagnosticsLog::due(counted + 1, c.rounds))
+        result.diagnostics.add(counted + 1, point.steps, rounds.diagnostics());
       if (c.evaluates_after(round)) {
         rounds.pause();
         const double evaluation_begin = monotonic_seconds();
@@ -193,6 +206,7 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
             evaluate(c, layout, environment, rounds.parameters(), c.evaluation.episodes, kCurveEvaluationSalt, stop);
         result.evaluate_seconds += monotonic_seconds() - evaluation_begin;
         if (point.evaluation->returns.empty()) point.evaluation.reset();
+        result.environment_failed = !point.evaluation && !stop.load();
       }
       result.curve.push_back(std::move(point));
     }
@@ -202,8 +216,9 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
     result.total_seconds = seconds_before + monotonic_seconds() - begin;
     result.faults = faults_since(faults_before, rounds);
     listener(round + 1, result);
+    rounds_done = round + 1;
   }
-  result.interrupted = stop.load();
+  result.interrupted = stop.load() || result.environment_failed;
   if (!result.interrupted) rounds.pause();  // of a run that is cut short the workers would go on
   if (c.evaluation.final_episodes > 0 && !result.interrupted) {
     const double evaluation_begin = monotonic_seconds();
@@ -211,14 +226,15 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
         evaluate(c, layout, environment, rounds.parameters(), c.evaluation.final_episodes, kFinalEvaluationSalt, stop);
     result.evaluate_seconds += monotonic_seconds() - evaluation_begin;
     if (result.final_evaluation->returns.empty()) result.final_evaluation.reset();
+    result.environment_failed = !result.final_evaluation && !stop.load();
   }
-  result.interrupted = stop.load();
+  result.interrupted = stop.load() || result.environment_failed;
   result.faults = faults_since(faults_before, rounds);
   const std::span<const float> parameters = rounds.parameters();
   result.parameters.assign(parameters.begin(), parameters.end());
   result.parameters_digest = digest_of(parameters);
   result.total_seconds = seconds_before + monotonic_seconds() - begin;
-  const bool whole = std::max(start.rounds_done, all_rounds) == c.warmup_rounds + c.rounds;
+  const bool whole = rounds_done == c.warmup_rounds + c.rounds;
   if (!whole && !given_up) dismiss_workers(rounds);
   return result;
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "envs/registry.hpp"
+#include "runner/io/diagnostics_log.hpp"
 #include "runner/round_runner.hpp"
 #include "runner/run_configuration.hpp"
 
@@ -66,6 +67,8 @@ struct TrainingResult {
   std::vector<float> parameters;       // at the end of the run
   std::string parameters_digest;
   bool interrupted = false;
+  bool environment_failed = false;  // then the run is interrupted too
+  DiagnosticsLog diagnostics;
 
   RoundSeconds sum() const;
   // Steps of counted rounds by their seconds; 0 before the first.
@@ -81,8 +84,8 @@ struct RunStart {
 // Called after every round with what is known so far; `rounds_done` counts warm-up rounds too.
 using RoundListener = std::function<void(long rounds_done, const TrainingResult& so_far)>;
 
-// Runs all rounds, or as many as finish before `stop` is set; what was measured until then is kept. Throws
-// std::runtime_error once parameters are no longer finite.
+// Runs all rounds, or as many as finish before `stop` is set or an environment fails; what was measured until then is
+// kept. Throws std::runtime_error once parameters are no longer finite.
 TrainingResult run_training(const RunConfiguration& configuration, const NetworkLayout& layout,
                             const EnvironmentEntry& environment, RoundRunner& rounds, const std::atomic<bool>& stop,
                             const RoundListener& listener, RunStart start = {});

@@ -18,4 +18,7 @@ bool costs_something(const RunConfiguration& configuration);
 // What steps cost, and what is done about workers that they slow down. Throws UsageError.
 void validate_stragglers(const RunConfiguration& configuration);
 
+// What the environment and the network's inputs rule out (runner/config/environment_validation.cpp).
+void validate_environment(const RunConfiguration& configuration);
+
 }  // namespace prl

@@ -13,10 +13,11 @@ target_precompile_headers(prl_test_headers PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/catch2.hpp)
 
 # prl_add_program(NAME LIBRARY...): the program of tests/NAME.cpp, with LibTorch where that includes it.
-function(prl_add_program name)
-  add_executable(${name} ${name}.cpp)
+function(prl_add_program path)
+  get_filename_component(name ${path} NAME)
+  add_executable(${name} ${path}.cpp)
   target_link_libraries(${name} PRIVATE prl_test_main ${ARGN})
-  file(STRINGS ${name}.cpp includes_torch REGEX "#include <torch/")
+  file(STRINGS ${path}.cpp includes_torch REGEX "#include <torch/")
   if(includes_torch)
     target_link_libraries(${name} PRIVATE prl_torch)
     target_precompile_headers(${name} REUSE_FROM prl_torch_library)
@@ -26,8 +27,9 @@ function(prl_add_program name)
 endfunction()
 
 # prl_add_test(NAME LIBRARY...): such a program, run by ctest.
-function(prl_add_test name)
-  prl_add_program(${name} ${ARGN})
+function(prl_add_test path)
+  get_filename_component(name ${path} NAME)
+  prl_add_program(${path} ${ARGN})
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 300)
 endfunction()
@@ -49,6 +51,13 @@ add_test(NAME gymnasium_tables
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/gymnasium/record_tables.py ${prl_gymnasium_records})
 set_tests_properties(gymnasium_tables PROPERTIES FIXTURES_SETUP gymnasium_tables TIMEOUT 300)
 
+add_test(NAME mujoco_records
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_mujoco.py ${prl_gymnasium_records})
+set_tests_properties(mujoco_records PROPERTIES FIXTURES_SETUP mujoco TIMEOUT 300)
+prl_add_test(envs/mujoco_test prl_simulators)
+target_compile_definitions(mujoco_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
+set_tests_properties(mujoco_test PROPERTIES FIXTURES_REQUIRED mujoco)
+
 # tables and tabular rules
 file(GLOB prl_tabular_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} tabular_*_test.cpp)
 foreach(source ${prl_tabular_tests})
@@ -59,6 +68,8 @@ target_compile_definitions(tabular_gymnasium_test PRIVATE PRL_GYMNASIUM_RECORDS=
 set_tests_properties(tabular_gymnasium_test PROPERTIES FIXTURES_REQUIRED gymnasium_tables)
 
 # algorithms
+prl_add_test(algorithms/multi_categorical_test prl_algorithms)
+prl_add_test(algorithms/normalisation_test prl_envs prl_algorithms)
 file(GLOB prl_rule_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.cpp)
 list(FILTER prl_rule_tests EXCLUDE REGEX "^(parallel_|mpi_|runner_|tabular_|float_math|random|step_cost|vector_env|gymnasium|device_)")
 foreach(source ${prl_rule_tests})

@@ -198,3 +198,27 @@ TEST_CASE("Actions of the next segment are drawn anew") {
   recorder.act(parameters.data(), step.observations.data(), 0, blocks.view());
   CHECK(blocks.view().trajectory(0).actions[0] != first);
 }
+
+TEST_CASE("Without a time limit any step may truncate, and a segment with too few rows is never overrun") {
+  constexpr int kSteps = 128;
+  const NetworkLayout layout(specs().front());
+  const AlignedBuffer<float> parameters = prl::test::random_parameters(layout);
+  const auto record = [&](int cut_rows, int every) {
+    prl::SegmentLayout segment_layout = prl::test::segment_layout(layout.spec, kSteps);
+    segment_layout.cut_rows = cut_rows;
+    const prl::test::Blocks blocks(segment_layout, kEnvironments);
+    prl::RolloutRecorder recorder(layout, kSeed, 0, kEnvironments);
+    Step step = made_up_step(layout.spec, 0, {});
+    for (int t = 0; t < kSteps; ++t) {
+      step.ends.assign(kEnvironments, (t + 1) % every == 0 ? kTruncated : 0);
+      recorder.act(parameters.data(), step.observations.data(), t, blocks.view());
+      recorder.record(parameters.data(), step.rewards.data(), step.ends.data(), step.final_observations.data(),
+                      step.observations.data(), t, blocks.view());
+    }
+    const std::uint8_t* ends = blocks.view().trajectory(0).ends;
+    return std::count(ends, ends + kSteps, kTruncated);
+  };
+  CHECK(record(prl::most_cuts(kSteps, 0), 1) == kSteps);
+  CHECK(record(prl::most_cuts(kSteps), 20) == kSteps / 20);
+  CHECK_THROWS_AS(record(prl::most_cuts(kSteps, 1000), 20), std::length_error);
+}

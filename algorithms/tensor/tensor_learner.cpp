@@ -11,6 +11,9 @@ namespace prl {
 bool torch_has_gpu() { return torch_library().has_gpu(); }
 
 std::string_view why_not_on_tensors(const RuleSetting& setting) {
+  if (const auto* ppo = std::get_if<PpoSetting>(&setting); ppo != nullptr && ppo->anneal_clip) {
+    return "its clip range is constant: omit --anneal-clip";
+  }
   const bool known = std::holds_alternative<PpoSetting>(setting) || std::holds_alternative<A2cSetting>(setting) ||
                      std::holds_alternative<VtraceSetting>(setting);
   return known ? "" : "only ppo, a2c and vtrace learn where the rollouts lie";

@@ -22,6 +22,7 @@ struct CollectionPlan {
   double cut_share = 0.0;  // of the workers, when the others' rounds are cut (core/early_cut.hpp); 0: they are whole
   bool by_speed = false;   // environments move to faster workers (environment_division.hpp); blocks keep states then
   Broadcast broadcast = Broadcast::kToRanks;
+  bool slow_start = false;  // making an actor takes long, so threads make theirs at the same time
 
   std::size_t segment_bytes() const { return static_cast<std::size_t>(environments) * layout.block_bytes(); }
   std::size_t parameter_bytes() const { return parameter_count * sizeof(float); }

@@ -70,7 +70,8 @@ bool RemoteCollector::step(int t, const std::atomic<bool>& stop) {
   const double finish_seconds = monotonic_seconds();
   link_->finish_step(stop);
   const double record_seconds = monotonic_seconds();
-  complete = complete && !stop.load(std::memory_order_relaxed);
+  const bool failed = present_steps(rows.ends, segment_.count()) < segment_.count();
+  complete = complete && !failed && !stop.load(std::memory_order_relaxed);
   if (complete) {
     recorder_.record(parameters_.data(), rows.rewards, rows.ends, rows.final_observations, rows.observations, t,
                      segment_);

@@ -1,6 +1,7 @@
 #include "parallel/collect/thread_collector.hpp"
 
 #include <algorithm>
+#include <future>
 
 #include "core/episode_returns.hpp"
 #include "core/step_cost.hpp"
@@ -39,11 +40,20 @@ ThreadCollector::ThreadCollector(const CollectionPlan& plan, const ActorFactory&
       steps_(static_cast<std::size_t>(plan.workers)),
       threads_(tbb::global_control::max_allowed_parallelism, static_cast<std::size_t>(plan.workers)),
       arena_(plan.workers, 1) {
+  std::vector<std::future<std::unique_ptr<Actor>>> actors;
+  const auto start_actors_until = [&](std::size_t end) {
+    while (actors.size() < std::min(end, parts_.size())) {
+      const EnvironmentRange range = range_of_part(plan, static_cast<int>(actors.size()));
+      actors.push_back(std::async(plan.slow_start ? std::launch::async : std::launch::deferred, std::cref(make_actor),
+                                  range.first, range.count));
+    }
+  };
   for (std::size_t p = 0; p < parts_.size(); ++p) {
     Part& part = parts_[p];
     part.range = range_of_part(plan, static_cast<int>(p));
     part.worker = static_cast<int>(p);
-    part.actor = make_actor(part.range.first, part.range.count);
+    start_actors_until(p + static_cast<std::size_t>(plan.workers));
+    part.actor = actors[p].get();
     part.rounds = std::make_unique<CutRounds>(plan.cut_share, plan.workers, plan.layout.steps, left_, *part.actor);
   }
 }

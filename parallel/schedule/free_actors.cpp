@@ -61,7 +61,7 @@ void FreeActors::run_actor(int actor, const ActorFactory& make_actor) {
     const double start_seconds = monotonic_seconds();
     const bool complete = environments->collect(held.parameters, part, words_.end);
     release_parameters(actor);
-    if (!complete) return;
+    if (!complete) return words_.given_up.store(true);
     TrajectoryNote note{held.number, monotonic_seconds() - start_seconds, charged};
     note.restarted = std::exchange(restarted, false);
     queues_.put(actor, note);
@@ -117,7 +117,7 @@ void FreeActors::publish(std::span<const float> parameters) {
 void FreeActors::pause(const std::atomic<bool>& stop) {
   words_.paused.store(true);
   const Waiter waiter = waiter_for(plan_.workers + 1, [&] {
-    if (stop.load()) throw Stopped{};
+    if (stop.load() || words_.given_up.load()) throw Stopped{};
     actors_->check();
   });
   try {
@@ -133,7 +133,7 @@ bool FreeActors::take(const std::atomic<bool>& stop, Arrival& arrival) {
     words_.begin.ring();
   }
   const Waiter waiter = waiter_for(plan_.workers + 1, [&] {
-    if (stop.load()) throw Stopped{};
+    if (stop.load() || words_.given_up.load()) throw Stopped{};
     actors_->check();
   });
   try {
@@ -142,7 +142,7 @@ bool FreeActors::take(const std::atomic<bool>& stop, Arrival& arrival) {
     return false;
   }
   account_.count(versions_.published(), arrival);
-  return !stop.load();
+  return !stop.load() && !words_.given_up.load();
 }
 
 }  // namespace prl

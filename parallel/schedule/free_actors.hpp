@@ -63,8 +63,9 @@ class FreeActors final : public SegmentSource {
     std::atomic<bool> charge{true};
     std::atomic<bool> begun{false};
     std::atomic<bool> paused{false};
-    Doorbell begin;  // for actors, by the learner
-    Doorbell rest;   // for the learner, by actors that have let go of their parameters
+    std::atomic<bool> given_up{false};  // by an actor, whose environment may have failed
+    Doorbell begin;                     // for actors, by the learner
+    Doorbell rest;                      // for the learner, by actors that have let go of their parameters
   };
 
   void run_actor(int actor, const ActorFactory& make_actor);

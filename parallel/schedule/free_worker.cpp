@@ -16,7 +16,11 @@ bool FreeWorker::work(const std::atomic<bool>& stop, SegmentReport& report) {
   report.worker = worker_;
   prepare(report);
   const double prepared_seconds = monotonic_seconds();
-  if (!actor_.collect(learner_.parameters().data(), segment_, stop)) return false;
+  if (!actor_.collect(learner_.parameters().data(), segment_, stop)) {
+    report.failed = !stop.load();
+    return false;
+  }
+  report.simulators_replaced = static_cast<std::uint16_t>(segment_.simulators_replaced());
   const double collected_seconds = monotonic_seconds();
   report.collecting_seconds = collected_seconds - prepared_seconds;
   const std::vector<double>& returns = episodes_.finish(segment_);
@@ -41,6 +45,7 @@ void FreeWorker::serve(SegmentTickets& tickets, const Waiter& waiter) {
       tickets.finish(worker_, report, waiter);
     } else {
       tickets.give_up(worker_);
+      if (report.failed) tickets.end();
     }
   }
 }

@@ -28,7 +28,7 @@ class FreeWorker {
   // that has more of them than others does not run out of step size.
   void pass_to_segment(std::uint64_t number) { learner_.pass_to_round(segments_before_ + static_cast<long>(number)); }
 
-  // One segment. Returns false if it was given up because `stop` was set, before any update.
+  // One segment. Returns false if it was given up because `stop` was set or the environment failed, before any update.
   bool work(const std::atomic<bool>& stop, SegmentReport& report);
 
   // Segment after segment, until they end.

@@ -33,6 +33,7 @@ class MpiActorLink {
   const MpiPeer& peer() const { return peer_; }
   // Whether a permit is out whose segment has not come.
   bool acting() const { return state_ == State::kActing; }
+  bool given_up() const { return state_ == State::kGivenUp; }
   // Whether the next permit or the end may be sent.
   bool waits() const { return state_ == State::kIdle || state_ == State::kGivenUp; }
   bool ended() const { return state_ == State::kEnded && requests_[kPermit] == MPI_REQUEST_NULL; }

@@ -81,7 +81,7 @@ void MpiActors::publish(std::span<const float> parameters) {
 Waiter MpiActors::learner_waiter(const std::atomic<bool>& stop) const {
   // The courier may work at the same time, too.
   return waiter_for(plan_.workers + 2, [this, &stop] {
-    if (stop.load()) throw Stopped{};
+    if (stop.load() || given_up_.load()) throw Stopped{};
     if (failed_.load()) std::rethrow_exception(failure_);
   });
 }
@@ -105,7 +105,7 @@ bool MpiActors::take(const std::atomic<bool>& stop, Arrival& arrival) {
     account_.take(queues_, learner_waiter(stop), charge_.load(std::memory_order_relaxed), arrival);
   } catch (const Stopped&) {
   }
-  if (stop.load()) {
+  if (stop.load() || given_up_.load()) {
     // At once: mpirun gives the ranks a second to leave.
     session_.stop().store(true);
     return false;
@@ -147,6 +147,7 @@ bool MpiActors::look() {
   for (const auto& link : links_) {
     if (link == nullptr) continue;
     const bool taken = link->take_messages();
+    if (link->given_up()) given_up_.store(true);
     const bool permitted = !ending_.load() && !paused && begun_.load() && link->send_permit(charge_.load());
     if (permitted && places_ != nullptr) places_->count_begun();
     if (!taken && !permitted && !(ending_.load() && link->send_end())) continue;

@@ -89,7 +89,8 @@ class MpiActors final : public SegmentSource {
   Doorbell rest_;                     // for the learner, by the courier
   std::atomic<bool> charge_{true};
   std::atomic<bool> failed_{false};
-  std::exception_ptr failure_;  // the courier's
+  std::atomic<bool> given_up_{false};  // by an actor, whose environment may have failed
+  std::exception_ptr failure_;         // the courier's
   std::thread courier_;
 };
 

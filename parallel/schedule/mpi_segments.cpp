@@ -91,7 +91,7 @@ void serve_segments(MpiSegments& segments, FreeWorker& worker, Actor& actor, con
     actor.charge_step_cost(segments.charged());
     worker.pass_to_segment(segments.segment());
     SegmentReport report;
-    if (worker.work(stop, report)) segments.finish(report);
+    if (worker.work(stop, report) || report.failed) segments.finish(report);
   }
 }
 

@@ -30,7 +30,9 @@ void PushingWorker::pull(SegmentReport& report) {
 long PushingWorker::push(bool segment_ends, SegmentReport& report) {
   const double start_seconds = monotonic_seconds();
   const std::span<const float> gradient = learner().gradient(0);
-  const long lag = server_.push(gradient, square_sum(gradient), segment_ends).lag;
+  const double gradient_square_sum = square_sum(gradient);
+  learner().attach_buffers();
+  const long lag = server_.push(gradient, gradient_square_sum, segment_ends).lag;
   report.pushing_seconds += monotonic_seconds() - start_seconds;
   ++report.pushes;
   return lag;

@@ -25,6 +25,8 @@ namespace prl {
 // What a worker says of a segment that it has learned from.
 struct SegmentReport {
   int worker = 0;
+  std::uint16_t simulators_replaced = 0;  // after crashes in this segment
+  bool failed = false;                    // its environment did, and there is no segment
   long lag =
       0;  // updates by others between the copy that acted and the segment's first update, or merges since the last
   long environment_steps = 0;

@@ -23,7 +23,9 @@ const std::set<std::string> kOwnOptions = {
     "--rounds",         "--steps",  "--stop-after", "--record",           "--save-policy", "--progress",    "--help",
     "--initial-policy", "--config", "--checkpoint", "--checkpoint-every", "--resume",      "--learner-from"};
 // What the parameters of a policy belong to: members of a population must have it in common.
-const std::set<std::string> kOfPolicies = {"--algorithm", "--env", "--preset", "--hidden", "--trunk", "--activation"};
+const std::set<std::string> kOfPolicies = {
+    "--algorithm",        "--env", "--preset", "--hidden", "--trunk", "--activation", "--normalise-observations",
+    "--normalise-rewards"};
 
 class StudyReader {
  public:

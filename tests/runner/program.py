@@ -21,6 +21,8 @@ from typing import IO, Any
 
 ROOT = Path(__file__).resolve().parents[2]
 PRL = Path(os.environ.get("PRL_BUILD_DIR", ROOT / "build")).resolve() / "prl"
+# Of a launcher, and of an active Python environment, which prl would take in place of the project's.
+NOT_INHERITED = ("OMPI_", "PMIX_", "PMI_", "VIRTUAL_ENV", "CONDA_PREFIX")
 
 # A round of these takes microseconds; what a test waits for is the start of the program.
 ROUND_STEPS = 256
@@ -75,7 +77,7 @@ class Program:
         self._output = tempfile.TemporaryFile("w+")
         self._errors = tempfile.TemporaryFile("w+")
         self._shared_files: set[Path] = set()
-        own = {name: value for name, value in os.environ.items() if not name.startswith(("OMPI_", "PMIX_", "PMI_"))}
+        own = {name: value for name, value in os.environ.items() if not name.startswith(NOT_INHERITED)}
         self.process = subprocess.Popen(
             [*launcher, str(PRL), *arguments],
             cwd=folder,

@@ -1,0 +1,154 @@
+#include "algorithms/normalisation/normalising_learner.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+#include <vector>
+
+#include "algorithms/normalisation/running_moments.hpp"
+#include "core/observation_normaliser.hpp"
+
+namespace prl {
+namespace {
+
+class NormalisingLearner final : public Learner {
+ public:
+  NormalisingLearner(std::unique_ptr<Learner> learner, const NetworkLayout& layout, const LearnerPlan& plan,
+                     float gamma, const SharedParameters* shared)
+      : learner_(std::move(learner)),
+        buffers_(layout.buffers),
+        plan_(plan),
+        shared_(shared),
+        moments_(layout, gamma, std::max(plan.environments, plan.source_environments)),
+        raw_rewards_(layout.spec.normalise_rewards ? area(plan.environments, plan.steps) : 0) {}
+
+  std::span<double> measure(const SegmentView& segment) override {
+    // The parameters are what learners synchronise, and what checkpoints and policies restore.
+    if (!ahead_of_parameters_) {
+      std::copy_n(parameters().data() + buffers_.offset, buffers_.size(), moments_.values().data());
+    }
+    measured_ = true;
+    return moments_.measure(segment, plan_.shards.count);
+  }
+
+  void ingest(const SegmentView& segment) override {
+    if (!measured_) measure(segment);
+    measured_ = false;
+    moments_.merge();
+    ahead_of_parameters_ = true;
+    updates_ = 0;
+    if (raw_rewards_.empty()) return learner_->ingest(segment);
+    // The caller reports returns from the same segment, so it gets the raw rewards back.
+    const float scale = inverse_deviation(moments_.return_variance());
+    for_each_reward(segment, [scale](float& reward, float& raw) {
+      raw = std::exchange(reward, std::clamp(reward * scale, -kNormalisedBound, kNormalisedBound));
+    });
+    learner_->ingest(segment);
+    for_each_reward(segment, [](float& reward, float raw) { reward = raw; });
+  }
+
+  void lose_steps(int first, int count) override {
+    std::fill_n(moments_.discounted_returns().begin() + first, count, 0.0);
+    learner_->lose_steps(first, count);
+  }
+
+  // Buffers are written by whoever steps their range, when nobody reads the parameters.
+  void apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) override {
+    const std::size_t border = std::clamp(buffers_.offset, range.begin, range.end);
+    if (range.begin < border) learner_->apply_gradient({range.begin, border}, gradient, gradient_square_sum);
+    if (border == range.end) return;
+    if (!ahead_of_parameters_) return take_attached({border, range.end}, gradient);
+    if (!is_last_update()) return;
+    const std::span<const float> values = moments_.values().subspan(border - buffers_.offset, range.end - border);
+    if (shared_ != nullptr) {
+      shared_->parameters.store(border, values);
+    } else {
+      std::copy(values.begin(), values.end(), parameters().data() + border);
+    }
+  }
+
+  // In a gradient 0 means no change, so a statistic of 0 is sent as the smallest normal number.
+  void attach_buffers() override {
+    attached_ = is_last_update();
+    if (!attached_) return;
+    std::replace_copy(moments_.values().begin(), moments_.values().end(), gradient(0).data() + buffers_.offset, 0.0F,
+                      std::numeric_limits<float>::min());
+  }
+
+  void finish_update() override {
+    if (std::exchange(attached_, false)) std::fill_n(gradient(0).data() + buffers_.offset, buffers_.size(), 0.0F);
+    if (is_last_update() && !plan_.own_statistics) ahead_of_parameters_ = false;
+    ++updates_;
+    learner_->finish_update();
+  }
+
+  void add_state(RunState& state) override {
+    learner_->add_state(state);
+    state.add("normalisation statistics", moments_.values());
+    state.add_value("statistics ahead of parameters", ahead_of_parameters_);
+    const std::span<double> returns = moments_.discounted_returns();
+    const auto border = [&](int shard) {
+      return returns.size() * static_cast<std::size_t>(shard) / static_cast<std::size_t>(plan_.shards.total);
+    };
+    const std::size_t first = border(plan_.shards.first);
+    const std::size_t end = border(plan_.shards.first + plan_.shards.count);
+    state.add_piece("discounted returns", returns.subspan(first, end - first), first, returns.size());
+  }
+
+  std::span<float> parameters() override { return learner_->parameters(); }
+  std::span<double> joint_statistics() override { return learner_->joint_statistics(); }
+  int updates_due() const override { return learner_->updates_due(); }
+  void compute_gradient(int update, int shard) override { learner_->compute_gradient(update, shard); }
+  int gradient_parts() const override { return learner_->gradient_parts(); }
+  int part_of_parameter(std::size_t parameter) const override { return learner_->part_of_parameter(parameter); }
+  void compute_gradient_part(int update, int shard, int part) override {
+    learner_->compute_gradient_part(update, shard, part);
+  }
+  std::span<float> gradient(int shard) override { return learner_->gradient(shard); }
+  void finish_round() override { learner_->finish_round(); }
+  void pass_to_round(long finished) override { learner_->pass_to_round(finished); }
+  void take_agreed() override { learner_->take_agreed(); }
+  std::optional<ReplayCounts> replay_counts() const override { return learner_->replay_counts(); }
+  Diagnostics diagnostics() const override { return learner_->diagnostics(); }
+
+ private:
+  bool is_last_update() const { return updates_ + 1 == learner_->updates_due(); }
+
+  // A parameter server's learner sees gradients and no segments.
+  void take_attached(ParameterRange range, std::span<const float> gradient) {
+    for (std::size_t i = range.begin; i < range.end; ++i) {
+      if (gradient[i] != 0.0F) parameters()[i] = gradient[i];
+    }
+  }
+
+  template <typename Visit>
+  void for_each_reward(const SegmentView& segment, const Visit& visit) {
+    float* raw = raw_rewards_.data();
+    for (int i = 0; i < segment.count(); ++i) {
+      const TrajectoryView trajectory = segment.trajectory(i);
+      const int steps = present_steps(trajectory.ends, plan_.steps);
+      for (int t = 0; t < steps; ++t) visit(trajectory.rewards[t], *raw++);
+    }
+  }
+
+  std::unique_ptr<Learner> learner_;
+  BufferLayout buffers_;
+  LearnerPlan plan_;
+  const SharedParameters* shared_;
+  RunningMoments moments_;
+  std::vector<float> raw_rewards_;  // empty if rewards are not normalised
+  long updates_ = 0;                // since the last segment
+  bool measured_ = false;
+  bool attached_ = false;
+  // Whether moments_ has samples that the parameters lack. It stays set over rounds without an update.
+  bool ahead_of_parameters_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Learner> with_normalisation(std::unique_ptr<Learner> learner, const NetworkLayout& layout,
+                                            const LearnerPlan& plan, float gamma, const SharedParameters* shared) {
+  return std::make_unique<NormalisingLearner>(std::move(learner), layout, plan, gamma, shared);
+}
+
+}  // namespace prl

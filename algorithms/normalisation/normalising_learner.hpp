@@ -1,0 +1,22 @@
+// Running normalisation for any learner: it keeps the statistics (running_moments.hpp) and scales rewards.
+//
+//   r' = clip(r / sqrt(Var[G] + 1e-8), -10, 10)
+//
+// Source: Huang et al., "The 37 implementation details of proximal policy optimization" (2022), on continuous control.
+// Deviation: statistics change once a round, not once a step, so rollout workers need not talk to each other. Rewards are
+// scaled with statistics that include their own round. Those of observations reach the parameters with the round's last
+// update, so a batch is learned from with the statistics that it was collected with.
+#pragma once
+
+#include <memory>
+
+#include "core/learner.hpp"
+#include "core/network_layout.hpp"
+
+namespace prl {
+
+// `learner` was made with `layout`, which has buffers, with `plan`, and with `shared` as LearnerStorage::shared.
+std::unique_ptr<Learner> with_normalisation(std::unique_ptr<Learner> learner, const NetworkLayout& layout,
+                                            const LearnerPlan& plan, float gamma, const SharedParameters* shared);
+
+}  // namespace prl

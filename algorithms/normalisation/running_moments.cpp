@@ -1,0 +1,66 @@
+#include "algorithms/normalisation/running_moments.hpp"
+
+#include <algorithm>
+#include <functional>
+
+namespace prl {
+
+RunningMoments::RunningMoments(const NetworkLayout& layout, float gamma, int environments)
+    : features_(layout.buffers.features),
+      observed_(features_ - (layout.spec.normalise_rewards ? 1 : 0)),
+      gamma_(static_cast<double>(gamma)),
+      values_(layout.buffers.size()),
+      discounted_returns_(static_cast<std::size_t>(environments)),
+      sums_(values_.size()),
+      shard_sums_(values_.size()) {}
+
+std::span<double> RunningMoments::measure(const SegmentView& segment, int shards) {
+  std::fill(sums_.begin(), sums_.end(), 0.0);
+  double* const discounted_returns = discounted_returns_.data() + segment.first();
+  int i = 0;
+  for (long shard = 1; shard <= shards; ++shard) {
+    std::fill(shard_sums_.begin(), shard_sums_.end(), 0.0);
+    for (; i < shard * segment.count() / shards; ++i) {
+      const TrajectoryView trajectory = segment.trajectory(i);
+      if (segment.restarted(i)) discounted_returns[i] = 0.0;
+      add_trajectory(trajectory, present_steps(trajectory.ends, segment.layout().steps), discounted_returns[i]);
+    }
+    std::transform(sums_.begin(), sums_.end(), shard_sums_.begin(), sums_.begin(), std::plus<>());
+  }
+  return sums_;
+}
+
+void RunningMoments::add_trajectory(const TrajectoryView& trajectory, int steps, double& discounted_return) {
+  const float* const means = values_.data() + 1;
+  double* const deviations = shard_sums_.data() + 1;
+  double* const squares = deviations + features_;
+  const auto add = [&](std::size_t feature, double value) {
+    const double deviation = value - static_cast<double>(means[feature]);
+    deviations[feature] += deviation;
+    squares[feature] += deviation * deviation;
+  };
+  shard_sums_[0] += steps;
+  const float* observation = trajectory.observations;
+  for (int t = 0; t < steps; ++t, observation += observed_) {
+    for (std::size_t k = 0; k < observed_; ++k) add(k, static_cast<double>(observation[k]));
+    if (observed_ == features_) continue;
+    discounted_return = gamma_ * discounted_return + static_cast<double>(trajectory.rewards[t]);
+    add(observed_, discounted_return);
+    if (trajectory.ends[t] != 0) discounted_return = 0.0;
+  }
+}
+
+void RunningMoments::merge() {
+  const auto before = static_cast<double>(values_[0]);
+  const double count = before + sums_[0];
+  values_[0] = static_cast<float>(count);
+  for (std::size_t mean = 1; mean <= features_; ++mean) {
+    const std::size_t variance = mean + features_;
+    const double shift = sums_[mean] / count;
+    const double square_mean = (before * static_cast<double>(values_[variance]) + sums_[variance]) / count;
+    values_[mean] = static_cast<float>(static_cast<double>(values_[mean]) + shift);
+    values_[variance] = static_cast<float>(std::max(0.0, square_mean - shift * shift));
+  }
+}
+
+}  // namespace prl

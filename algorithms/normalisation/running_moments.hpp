@@ -1,0 +1,50 @@
+// Running mean and variance of observations and of discounted returns, a batch at a time.
+//
+//   G <- gamma G + r, and G <- 0 after an episode                 (one G an environment)
+//   n' = n + b,   d = sum (x - mean) / n',   mean' = mean + d,   variance' = (n variance + sum (x - mean)^2) / n' - d^2
+//
+// for the b samples x of a batch. Source: Chan, Golub, LeVeque, "Updating formulae and a pairwise algorithm for computing
+// sample variances" (1979), with the data shifted by the running mean; G as in Engstrom et al., "Implementation matters in
+// deep policy gradients" (ICLR 2020), appendix A.2.
+//
+// Sums are taken shard by shard and added in shard order, so the result is bitwise identical whether one learner holds all
+// shards or each holds one.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "core/network_layout.hpp"
+#include "core/segment.hpp"
+
+namespace prl {
+
+class RunningMoments {
+ public:
+  // For segments of environments numbered below `environments`.
+  RunningMoments(const NetworkLayout& layout, float gamma, int environments);
+
+  // Count, means and variances, in the order of BufferLayout.
+  std::span<float> values() { return values_; }
+  // G of every environment.
+  std::span<double> discounted_returns() { return discounted_returns_; }
+  float return_variance() const { return values_.back(); }
+
+  // The sums of a segment that is divided into `shards`. Sums of other learners' shards may be added in place.
+  std::span<double> measure(const SegmentView& segment, int shards);
+  // Folds those sums into values().
+  void merge();
+
+ private:
+  void add_trajectory(const TrajectoryView& trajectory, int steps, double& discounted_return);
+
+  std::size_t features_;
+  std::size_t observed_;  // features that are observations; a further one is G
+  double gamma_;
+  std::vector<float> values_;
+  std::vector<double> discounted_returns_;
+  std::vector<double> sums_;  // b, then sum (x - mean) and sum (x - mean)^2 of every feature
+  std::vector<double> shard_sums_;
+};
+
+}  // namespace prl

@@ -1,0 +1,72 @@
+// The run-time environment interface: a batch of environments whose sizes are known only when the program runs.
+//
+// A back end (MuJoCo, the bridge to Python) implements Simulator and nothing else. envs/runtime/ turns it into the actors
+// and evaluations that every parallel mode uses. Environments known at compile time have a vectorised path of their own
+// (core/environment.hpp).
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <exception>
+#include <stdexcept>
+
+namespace prl {
+
+// What one environment of a batch does next. python/prl/env_host/shared_batch.py has the same numbers.
+enum class SimulatorCommand : std::uint8_t {
+  kIdle = 0,
+  kReset = 1,     // seed its random numbers and start an episode
+  kStep = 2,      // step; if the episode ends, start the next one without a new seed
+  kLastStep = 3,  // the same, and the episode is truncated
+};
+
+// The arrays of a batch, one row an environment. They live as long as the simulator.
+struct SimulatorArrays {
+  // Written by the caller.
+  SimulatorCommand* commands = nullptr;
+  std::uint64_t* seeds = nullptr;  // read by kReset
+  float* actions = nullptr;        // [count][action_size]; discrete ones count from 0, continuous ones are unclipped
+  // Written by the simulator. Rows of idle environments stay as they are.
+  float* observations = nullptr;        // [count][observation_size]; after an episode's end, of the next episode
+  float* final_observations = nullptr;  // [count][observation_size]; valid where an episode ended
+  float* rewards = nullptr;
+  std::uint8_t* ends = nullptr;  // core/episode_end.hpp
+};
+
+// An environment raised an error, broke its contract or hung. what() names the cause and may have several lines.
+class EnvironmentError : public std::runtime_error {
+ public:
+  using std::runtime_error::runtime_error;
+};
+
+// The process that held the environments died. Unlike other errors, this may well not happen again.
+class EnvironmentCrashed : public EnvironmentError {
+ public:
+  using EnvironmentError::EnvironmentError;
+};
+
+// The run was stopped while it waited for an environment.
+class EnvironmentStopped : public std::exception {};
+
+class Simulator {
+ public:
+  virtual ~Simulator() = default;
+
+  virtual int count() const = 0;
+  virtual SimulatorArrays arrays() = 0;
+
+  // Carries out every environment's command. Does not allocate. Throws EnvironmentError or EnvironmentStopped, after which
+  // the simulator can only be destroyed.
+  virtual void run(const std::atomic<bool>& stop) = 0;
+
+  // The state of environment i, random numbers included, for simulators that declare its size.
+  virtual void save(int /*i*/, std::byte* /*to*/) const {
+    throw std::logic_error("this simulator cannot save its state");
+  }
+  virtual void restore(int /*i*/, const std::byte* /*from*/) {
+    throw std::logic_error("this simulator cannot restore its state");
+  }
+};
+
+}  // namespace prl

@@ -1,0 +1,92 @@
+#include "envs/mujoco/library.hpp"
+
+#include <dlfcn.h>
+#include <fmt/format.h>
+
+#include <array>
+#include <cstdlib>
+#include <mutex>
+#include <string>
+
+#include "core/simulator.hpp"
+
+namespace prl {
+namespace {
+
+// Compiling Gymnasium's models gives warnings that a user can do nothing about.
+thread_local bool compiling = false;
+
+// MuJoCo's own handler writes MUJOCO_LOG.TXT into the working folder and exits on errors.
+void handle_message(const mjLogMessage* message) {
+  if (message->level == mjLOG_ERROR) throw EnvironmentError(fmt::format("MuJoCo failed: {}", message->subject));
+  if (message->level == mjLOG_WARNING && !compiling) fmt::print(stderr, "prl: warning: MuJoCo: {}\n", message->subject);
+}
+
+const char* variable_or(const char* name, const char* otherwise) {
+  const char* value = std::getenv(name);
+  return value != nullptr && *value != '\0' ? value : otherwise;
+}
+
+[[noreturn]] void refuse_library(std::string_view why) {
+  throw EnvironmentError(
+      fmt::format("MuJoCo cannot be loaded ({}): run 'make prerequisites', or set PRL_MUJOCO_LIBRARY to the "
+                  "libmujoco.so of mujoco {}",
+                  why, PRL_MUJOCO_VERSION));
+}
+
+template <typename Function>
+void look_up(void* library, const char* name, Function& function) {
+  function = reinterpret_cast<Function>(dlsym(library, name));
+  if (function == nullptr) refuse_library(dlerror());
+}
+
+MujocoLibrary load() {
+  void* library = dlopen(variable_or("PRL_MUJOCO_LIBRARY", PRL_MUJOCO_LIBRARY), RTLD_NOW | RTLD_LOCAL);
+  if (library == nullptr) refuse_library(dlerror());
+  MujocoLibrary api{};
+  // The layout of mjModel and mjData changes between versions.
+  look_up(library, "mj_versionString", api.version);
+  if (std::string_view(api.version()) != PRL_MUJOCO_VERSION)
+    refuse_library(fmt::format("found version {}", api.version()));
+  look_up(library, "mj_loadXML", api.load_xml);
+  look_up(library, "mj_deleteModel", api.delete_model);
+  look_up(library, "mj_makeData", api.make_data);
+  look_up(library, "mj_deleteData", api.delete_data);
+  look_up(library, "mj_resetData", api.reset_data);
+  look_up(library, "mj_forward", api.forward);
+  look_up(library, "mj_step", api.step);
+  look_up(library, "mj_rnePostConstraint", api.compute_contact_forces);
+  look_up(library, "mj_stateSize", api.state_size);
+  look_up(library, "mj_getState", api.get_state);
+  look_up(library, "mj_setState", api.set_state);
+  decltype(&mju_setLogHandler) set_handler = nullptr;
+  look_up(library, "mju_setLogHandler", set_handler);
+  set_handler(handle_message);
+  return api;
+}
+
+}  // namespace
+
+const MujocoLibrary& mujoco_library() {
+  static const MujocoLibrary library = load();
+  return library;
+}
+
+std::shared_ptr<const mjModel> load_mujoco_model(std::string_view file) {
+  const MujocoLibrary& api = mujoco_library();
+  const std::string path = fmt::format("{}/{}", variable_or("PRL_MUJOCO_MODELS", PRL_MUJOCO_MODELS), file);
+  // mj_loadXML keeps the last model in a global variable.
+  static std::mutex mutex;
+  const std::lock_guard lock(mutex);
+  std::array<char, 1024> error{};
+  compiling = true;
+  mjModel* model = api.load_xml(path.c_str(), nullptr, error.data(), static_cast<int>(error.size()));
+  compiling = false;
+  if (model != nullptr) return {model, api.delete_model};
+  const std::string_view why = error.data();
+  throw EnvironmentError(fmt::format(
+      "{} cannot be loaded ({}): run 'make prerequisites', or set PRL_MUJOCO_MODELS to Gymnasium's envs/mujoco/assets",
+      path, why.substr(0, why.find('\n'))));
+}
+
+}  // namespace prl

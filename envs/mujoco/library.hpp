@@ -1,0 +1,36 @@
+// MuJoCo's C API, loaded on first use so that prl starts, and runs everything else, without it.
+//
+// The library and Gymnasium's model files are taken from the Python environment of the build, or from where the variables
+// PRL_MUJOCO_LIBRARY (a file) and PRL_MUJOCO_MODELS (a folder) point.
+#pragma once
+
+#include <mujoco/mujoco.h>
+
+#include <memory>
+#include <string_view>
+
+namespace prl {
+
+// An error inside any of these is thrown as EnvironmentError.
+struct MujocoLibrary {
+  decltype(&mj_loadXML) load_xml;
+  decltype(&mj_deleteModel) delete_model;
+  decltype(&mj_makeData) make_data;
+  decltype(&mj_deleteData) delete_data;
+  decltype(&mj_resetData) reset_data;
+  decltype(&mj_forward) forward;
+  decltype(&mj_step) step;
+  decltype(&mj_rnePostConstraint) compute_contact_forces;
+  decltype(&mj_stateSize) state_size;
+  decltype(&mj_getState) get_state;
+  decltype(&mj_setState) set_state;
+  decltype(&mj_versionString) version;
+};
+
+using MujocoData = std::unique_ptr<mjData, decltype(&mj_deleteData)>;
+
+// These throw EnvironmentError, which says what to install.
+const MujocoLibrary& mujoco_library();
+std::shared_ptr<const mjModel> load_mujoco_model(std::string_view file);
+
+}  // namespace prl

@@ -1,0 +1,174 @@
+#include "envs/mujoco/mujoco_backend.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+#include <vector>
+
+#include "core/aligned_buffer.hpp"
+#include "core/episode_end.hpp"
+#include "core/random.hpp"
+#include "envs/mujoco/library.hpp"
+
+namespace prl {
+namespace {
+
+constexpr int kForcesOfBody = 6;
+
+// Contact forces that a task observes: those of all bodies but the world, which is body 0.
+std::size_t observed_forces(const MujocoTask& task, const mjModel& model) {
+  return task.contact_weight > 0.0 ? static_cast<std::size_t>(model.nbody - 1) * kForcesOfBody : 0;
+}
+
+// All environments of a batch take turns in one mjData. It stays in the cache, and a step depends on nothing but the saved
+// state, so resumed and migrated environments are exact.
+class MujocoSimulator final : public Simulator {
+ public:
+  MujocoSimulator(const MujocoTask& task, std::shared_ptr<const mjModel> model, int count)
+      : task_(task),
+        model_(std::move(model)),
+        data_(api_.make_data(model_.get()), api_.delete_data),
+        state_size_(api_.state_size(model_.get(), mjSTATE_INTEGRATION)),
+        states_(area(count, state_size_)),
+        episodes_(area(count, 1)),
+        commands_(episodes_.size()),
+        seeds_(episodes_.size()),
+        actions_(area(count, task.action_size)),
+        observations_(area(count, task.observation_size)),
+        final_observations_(observations_.size()),
+        rewards_(episodes_.size()),
+        ends_(episodes_.size()) {}
+
+  int count() const override { return static_cast<int>(episodes_.size()); }
+
+  SimulatorArrays arrays() override {
+    return {commands_.data(),           seeds_.data(),   actions_.data(), observations_.data(),
+            final_observations_.data(), rewards_.data(), ends_.data()};
+  }
+
+  void run(const std::atomic<bool>& /*stop*/) override {
+    for (int i = 0; i < count(); ++i) {
+      const auto n = static_cast<std::size_t>(i);
+      if (commands_[n] == SimulatorCommand::kIdle) continue;
+      double* const state = states_.data() + area(i, state_size_);
+      if (commands_[n] == SimulatorCommand::kReset) {
+        episodes_[n] = {.seed = seeds_[n]};
+        reset(episodes_[n]);
+      } else {
+        api_.set_state(model_.get(), data_.get(), state, mjSTATE_INTEGRATION);
+        step(i);
+      }
+      observe(observations_.data() + area(i, task_.observation_size));
+      api_.get_state(model_.get(), data_.get(), state, mjSTATE_INTEGRATION);
+    }
+  }
+
+  void save(int i, std::byte* to) const override {
+    std::memcpy(to, episodes_.data() + i, sizeof(MujocoEpisode));
+    std::memcpy(to + sizeof(MujocoEpisode), states_.data() + area(i, state_size_), area(state_size_, sizeof(double)));
+  }
+
+  void restore(int i, const std::byte* from) override {
+    std::memcpy(episodes_.data() + i, from, sizeof(MujocoEpisode));
+    std::memcpy(states_.data() + area(i, state_size_), from + sizeof(MujocoEpisode), area(state_size_, sizeof(double)));
+  }
+
+ private:
+  std::span<double> positions() const { return {data_->qpos, static_cast<std::size_t>(model_->nq)}; }
+  std::span<double> velocities() const { return {data_->qvel, static_cast<std::size_t>(model_->nv)}; }
+  std::span<double> forces() const { return {data_->cfrc_ext + kForcesOfBody, observed_forces(task_, *model_)}; }
+  double x() const { return task_.tracks_torso ? data_->xpos[3] : data_->qpos[0]; }
+
+  void reset(MujocoEpisode& episode) {
+    Rng rng(episode.seed, RandomPurpose::kReset, 0, episode.resets++);
+    const double noise = task_.reset_noise;
+    api_.reset_data(model_.get(), data_.get());
+    for (double& position : positions()) position += rng.uniform(-noise, noise);
+    for (double& velocity : velocities()) {
+      velocity = task_.normal_velocity_noise ? noise * static_cast<double>(rng.normal()) : rng.uniform(-noise, noise);
+    }
+    api_.forward(model_.get(), data_.get());
+    episode.x = x();
+  }
+
+  // Returns the cost of control and contacts.
+  double simulate(const float* action) {
+    double cost = 0.0;
+    for (int k = 0; k < task_.action_size; ++k) {
+      const double* range = model_->actuator_ctrlrange + 2 * k;
+      data_->ctrl[k] = std::clamp(static_cast<double>(action[k]), range[0], range[1]);
+      cost += task_.control_weight * data_->ctrl[k] * data_->ctrl[k];
+    }
+    for (int frame = 0; frame < task_.frame_skip; ++frame) api_.step(model_.get(), data_.get());
+    if (task_.contact_weight > 0.0) api_.compute_contact_forces(model_.get(), data_.get());
+    for (const double force : forces()) cost += task_.contact_weight * std::min(force * force, 1.0);
+    return cost;
+  }
+
+  void step(int i) {
+    const auto n = static_cast<std::size_t>(i);
+    const double cost = simulate(actions_.data() + area(i, task_.action_size));
+    const double speed = (x() - std::exchange(episodes_[n].x, x())) / (model_->opt.timestep * task_.frame_skip);
+    const bool healthy = task_.healthy(positions(), velocities());
+    rewards_[n] = static_cast<float>(task_.forward_weight * speed + (healthy ? task_.healthy_reward : 0.0) - cost);
+    ends_[n] = healthy ? 0 : kTerminated;
+    if (commands_[n] == SimulatorCommand::kLastStep) ends_[n] |= kTruncated;
+    if (ends_[n] == 0) return;
+    observe(final_observations_.data() + area(i, task_.observation_size));
+    reset(episodes_[n]);
+  }
+
+  void observe(float* row) const {
+    for (const double position : positions().subspan(static_cast<std::size_t>(task_.hidden_positions))) {
+      *row++ = static_cast<float>(position);
+    }
+    for (const double velocity : velocities()) {
+      *row++ = static_cast<float>(std::clamp(velocity, -task_.velocity_bound, task_.velocity_bound));
+    }
+    for (const double force : forces()) *row++ = static_cast<float>(std::clamp(force, -1.0, 1.0));
+  }
+
+  const MujocoLibrary& api_ = mujoco_library();
+  MujocoTask task_;
+  std::shared_ptr<const mjModel> model_;
+  MujocoData data_;
+  int state_size_;
+  AlignedBuffer<double> states_;
+  std::vector<MujocoEpisode> episodes_;
+  AlignedBuffer<SimulatorCommand> commands_;
+  AlignedBuffer<std::uint64_t> seeds_;
+  AlignedBuffer<float> actions_;
+  AlignedBuffer<float> observations_;
+  AlignedBuffer<float> final_observations_;
+  AlignedBuffer<float> rewards_;
+  AlignedBuffer<std::uint8_t> ends_;
+};
+
+}  // namespace
+
+SimulatorBackend mujoco_backend(const MujocoTask& task) {
+  const std::shared_ptr<const mjModel> model = load_mujoco_model(task.model);
+  const long observed =
+      model->nq - task.hidden_positions + model->nv + static_cast<long>(observed_forces(task, *model));
+  if (observed != task.observation_size || model->nu != task.action_size) {
+    throw EnvironmentError(
+        fmt::format("{} has other joints or actuators than Gymnasium's: check PRL_MUJOCO_MODELS", task.model));
+  }
+  const int state_size = mujoco_library().state_size(model.get(), mjSTATE_INTEGRATION);
+  SimulatorBackend backend;
+  backend.name = task.name;
+  backend.info.observation_size = task.observation_size;
+  backend.info.head_size = task.action_size;
+  backend.info.time_limit = kMujocoTimeLimit;
+  backend.info.state_bytes = static_cast<int>(sizeof(MujocoEpisode) + area(state_size, sizeof(double)));
+  backend.info.software = fmt::format("MuJoCo {}", mujoco_library().version());
+  backend.impose_time_limit = true;
+  backend.make = [task, model](int count, const std::atomic<bool>& /*stop*/) {
+    return std::make_unique<MujocoSimulator>(task, model, count);
+  };
+  return backend;
+}
+
+}  // namespace prl

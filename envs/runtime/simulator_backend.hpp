@@ -1,0 +1,23 @@
+// What a back end tells the suite about one of its environments.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "core/simulator.hpp"
+#include "envs/registry.hpp"
+
+namespace prl {
+
+struct SimulatorBackend {
+  std::string name;
+  // Its state_bytes are those of Simulator::save(), or 0. Name and autoreset are filled in by make_simulator_entry().
+  EnvironmentInfo info;
+  // Whether the suite truncates episodes at info.time_limit. If not, the environment says that it does so itself.
+  bool impose_time_limit = false;
+  // Makes `count` environments, in any thread. Throws as Simulator::run() does.
+  std::function<std::unique_ptr<Simulator>(int count, const std::atomic<bool>& stop)> make;
+};
+
+}  // namespace prl

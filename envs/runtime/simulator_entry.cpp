@@ -1,0 +1,124 @@
+#include "envs/runtime/simulator_entry.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "core/policy_evaluation.hpp"
+#include "envs/runtime/simulator_vector_env.hpp"
+#include "envs/runtime/simulator_workers.hpp"
+
+namespace prl {
+namespace {
+
+// Evaluations reuse a few environments, seeded for each episode, since a user's may be large or slow to construct.
+constexpr int kEvaluationBatch = 8;
+
+class SimulatorEntry final : public EnvironmentEntry {
+ public:
+  SimulatorEntry(SimulatorBackend backend, const std::atomic<bool>& stop)
+      : context_{std::move(backend), stop, [this](const std::string& cause) { fail(cause); }} {}
+
+  EnvironmentInfo info() const override {
+    EnvironmentInfo info = context_.backend.info;
+    info.name = context_.backend.name;
+    info.autoreset = "same-step";
+    info.built_in = false;
+    if (info.state_bytes > 0) info.state_bytes += SimulatorVectorEnv::own_state_bytes(info.observation_size);
+    return info;
+  }
+
+  ActorFactory actors(const ActorSetting& setting) const override {
+    return [this, setting](int first, int count) { return make_simulator_actor(context_, setting, first, count); };
+  }
+
+  EnvironmentBatchFactory batches(const ActorSetting& setting) const override {
+    return [this, setting](int first, int count) { return make_simulator_batch(context_, setting, first, count); };
+  }
+
+  std::vector<double> evaluate(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
+                               std::uint64_t seed, EvaluationAction mode,
+                               const std::atomic<bool>& stop) const override {
+    try {
+      return play(layout, parameters, episodes, seed, mode, &stop);
+    } catch (const EnvironmentStopped&) {
+      return {};
+    } catch (const EnvironmentError& error) {
+      fail(error.what());
+      return {};
+    }
+  }
+
+  std::string failure() const override {
+    const std::lock_guard lock(mutex_);
+    return failure_.substr(0, failure_.find('\n'));
+  }
+
+ private:
+  std::vector<double> play(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
+                           std::uint64_t seed, EvaluationAction mode, const std::atomic<bool>* stop) const {
+    const EnvironmentInfo& info = context_.backend.info;
+    const bool limited = context_.backend.impose_time_limit || info.time_limit >= kLongestEvaluationEpisode;
+    const SimulatorEnvSetting setting{.observation_size = info.observation_size,
+                                      .action_size = info.action_size(),
+                                      .time_limit = limited ? info.time_limit : kLongestEvaluationEpisode,
+                                      .episodes = 1,
+                                      .seed = seed,
+                                      .purpose = RandomPurpose::kEvaluationReset,
+                                      .stop = &stop};
+    std::shared_ptr<Simulator> simulator = take_idle();
+    if (simulator == nullptr) simulator = context_.backend.make(std::min(episodes.count, kEvaluationBatch), *stop);
+    std::vector<double> returns;
+    for (int done = 0; done < episodes.count;) {
+      const EpisodeRange range{episodes.first + done, std::min(simulator->count(), episodes.count - done)};
+      SimulatorVectorEnv environments(simulator, setting, range.first, range.count);
+      const std::vector<double> part = play_episodes(environments, layout, parameters, range, seed, mode, *stop);
+      if (part.empty()) return {};
+      if (!limited && environments.reached_time_limit()) warn_of_cut_episode();
+      returns.insert(returns.end(), part.begin(), part.end());
+      done += range.count;
+    }
+    const std::lock_guard lock(mutex_);
+    idle_.push_back(std::move(simulator));
+    return returns;
+  }
+
+  std::shared_ptr<Simulator> take_idle() const {
+    const std::lock_guard lock(mutex_);
+    if (idle_.empty()) return nullptr;
+    std::shared_ptr<Simulator> simulator = std::move(idle_.back());
+    idle_.pop_back();
+    return simulator;
+  }
+
+  void warn_of_cut_episode() const {
+    if (warned_.exchange(true)) return;
+    fmt::print(
+        stderr,
+        "prl: warning: an evaluation episode of {} was cut after {} steps; --max-episode-steps sets another limit\n",
+        context_.backend.name, kLongestEvaluationEpisode);
+  }
+
+  // Threads often fail alike, and one traceback is enough.
+  void fail(const std::string& cause) const {
+    const std::lock_guard lock(mutex_);
+    if (std::exchange(failure_, cause) != cause) fmt::print(stderr, "prl: {}: {}\n", context_.backend.name, cause);
+  }
+
+  SimulatorContext context_;
+  mutable std::mutex mutex_;
+  mutable std::vector<std::shared_ptr<Simulator>> idle_;  // between evaluations
+  mutable std::string failure_;
+  mutable std::atomic<bool> warned_{false};
+};
+
+}  // namespace
+
+std::shared_ptr<const EnvironmentEntry> make_simulator_entry(SimulatorBackend backend, const std::atomic<bool>& stop) {
+  return std::make_shared<SimulatorEntry>(std::move(backend), stop);
+}
+
+}  // namespace prl

@@ -1,0 +1,16 @@
+// A back end's environment as the runner sees every environment.
+#pragma once
+
+#include <memory>
+
+#include "envs/runtime/simulator_backend.hpp"
+
+namespace prl {
+
+// An evaluation would never end if the policy keeps an episode without a time limit going. It cuts such episodes here.
+inline constexpr int kLongestEvaluationEpisode = 100'000;
+
+// The entry must outlive its workers, and `stop` the entry. Failures are printed to standard error as they happen.
+std::shared_ptr<const EnvironmentEntry> make_simulator_entry(SimulatorBackend backend, const std::atomic<bool>& stop);
+
+}  // namespace prl

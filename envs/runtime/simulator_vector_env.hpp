@@ -1,0 +1,69 @@
+// A Simulator behind the interface of VectorEnv (core/vector_env.hpp), so that the same actors drive both.
+//
+// Environment i is seeded once, from (seed, purpose, first + i, steps so far), and again only by restart(). Its episodes
+// therefore do not depend on which worker holds it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "core/random.hpp"
+#include "core/simulator.hpp"
+
+namespace prl {
+
+struct SimulatorEnvSetting {
+  int observation_size = 0;
+  int action_size = 0;
+  int time_limit = 0;  // 0: none is imposed
+  int episodes = 0;    // after so many an environment idles until restart(); 0: never
+  std::uint64_t seed = 0;
+  RandomPurpose purpose = RandomPurpose::kReset;
+  // Points to the flag that ends waits. The owner may exchange the flag between calls.
+  const std::atomic<bool>* const* stop = nullptr;
+};
+
+// Whatever resets or steps throws as Simulator::run() does.
+class SimulatorVectorEnv {
+ public:
+  // Resets the first `count` environments of `simulator`, which are [first, first + count) of the run. Its others idle.
+  SimulatorVectorEnv(std::shared_ptr<Simulator> simulator, const SimulatorEnvSetting& setting, int first, int count);
+
+  int count() const { return static_cast<int>(episodes_.size()); }
+  void restart(std::uint64_t steps);
+  // Only seeds depend on the run's step count, and restart() is given it.
+  void continue_at(std::uint64_t /*steps*/) {}
+
+  void observe(float* rows) const;
+  void step(const float* actions);
+  const float* rewards() const { return arrays_.rewards; }
+  const std::uint8_t* ends() const { return arrays_.ends; }
+  const float* final_observations() const { return arrays_.final_observations; }
+  int finished() const { return finished_; }
+  // Whether the imposed time limit has ended an episode.
+  bool reached_time_limit() const { return reached_time_limit_; }
+
+  // keep() writes this many bytes, the episode's length and the observation, and then the simulator's own state.
+  static int own_state_bytes(int observation_size);
+  void keep(int i, std::byte* to) const;
+  void restore(int i, const std::byte* from);
+
+ private:
+  struct Episodes {
+    std::int64_t elapsed = 0;  // steps of the current one
+    std::int64_t finished = 0;
+  };
+
+  SimulatorCommand next_command(const Episodes& episodes) const;
+
+  std::shared_ptr<Simulator> simulator_;
+  SimulatorArrays arrays_;
+  SimulatorEnvSetting setting_;
+  int first_;
+  std::vector<Episodes> episodes_;
+  int finished_ = 0;
+  bool reached_time_limit_ = false;
+};
+
+}  // namespace prl

@@ -1,0 +1,53 @@
+"""Turns the policy's float32 rows into members of the action space: its shape, dtype, bounds and first index."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import Any
+
+import numpy as np
+from gymnasium import spaces
+from numpy.typing import NDArray
+
+from prl.env_host.errors import ContractError
+
+Reader = Callable[[NDArray[np.float32]], Any]
+
+
+def head_of(space: Any) -> tuple[str, tuple[int, ...]]:
+    """The kind of policy head, and its size or, of "multi", the choices in each dimension."""
+    if isinstance(space, spaces.Box):
+        return "box", (space.low.size,)
+    if isinstance(space, spaces.Discrete):
+        return "discrete", (int(space.n),)
+    if isinstance(space, spaces.MultiDiscrete):
+        return "multi", tuple(int(count) for count in space.nvec.flat)
+    if isinstance(space, spaces.MultiBinary):
+        return "multi", (2,) * spaces.flatdim(space)
+    raise ContractError(
+        f"the action space {space} is not supported: use Gymnasium's Discrete, Box, MultiDiscrete or MultiBinary"
+    )
+
+
+def _box_reader(boxes: Sequence[Any]) -> Reader:
+    low, high = np.stack([box.low for box in boxes]), np.stack([box.high for box in boxes])
+    rounds = low.dtype.kind != "f"
+
+    def read(rows: NDArray[np.float32]) -> Any:
+        values = (np.rint(rows) if rounds else rows).reshape(low.shape)
+        actions = np.minimum(np.maximum(values, low), high).astype(low.dtype, copy=False)
+        # Members of a Box without dimensions are arrays too, not scalars.
+        return actions if actions.ndim > 1 else [np.asarray(action) for action in actions]
+
+    return read
+
+
+def reader_of(action_spaces: Sequence[Any]) -> Reader:
+    """A function from rows to one action an environment. Actions are new objects, which environments may keep."""
+    first = action_spaces[0]
+    if isinstance(first, spaces.Box):
+        return _box_reader(action_spaces)
+    starts = np.stack([getattr(space, "start", np.zeros(space.shape)) for space in action_spaces]).astype(first.dtype)
+    if not starts.any():
+        return lambda rows: rows.reshape(starts.shape).astype(starts.dtype)
+    return lambda rows: rows.reshape(starts.shape).astype(starts.dtype) + starts

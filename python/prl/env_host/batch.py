@@ -1,0 +1,120 @@
+"""Steps and resets one worker's environments, and holds them to Gymnasium's `Env` contract."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import numpy as np
+
+from prl.env_host.actions import head_of, reader_of
+from prl.env_host.errors import ContractError
+from prl.env_host.observations import Writer, flat_size, writer_of
+from prl.env_host.shared_batch import IDLE, LAST_STEP, RESET, TERMINATED, TRUNCATED, SharedBatch
+
+# Indices cross as float32, which counts exactly up to here.
+LARGEST_SIZE = 2**24
+LARGEST_INT = 2**31 - 1
+OLD_API = "that is the old Gym API, which Shimmy's GymV21CompatibilityV0 wrapper converts"
+
+
+def _step_error(result: Any) -> ContractError:
+    wanted = "not the 5 values (observation, reward, terminated, truncated, info)"
+    if not isinstance(result, (tuple, list)):
+        return ContractError(f"step() returned a {type(result).__name__}, {wanted}")
+    return ContractError(f"step() returned {len(result)} values, {wanted}{': ' + OLD_API if len(result) == 4 else ''}")
+
+
+def _scalar_reward(reward: Any) -> float:
+    array = np.asarray(reward)
+    if array.size != 1 or array.dtype.kind not in "biuf":
+        raise ContractError(f"step() returned the reward {reward!r}, not one number")
+    return float(array.item())
+
+
+class Batch:
+    def __init__(self, environments: Sequence[Any]) -> None:
+        if len({id(getattr(each, "unwrapped", each)) for each in environments}) < len(environments):
+            raise ContractError("it returned the same object twice: every call must make a new environment")
+        sizes = {(flat_size(each.observation_space), *head_of(each.action_space)) for each in environments}
+        if len(sizes) > 1:
+            raise ContractError("its spaces differ from one instance to the next")
+        self._observation_size, self._kind, self._head = sizes.pop()
+        for name, size in (("observation", self._observation_size), ("action", sum(self._head))):
+            if not 1 <= size <= LARGEST_SIZE:
+                raise ContractError(f"its {name} space flattens to {size} values: prl takes 1 to {LARGEST_SIZE}")
+        self._environments = environments
+        self._read_actions = reader_of([each.action_space for each in environments])
+        self._writers: list[Writer] = []
+
+    def description(self) -> str:
+        limit = getattr(getattr(self._environments[0], "spec", None), "max_episode_steps", None) or 0
+        limit = int(limit) if 0 < limit <= LARGEST_INT else 0
+        return " ".join(map(str, (self._observation_size, limit, self._kind, *self._head)))
+
+    def map(self, descriptor: int) -> SharedBatch:
+        action_size = math.prod(self._environments[0].action_space.shape)
+        shared = SharedBatch(descriptor, len(self._environments), self._observation_size, action_size)
+        rows = shared.observations
+        self._writers = [writer_of(each.observation_space, rows[i]) for i, each in enumerate(self._environments)]
+        return shared
+
+    def run(self, shared: SharedBatch) -> None:
+        actions = self._read_actions(shared.actions)
+        progress, rewards, ends = shared.progress, shared.rewards, shared.ends
+        for i, command in enumerate(shared.commands):
+            if command == IDLE:
+                continue
+            progress[0] += 1
+            if command == RESET:
+                # Many simulators take no larger seed than a C int.
+                self._seed(i, shared.seeds[i] & LARGEST_INT)
+                continue
+            result = self._step(i, actions[i])
+            try:
+                observation, reward, terminated, truncated, _ = result
+            except (TypeError, ValueError):
+                raise _step_error(result) from None
+            self._writers[i](observation)
+            try:
+                rewards[i] = reward
+            except TypeError:
+                rewards[i] = _scalar_reward(reward)
+            try:
+                end = (TERMINATED if terminated else 0) | (TRUNCATED if truncated or command == LAST_STEP else 0)
+            except ValueError:
+                raise ContractError("step() returned an array as terminated or truncated, not a bool") from None
+            ends[i] = end
+            if end:
+                shared.final_observations[i] = shared.observations[i]
+                progress[0] += 1
+                self._begin(i, self._environments[i].reset())
+
+    def _step(self, i: int, action: Any) -> Any:
+        try:
+            return self._environments[i].step(action)
+        except ValueError as error:
+            # A wrapper trips over four values before they get here.
+            if "expected 5, got 4" in str(error):
+                raise ValueError(f"{error}; if step() returns 4 values, {OLD_API}") from error
+            raise
+
+    def _seed(self, i: int, seed: int) -> None:
+        environment = self._environments[i]
+        # Spaces have generators of their own, and some environments sample from them.
+        environment.observation_space.seed(seed ^ 1)
+        environment.action_space.seed(seed ^ 2)
+        try:
+            result = environment.reset(seed=seed)
+        except TypeError as error:
+            if "unexpected keyword argument 'seed'" in str(error):
+                raise TypeError(f"{error}; if reset() takes no seed, {OLD_API}") from error
+            raise
+        self._begin(i, result)
+
+    def _begin(self, i: int, result: Any) -> None:
+        pair = isinstance(result, (tuple, list)) and len(result) == 2
+        if not pair or not (result[1] is None or isinstance(result[1], Mapping)):
+            raise ContractError(f"reset() did not return (observation, info); if it returns no info, {OLD_API}")
+        self._writers[i](result[0])

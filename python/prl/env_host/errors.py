@@ -1,0 +1,26 @@
+"""How failures are told to the user: the cause on the first line, then their own part of the traceback."""
+
+from __future__ import annotations
+
+import os
+import sys
+import traceback
+
+
+class ContractError(Exception):
+    """The environment does not follow Gymnasium's interface, or prl cannot train on it. The message says it all."""
+
+
+def explain(error: BaseException) -> str:
+    if isinstance(error, ContractError):
+        return str(error)
+    cause = f"{type(error).__name__}: {error}".splitlines()[0]
+    if isinstance(error, ImportError):
+        cause += f" (in {sys.executable}; install it there, or choose another interpreter with --python)"
+    own = (os.path.dirname(__file__), "<frozen importlib")
+    frames = error.__traceback__
+    while frames is not None and frames.tb_frame.f_code.co_filename.startswith(own):
+        frames = frames.tb_next
+    if frames is None:
+        return cause
+    return cause + "\n" + "".join(traceback.format_exception(type(error), error, frames)).rstrip()

@@ -1,0 +1,103 @@
+"""From `gym:ID` or `py:FILE_OR_MODULE:CALLABLE`, with KEY=VALUE arguments, to a function that makes the environment."""
+
+from __future__ import annotations
+
+import ast
+import functools
+import importlib
+import importlib.machinery
+import importlib.util
+import json
+import os
+import sys
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from types import ModuleType
+from typing import Any
+
+import gymnasium
+
+from prl.env_host.errors import ContractError
+
+
+def parse_value(text: str) -> Any:
+    """A JSON or Python literal, or else the text itself. Nothing is evaluated."""
+    if text in ("inf", "-inf"):
+        return float(text)
+    try:
+        return json.loads(text)
+    except ValueError:
+        pass
+    try:
+        return ast.literal_eval(text)
+    except (ValueError, SyntaxError, TypeError):
+        return text
+
+
+def import_file(path: Path) -> ModuleType:
+    if not path.is_file():
+        raise ContractError(f"there is no file {path}")
+    # As in a script, the file's neighbours can be imported. In a package, relative imports work too.
+    sys.path.insert(0, str(path.parent))
+    root, names = path.parent, [path.stem]
+    while (root / "__init__.py").is_file() and root.name.isidentifier():
+        root, names = root.parent, [root.name, *names]
+    loaded = sys.modules.get(names[0])
+    shadowed = loaded is not None and str(root / names[0]) not in getattr(loaded, "__path__", ())
+    if len(names) > 1 and path.stem.isidentifier() and not shadowed:
+        sys.path.insert(0, str(root))
+        return importlib.import_module(".".join(names))
+    name = path.stem.replace(".", "_")
+    while name in sys.modules:
+        name += "_"
+    spec = importlib.util.spec_from_file_location(name, path)
+    if spec is None or spec.loader is None:
+        raise ContractError(f"{path} is no Python file: its name must end in .py")
+    module = sys.modules[name] = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(module)
+    return module
+
+
+def find_callable(source: str) -> Callable[..., Any]:
+    place, _, name = source.rpartition(":")
+    if not place or not name:
+        raise ContractError("give py:FILE_OR_MODULE:CALLABLE, like py:my_env.py:MyEnv")
+    is_file = place.endswith(".py") or os.sep in place
+    found: object = import_file(Path(place).expanduser().absolute()) if is_file else importlib.import_module(place)
+    for part in name.split("."):
+        if not hasattr(found, part):
+            raise ContractError(f"{place} has no '{name}'")
+        found = getattr(found, part)
+    if not callable(found):
+        raise ContractError(f"'{name}' is a {type(found).__name__}: name a class or a function that makes one")
+    return found
+
+
+def make_registered(name: str, /, **keywords: Any) -> Any:
+    try:
+        return gymnasium.make(name, **keywords)
+    except (gymnasium.error.UnregisteredEnv, gymnasium.error.DeprecatedEnv) as error:
+        raise ContractError(f"{error} (If a module registers it, give gym:MODULE:ID.)") from None
+
+
+def check_interface(environment: Any) -> None:
+    if isinstance(environment, gymnasium.vector.VectorEnv):
+        raise ContractError("it is a vector environment: return a single one, and give their number as --envs")
+    for member in ("reset", "step", "observation_space", "action_space"):
+        if getattr(environment, member, None) is None:
+            raise ContractError(f"it is a {type(environment).__name__} without {member}: return a gymnasium.Env")
+
+
+def factory_of(name: str, arguments: Sequence[str]) -> Callable[[], Any]:
+    sys.path.insert(0, os.getcwd())
+    kind, _, source = name.partition(":")
+    construct = functools.partial(make_registered, source) if kind == "gym" else find_callable(source)
+    texts = dict(argument.split("=", 1) for argument in arguments)
+
+    def make() -> Any:
+        # Parsed for each environment, since one may change a list or a dictionary that it is given.
+        environment = construct(**{key: parse_value(text) for key, text in texts.items()})
+        check_interface(environment)
+        return environment
+
+    return make

@@ -1,0 +1,86 @@
+"""The host's end of the conversation with prl; envs/external/python_host.hpp has the protocol."""
+
+from __future__ import annotations
+
+import contextlib
+import faulthandler
+import os
+import platform
+import signal
+import sys
+from collections.abc import Sequence
+
+from prl.env_host.errors import explain
+from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
+
+SOCKET, MEMORY, LIFELINE = 3, 4, 5
+
+
+def answer(text: str) -> None:
+    """Does nothing if prl has stopped listening."""
+    data = text.replace("\0", " ").encode(errors="backslashreplace") + b"\0"
+    with contextlib.suppress(ConnectionError):
+        while data:
+            data = data[os.write(SOCKET, data) :]
+
+
+def await_request(last_answer: bytes) -> bool:
+    """False once prl has closed the connection."""
+    try:
+        os.write(SOCKET, last_answer)
+        return bool(os.read(SOCKET, 1))
+    except ConnectionError:
+        return False
+
+
+def prepare_process() -> None:
+    for descriptor in (SOCKET, MEMORY, LIFELINE):
+        os.set_inheritable(descriptor, False)
+    # Schedulers signal every process of a job, and prl decides when to stop. Children would inherit SIG_IGN.
+    host = os.getpid()
+
+    def pass_over(number: int, _frame: object) -> None:
+        if os.getpid() != host:
+            os._exit(128 + number)
+
+    signal.signal(signal.SIGINT, pass_over)
+    signal.signal(signal.SIGTERM, pass_over)
+    faulthandler.enable()
+    faulthandler.register(signal.SIGUSR2, chain=True)
+    keep_mujoco_log_off_disk()
+    # Modules that parse the command line when they are imported must not see the host's.
+    del sys.argv[1:]
+
+
+def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> None:
+    # Imported here, so that a missing package is reported like any other error.
+    import gymnasium
+
+    from prl.env_host.batch import Batch
+    from prl.env_host.loading import factory_of
+
+    answer("P")
+    make = factory_of(name, arguments)
+    environments = []
+    for _ in range(count):
+        answer("P")
+        environments.append(make())
+        closing.callback(getattr(environments[-1], "close", lambda: None))
+    batch = Batch(environments)
+    answer(f"D{batch.description()}\nPython {platform.python_version()}, Gymnasium {gymnasium.__version__}")
+    if not await_request(b""):
+        return
+    shared = batch.map(MEMORY)
+    batch.run(shared)
+    while await_request(b"\0"):
+        batch.run(shared)
+
+
+def main(words: Sequence[str]) -> None:
+    name, count, *arguments = words
+    prepare_process()
+    with contextlib.ExitStack() as closing:
+        try:
+            serve(name, int(count), arguments, closing)
+        except BaseException as error:  # an environment may also call sys.exit()
+            answer("E" + explain(error))

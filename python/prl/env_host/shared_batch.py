@@ -1,0 +1,33 @@
+"""The arrays that prl and the host share: SimulatorArrays (core/simulator.hpp), laid out by python_backend.cpp."""
+
+from __future__ import annotations
+
+import mmap
+from typing import Any
+
+import numpy as np
+from numpy.typing import DTypeLike, NDArray
+
+IDLE, RESET, STEP, LAST_STEP = range(4)
+TERMINATED, TRUNCATED = 1, 2
+
+
+class SharedBatch:
+    """Arrays of scalars are memoryviews, whose elements are several times faster to reach than NumPy's."""
+
+    def __init__(self, descriptor: int, count: int, observation_size: int, action_size: int) -> None:
+        self._memory = mmap.mmap(descriptor, 0)
+        self._used = 0
+        self.progress = self._place(np.uint64, 1).data
+        self.seeds = self._place(np.uint64, count).data
+        self.actions = self._place(np.float32, count, action_size)
+        self.observations = self._place(np.float32, count, observation_size)
+        self.final_observations = self._place(np.float32, count, observation_size)
+        self.rewards: Any = self._place(np.float32, count).data
+        self.commands = self._place(np.uint8, count).data
+        self.ends = self._place(np.uint8, count).data
+
+    def _place(self, dtype: DTypeLike, *shape: int) -> NDArray[Any]:
+        array: NDArray[Any] = np.ndarray(shape, dtype, self._memory, self._used)
+        self._used += array.nbytes
+        return array

@@ -1,0 +1,87 @@
+#include "runner/config/environment_choice.hpp"
+
+#include <fmt/format.h>
+
+#include <cmath>
+#include <map>
+#include <nlohmann/json.hpp>
+
+#include "envs/external/python_backend.hpp"
+#include "envs/mujoco/mujoco_backend.hpp"
+#include "envs/runtime/simulator_entry.hpp"
+#include "runner/interrupt.hpp"
+#include "runner/train_options.hpp"
+#include "runner/validation_parts.hpp"
+
+namespace prl {
+namespace {
+
+std::string trimmed(const std::string& text) {
+  const std::size_t first = text.find_first_not_of(' ');
+  return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(' ') - first + 1);
+}
+
+// Otherwise the run would fail at its end, when they are written to the policy.
+void require_utf8(const std::string& name, const std::vector<std::string>& arguments) {
+  try {
+    nlohmann::json::array({name, arguments}).dump();
+  } catch (const nlohmann::json::type_error&) {
+    throw UsageError("--env or --env-arg holds bytes that are not UTF-8: give UTF-8 text");
+  }
+}
+
+SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& options) {
+  try {
+    if (const MujocoTask* task = find_mujoco_task(name)) return mujoco_backend(*task);
+    require_utf8(name, options.arguments);
+    return python_backend({name, options.keyword_arguments(), options.python, options.timeout_seconds},
+                          stop_requested());
+  } catch (const EnvironmentError& error) {
+    throw UsageError(fmt::format("{}: {}", name, error.what()));
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> EnvironmentOptions::keyword_arguments() const {
+  std::map<std::string, std::string> values;
+  for (const std::string& argument : arguments) {
+    const std::size_t equals = argument.find('=');
+    const std::string key = trimmed(argument.substr(0, equals));
+    require(equals != std::string::npos && !key.empty(),
+            fmt::format("--env-arg '{}' is not KEY=VALUE: give one like size=8", argument));
+    values[key] = trimmed(argument.substr(equals + 1));
+  }
+  std::vector<std::string> sorted;
+  sorted.reserve(values.size());
+  for (const auto& [key, value] : values) sorted.push_back(fmt::format("{}={}", key, value));
+  return sorted;
+}
+
+std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name, const EnvironmentOptions& options) {
+  require(std::isfinite(options.timeout_seconds) && options.timeout_seconds >= 0.0,
+          fmt::format("--env-timeout is {}: give a number of seconds, or 0 for none", options.timeout_seconds));
+  require(options.max_episode_steps >= 0, "--max-episode-steps is negative: give a number of steps");
+  const bool python = is_python_environment(name);
+  const EnvironmentEntry* built_in = python || find_mujoco_task(name) != nullptr ? nullptr : &known_environment(name);
+  require(python || options.arguments.empty(),
+          fmt::format("--env-arg is for Python environments, and {0} is native: give --env gym:{0}", name));
+  if (built_in != nullptr) {
+    require(options.max_episode_steps == 0,
+            fmt::format("--max-episode-steps: the time limit of {0} is compiled in; give --env gym:{0}", name));
+    return {built_in, [](const EnvironmentEntry* /*static_entry*/) {}};
+  }
+  EnvironmentOptions passed = options;
+  if (options.max_episode_steps > 0 && name.starts_with("gym:")) {
+    // Or the registered limit would still end episodes before a longer one.
+    passed.arguments.push_back(fmt::format("max_episode_steps={}", options.max_episode_steps));
+  }
+  SimulatorBackend backend = backend_of(name, passed);
+  if (options.max_episode_steps > 0) {
+    backend.info.time_limit = options.max_episode_steps;
+    backend.impose_time_limit = true;
+  }
+  return make_simulator_entry(std::move(backend), stop_requested());
+}
+
+}  // namespace prl

@@ -1,0 +1,26 @@
+#include "runner/config/environment_options.hpp"
+
+#include "runner/add_option.hpp"
+
+namespace prl {
+
+void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
+  const auto assign = [&options](const CLI::results_t& given) {
+    options.arguments = given;
+    return true;
+  };
+  command
+      .add_option(kEnvironmentArgument, assign,
+                  "keyword argument of a Python environment; the value is a JSON or Python literal, or else text; "
+                  "repeat it for more")
+      ->type_name("KEY=VALUE")
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+  add_value(command, "--python", options.python, "PATH",
+            "interpreter of a Python environment [the active virtual environment's, else the project's]");
+  add_value(command, "--env-timeout", options.timeout_seconds, "X",
+            "seconds that one step or reset of a Python environment may take; 0 for no limit");
+  add_value(command, "--max-episode-steps", options.max_episode_steps, "N",
+            "truncate episodes of a Python or MuJoCo environment after N steps; 0 keeps its own limit");
+}
+
+}  // namespace prl

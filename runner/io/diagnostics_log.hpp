@@ -1,0 +1,37 @@
+// The learner's diagnostics over a run, as records and checkpoints hold them.
+#pragma once
+
+#include <nlohmann/json_fwd.hpp>
+#include <vector>
+
+#include "core/diagnostics.hpp"
+
+namespace prl {
+
+class DiagnosticsLog {
+ public:
+  // A longer run logs evenly spaced rounds, and its last one.
+  static constexpr long kMostPoints = 500;
+
+  DiagnosticsLog() = default;
+  explicit DiagnosticsLog(const nlohmann::ordered_json& json);
+
+  // Whether `round`, from 1, of a run of `rounds` is logged.
+  static bool due(long round, long rounds) { return (rounds - round) % ((rounds - 1) / kMostPoints + 1) == 0; }
+
+  // Rounds without an update are left out.
+  void add(long round, long steps, const Diagnostics& diagnostics);
+
+  nlohmann::ordered_json json() const;
+
+ private:
+  struct Point {
+    long round = 0;
+    long steps = 0;
+    Diagnostics diagnostics;
+  };
+
+  std::vector<Point> points_;
+};
+
+}  // namespace prl

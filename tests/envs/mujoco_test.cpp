@@ -1,0 +1,89 @@
+// The native MuJoCo tasks against real Gymnasium's, whose steps record_mujoco.py has written.
+#include <algorithm>
+#include <cmath>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <numeric>
+#include <vector>
+
+#include "envs/mujoco/mujoco_backend.hpp"
+#include "tests/catch2.hpp"
+
+namespace {
+
+const std::atomic<bool> kNever{false};
+
+std::vector<double> recorded(const prl::MujocoTask& task, const char* suffix) {
+  const std::string path = PRL_GYMNASIUM_RECORDS "/" + std::string(task.name) + suffix;
+  std::vector<double> values(std::filesystem::file_size(path) / sizeof(double));
+  std::ifstream(path, std::ios::binary)
+      .read(reinterpret_cast<char*>(values.data()), static_cast<std::streamsize>(values.size() * sizeof(double)));
+  REQUIRE_FALSE(values.empty());
+  return values;
+}
+
+std::vector<float> take(const double*& next, int count) {
+  std::vector<float> values(static_cast<std::size_t>(count));
+  for (float& value : values) value = static_cast<float>(*next++);
+  return values;
+}
+
+}  // namespace
+
+TEST_CASE("From the same first state, whole episodes have Gymnasium's observations, rewards and ends") {
+  for (const prl::MujocoTask& task : prl::mujoco_tasks()) {
+    CAPTURE(task.model.data());
+    const prl::SimulatorBackend backend = prl::mujoco_backend(task);
+    const auto simulator = backend.make(2, kNever);
+    const prl::SimulatorArrays arrays = simulator->arrays();
+    // The second environment leaves its traces in the mjData that both use.
+    arrays.commands[0] = prl::SimulatorCommand::kStep;
+    arrays.commands[1] = prl::SimulatorCommand::kReset;
+    std::vector<std::byte> state(static_cast<std::size_t>(backend.info.state_bytes));
+    const std::size_t state_bytes = state.size() - offsetof(prl::MujocoEpisode, x);
+    const std::vector<double> steps = recorded(task, ".steps");
+    int terminations = 0;
+    for (const double* next = steps.data(); next < steps.data() + steps.size();) {
+      std::memcpy(state.data() + offsetof(prl::MujocoEpisode, x), next, state_bytes);
+      // Gymnasium's state is taken only where its time is 0, after a reset.
+      if (next[1] == 0.0) simulator->restore(0, state.data());
+      next += state_bytes / sizeof(double);
+      std::ranges::copy(take(next, task.action_size), arrays.actions);
+      simulator->run(kNever);
+      const float* seen = arrays.ends[0] != 0 ? arrays.final_observations : arrays.observations;
+      const std::vector<float> observation = take(next, task.observation_size);
+      REQUIRE(std::vector(seen, seen + task.observation_size) == observation);
+      REQUIRE(arrays.rewards[0] == Approx(next[0]).margin(1e-6));
+      REQUIRE(arrays.ends[0] == (next[1] != 0.0 ? prl::kTerminated : 0));
+      next += 2;
+      terminations += arrays.ends[0];
+    }
+    CHECK((terminations > 0) == (task.name != "HalfCheetah-v5"));
+  }
+}
+
+TEST_CASE("First observations have Gymnasium's means and deviations") {
+  constexpr int kCount = 2000;
+  for (const prl::MujocoTask& task : prl::mujoco_tasks()) {
+    const auto simulator = prl::mujoco_backend(task).make(kCount, kNever);
+    const prl::SimulatorArrays arrays = simulator->arrays();
+    std::fill_n(arrays.commands, kCount, prl::SimulatorCommand::kReset);
+    std::iota(arrays.seeds, arrays.seeds + kCount, 0U);
+    simulator->run(kNever);
+    const std::vector<double> moments = recorded(task, ".resets");
+    const auto size = static_cast<std::size_t>(task.observation_size);
+    for (std::size_t k = 0; k < size; ++k) {
+      CAPTURE(task.model.data(), k);
+      double sum = 0.0;
+      double squares = 0.0;
+      for (std::size_t i = 0; i < kCount; ++i) {
+        const double deviation = static_cast<double>(arrays.observations[i * size + k]) - moments[k];
+        sum += deviation;
+        squares += deviation * deviation;
+      }
+      CHECK(std::abs(sum / kCount) <= 0.15 * moments[size + k]);
+      CHECK(std::sqrt(squares / kCount) == Approx(moments[size + k]).epsilon(0.1));
+    }
+  }
+}

@@ -1,0 +1,80 @@
+"""The environment host's conversions, against Gymnasium's own `flatten` and `contains`."""
+
+import numpy as np
+import pytest
+from gymnasium import spaces
+
+from prl.env_host.actions import head_of, reader_of
+from prl.env_host.errors import ContractError
+from prl.env_host.loading import find_callable, parse_value
+from prl.env_host.observations import flat_size, writer_of
+
+LEAVES = [
+    spaces.Box(-0.1, 0.3, (2, 3), np.float64),
+    spaces.Box(0.1, np.inf, ()),
+    spaces.Box(-0.1, 0.1, (1,), np.float16),
+    spaces.Box(1, 255, (2, 1, 2), np.uint8),
+    spaces.Discrete(4),
+    spaces.Discrete(3, start=-5, dtype=np.int8),
+    spaces.MultiDiscrete([[2, 100], [100, 1]], np.int8, start=[[1, -3], [0, 7]]),
+    spaces.MultiBinary((2, 2)),
+]
+NESTED = [
+    spaces.Text(5),
+    spaces.OneOf([spaces.Discrete(2), spaces.Box(0, 1, (3,))]),
+    spaces.Dict([("z", spaces.Tuple(LEAVES)), ("a", spaces.Dict(b=spaces.Text(2)))]),
+]
+
+
+@pytest.mark.parametrize("space", LEAVES + NESTED, ids=lambda space: type(space).__name__)
+def test_observations_are_flattened_as_gymnasium_does(space):
+    row = np.full(flat_size(space), np.nan, np.float32)
+    write = writer_of(space, row)
+    space.seed(1)
+    for _ in range(20):
+        write(value := space.sample())
+        assert np.array_equal(row, spaces.flatten(space, value).astype(np.float32))
+
+
+@pytest.mark.parametrize(
+    ("space", "value"),
+    [
+        *((LEAVES[0], value) for value in (np.zeros((3, 2)), np.zeros(3), 0.0, None, "text", [[1], [1, 2]])),
+        *((spaces.Discrete(4), value) for value in (-1, 4, 1.5, np.nan, None)),
+        *((spaces.MultiDiscrete([2, 2]), value) for value in ([2, 0], [0], [0, np.nan])),
+        (spaces.Dict(a=spaces.Discrete(2)), {"b": 0}),
+        (spaces.Tuple([spaces.Discrete(2)] * 2), (0,)),
+    ],
+)
+def test_an_observation_that_does_not_fit_is_refused(space, value):
+    with pytest.raises(ContractError):
+        writer_of(space, np.zeros(flat_size(space), np.float32))(value)
+
+
+@pytest.mark.parametrize("space", LEAVES, ids=lambda space: type(space).__name__)
+def test_actions_are_new_members_of_their_space(space):
+    kind, sizes = head_of(space)
+    random = np.random.default_rng(1)
+    rows = random.normal(0, 300, (50, sizes[0])) if kind == "box" else random.integers(sizes, size=(50, len(sizes)))
+    rows = rows.astype(np.float32)
+    actions = reader_of([space] * 50)(rows)
+    for action in actions:
+        assert action in space and type(action) is type(space.sample()) and action.dtype == space.dtype
+        assert not np.shares_memory(action, rows)
+    assert len({action.tobytes() for action in actions}) > 1
+
+
+def test_values_are_literals_or_text_and_never_code():
+    values = {"1e-3": 0.001, "true": True, "None": None, "'8'": "8", "8x8": "8x8", "007": "007", "exit(1)": "exit(1)"}
+    assert {text: parse_value(text) for text in values} == values
+
+
+def test_a_file_imports_its_neighbours_and_may_be_named_like_a_loaded_module(tmp_path, monkeypatch):
+    monkeypatch.syspath_prepend(tmp_path / "unused")  # restores the path afterwards
+    package = tmp_path / "own_package"
+    package.mkdir()
+    (package / "__init__.py").write_text("SIZE = 3")
+    (package / "env.py").write_text("from . import SIZE\nmake = lambda: SIZE")
+    (tmp_path / "json.py").write_text("import json, own_package\nmake = lambda: json.dumps(own_package.SIZE)")
+    assert find_callable(f"{tmp_path}/json.py:make")() == "3"
+    assert find_callable(f"{package}/env.py:make")() == 3

@@ -1,0 +1,168 @@
+"""Environments as users write them, good and bad, for the tests of the bridge to Python."""
+
+import ctypes
+import json
+import os
+import signal
+import subprocess
+from pathlib import Path
+
+import gymnasium
+import numpy as np
+from gymnasium import spaces
+
+ACTIONS = {
+    "discrete": lambda: spaces.Discrete(3, start=-1),
+    "box": lambda: spaces.Box(np.array([[0.1, -np.inf]]), np.array([[0.3, 0.0]]), dtype=np.float64),
+    "multi": lambda: spaces.MultiDiscrete([[2, 3]], start=[[5, -1]], dtype=np.int8),
+}
+
+
+class Walk(gymnasium.Env):
+    """Episodes of random length with no time limit. It reuses its observation array and checks what it is given."""
+
+    def __init__(self, actions="discrete", truncation=0.1):
+        self.observation_space = spaces.Box(-np.inf, np.inf, (2,))
+        self.action_space = ACTIONS[actions]()
+        self.truncation = truncation
+        self.state = np.zeros(2, np.float32)
+        self.running = False
+
+    def reset(self, *, seed=None, options=None):
+        super().reset(seed=seed)
+        self.state[:] = self.observation_space.sample()
+        self.running = True
+        return self.state, {}
+
+    def step(self, action):
+        assert self.running and action in self.action_space, action
+        self.state += 0.1 * np.sum(action) + self.np_random.normal(size=2)
+        terminated, truncated = self.np_random.random(2) < (0.05, self.truncation)
+        self.running = not (terminated or truncated)
+        return self.state, -abs(self.state[0]), terminated, truncated, {}
+
+
+class Noise(gymnasium.Env):
+    """Observations of known mean and deviation, and a reward of 7 for each of 10 steps."""
+
+    observation_space = spaces.Box(-np.inf, np.inf, (2,))
+    action_space = spaces.Discrete(2)
+
+    def __init__(self, length=10):
+        self.length = length
+
+    def reset(self, *, seed=None, options=None):
+        super().reset(seed=seed)
+        self.steps = 0
+        return self.observe(), {}
+
+    def observe(self):
+        return self.np_random.normal((1000, -0.01), (20, 0.002))
+
+    def step(self, action):
+        self.steps += 1
+        return self.observe(), 7, self.steps == self.length, False, {}
+
+
+class Echo(gymnasium.Env):
+    """One step, with a reward of 1 for each dimension in which the action repeats the observation."""
+
+    def __init__(self):
+        self.observation_space, self.action_space = ACTIONS["multi"](), ACTIONS["multi"]()
+
+    def reset(self, *, seed=None, options=None):
+        self.shown = self.observation_space.sample()
+        return self.shown, {}
+
+    def step(self, action):
+        return self.shown, np.sum(action == self.shown), True, False, {}
+
+
+class Witness(Noise):
+    """Leaves its arguments, and a line for each instance made and closed, in the working folder."""
+
+    def __init__(self, **arguments):
+        super().__init__()
+        Path("arguments.json").write_text(json.dumps(arguments))
+        self.note("made")
+
+    def close(self):
+        self.note("closed")
+
+    def note(self, name):
+        with open(name, "a") as file:
+            print(os.getpid(), file=file)
+
+
+def first_to_claim(name):
+    try:
+        Path(name).touch(exist_ok=False)
+    except FileExistsError:
+        return False
+    return True
+
+
+def held_by_worker_0():
+    parent = Path(f"/proc/{os.getppid()}")
+    variables = (parent / "environ").read_bytes().split(b"\0")
+    return b"OMPI_COMM_WORLD_RANK=0" in variables or os.getppid() == os.getsid(0)
+
+
+class Faulty(Noise):
+    """Fails in its step number `at`: every instance, or only the first to get there, or the first outside worker 0."""
+
+    def __init__(self, fault, at=75, who="all", length=10):
+        super().__init__(length)
+        self.fault, self.left, self.who = fault, at, who
+
+    def step(self, action):
+        observation, *rest = super().step(action)
+        self.left -= 1
+        spared = self.left != 0 or (self.who == "other" and held_by_worker_0())
+        if spared or (self.who != "all" and not first_to_claim("failed")):
+            return observation, *rest
+        if self.fault == "exception":
+            raise RuntimeError("the reactor overheated")
+        if self.fault == "crash":
+            os.kill(os.getpid(), signal.SIGKILL)
+        if self.fault == "hang":
+            subprocess.Popen(["sleep", "600"])
+            Path("hanging").touch()
+            ctypes.PyDLL(None).sleep(600)  # holds the GIL
+        return {
+            "shape": (observation[:1], *rest),
+            "nan": (observation * np.nan, *rest),
+            "reward": (observation, np.inf, *rest[1:]),
+            "old": (observation, 0.0, False, {}),
+        }[self.fault]
+
+
+class OldReset(Noise):
+    def reset(self, *, seed=None):
+        return super().reset(seed=seed)[0]
+
+
+class Ragged(Noise):
+    observation_space = spaces.Sequence(spaces.Discrete(2))
+
+
+class Talker(Noise):
+    action_space = spaces.Text(4)
+
+
+def needs_package():
+    import no_such_simulator
+
+    return no_such_simulator.make()
+
+
+def same_object(made=[]):  # noqa: B006
+    made.append(Noise())
+    return made[0]
+
+
+def vector():
+    return gymnasium.make_vec("CartPole-v1", 2)
+
+
+gymnasium.register("Noise-v0", Noise, max_episode_steps=4)
