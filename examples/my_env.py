@@ -10,9 +10,8 @@ from typing import Any
 import gymnasium
 import numpy as np
 from gymnasium import spaces
-from numpy.typing import NDArray
 
-Observation = dict[str, NDArray[np.float32]]
+Observation = dict[str, Any]
 MOVES = np.array([[1, 0], [-1, 0], [0, 1], [0, -1]])
 
 

@@ -41,6 +41,7 @@ void look_up(void* library, const char* name, Function& function) {
 }
 
 MujocoLibrary load() {
+  // NOLINTNEXTLINE(clang-analyzer-optin.taint.GenericTaint): the user chooses the library, as with LD_LIBRARY_PATH.
   void* library = dlopen(variable_or("PRL_MUJOCO_LIBRARY", PRL_MUJOCO_LIBRARY), RTLD_NOW | RTLD_LOCAL);
   if (library == nullptr) refuse_library(dlerror());
   MujocoLibrary api{};

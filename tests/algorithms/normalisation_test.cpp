@@ -40,7 +40,7 @@ TEST_CASE("Statistics are those of all samples so far, and learning is that from
   prl::test::OwnedRule plain(spec, setting, plan);
   spec.normalise_observations = spec.normalise_rewards = true;
   prl::test::OwnedRule normalising(spec, setting, plan);
-  const prl::test::Blocks blocks(prl::test::segment_layout(spec, kSteps), 1);
+  const prl::test::Blocks blocks({.steps = kSteps, .observation_size = 1, .action_size = 1}, 1);
   const prl::TrajectoryView steps = blocks.view().trajectory(0);
   prl::Rng rng(1, prl::RandomPurpose::kTable, 0, 0);
   Samples observations;

@@ -42,13 +42,14 @@ TEST_CASE("From the same first state, whole episodes have Gymnasium's observatio
     arrays.commands[1] = prl::SimulatorCommand::kReset;
     std::vector<std::byte> state(static_cast<std::size_t>(backend.info.state_bytes));
     const std::size_t state_bytes = state.size() - offsetof(prl::MujocoEpisode, x);
+    const std::size_t state_values = state_bytes / sizeof(double);
     const std::vector<double> steps = recorded(task, ".steps");
     int terminations = 0;
     for (const double* next = steps.data(); next < steps.data() + steps.size();) {
       std::memcpy(state.data() + offsetof(prl::MujocoEpisode, x), next, state_bytes);
       // Gymnasium's state is taken only where its time is 0, after a reset.
       if (next[1] == 0.0) simulator->restore(0, state.data());
-      next += state_bytes / sizeof(double);
+      next += state_values;
       std::ranges::copy(take(next, task.action_size), arrays.actions);
       simulator->run(kNever);
       const float* seen = arrays.ends[0] != 0 ? arrays.final_observations : arrays.observations;

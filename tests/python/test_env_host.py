@@ -1,11 +1,15 @@
 """The environment host's conversions, against Gymnasium's own `flatten` and `contains`."""
 
+import random
+
+import gymnasium
 import numpy as np
 import pytest
 from gymnasium import spaces
 
 from prl.env_host.actions import head_of, reader_of
 from prl.env_host.errors import ContractError
+from prl.env_host.global_random import seeded_reset
 from prl.env_host.loading import find_callable, parse_value
 from prl.env_host.observations import flat_size, writer_of
 
@@ -54,8 +58,10 @@ def test_an_observation_that_does_not_fit_is_refused(space, value):
 @pytest.mark.parametrize("space", LEAVES, ids=lambda space: type(space).__name__)
 def test_actions_are_new_members_of_their_space(space):
     kind, sizes = head_of(space)
-    random = np.random.default_rng(1)
-    rows = random.normal(0, 300, (50, sizes[0])) if kind == "box" else random.integers(sizes, size=(50, len(sizes)))
+    generator = np.random.default_rng(1)
+    rows = (
+        generator.normal(0, 300, (50, sizes[0])) if kind == "box" else generator.integers(sizes, size=(50, len(sizes)))
+    )
     rows = rows.astype(np.float32)
     actions = reader_of([space] * 50)(rows)
     for action in actions:
@@ -78,3 +84,20 @@ def test_a_file_imports_its_neighbours_and_may_be_named_like_a_loaded_module(tmp
     (tmp_path / "json.py").write_text("import json, own_package\nmake = lambda: json.dumps(own_package.SIZE)")
     assert find_callable(f"{tmp_path}/json.py:make")() == "3"
     assert find_callable(f"{package}/env.py:make")() == 3
+
+
+@pytest.mark.parametrize("module", [random, np.random], ids=["random", "numpy"])
+def test_neighbours_do_not_share_a_global_generator(module):
+    class Global:
+        def reset(self, seed):
+            module.seed(seed)
+
+        def step(self, action):
+            return module.random()
+
+    module.seed(1)
+    alone = [module.random() for _ in range(3)]
+    first, second = (seeded_reset(Global(), seed)[1] for seed in (1, 2))
+    assert [(first.step(0), second.step(0))[0] for _ in range(3)] == alone
+    ordinary = gymnasium.make("CartPole-v1")
+    assert seeded_reset(ordinary, 1)[1] is ordinary

@@ -10,6 +10,7 @@ import numpy as np
 
 from prl.env_host.actions import head_of, reader_of
 from prl.env_host.errors import ContractError
+from prl.env_host.global_random import seeded_reset
 from prl.env_host.observations import Writer, flat_size, writer_of
 from prl.env_host.shared_batch import IDLE, LAST_STEP, RESET, TERMINATED, TRUNCATED, SharedBatch
 
@@ -45,6 +46,7 @@ class Batch:
             if not 1 <= size <= LARGEST_SIZE:
                 raise ContractError(f"its {name} space flattens to {size} values: prl takes 1 to {LARGEST_SIZE}")
         self._environments = environments
+        self._seeded = list(environments)
         self._read_actions = reader_of([each.action_space for each in environments])
         self._writers: list[Writer] = []
 
@@ -89,11 +91,11 @@ class Batch:
             if end:
                 shared.final_observations[i] = shared.observations[i]
                 progress[0] += 1
-                self._begin(i, self._environments[i].reset())
+                self._begin(i, self._seeded[i].reset())
 
     def _step(self, i: int, action: Any) -> Any:
         try:
-            return self._environments[i].step(action)
+            return self._seeded[i].step(action)
         except ValueError as error:
             # A wrapper trips over four values before they get here.
             if "expected 5, got 4" in str(error):
@@ -106,7 +108,7 @@ class Batch:
         environment.observation_space.seed(seed ^ 1)
         environment.action_space.seed(seed ^ 2)
         try:
-            result = environment.reset(seed=seed)
+            result, self._seeded[i] = seeded_reset(environment, seed)
         except TypeError as error:
             if "unexpected keyword argument 'seed'" in str(error):
                 raise TypeError(f"{error}; if reset() takes no seed, {OLD_API}") from error

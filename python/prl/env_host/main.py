@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from prl.env_host.errors import explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
 
-SOCKET, MEMORY, LIFELINE = 3, 4, 5
+REQUESTS, ANSWERS, MEMORY, LIFELINE = range(3, 7)
 
 
 def answer(text: str) -> None:
@@ -21,20 +21,20 @@ def answer(text: str) -> None:
     data = text.replace("\0", " ").encode(errors="backslashreplace") + b"\0"
     with contextlib.suppress(ConnectionError):
         while data:
-            data = data[os.write(SOCKET, data) :]
+            data = data[os.write(ANSWERS, data) :]
 
 
 def await_request(last_answer: bytes) -> bool:
     """False once prl has closed the connection."""
     try:
-        os.write(SOCKET, last_answer)
-        return bool(os.read(SOCKET, 1))
+        os.write(ANSWERS, last_answer)
+        return bool(os.read(REQUESTS, 1))
     except ConnectionError:
         return False
 
 
 def prepare_process() -> None:
-    for descriptor in (SOCKET, MEMORY, LIFELINE):
+    for descriptor in (REQUESTS, ANSWERS, MEMORY, LIFELINE):
         os.set_inheritable(descriptor, False)
     # Schedulers signal every process of a job, and prl decides when to stop. Children would inherit SIG_IGN.
     host = os.getpid()

@@ -1,0 +1,47 @@
+"""Private copies of the global generators of `random` and `numpy.random`, for environments that use those.
+
+Such an environment is deterministic by itself, but would take numbers from its neighbours in the same interpreter, so
+results would depend on the number of workers. Exchanging the states is slow, and other environments are spared it.
+"""
+
+from __future__ import annotations
+
+import pickle
+import random
+from collections.abc import Callable
+from typing import Any
+
+import numpy as np
+
+
+def _states() -> tuple[Any, Any]:
+    return random.getstate(), np.random.get_state()
+
+
+class _Isolated:
+    def __init__(self, environment: Any) -> None:
+        self._environment = environment
+        self._states = _states()
+
+    def step(self, action: Any) -> Any:
+        return self._call(self._environment.step, action)
+
+    def reset(self) -> Any:
+        return self._call(self._environment.reset)
+
+    def _call(self, method: Callable[..., Any], *arguments: Any) -> Any:
+        random.setstate(self._states[0])
+        np.random.set_state(self._states[1])
+        result = method(*arguments)
+        self._states = _states()
+        return result
+
+
+def seeded_reset(environment: Any, seed: int) -> tuple[Any, Any]:
+    """The result of reset(), and what to call step() and reset() on from now on."""
+    # Not the environment's seed, or its own call of np.random.seed(seed) would go unnoticed.
+    random.seed(seed ^ 3)
+    np.random.seed(seed ^ 3)
+    before = pickle.dumps(_states())
+    result = environment.reset(seed=seed)
+    return result, environment if pickle.dumps(_states()) == before else _Isolated(environment)
