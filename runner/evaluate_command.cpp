@@ -19,9 +19,10 @@ constexpr int kMostWorkers = 4096;
 // By name and time limit: policies of the same environment share its interpreters.
 using OpenEnvironments = std::map<std::pair<std::string, int>, std::shared_ptr<const EnvironmentEntry>>;
 
-// As JSON, since what a file says may hold any character.
+// Escaped as in JSON, since what a file says may hold any character.
 std::string trained_on(const Policy& policy) {
-  const std::string name = Json(policy.environment).dump();
+  const std::string quoted = Json(policy.environment).dump();
+  const std::string name = quoted.substr(1, quoted.size() - 2);
   return policy.environment_arguments.empty() ? name : name + " with " + Json(policy.environment_arguments).dump();
 }
 

@@ -88,9 +88,8 @@ Policy load_policy(const std::filesystem::path& path) {
   std::size_t count = 0;
   try {
     const nlohmann::json header = nlohmann::json::parse(line);
-    if (header.at("format") != kFormat && header.at("format") != kExtendedFormat) {
-      refuse(path, "is no policy of this format");
-    }
+    const char* format = header.contains("normalise_observations") ? kExtendedFormat : kFormat;
+    if (header.at("format") != format) refuse(path, "is no policy of this format");
     policy.environment = header.at("environment").get<std::string>();
     policy.network = network_from(header);
     policy.action_values = header.value("action_values", false);

@@ -16,7 +16,7 @@ OPTIONS = (
     "--learning-rate 0.00025 --anneal-learning-rate false --gamma 0.97 --gae-lambda 0.9 --clip 0.1 --clip-value true "
     "--epochs 2 --minibatch 32 --entropy-coefficient 0.01 --value-coefficient 0.25 --max-gradient-norm 1 "
     "--adam-epsilon 1e-7 --normalise-advantages false --hidden 24,12 --initial-log-std -0.5 --activation relu "
-    "--trunk separate --backpropagation flat"
+    "--trunk separate --backpropagation flat --anneal-clip true --normalise-observations true"
 )
 TOML = """
 env = "CartPole-v1"
@@ -53,6 +53,8 @@ initial_log_std = -0.5
 activation = "relu"
 trunk = "separate"
 backpropagation = "flat"
+anneal_clip = true
+normalise_observations = true
 """
 
 
@@ -91,6 +93,9 @@ def test_every_setting_of_the_file_reaches_the_run(tmp_path: Path) -> None:
         "trunk": "separate",
         "initial_log_std": -0.5,
         "backpropagation": "flat",
+        "anneal_clip": True,
+        "normalise_observations": True,
+        "normalise_rewards": False,
     }
     assert configuration["evaluation"] == {"every_rounds": 2, "episodes": 3, "final_episodes": 2, "action": "sampled"}
     assert configuration["seed"] == 12345678901234567890
@@ -106,6 +111,8 @@ NETWORK = {
     "trunk": "separate",
     "initial_log_std": -0.75,
     "backpropagation": "autograd",
+    "normalise_observations": True,
+    "normalise_rewards": True,
 }
 OPTIMISER = {
     "optimiser": "adam",

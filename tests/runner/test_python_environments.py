@@ -81,7 +81,7 @@ def test_arguments_keep_their_types_and_the_command_line_has_the_last_word(tmp_p
     given = ["size=8", "slippery=False", "shape=(2, 3)", "text=a, 'b'=$(c) é", "empty="]
     words = training_words(user_env(tmp_path, "Witness"), MPI, "--rounds 1 --config run.toml")
     words += [word for argument in given for word in ("--env-arg", argument)]
-    assert run(words, tmp_path).status == 0
+    assert run(words, tmp_path, environment={"LC_ALL": "C", "PYTHONUTF8": "0"}).status == 0
     received = read_json(tmp_path / "arguments.json")
     assert received == {
         **{"size": 8, "digits": "8", "rate": 2.0, "map": {"rows": ["SF", "FG"]}},

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 import os
 import sys
 import traceback
@@ -17,7 +18,7 @@ def explain(error: BaseException) -> str:
     cause = f"{type(error).__name__}: {error}".splitlines()[0]
     if isinstance(error, ImportError):
         cause += f" (in {sys.executable}; install it there, or choose another interpreter with --python)"
-    own = (os.path.dirname(__file__), "<frozen importlib")
+    own = (os.path.dirname(__file__), os.path.dirname(importlib.__file__), "<frozen importlib")
     frames = error.__traceback__
     while frames is not None and frames.tb_frame.f_code.co_filename.startswith(own):
         frames = frames.tb_next

@@ -5,7 +5,6 @@ from __future__ import annotations
 import ast
 import functools
 import importlib
-import importlib.machinery
 import importlib.util
 import json
 import os
@@ -92,7 +91,8 @@ def factory_of(name: str, arguments: Sequence[str]) -> Callable[[], Any]:
     sys.path.insert(0, os.getcwd())
     kind, _, source = name.partition(":")
     construct = functools.partial(make_registered, source) if kind == "gym" else find_callable(source)
-    texts = dict(argument.split("=", 1) for argument in arguments)
+    # prl passes UTF-8 whatever the locale is.
+    texts = dict(os.fsencode(argument).decode().split("=", 1) for argument in arguments)
 
     def make() -> Any:
         # Parsed for each environment, since one may change a list or a dictionary that it is given.
