@@ -9,8 +9,9 @@ target_precompile_headers(prl_torch_policy REUSE_FROM prl_torch_library)
 target_link_libraries(prl_torch_policy PUBLIC prl_core PRIVATE prl_torch)
 
 # prl_add_benchmark(NAME LIBRARY...): the program of benchmarks/NAME.cpp.
-function(prl_add_benchmark name)
-  add_executable(${name} ${name}.cpp)
+function(prl_add_benchmark path)
+  get_filename_component(name ${path} NAME)
+  add_executable(${name} ${path}.cpp)
   target_link_libraries(${name} PRIVATE prl_benchmark ${ARGN})
 endfunction()
 
@@ -25,6 +26,9 @@ prl_add_benchmark(returns)
 prl_add_benchmark(schedule)
 prl_add_benchmark(shared_steps)
 prl_add_benchmark(tabular_updates prl_tabular)
+if(TARGET prl_mujoco_headers)
+  prl_add_benchmark(micro/simulator_stepping prl_simulators prl_mujoco_headers fmt::fmt)
+endif()
 
 # Programs that also have benchmarks of MPI ranks.
 add_library(prl_mpi_benchmark STATIC mpi_harness.cpp)

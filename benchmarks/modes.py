@@ -3,7 +3,7 @@
     python -m benchmarks.modes [--workers N,...] [--passes N] OPTIONS OF prl train
     python -m benchmarks.modes --algorithm a2c --env CartPole-v1 --step-cost wait:1ms
 
-A problem is like yours where rule, network and round are, and where a step costs as much (--step-cost). Every mode is
+Give your own environment (--env gym:ID or py:FILE:CALLABLE), or one whose steps cost as much (--step-cost). Every mode is
 launched again and again in fresh processes, interleaved, and held against the serial code by its interval over launches.
 Since the best of many is looked for, the intervals are so wide that all of them hold at once with 95 %.
 Raw samples go to OUTPUT/modes.json. Exit status: 0; 1 if the serial code or every parallel mode failed; 2 on bad input; 130
@@ -118,7 +118,7 @@ def parse_arguments(words: Sequence[str] | None = None) -> tuple[argparse.Namesp
 
 
 def value_of(option: str, problem: Sequence[str]) -> str | None:
-    words = " ".join(problem).replace("=", " ").split()
+    words = [part for word in problem for part in (word.split("=", 1) if word.startswith("--") else [word])]
     return words[words.index(option) + 1] if option in words[:-1] else None
 
 

@@ -7,7 +7,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any, Protocol
 
-from benchmarks.compare import ppo, stepping
+from benchmarks.compare import half_cheetah, ppo, simulators, stepping
 from benchmarks.compare.entrants import PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line, missing
 from benchmarks.compare.passes import launch_all
@@ -39,7 +39,14 @@ class Group(Protocol):
     def judge(self, taken: Sequence[Taken], peer: str) -> list[Line]: ...
 
 
-GROUPS: dict[str, Group] = {"stepping": stepping, "ppo": ppo, "cartpole": CARTPOLE, "pendulum": PENDULUM}
+GROUPS: dict[str, Group] = {
+    "stepping": stepping,
+    "ppo": ppo,
+    "cartpole": CARTPOLE,
+    "pendulum": PENDULUM,
+    "simulators": simulators,
+    "halfcheetah": half_cheetah,
+}
 
 
 def _file(output: Path, name: str, peer: str) -> Path:

@@ -68,7 +68,7 @@ def stepped(result: Result, rates: Rates) -> float:
 class Rule:
     family: str  # regular expression for how names begin
     reason: str  # for the bound
-    seconds: Callable[[Result, Rates], float]
+    seconds: Callable[[Result, Rates], float] | None  # None: the machine's rates give no bound
 
 
 # The first that fits counts.
@@ -126,6 +126,7 @@ RULES = (
         required,
     ),
     Rule("transport/", "bytes copied from the other worker's caches once, and a hand-over each way", required),
+    Rule("simulator/", "another library's physics; `make compare` holds MuJoCo against a bare mj_step loop", None),
 )
 
 
@@ -136,6 +137,6 @@ def rule_of(name: str) -> Rule | None:
 def share_of_limit(result: Result, rates: Rates) -> float | None:
     """Of one of Google Benchmark's results; None where there is none. Raises BenchmarkError."""
     rule = rule_of(short_name(str(result["name"])))
-    if rule is None or result.get("error_occurred"):
+    if rule is None or rule.seconds is None or result.get("error_occurred"):
         return None
     return rule.seconds(result, rates) / measured_seconds(result)

@@ -13,14 +13,16 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import json
+import tempfile
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any
 
-from benchmarks.peers.training import GOALS, PUBLISHED
+from benchmarks.peers.training import GOALS, PUBLISHED, SIMULATORS
 
 Document = dict[str, Any]
 
@@ -37,7 +39,7 @@ def run_peer(peer: str, packages: Sequence[str], works: Mapping[str, Work]) -> N
     """`packages`: whose versions the document names, the peer's own first; `works`: what of step, train and reach there is."""
     parser = argparse.ArgumentParser(description=f"{peer} doing the suite's work")
     parser.add_argument("work", choices=list(works))
-    parser.add_argument("--environment", choices=list(GOALS), default="Pendulum-v1")
+    parser.add_argument("--environment", choices=[*GOALS, *SIMULATORS], default="Pendulum-v1")
     parser.add_argument("--environments", type=lambda words: [int(word) for word in words.split(",")], default=[4])
     parser.add_argument("--form", default="", help="of the environments or the network, where the peer has several")
     parser.add_argument("--published", action="store_true", help="reach with the peer's own settings")
@@ -46,14 +48,19 @@ def run_peer(peer: str, packages: Sequence[str], works: Mapping[str, Work]) -> N
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--output", type=Path, required=True)
     arguments = parser.parse_args()
-    if arguments.published and peer not in PUBLISHED[arguments.environment]:
+    if arguments.work == "reach" and arguments.environment not in GOALS:
+        parser.error(f"{arguments.environment} has no return to reach: give one of {', '.join(GOALS)}")
+    if arguments.published and peer not in PUBLISHED.get(arguments.environment, ()):
         parser.error(f"{peer} has no settings of its own for {arguments.environment}: leave --published away")
     work = works[arguments.work]
+    # MuJoCo writes a log into the working folder.
+    with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch if arguments.environment in SIMULATORS else "."):
+        measured = work.run(arguments)
     document = {
         "kind": "peer",
         "peer": peer,
         "versions": {package: version(package) for package in packages},
         "semantics": work.semantics,
-        **work.run(arguments),
+        **measured,
     }
     arguments.output.write_text(json.dumps(document, indent=1) + "\n", encoding="utf-8")

@@ -16,6 +16,7 @@ from stable_baselines3 import PPO
 from stable_baselines3.common.callbacks import BaseCallback
 from stable_baselines3.common.env_util import make_vec_env
 from stable_baselines3.common.torch_layers import BaseFeaturesExtractor
+from stable_baselines3.common.vec_env import DummyVecEnv, SubprocVecEnv, VecNormalize
 
 from benchmarks.peers.command_line import Document, Work, run_peer
 from benchmarks.peers.evaluation import Evaluation
@@ -110,8 +111,25 @@ def train(arguments: argparse.Namespace) -> Document:
         device="cpu",
         seed=arguments.seed,
     )
+    return time_rounds(model, arguments.rounds)
+
+
+def train_normalised(arguments: argparse.Namespace) -> Document:
+    """As `train`, on `--environment` with our preset cleanrl, which is the library's defaults but for what is given here."""
+    torch.set_num_threads(arguments.threads)
+    (environments,) = arguments.environments
+    form = {"vec_env_cls": DummyVecEnv}
+    if arguments.form == "subprocesses":
+        form = {"vec_env_cls": SubprocVecEnv, "vec_env_kwargs": {"start_method": "fork"}}
+    batch = VecNormalize(make_vec_env(arguments.environment, n_envs=environments, seed=arguments.seed, **form))
+    settings = {"learning_rate": lambda left: 3e-4 * left, "clip_range_vf": 0.2, "vf_coef": 0.25}
+    model = PPO("MlpPolicy", batch, n_steps=STEPS_PER_ROUND // environments, device="cpu", seed=arguments.seed, **settings)
+    return time_rounds(model, arguments.rounds)
+
+
+def time_rounds(model: PPO, rounds: int) -> Document:
     callback = RoundCallback()
-    model.learn((arguments.rounds + 1) * STEPS_PER_ROUND, callback=callback)
+    model.learn((rounds + 1) * STEPS_PER_ROUND, callback=callback)
     assert callback.rounds is not None
     callback.rounds.end_round()
     return callback.rounds.document()
@@ -158,6 +176,7 @@ def reach(arguments: argparse.Namespace) -> Document:
 _WORKS = {
     "step": Work(step, "DummyVecEnv; resets in the same step, as ours do"),
     "train": Work(train, "the same network; DummyVecEnv; the same number of samples and gradient steps"),
+    "normalised": Work(train_normalised, "the same networks, samples and gradient steps; VecNormalize"),
     "reach": Work(reach, "fast is as ours; published are the settings of RL Baselines3 Zoo, 100,000 steps"),
 }
 

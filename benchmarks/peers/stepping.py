@@ -11,6 +11,7 @@ import numpy
 from numpy.typing import NDArray
 
 _ACTION_SETS = 16
+_SIMULATOR_ACTION_SETS = 1024  # as benchmarks/micro/simulator_stepping.cpp has
 _WARM_UP_SECONDS = 0.1
 _SECONDS = 0.4
 
@@ -18,6 +19,10 @@ _SECONDS = 0.4
 def random_actions(environment: str, environments: int) -> list[NDArray[Any]]:
     """Sets of actions, each for one step of all environments."""
     generator = numpy.random.default_rng(1)
+    if environment == "HalfCheetah-v5":
+        return list(generator.uniform(-1, 1, (_SIMULATOR_ACTION_SETS, environments, 6)).astype(numpy.float32))
+    if environment == "LunarLander-v3":
+        return list(generator.integers(0, 4, (_SIMULATOR_ACTION_SETS, environments)))
     if environment == "CartPole-v1":
         return [generator.integers(0, 2, environments) for _ in range(_ACTION_SETS)]
     return [generator.uniform(-2, 2, (environments, 1)).astype(numpy.float32) for _ in range(_ACTION_SETS)]

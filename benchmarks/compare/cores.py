@@ -1,0 +1,20 @@
+"""Gives an entrant a number of cores, its child processes included."""
+
+from __future__ import annotations
+
+import os
+from dataclasses import replace
+
+from benchmarks.compare.entrants import Entrant
+
+CORES = {1: "1 core", 2: "2 cores"}
+
+
+def on_cores(entrant: Entrant, cores: int) -> Entrant:
+    """The number of cores becomes part of the work."""
+    chosen = ",".join(map(str, sorted(os.sched_getaffinity(0))[:cores]))
+    program, *options = entrant.row.command
+    # Relative, since the samples keep the command.
+    command = ["taskset", "-c", chosen, os.path.join(".", os.path.relpath(program)), *options]
+    row = replace(entrant.row, name=f"{entrant.row.name}, {CORES[cores]}", command=command)
+    return replace(entrant, work=f"{entrant.work}, {CORES[cores]}", row=row)

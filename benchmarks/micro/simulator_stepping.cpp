@@ -1,0 +1,148 @@
+// Steps/s of the MuJoCo and Python back ends under random actions, observations and resets included.
+//
+// Eight environments are divided among the workers, who synchronise after every `sync` steps: after each one, as a vector
+// environment does, or after a rollout. The limit for MuJoCo is a bare loop of mj_step under the same actions.
+#include <benchmark/benchmark.h>
+#include <fmt/format.h>
+
+#include <array>
+#include <thread>
+#include <vector>
+
+#include "benchmarks/harness.hpp"
+#include "core/random.hpp"
+#include "envs/external/python_backend.hpp"
+#include "envs/mujoco/library.hpp"
+#include "envs/mujoco/mujoco_backend.hpp"
+#include "envs/runtime/simulator_entry.hpp"
+#include "parallel/transport/core_share.hpp"
+#include "parallel/transport/turn_gate.hpp"
+
+namespace prl {
+namespace {
+
+constexpr int kEnvironments = 8;
+constexpr int kRolloutSteps = 256;
+// A short cycle of actions would settle into a gait, whose contacts decide what a step costs.
+constexpr int kActionSets = 1024;
+const std::atomic<bool> kNever{false};
+
+class RandomActions {
+ public:
+  RandomActions(const EnvironmentInfo& info, int first, int count)
+      : each_(area(count, info.action_size())), values_(each_ * kActionSets) {
+    Rng rng(1, RandomPurpose::kAction, static_cast<std::uint32_t>(first), 0);
+    const auto choices = static_cast<std::uint32_t>(info.head_size);
+    for (float& value : values_)
+      value = info.discrete ? static_cast<float>(rng.below(choices)) : rng.uniform(-1.0F, 1.0F);
+  }
+
+  const float* next() { return values_.data() + taken_++ % kActionSets * each_; }
+
+ private:
+  std::size_t each_;
+  std::vector<float> values_;
+  std::size_t taken_ = 0;
+};
+
+class Worker {
+ public:
+  Worker(const EnvironmentEntry& entry, int first, int count)
+      : batch_(entry.batches({NetworkLayout(entry.info().fitted({})), 1, {}})(first, count)),
+        actions_(entry.info(), first, count),
+        observations_(area(count, entry.info().observation_size)) {}
+
+  void step(int steps) {
+    for (int t = 0; t < steps; ++t) {
+      batch_->step(actions_.next(), kNever);
+      batch_->observe(observations_.data());
+    }
+  }
+
+ private:
+  std::unique_ptr<EnvironmentBatch> batch_;
+  RandomActions actions_;
+  std::vector<float> observations_;
+};
+
+void time_workers(benchmark::State& state, std::vector<Worker>& workers, int steps) {
+  const int count = static_cast<int>(workers.size());
+  const Waiter waiter = waiter_for(count);
+  TurnGate gate(count - 1);
+  std::atomic<bool> end{false};
+  std::vector<std::jthread> threads;
+  for (int worker = 1; worker < count; ++worker) {
+    threads.emplace_back([&, worker] {
+      const CoreShare share(worker, count);
+      for (std::uint32_t turn = gate.await_turn(0, waiter); !end.load(); turn = gate.await_turn(turn, waiter)) {
+        workers[static_cast<std::size_t>(worker)].step(steps);
+        gate.report();
+      }
+    });
+  }
+  const CoreShare share(0, count);
+  while (state.KeepRunning()) {
+    gate.start();
+    workers.front().step(steps);
+    gate.await_followers(waiter);
+  }
+  end.store(true);
+  gate.start();
+}
+
+void step_simulators(benchmark::State& state, const std::string& name, int count, int steps) try {
+  const MujocoTask* task = find_mujoco_task(name);
+  const auto entry =
+      make_simulator_entry(task != nullptr ? mujoco_backend(*task) : python_backend({name}, kNever), kNever);
+  std::vector<Worker> workers;
+  workers.reserve(static_cast<std::size_t>(count));
+  const int each = kEnvironments / count;
+  // Gymnasium checks an environment in its first step.
+  for (int worker = 0; worker < count; ++worker) workers.emplace_back(*entry, worker * each, each).step(1);
+  time_workers(state, workers, steps);
+  if (!entry->failure().empty()) throw EnvironmentError(entry->failure());
+  set_rate(state, "steps/s", static_cast<double>(state.iterations()) * steps * kEnvironments);
+  label_oversubscribed(state, count);
+} catch (const EnvironmentError& error) {
+  state.SkipWithError(error.what());
+}
+
+void step_bare(benchmark::State& state, const MujocoTask& task) try {
+  const MujocoLibrary& api = mujoco_library();
+  const auto model = load_mujoco_model(task.model);
+  const MujocoData data(api.make_data(model.get()), api.delete_data);
+  RandomActions actions(mujoco_backend(task).info, 0, 1);
+  while (state.KeepRunning()) {
+    api.reset_data(model.get(), data.get());
+    for (int t = 0; t < kMujocoTimeLimit; ++t) {
+      std::copy_n(actions.next(), task.action_size, data->ctrl);
+      for (int frame = 0; frame < task.frame_skip; ++frame) api.step(model.get(), data.get());
+    }
+  }
+  set_rate(state, "steps/s", static_cast<double>(state.iterations()) * kMujocoTimeLimit);
+} catch (const EnvironmentError& error) {
+  state.SkipWithError(error.what());
+}
+
+void register_stepping(const std::string& environment, int workers, int steps) {
+  const std::string name =
+      fmt::format("simulator/step/{}/environments:{}/workers:{}/sync:{}", environment, kEnvironments, workers, steps);
+  benchmark::RegisterBenchmark(name.c_str(), step_simulators, environment, workers, steps)->UseRealTime();
+}
+
+void register_all() {
+  benchmark::RegisterBenchmark("simulator/bare/HalfCheetah-v5", step_bare, mujoco_tasks().front())->UseRealTime();
+  for (const MujocoTask& task : mujoco_tasks()) register_stepping(std::string(task.name), 1, kRolloutSteps);
+  for (const std::string name : {"HalfCheetah-v5", "gym:HalfCheetah-v5", "gym:LunarLander-v3"}) {
+    if (is_python_environment(name)) register_stepping(name, 1, kRolloutSteps);
+    for (const int steps : {1, kRolloutSteps}) register_stepping(name, 2, steps);
+  }
+}
+
+}  // namespace
+}  // namespace prl
+
+int main(int argc, char** argv) {
+  prl::register_all();
+  return prl::run_benchmarks(argc, argv);
+}
