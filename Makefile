@@ -1,4 +1,5 @@
 ## make reproduce [PROFILE=smoke|default|full]  train, measure, and write results/PROFILE/report.md and report.html
+## make reproduce ONLY=real_workloads,...       the same, running only these studies
 ## make test [PRESET=release]                   build, then run every test
 ## make plots [PROFILE=...]                     rebuild the report's tables and plots from records alone
 ## make bench [FILTER=regex]                    run the benchmarks: tables, a figure, one JSON file each
@@ -64,11 +65,14 @@ ifneq (,$(own_torch)$(findstring Torch_DIR,$(CMAKE_ARGS))$(findstring CMAKE_PREF
   libtorch :=
 endif
 
+# The suite's own workloads run in its pinned packages, whatever Python environment is active.
+reproduce test bench compare regress: export VIRTUAL_ENV := $(CURDIR)/.venv
+
 help:
 	@sed -n 's/^## \{0,1\}//p' Makefile
 
 reproduce: build $(python_packages)
-	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl
+	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl $(if $(ONLY),--only "$(ONLY)")
 
 test: build $(python_packages)
 	@ctest --preset $(PRESET) $(CTEST_ARGS)
@@ -120,7 +124,7 @@ $(packages): tools/system_packages.sh
 	@touch $@
 
 .venv/requirements.stamp: requirements.txt tools/python_environment.sh | $(packages)
-	@tools/python_environment.sh .venv $< $(setup_log) "Python packages for tests and plots (about 100 MB)"
+	@tools/python_environment.sh .venv $< $(setup_log) "Python packages for environments, tests and plots (about 150 MB)"
 	@touch $@
 
 .venv/requirements-torch.stamp: requirements-torch.txt tools/python_environment.sh | .venv/requirements.stamp

@@ -110,7 +110,7 @@ class Child:
             return f"took longer than {self._timeout_seconds:.0f} s and was ended"
         self._errors.seek(0)
         lines = [line.strip() for line in self._errors.read().decode(errors="replace").splitlines() if line.strip()]
-        own = [line for line in lines if line.startswith("prl:")]
+        own = [line for line in lines if line.startswith("prl:") and not line.startswith("prl: warning:")]
         said = (own or lines[-1:] or ["it said nothing"])[0]
         status = self._process.returncode
         ended = f"signal {-status}" if status < 0 else f"exit status {status}"

@@ -31,7 +31,7 @@ from experiments.plan import Planner, Run, Stage, plan_document, planned_run
 from experiments.profile import Profile, load_profile, profile_names
 from experiments.progress import Progress, clock
 from experiments.rules import load_rules
-from experiments.study import Study, load_studies
+from experiments.study import Study, StudyCell, load_studies
 from experiments.tabular import TabularCell, load_tabular_cells, tabular_stages
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -59,6 +59,14 @@ class Task:
     tabular: tuple[TabularCell, ...] = ()
     reinforce: tuple[reinforce.ReinforceCell, ...] = ()
     studies: tuple[Study, ...] = ()
+    only: tuple[str, ...] = ()  # studies, or STUDY.GROUP; none: everything
+
+    def chosen(self, run: Run) -> bool:
+        """The plan stays whole, so the report keeps what earlier calls have measured of the rest."""
+        return not self.only or (isinstance(run.cell, StudyCell) and not set(self.only).isdisjoint(names_of(run.cell)))
+
+    def optimum_due(self) -> bool:
+        return not self.only and not self.optimum_record().is_file()
 
     def stages(self, costs: Costs) -> list[Stage]:
         planner = Planner(self.profile, self.build, self.cells, costs.pendulum.document)
@@ -93,11 +101,18 @@ class Task:
         return optimum.optimum_arguments(self.profile, load_documents())
 
 
+def names_of(cell: StudyCell) -> tuple[str, str]:
+    """What --only calls its study and its group."""
+    study = cell.name.partition(".")[0]
+    return study, f"{study}.{cell.group}"
+
+
 def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="reproduce", description=__doc__.splitlines()[0])
     parser.add_argument("--profile", default="default", help=f"one of {', '.join(profile_names())} (default: default)")
     parser.add_argument("--prl", type=Path, default=ROOT / "build" / "prl", help="the runner (default: build/prl)")
     parser.add_argument("--output", type=Path, help="folder of records and report (default: results/PROFILE)")
+    parser.add_argument("--only", default="", metavar="NAME,...", help="run only these studies, or groups as STUDY.GROUP")
     parser.add_argument("--dry-run", action="store_true", help="say what would be run and how long it takes; run nothing")
     return parser.parse_args(arguments)
 
@@ -114,7 +129,13 @@ def load_task(options: argparse.Namespace) -> Task:
         if find_spec(f"plots.studies.{study.name}") is None:
             raise ValueError(f"study {study.name} has no plots/studies/{study.name}.py, which makes its section: write it first")
     studies = (load_rules(profile), *own)
-    return Task(profile, build, load_cells(), output, program, tabular, episodes, studies)
+    only = tuple(name.strip() for name in getattr(options, "only", "").split(",") if name.strip())
+    known = sorted({name for study in studies for cell in study.cells for name in names_of(cell)})
+    for name in only:
+        if name not in known:
+            near = [other for other in known if "." not in other or other.startswith(name.partition(".")[0] + ".")]
+            raise ValueError(f"--only '{name}' is unknown: give some of {', '.join(near)}")
+    return Task(profile, build, load_cells(), output, program, tabular, episodes, studies, only)
 
 
 @contextmanager
@@ -181,13 +202,14 @@ def run_optimum(task: Task, execution: Execution, progress: Progress) -> None:
 
 
 def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Progress) -> None:
+    stages = [stage for stage in stages if any(map(task.chosen, stage.runs))]
     runs = [run for stage in stages for run in stage.runs]
     machine = task.build.machine
     print(
         f"profile {task.profile.name} on {machine['cpu']}, {machine['usable_cores']} usable cores: {len(runs)} runs, "
         f"{sum(run.record not in due for run in runs)} up to date, about {clock(progress.seconds_left())} to go"
     )
-    width = max(len(stage.title) for stage in stages)
+    width = max((len(stage.title) for stage in stages), default=0)
     for stage in stages:
         to_do = [run for run in stage.runs if run.record in due]
         seconds = sum(run.estimate_seconds for run in to_do) / stage.slots
@@ -202,7 +224,7 @@ def estimates(task: Task, stages: list[Stage], due: set[str]) -> dict[str, tuple
         for run in stage.runs
         if run.record in due
     }
-    if not task.optimum_record().is_file():
+    if task.optimum_due():
         left[task.optimum_record().name] = (optimum.TITLE, optimum.ESTIMATE_SECONDS)
     return left
 
@@ -214,7 +236,7 @@ def execute(task: Task) -> dict[str, str]:
     optimum.remove_if_torn(task.optimum_record())
     costs = calibrate(task, execution)
     stages = task.stages(costs)
-    due = {run.record for stage in stages for run in stage.runs if execution.due(run)}
+    due = {run.record for stage in stages for run in stage.runs if task.chosen(run) and execution.due(run)}
     progress = Progress(estimates(task, stages, due))
     describe_plan(task, stages, due, progress)
 
@@ -231,7 +253,7 @@ def execute(task: Task) -> dict[str, str]:
 
     write_plan()
     try:
-        if not task.optimum_record().is_file():
+        if task.optimum_due():
             run_optimum(task, execution, progress)
         for stage in stages:
             execution.run_stage(stage, due, progress)
@@ -253,7 +275,8 @@ def dry_run(task: Task) -> None:
     if task.reinforce and (task.records / (run := task.reinforce_calibration_run()).record).is_file():
         costs = replace(costs, reinforce=task.reinforce_calibration(run))
     stages = task.stages(costs)
-    due = {run.record for stage in stages for run in stage.runs if not (task.records / run.record).is_file()}
+    chosen = [run for stage in stages for run in stage.runs if task.chosen(run)]
+    due = {run.record for run in chosen if not (task.records / run.record).is_file()}
     describe_plan(task, stages, due, Progress(estimates(task, stages, due)))
     for stage in stages:
         for run in stage.runs:

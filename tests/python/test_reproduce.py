@@ -307,3 +307,12 @@ def test_dry_run_knows_what_is_up_to_date(
     assert main(["--dry-run"]) == 0
     said = capsys.readouterr().out
     assert "3 runs, 3 up to date" in said and " train " not in said
+
+
+def test_only_the_named_studies_are_run(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    words = ["--profile", "smoke", "--prl", str(FAKE_RUNNER), "--output", str(tmp_path), "--dry-run", "--only"]
+    assert main([*words, "real_workloads.pendulum"]) == 0
+    commands = [line for line in capsys.readouterr().out.splitlines() if "--seed" in line]
+    assert commands and all("InvertedPendulum-v5" in command for command in commands)
+    assert main([*words, "real"]) == 2
+    assert "real_workloads" in capsys.readouterr().err
