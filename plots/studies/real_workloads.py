@@ -58,11 +58,11 @@ def _communication(rules: Rules, cell: str) -> list[str]:
     ]
 
 
-def _prediction(rules: Rules, twin: str, twin_serial: str, cell: str, serial: str) -> list[str]:
+def _prediction(rules: Rules, twin: str, cell: str, serial: str) -> list[str]:
     return [
         number(rules.estimate(twin, quantity.step_cost_microseconds).value),
-        _speedup(rules, twin, twin_serial)[0],
-        _speedup(rules, cell, serial)[0],
+        " ".join(_with_interval(rules.estimate(twin, quantity.predicted_speedup))) if cell != serial else "1",
+        " ".join(_speedup(rules, cell, serial)) if cell != serial else "1",
         *_with_interval(rules.paired(twin, cell, steps_per_second)),
     ]
 
@@ -114,7 +114,10 @@ def _speed_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
             [(labels, [f"{group}-{mode}"]) for labels, group, mode in rows if mode != "serial"],
             _communication,
         ),
-        Paragraph("What a worker exchanges with its own Python interpreter counts as collection time."),
+        Paragraph(
+            "What a worker exchanges with its own Python interpreter counts as collection time. "
+            "In a pipeline, waiting adds up the learner's and that of the thread that collects beside it."
+        ),
         Heading(3, "Does a synthetic step cost predict the simulator?"),
         stated(study.experiment("real.prediction")),
         _table(
@@ -123,7 +126,7 @@ def _speed_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
             "A built-in environment with --step-cost busy:T in the simulator's place",
             "environment|parallel mode|T, us|predicted speedup|real speedup|steps/s, predicted over real|95 % interval",
             [
-                (labels, [f"{group}-{name}" for name in (f"busy-{mode}", "busy-serial", mode, "serial")])
+                (labels, [f"{group}-{name}" for name in (f"busy-{mode}", mode, "serial")])
                 for labels, group, mode in rows
                 if f"{group}-busy-{mode}" in planned
             ],

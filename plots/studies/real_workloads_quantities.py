@@ -25,9 +25,14 @@ def communication_share(time: str, record: Record) -> float:
 
 
 def step_cost_microseconds(record: Record) -> float:
-    time = record["configuration"]["step_cost"].partition(":")[2]
+    time = record["configuration"]["step_cost"].partition(":")[2] or "0s"
     digits = time.rstrip("ums")
     return float(digits) * _MICROSECONDS[time.removeprefix(digits)]
+
+
+def predicted_speedup(record: Record) -> float:
+    """Of a record of experiments/stand_in.py."""
+    return float(record["steps_per_second"] / record["serial_steps_per_second"])
 
 
 def held_from(target: float, in_a_row: int, axis: str, record: Record) -> float:
