@@ -32,8 +32,7 @@ def test_a_slow_worker_holds_back_lock_step_rounds(tmp_path: Path, mode: str, sl
     assert (record["configuration"]["slow_worker"], record["configuration"]["slow_factor"]) == (slow, 8.0)
     workers = record["configuration"]["workers"]
     waited = 8 * COST_SECONDS * ROUND_STEPS / workers
-    # The slow worker may begin its first round before worker 0's clock starts. Without it two rounds take a quarter of `waited`.
-    assert sum(one["total"] for one in record["seconds"]["rounds"]) >= 1.5 * waited
+    assert sum(one["total"] for one in record["seconds"]["rounds"]) >= 2 * waited
 
 
 @pytest.mark.parametrize(
