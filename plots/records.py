@@ -10,6 +10,7 @@ from typing import Any
 
 from experiments import calibration, gpu
 from experiments.freshness import RecordError, read_json, read_measurement
+from plots.archive import unpacked
 
 Record = dict[str, Any]
 
@@ -71,6 +72,11 @@ def _read_optimum(folder: Path, plan: dict[str, Any]) -> dict[str, Any] | None:
 
 def load_records(folder: Path) -> RecordSet:
     """Reads what the plan names and nothing else. Raises RecordError for a torn or foreign file, by name."""
+    with unpacked(folder) as files:
+        return _load_folder(files)
+
+
+def _load_folder(folder: Path) -> RecordSet:
     if not (folder / "plan.json").is_file():
         raise RecordError(f"{folder}/plan.json is missing: no records there; run `make reproduce` first")
     plan = read_json(folder / "plan.json", "plan")

@@ -1,0 +1,18 @@
+"""Records that are kept as an archive."""
+
+import pytest
+from conftest import ROOT
+
+from experiments.freshness import RecordError
+from plots.records import load_records
+
+
+def test_the_reference_opens_whole_under_its_released_path():
+    records = load_records(ROOT / "results/reference/amd-epyc-avx2-2-cores/records")
+    assert sum(map(len, records.runs.values())) == len(records.plan["runs"]) > 0
+
+
+def test_a_damaged_archive_is_named(tmp_path):
+    (tmp_path / "records.tar.xz").write_text("not an archive")
+    with pytest.raises(RecordError, match=r"records\.tar\.xz"):
+        load_records(tmp_path / "records")
