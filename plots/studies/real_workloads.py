@@ -120,6 +120,7 @@ def _speed_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
         ),
         Heading(3, "Does a synthetic step cost predict the simulator?"),
         stated(study.experiment("real.prediction")),
+        Paragraph("**Amendment.** " + study.experiment("real.prediction").parameters["amendment"]),
         _table(
             rules,
             "prediction",
