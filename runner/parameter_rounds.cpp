@@ -103,6 +103,8 @@ bool ParameterRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& out
     await_evaluation();
   }
   const double begin = monotonic_seconds();
+  // Or the others could begin the first round before worker 0's clock runs.
+  if (rounds_done_ == rounds_done_before(configuration_)) await_evaluation();
   const bool complete = actor_->collect(own_.data(), segment_, stop);
   const double collected = monotonic_seconds();
   if (!complete) shared_stop_.store(true);

@@ -48,6 +48,8 @@ bool SplitRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome
     await_evaluation();
   }
   const double begin = monotonic_seconds();
+  // Or the others could begin the first round before worker 0's clock runs.
+  if (rounds_done_ == rounds_done_before(configuration_)) await_evaluation();
   const bool complete = rounds_.collect(parameters().data(), segment_, stop);
   if (!complete) member_.shared_stop->store(true);
   const WorkerReport report = report_of(complete, segment_, episodes_, monotonic_seconds() - begin);
