@@ -22,3 +22,9 @@ target_link_libraries(core_distance PRIVATE fmt::fmt Threads::Threads)
 set_target_properties(core_distance PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 add_subdirectory(gpu)
+
+# What `make reproduce` runs. It needs no test and only one benchmark.
+add_custom_target(reproduce_programs)
+list(TRANSFORM prl_levels PREPEND prl_ OUTPUT_VARIABLE level_builds)
+add_dependencies(reproduce_programs
+  prl ${level_builds} pendulum_optimum gossip_mixing delay_relay exchange_seconds core_distance codecs)

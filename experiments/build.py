@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from experiments.worker_counts import physical_cores
+
 SCHEMA_VERSION = 1
 # What `prl train` takes where an option is not given: the coordinates of the matrix.
 _DEFAULTS = {"collect": "serial", "inference": "workers", "agreement": "none", "schedule": "lock-step"}
@@ -25,10 +27,15 @@ class Build:
     cells: tuple[dict[str, Any], ...]
     gpu_reason: str = "the runner says nothing of a GPU"  # why kernels cannot run on a device; empty if they can
     gpu_learner_reason: str = "the runner says nothing of LibTorch on a GPU"  # why that cannot learn there; empty if it can
+    cores: int = 0  # physical ones among the usable CPUs; 0: not known
 
     @property
     def usable_cores(self) -> int:
         return int(self.machine["usable_cores"])
+
+    @property
+    def physical_cores(self) -> int:
+        return min(self.cores or self.usable_cores, self.usable_cores)
 
     def hardware(self) -> dict[str, Any]:
         """What tells machines apart whose speeds are compared. Hosts of different processors may all call them 'AMD EPYC'."""
@@ -68,9 +75,12 @@ class Build:
 
     def reason_refused(self, options: dict[str, str]) -> str:
         """Why the runner refuses these options of `prl train`, by its matrix; empty if it does not. Tables are not in it."""
-        of_rule = [cell for cell in self.cells if cell.get("algorithm") == options["algorithm"]]
-        wanted = {key: options.get(key, value) for key, value in _DEFAULTS.items()}
-        cells = [cell for cell in of_rule if all(cell.get(key) == value for key, value in wanted.items())]
+        if options.get("collect") == "gpu" and options.get("gpu-kernels") != "host" and self.gpu_reason:
+            return self.gpu_reason
+        algorithm = options.get("algorithm", "ppo")
+        of_rule = [cell for cell in self.cells if cell.get("algorithm") == algorithm]
+        wanted = {"algorithm": algorithm, **{key: options.get(key, value) for key, value in _DEFAULTS.items()}}
+        cells = [cell for cell in self.cells if all(cell.get(key, value) == value for key, value in wanted.items())]
         if of_rule and not cells:
             return "the runner has no such cell"
         return next((str(cell["reason"]) for cell in cells if not cell["available"]), "")
@@ -89,7 +99,7 @@ def describe_build(program: Path) -> Build:
             raise BuildError(f"{program} speaks schema {data['schema_version']}, expected {SCHEMA_VERSION}: rebuild it")
         gpu = data.get("gpu", {})
         reasons = gpu.get("reason", Build.gpu_reason), gpu.get("learner_reason", Build.gpu_learner_reason)
-        build = Build(program.resolve(), data["build"], data["machine"], tuple(data.get("cells", ())), *reasons)
+        build = Build(program.resolve(), data["build"], data["machine"], tuple(data.get("cells", ())), *reasons, physical_cores())
         build.identity()
     except (OSError, subprocess.SubprocessError, ValueError, KeyError) as error:
         raise BuildError(f"`{program} list --json` gave no description of its build ({error!r}): rebuild it") from error

@@ -12,15 +12,14 @@ Where W workers are to collect for as long as the learner learns, a step costs
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from statistics import median
 from typing import Any
 
-from experiments.cell import Cell, cell_arguments, evaluation_arguments, length_arguments
 from experiments.documents import Documents
 from experiments.freshness import SCHEMA_VERSION
-from experiments.profile import Profile
+from experiments.profile import Profile, ppo_amounts
 
 CELL_NAME = "calibration.serial"
 FILE_NAME = "calibration.json"
@@ -33,12 +32,17 @@ class StepCosts:
 
     document: float = 0.004  # T of the first equation
     learning: float = 0.0001  # T of the second one, for one worker
+    reinforce: float = 0.0003  # T of experiments/reinforce.py
 
     def fill(self, text: str, workers: int) -> str:
-        """`text` with its {document} and {learning}. Raises ValueError for another name."""
-        seconds = {"document": self.document, "learning": workers * self.learning}
+        """`text` with its {document}, {learning} and {reinforce}. Raises ValueError for another name."""
+        seconds = {
+            "document": f"{round(1e6 * self.document)}us",
+            "learning": f"{round(1e6 * (workers * self.learning))}us",
+            "reinforce": f"{1e6 * self.reinforce:.2f}us",
+        }
         try:
-            return text.format_map({name: f"{round(1e6 * cost)}us" for name, cost in seconds.items()})
+            return text.format_map(seconds)
         except KeyError as error:
             raise ValueError(f"step cost {text!r}: {error} is not known; expected one of {', '.join(seconds)}") from error
 
@@ -47,16 +51,14 @@ def target_steps_per_second(documents: Documents) -> float:
     return float(documents.row("D4.speed", "single-process PPO", 1)["fps"])
 
 
-def calibration_arguments(serial: Cell, profile: Profile) -> list[str]:
-    """`serial`: the serial timing cell, which the calibration is of."""
-    per_round = profile.cost_steps_per_round
-    return [
-        "train",
-        *cell_arguments(serial),
-        *length_arguments(profile.calibration_rounds * per_round, per_round, profile.warmup_rounds),
-        *("--seed", str(_SEED), "--step-cost", "none"),
-        *evaluation_arguments(profile, False),
-    ]
+def calibration_amounts(profile: Profile) -> dict[str, Any]:
+    """Those with which the serial timing cell is the calibration's run."""
+    return ppo_amounts(replace(profile, timing_rounds=profile.calibration_rounds, timing_steps_per_round=profile.cost_steps_per_round))
+
+
+def calibration_arguments(serial: Any, profile: Profile) -> list[str]:
+    """`serial`: the serial timing cell, of the first release's class."""
+    return serial.as_study_cell().arguments(calibration_amounts(profile), _SEED, StepCosts())
 
 
 def step_cost_seconds(round_seconds: float, steps_per_round: int, target: float) -> float:

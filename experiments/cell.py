@@ -1,21 +1,22 @@
-"""A cell: one combination of settings, and the command line that runs it once."""
+"""Study `ppo` under the names of the first release (experiments/released)."""
 
 from __future__ import annotations
 
-import tomllib
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
 
+from experiments.calibration import StepCosts
 from experiments.definitions import REGIMES
-from experiments.profile import Profile
+from experiments.profile import Profile, ppo_amounts
+from experiments.released import View, entries, options_of
+from experiments.study import StudyCell
 
 FOLDER = Path(__file__).resolve().parent
 
 
 @dataclass(frozen=True)
-class Cell:
-    name: str  # full: wait.mpi-4, learning.d4-n1
+class Cell(View):
+    study = "ppo"
     kind: str  # timing, learning, bits, direct
     regime: str
     environment: str
@@ -28,29 +29,18 @@ class Cell:
     agreement: str = "none"
     cost_launches_at_most: int = 0  # with a step cost; 0: as many as the profile says
 
-    @property
-    def near_cores(self) -> bool:
-        return self.regime != "wait"
-
-    def oversubscribed(self, usable_cores: int) -> bool:
-        """Whether more workers want a core than there are. Workers that wait do not want one, unless they learn."""
-        return self.workers > usable_cores and (self.regime != "wait" or self.agreement != "none")
-
-    def as_dict(self) -> dict[str, Any]:
-        return asdict(self)
+    def as_study_cell(self) -> StudyCell:
+        return self.like(self.regime if self.kind == "timing" else self.kind, options_of(cell_arguments(self)))
 
 
-def load_cells(path: Path = FOLDER / "cells.toml") -> list[Cell]:
-    data = tomllib.loads(path.read_text(encoding="utf-8"))
+def load_cells(path: Path | None = None) -> list[Cell]:
+    if path is None:
+        return Cell.all()
     cells = []
-    for kind, group in data.items():
-        shared = {key: value for key, value in group.items() if key != "cells"}
-        for name, own in group["cells"].items():
-            settings = {**shared, **own}
-            regimes = settings.pop("regimes", REGIMES) if kind == "timing" else [settings.pop("regime", "as_is")]
-            for regime in regimes:
-                prefix = regime if kind == "timing" else kind
-                cells.append(Cell(name=f"{prefix}.{name}", kind=kind, regime=regime, **settings))
+    for kind, name, shared, own in entries(path):
+        settings = {**shared, **own}
+        for regime in settings.pop("regimes", REGIMES) if kind == "timing" else [settings.pop("regime", "as_is")]:
+            cells.append(Cell(f"{regime if kind == 'timing' else kind}.{name}", kind, regime, **settings))
     return cells
 
 
@@ -87,18 +77,4 @@ def evaluation_arguments(profile: Profile, wanted: bool) -> list[str]:
 
 def run_arguments(cell: Cell, profile: Profile, replicate: int, cost_seconds: float) -> list[str]:
     """The whole command line of one run, without the program and the record's path."""
-    per_round = profile.steps_per_round(cell.regime)
-    if cell.kind == "timing":
-        length = length_arguments(profile.rounds(cell.regime) * per_round, per_round, profile.warmup_rounds)
-    elif cell.kind == "bits":
-        length = length_arguments(profile.bits_rounds * per_round, per_round, 0)
-    else:
-        steps = profile.direct_steps if cell.kind == "direct" else profile.learning_steps
-        length = length_arguments(steps, 2048, 0)
-    return [
-        "train",
-        *cell_arguments(cell),
-        *length,
-        *("--seed", str(replicate), "--step-cost", step_cost(cell.regime, cost_seconds)),
-        *evaluation_arguments(profile, cell.kind == "learning"),
-    ]
+    return cell.as_study_cell().arguments(ppo_amounts(profile), replicate, StepCosts(cost_seconds))

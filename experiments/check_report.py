@@ -13,8 +13,6 @@ import sys
 from html.parser import HTMLParser
 from pathlib import Path
 
-from experiments import rules
-from experiments.documents import load_documents
 from experiments.study import load_studies
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -54,8 +52,7 @@ def measured_rows_markdown(text: str) -> dict[str, int]:
 
 def missing(folder: Path) -> list[str]:
     """What the report in `folder` lacks, one line each."""
-    of_documents = [name for name in load_documents().tables if name.startswith(("D4.", "D0."))]
-    tables = [*of_documents, *rules.TABLES, *(table for study in load_studies() for table in study.tables)]
+    tables = [table for study in load_studies() for table in study.tables]
     found = []
     for name, count in (("report.md", measured_rows_markdown), ("report.html", measured_rows_html)):
         path = folder / name

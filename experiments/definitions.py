@@ -1,4 +1,4 @@
-"""The experiments as data: one TOML file for each table and each claim, read before anything is run."""
+"""The experiments as data: an entry of a study for each table and each claim, read before anything is run."""
 
 from __future__ import annotations
 
@@ -61,10 +61,9 @@ def experiment_of(data: dict[str, Any]) -> Experiment:
 
 
 def load_experiments(folder: Path = FOLDER) -> dict[str, Experiment]:
-    """Every experiment, by id: those of the documents, whether each rule learns, and those of studies."""
-    paths = [*sorted(folder.glob("d[0-9]_*.toml")), folder / "rules_learning.toml"]
-    entries = [tomllib.loads(path.read_text(encoding="utf-8")) for path in paths]
+    """Every study's experiments, by id."""
+    entries = []
     for path in sorted(folder.glob("studies/*.toml")):
-        entries += tomllib.loads(path.read_text(encoding="utf-8")).get("experiment", [])
+        entries += tomllib.loads(path.read_text(encoding="utf-8-sig")).get("experiment", [])
     experiments = [experiment_of(entry) for entry in entries]
     return {experiment.id: experiment for experiment in experiments}

@@ -65,11 +65,7 @@ class Execution:
 
     def words(self, run: Run) -> list[str]:
         """The run as a command without a record."""
-        first, *words = run.program or ("prl",)
-        if first == "python":
-            return [sys.executable, *words, "--prl", str(self.build.program), *run.arguments]
-        program = self.build.program if first == "prl" else self.build.program.with_name(first)
-        return [str(program), *words, *run.arguments]
+        return run.words(self.build.program, sys.executable)
 
     @cached_property
     def _cores(self) -> CoreDistance:

@@ -33,10 +33,13 @@ def record_name(cell: str, replicate: int, arguments: list[str], identity: dict[
 
 def digest_of_sources(root: Path, patterns: Iterable[str]) -> str:
     """Of files that a record depends on and the build's own digest leaves out: that one covers the runner's sources alone.
-    A pattern may hold *."""
+    A pattern may hold *. Raises ValueError for one that matches no file, since its records would never go stale."""
     digest = hashlib.sha256()
     for pattern in patterns:
-        for path in sorted(path for path in root.glob(pattern) if path.is_file()):
+        paths = [] if os.path.isabs(pattern) else sorted(path for path in root.glob(pattern) if path.is_file())
+        if not paths:
+            raise ValueError(f"the sources pattern '{pattern}' matches no file below {root}")
+        for path in paths:
             digest.update(path.read_bytes())
     return digest.hexdigest()
 

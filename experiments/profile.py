@@ -57,3 +57,20 @@ def load_profile(name: str, path: Path = FOLDER / "profiles.toml") -> Profile:
     if name not in profiles:
         raise ValueError(f"profile {name!r} is not known; it is one of: {', '.join(profiles)}")
     return Profile(name=name, **profiles[name])
+
+
+def ppo_amounts(profile: Profile) -> dict[str, Any]:
+    return {
+        **profile.as_dict(),
+        "timing_steps": profile.timing_rounds * profile.timing_steps_per_round,
+        "cost_steps": profile.cost_rounds * profile.cost_steps_per_round,
+        "bits_steps": profile.bits_rounds * profile.timing_steps_per_round,
+    }
+
+
+def tabular_amounts(profile: Profile) -> dict[str, int]:
+    return profile.tabular
+
+
+def rules_amounts(profile: Profile) -> dict[str, int]:
+    return profile.rules

@@ -14,97 +14,24 @@ import sys
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
-from experiments import calibration, optimum, reinforce
-from experiments.build import Build, BuildError, describe_build
-from experiments.calibration import StepCosts
-from experiments.cell import Cell, load_cells
+from experiments import calibration, optimum
+from experiments.build import BuildError, describe_build
 from experiments.documents import load_documents
 from experiments.execution import Execution
 from experiments.freshness import RecordError, read_run_record, write_json
 from experiments.launcher import Child, stop_by_signals
-from experiments.plan import Planner, Run, Stage, plan_document, planned_run
-from experiments.profile import Profile, load_profile, profile_names
+from experiments.plan import Run, Stage, plan_document
+from experiments.profile import load_profile, profile_names
 from experiments.progress import Progress, clock
-from experiments.rules import load_rules
-from experiments.study import Study, StudyCell, load_studies
-from experiments.tabular import TabularCell, load_tabular_cells, tabular_stages
+from experiments.study import load_studies
+from experiments.task import Costs, Task, chosen_names
 
 ROOT = Path(__file__).resolve().parent.parent
-
-
-@dataclass(frozen=True)
-class Costs:
-    """Of a step, by the document whose seconds it stands for."""
-
-    pendulum: StepCosts = field(default_factory=StepCosts)
-    reinforce: dict[str, Any] = field(default_factory=dict)  # what it was calibrated from
-
-    @property
-    def reinforce_seconds(self) -> float:
-        return float(self.reinforce.get("step_cost_seconds", reinforce.GUESSED_COST_SECONDS))
-
-
-@dataclass(frozen=True)
-class Task:
-    profile: Profile
-    build: Build
-    cells: list[Cell]
-    output: Path
-    optimum_program: Path
-    tabular: tuple[TabularCell, ...] = ()
-    reinforce: tuple[reinforce.ReinforceCell, ...] = ()
-    studies: tuple[Study, ...] = ()
-    only: tuple[str, ...] = ()  # studies, or STUDY.GROUP; none: everything
-
-    def chosen(self, run: Run) -> bool:
-        """The plan stays whole, so the report keeps what earlier calls have measured of the rest."""
-        return not self.only or (isinstance(run.cell, StudyCell) and not set(self.only).isdisjoint(names_of(run.cell)))
-
-    def optimum_due(self) -> bool:
-        return not self.only and not self.optimum_record().is_file()
-
-    def stages(self, costs: Costs) -> list[Stage]:
-        planner = Planner(self.profile, self.build, self.cells, costs.pendulum.document)
-        return [
-            *planner.stages(),
-            *tabular_stages(self.profile, self.build, list(self.tabular)),
-            *reinforce.reinforce_stages(self.profile, self.build, list(self.reinforce), costs.reinforce_seconds),
-            *(stage for study in self.studies for stage in study.stages(self.profile, self.build, costs.pendulum)),
-        ]
-
-    @property
-    def records(self) -> Path:
-        return self.output / "records"
-
-    def calibration_run(self) -> Run:
-        serial = next(cell for cell in self.cells if cell.name == "as_is.serial")
-        arguments = calibration.calibration_arguments(serial, self.profile)
-        cell = Cell(**{**serial.as_dict(), "name": calibration.CELL_NAME})
-        return planned_run(cell, 1, arguments, 3.0, self.build)
-
-    def reinforce_calibration_run(self) -> Run:
-        return reinforce.calibration_run(list(self.reinforce), load_documents(), self.build)
-
-    def reinforce_calibration(self, run: Run) -> dict[str, Any]:
-        record = read_run_record(self.records / run.record)
-        return reinforce.calibrate(record, run.record, reinforce.target_seconds(load_documents()))
-
-    def optimum_record(self) -> Path:
-        return self.records / optimum.optimum_name(self.optimum_arguments(), self.build)
-
-    def optimum_arguments(self) -> list[str]:
-        return optimum.optimum_arguments(self.profile, load_documents())
-
-
-def names_of(cell: StudyCell) -> tuple[str, str]:
-    """What --only calls its study and its group."""
-    study = cell.name.partition(".")[0]
-    return study, f"{study}.{cell.group}"
 
 
 def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
@@ -119,23 +46,14 @@ def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
 
 def load_task(options: argparse.Namespace) -> Task:
     """Raises ValueError or BuildError."""
-    profile = load_profile(options.profile)
-    build = describe_build(options.prl)
-    output = options.output or ROOT / "results" / profile.name
-    program = build.program.with_name(optimum.PROGRAM)
-    tabular, episodes = tuple(load_tabular_cells()), tuple(reinforce.load_reinforce_cells())
-    own = load_studies()
-    for study in own:
+    profile, studies = load_profile(options.profile), load_studies()
+    for study in studies:
         if find_spec(f"plots.studies.{study.name}") is None:
             raise ValueError(f"study {study.name} has no plots/studies/{study.name}.py, which makes its section: write it first")
-    studies = (load_rules(profile), *own)
-    only = tuple(name.strip() for name in getattr(options, "only", "").split(",") if name.strip())
-    known = sorted({name for study in studies for cell in study.cells for name in names_of(cell)})
-    for name in only:
-        if name not in known:
-            near = [other for other in known if "." not in other or other.startswith(name.partition(".")[0] + ".")]
-            raise ValueError(f"--only '{name}' is unknown: give some of {', '.join(near)}")
-    return Task(profile, build, load_cells(), output, program, tabular, episodes, studies, only)
+    only = chosen_names(getattr(options, "only", ""), studies)
+    build = describe_build(options.prl)
+    output = options.output or ROOT / "results" / profile.name
+    return Task(profile, build, (), output, build.program.with_name(optimum.PROGRAM), studies=studies, only=only)
 
 
 @contextmanager
@@ -171,7 +89,7 @@ def calibrate(task: Task, execution: Execution) -> Costs:
     document = calibration.calibrate(read_run_record(path), path, target)
     write_json(task.records / calibration.FILE_NAME, document)
     of_reinforce: dict[str, Any] = {}
-    if task.reinforce:
+    if task.has("reinforce"):
         run = task.reinforce_calibration_run()
         run_calibration(run, execution)
         of_reinforce = task.reinforce_calibration(run)
@@ -202,7 +120,7 @@ def run_optimum(task: Task, execution: Execution, progress: Progress) -> None:
 
 
 def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Progress) -> None:
-    stages = [stage for stage in stages if any(map(task.chosen, stage.runs))]
+    stages = [stage for stage in stages if task.chosen(stage)]
     runs = [run for stage in stages for run in stage.runs]
     machine = task.build.machine
     print(
@@ -236,17 +154,15 @@ def execute(task: Task) -> dict[str, str]:
     optimum.remove_if_torn(task.optimum_record())
     costs = calibrate(task, execution)
     stages = task.stages(costs)
-    due = {run.record for stage in stages for run in stage.runs if task.chosen(run) and execution.due(run)}
+    due = {run.record for stage in stages for run in stage.runs if task.chosen(stage) and execution.due(run)}
     progress = Progress(estimates(task, stages, due))
     describe_plan(task, stages, due, progress)
 
     def write_plan() -> None:
-        document = plan_document(task.profile, task.build, task.cells, stages, execution.failures)
+        document = plan_document(task.profile, task.build, [], stages, execution.failures)
         document["optimum"] = task.optimum_record().name
-        document["cells"].update({cell.name: cell.as_dict() for cell in (*task.tabular, *task.reinforce)})
-        document["unavailable"].update(reinforce.left_out(task.reinforce, task.build.usable_cores))
         document["reinforce"] = costs.reinforce
-        for study in task.studies:
+        for study in task.all_studies:
             for part, entries in study.plan(task.build).items():
                 document[part].update(entries)
         write_json(task.records / "plan.json", document)
@@ -272,10 +188,10 @@ def dry_run(task: Task) -> None:
         target = calibration.target_steps_per_second(load_documents())
         record = read_run_record(task.records / run.record)
         costs = Costs(calibration.step_costs(calibration.calibrate(record, path, target)))
-    if task.reinforce and (task.records / (run := task.reinforce_calibration_run()).record).is_file():
+    if task.has("reinforce") and (task.records / (run := task.reinforce_calibration_run()).record).is_file():
         costs = replace(costs, reinforce=task.reinforce_calibration(run))
     stages = task.stages(costs)
-    chosen = [run for stage in stages for run in stage.runs if task.chosen(run)]
+    chosen = [run for stage in stages for run in stage.runs if task.chosen(stage)]
     due = {run.record for run in chosen if not (task.records / run.record).is_file()}
     describe_plan(task, stages, due, Progress(estimates(task, stages, due)))
     for stage in stages:

@@ -88,7 +88,7 @@ class Reinforce:
     @property
     def planned_epochs(self) -> int:
         """0 in records of profiles that knew no such runs."""
-        return int(self._records.profile.get("reinforce", {}).get("epochs", 0))
+        return int(self._records.plan.get("profile", {}).get("reinforce", {}).get("epochs", 0))
 
     @property
     def cost_seconds(self) -> float:

@@ -1,4 +1,4 @@
-"""The claims of document D0 on REINFORCE, each judged by the line in its experiments/d0_c*.toml."""
+"""The claims of document D0 on REINFORCE, each judged by the line in experiments/studies/reinforce.toml."""
 
 from __future__ import annotations
 

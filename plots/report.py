@@ -19,24 +19,19 @@ from experiments.documents import Documents, load_documents
 from experiments.freshness import RecordError, write_whole
 from experiments.study import Study, load_studies
 from plots import bits, formats, learning_figures, settings, timing_figures
-from plots.audit import audit_blocks
 from plots.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Row, Table
-from plots.claims import judge_claims, not_measured
+from plots.claims import not_measured
 from plots.communication_tables import communication_tables, judged_table
 from plots.convergence_tables import convergence_tables
 from plots.evidence import Judged
 from plots.html import render_html
 from plots.markdown import FIGURE_FOLDER, render_markdown
 from plots.records import RecordSet, load_records
-from plots.reinforce_claims import judge_reinforce_claims
 from plots.reinforce_section import reinforce_section, reinforce_terminal_tables
-from plots.rules_claims import judge_rule_claims
-from plots.rules_section import rule_blocks
 from plots.rules_tables import narrow_learning_table
 from plots.speed_tables import speed_tables
 from plots.studies import section_of
 from plots.summary import distinct_figures, summary_table
-from plots.tabular_claims import judge_tabular_claims
 from plots.tabular_tables import tabular_tables
 from plots.terminal import render_table
 from plots.verdicts import Kind, Verdict
@@ -212,12 +207,6 @@ def closing_blocks(material: Material) -> list[Block]:
     failures = [f"{run}: {why}" for run, why in sorted(by_cell.items())]
     failed: list[Block] = [Heading(2, "Runs that failed"), Bullets(tuple(failures))] if failures else []
     return [
-        Heading(2, "Audit: what document D4's own figures imply"),
-        *audit_blocks(material.experiments["D4.audit"], material.documents, records),
-        Heading(2, "Settings that document D4 leaves open"),
-        *settings.settings_blocks(records),
-        Heading(2, "Calibration of the step cost"),
-        *settings.calibration_blocks(records),
         *failed,
         Heading(2, "Machine and versions"),
         *settings.machine_blocks(records),
@@ -235,24 +224,14 @@ def gather(folder: Path) -> Material:
     """Raises RecordError for missing, torn or foreign records."""
     records, documents, experiments = load_records(folder), load_documents(), load_experiments()
     studies = load_studies()
-    others = [
-        *judge_tabular_claims(experiments, documents, records),
-        *judge_reinforce_claims(experiments, documents, records),
-        *judge_rule_claims(experiments, documents, records),
-        *(claim for study in studies for claim in section_of(study).judge(study, documents, records)),
-    ]
-    others += not_measured(experiments, documents, [*judge_claims(experiments, documents, records), *others])
-    claims = [*judge_claims(experiments, documents, records), *sorted(others, key=lambda claim: claim.id)]
+    claims = [claim for study in studies for claim in section_of(study).judge(study, documents, records)]
+    claims += not_measured(experiments, documents, claims)
     return Material(records, documents, experiments, claims, studies)
 
 
 def report_blocks(material: Material) -> list[Block]:
     return [
         *summary_blocks(material),
-        *table_blocks(material),
-        *reinforce_blocks(material),
-        *tabular_blocks(material),
-        *rule_blocks(material.experiments, material.records, _stated),
         *study_blocks(material),
         *claim_blocks(material),
         *closing_blocks(material),

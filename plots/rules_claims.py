@@ -1,4 +1,4 @@
-"""The claims of documents D1 and D3 on learning rules, each judged by the line in its experiments/*.toml."""
+"""The claims of documents D1 and D3 on learning rules, each judged by the line in experiments/studies/rules.toml."""
 
 from __future__ import annotations
 

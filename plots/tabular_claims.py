@@ -1,4 +1,4 @@
-"""The claims of documents D0 and D1 on tabular Q-learning, each judged by the line in its experiments/*.toml."""
+"""The claims of documents D0 and D1 on tabular Q-learning, each judged by the line in experiments/studies/tabular.toml."""
 
 from __future__ import annotations
 

@@ -119,7 +119,7 @@ def _shared(arguments: list[str]) -> dict[str, Any]:
 
 
 def make_rule_record(arguments: list[str]) -> dict[str, Any]:
-    """The record of a cell of experiments/rules_cells.toml."""
+    """The record of a cell of experiments/studies/rules.toml."""
     return {**_shared(arguments), "seconds": {"total": 1.0}, **synthetic_rules.make_record(parse_options(arguments))}
 
 

@@ -20,6 +20,7 @@ from experiments.definitions import load_experiments
 from experiments.documents import load_documents
 from experiments.profile import load_profile
 from experiments.rules import load_rules
+from experiments.study import study_named
 from plots.bits import agreements
 from plots.claims import judge_claims
 from plots.communication_tables import judged_table
@@ -179,7 +180,7 @@ def test_a_cell_of_which_a_run_failed_is_not_judged_by_the_others(copied: Path) 
 
 
 def test_rows_that_were_left_out_say_why(records: RecordSet) -> None:
-    assert records.missing["reinforce.busy-processes-4"] == "4 processes that burn CPU time on 2 cores"
+    assert records.missing["reinforce.busy-processes-4"] == "its group needs 4 cores, and this machine has 2 cores"
 
 
 def test_a_figure_that_is_measured_in_several_ways_or_stands_in_two_tables_is_one(records: RecordSet) -> None:
@@ -227,8 +228,8 @@ def test_different_bits_are_shown(report: Report, copied: Path, tmp_path: Path) 
 
 @pytest.fixture
 def no_studies(monkeypatch: pytest.MonkeyPatch) -> None:
-    """These records have no studies' runs."""
-    monkeypatch.setattr("experiments.check_report.load_studies", lambda: ())
+    """These records have no runs of the other studies."""
+    monkeypatch.setattr("experiments.check_report.load_studies", lambda: [study_named(name) for name in ("ppo", "reinforce", "rules")])
 
 
 @pytest.mark.usefixtures("no_studies")

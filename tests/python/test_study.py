@@ -186,7 +186,7 @@ def test_every_study_has_a_section_and_runs_in_every_profile(own: Study) -> None
     assert set(own.amounts) == {"smoke", "default", "full"}
     for profile in own.amounts:
         for cell in own.cells:
-            assert cell.replicates in own.amounts[profile], cell.name
+            assert isinstance(cell.replicates, int) or cell.replicates in own.amounts[profile], cell.name
     names = [cell.name for cell in own.cells]
     assert len(set(names)) == len(names)
 

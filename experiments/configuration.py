@@ -1,0 +1,121 @@
+"""One configuration of a study: its command line, and how often it is run on a given machine."""
+
+from __future__ import annotations
+
+import importlib
+import re
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass
+from typing import Any
+
+from experiments.build import Build
+from experiments.calibration import StepCosts
+
+Amounts = Mapping[str, Any]
+_LENGTHS = ("steps", "rounds", "trials")
+
+
+def named_function(name: str) -> Any:
+    """The function that `module:function` names."""
+    module, _, function = name.partition(":")
+    return getattr(importlib.import_module(module), function)
+
+
+def fill(text: str, values: Amounts) -> str:
+    """Replaces each {name} that `values` has. Other braces stay, since an option may hold JSON."""
+    return re.sub(r"\{(\w+)\}", lambda found: str(values.get(found[1], found[0])), text)
+
+
+@dataclass(frozen=True)
+class Configuration:
+    """docs/reproducing.md describes the fields, which are the keys of a study file."""
+
+    name: str
+    group: str
+    title: str
+    replicates: str | int
+    timed: bool
+    seconds: float
+    options: tuple[tuple[str, str], ...]
+    program: tuple[str, ...] = ()
+    record_kind: str = "train"
+    unavailable: str = ""
+    sources: tuple[str, ...] = ()
+    near_cores: bool = True
+    kind: str = "study"
+    when_oversubscribed: int | None = None
+    needs_cores: int = 0
+    omit_in: tuple[str, ...] = ()
+    first_seed: int = 1
+
+    def option(self, name: str, default: str = "") -> str:
+        return dict(self.options).get(name, default)
+
+    @property
+    def workers(self) -> int:
+        """The largest number, where a program takes a list."""
+        return max(map(int, re.findall(r"\d+", self.option("workers"))), default=1)
+
+    @property
+    def regime(self) -> str:
+        return self.option("step-cost", "none").partition(":")[0].replace("none", "as_is")
+
+    def oversubscribed(self, usable_cores: int) -> bool:
+        """Workers whose steps block need no core, unless they also learn."""
+        return self.workers > usable_cores and (self.regime != "wait" or self.option("agreement", "none") != "none")
+
+    def count(self, amounts: Amounts, usable_cores: int) -> int:
+        """How many launches or seeds are run."""
+        wanted = self.replicates if isinstance(self.replicates, int) else int(amounts.get(self.replicates, 0))
+        if self.when_oversubscribed is not None and self.oversubscribed(usable_cores):
+            return min(wanted, self.when_oversubscribed)
+        return wanted
+
+    def length(self, amounts: Amounts) -> int:
+        """Steps or rounds, before the profile's `percent`."""
+        return int(fill(self.option("steps") or self.option("rounds", "1"), amounts))
+
+    def arguments(self, amounts: Amounts, replicate: int, costs: StepCosts) -> list[str]:
+        seed = self.first_seed + replicate - 1
+        options = {key: fill(value, {**amounts, "replicate": seed}) for key, value in self.options}
+        options.setdefault("seed", str(seed))
+        for key in options.keys() & _LENGTHS:
+            options[key] = str(max(1, round(int(options[key]) * (amounts.get("percent", 100) / 100))))
+        if "step-cost" in options:
+            options["step-cost"] = costs.fill(options["step-cost"], self.workers)
+        words = [word for key, value in options.items() for word in (f"--{key}", value)]
+        return words if self.program else ["train", *words]
+
+    def reason_unavailable(self, build: Build) -> str:
+        """Why it cannot be run here; empty if it can."""
+        cores = build.usable_cores
+        if cores < self.needs_cores:
+            return f"its group needs {self.needs_cores} cores, and this machine has {cores} cores"
+        if self.when_oversubscribed == 0 and self.oversubscribed(cores):
+            return f"{self.workers} workers that burn CPU time and learn on {cores} cores"
+        if self.unavailable:
+            return str(named_function(self.unavailable)(build, dict(self.options)))
+        return "" if self.program else build.reason_refused(dict(self.options))
+
+    def as_dict(self) -> dict[str, Any]:
+        """Its entry in plan.json. The report reads the parallel mode there, also for what has not been run."""
+        numbers = {
+            "environments": self.option("envs"),
+            **{key.replace("-", "_"): self.option(key) for key in ("shards", "learner-threads", "final-episodes")},
+        }
+        once = self.replicates if isinstance(self.replicates, int) and self.kind == "timing" else 0
+        return {
+            **asdict(self),
+            **{key: int(value) for key, value in numbers.items() if value.isdigit()},
+            "options": dict(self.options),
+            "regime": self.regime,
+            "environment": self.option("env"),
+            "preset": self.option("preset"),
+            "collect": self.option("collect", "serial"),
+            "workers": self.workers,
+            "inference": self.option("inference", "workers"),
+            "agreement": self.option("agreement", "none"),
+            "amount": self.option("steps").strip("{}"),
+            "seed": int(self.option("seed")) if self.option("seed").isdigit() else 0,
+            "cost_launches_at_most": once,
+        }

@@ -1,0 +1,103 @@
+"""What one call of `make reproduce` works on: the studies, the profile, the build and the folder."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from experiments import calibration, optimum, reinforce
+from experiments.build import Build
+from experiments.calibration import StepCosts
+from experiments.documents import load_documents
+from experiments.freshness import read_run_record
+from experiments.plan import Run, Stage
+from experiments.profile import Profile
+from experiments.study import Study, study_named
+
+if TYPE_CHECKING:
+    from experiments.released import View
+
+
+@dataclass(frozen=True)
+class Costs:
+    """The calibrated step costs."""
+
+    pendulum: StepCosts = field(default_factory=StepCosts)
+    reinforce: dict[str, Any] = field(default_factory=dict)  # what it was calibrated from
+
+    @property
+    def reinforce_seconds(self) -> float:
+        return float(self.reinforce.get("step_cost_seconds", self.pendulum.reinforce))
+
+
+@dataclass(frozen=True)
+class Task:
+    """`cells`, `tabular` and `reinforce` take the first release's cell classes, and become studies."""
+
+    profile: Profile
+    build: Build
+    cells: Sequence[View]
+    output: Path
+    optimum_program: Path
+    tabular: Sequence[View] = ()
+    reinforce: Sequence[View] = ()
+    studies: tuple[Study, ...] = ()
+    only: tuple[str, ...] = ()  # studies, or STUDY.GROUP; none: everything
+
+    @property
+    def all_studies(self) -> list[Study]:
+        given = [views[0].as_study(views) for views in (self.cells, self.tabular, self.reinforce) if views]
+        by_name: dict[str, Study] = {}
+        for study in (*given, *self.studies):
+            by_name.setdefault(study.name, study)
+        return list(by_name.values())
+
+    @property
+    def records(self) -> Path:
+        return self.output / "records"
+
+    def has(self, name: str) -> bool:
+        return any(study.name == name for study in self.all_studies)
+
+    def chosen(self, stage: Stage) -> bool:
+        """The plan stays whole, so the report keeps what earlier calls have measured of the rest."""
+        return not self.only or stage.study in self.only or f"{stage.study}.{stage.group}" in self.only
+
+    def stages(self, costs: Costs) -> list[Stage]:
+        both = replace(costs.pendulum, reinforce=costs.reinforce_seconds)
+        return [stage for study in self.all_studies for stage in study.stages(self.profile, self.build, both)]
+
+    def calibration_run(self) -> Run:
+        study = study_named("ppo")
+        serial = next(cell for cell in study.cells if cell.name == "as_is.serial")
+        amounts = calibration.calibration_amounts(self.profile)
+        return study.run(replace(serial, name=calibration.CELL_NAME), amounts, 1, self.build, StepCosts())
+
+    def reinforce_calibration_run(self) -> Run:
+        return reinforce.whole_training(study_named("reinforce"), load_documents(), self.build)
+
+    def reinforce_calibration(self, run: Run) -> dict[str, Any]:
+        record = read_run_record(self.records / run.record)
+        return reinforce.calibrate(record, run.record, reinforce.target_seconds(load_documents()))
+
+    def optimum_due(self) -> bool:
+        return (not self.only or "ppo" in self.only) and not self.optimum_record().is_file()
+
+    def optimum_record(self) -> Path:
+        return self.records / optimum.optimum_name(self.optimum_arguments(), self.build)
+
+    def optimum_arguments(self) -> list[str]:
+        return optimum.optimum_arguments(self.profile, load_documents())
+
+
+def chosen_names(text: str, studies: Sequence[Study]) -> tuple[str, ...]:
+    """The studies and groups that --only names. Raises ValueError with the known ones."""
+    known = {study.name: [f"{study.name}.{cell.group}" for cell in study.cells] for study in studies}
+    names = tuple(text.replace(",", " ").split())
+    for name in names:
+        groups = known.get(name.partition(".")[0], [])
+        if name not in known and name not in groups:
+            raise ValueError(f"--only '{name}' is unknown: give some of {', '.join(dict.fromkeys(groups or known))}")
+    return names

@@ -1,0 +1,34 @@
+"""The worker counts that a study sweeps on this machine."""
+
+from __future__ import annotations
+
+import math
+import os
+from collections.abc import Iterable
+from pathlib import Path
+
+_FEWEST_ENVIRONMENTS = 16
+
+
+def physical_cores(cpus: Iterable[int] | None = None, system: Path = Path("/sys/devices/system/cpu")) -> int:
+    """How many cores the CPUs belong to; hardware threads of one core count once. Default: this process's CPUs."""
+    cores = set()
+    for cpu in os.sched_getaffinity(0) if cpus is None else cpus:
+        try:
+            cores.add((system / f"cpu{cpu}/topology/thread_siblings_list").read_text(encoding="utf-8").strip())
+        except OSError:
+            cores.add(str(cpu))
+    return len(cores)
+
+
+def worker_counts(cores: int) -> list[int]:
+    """2, the number of cores, and the counts between them that result from halving it."""
+    halves = {cores >> shift for shift in range(cores.bit_length()) if cores % (1 << shift) == 0}
+    return sorted((halves | {2}) - {1})
+
+
+def sweep_sizes(cores: int) -> dict[str, int]:
+    """One problem size for a whole sweep. All-reduce needs sizes that every worker count divides."""
+    unit = math.lcm(*worker_counts(cores))
+    environments = unit * math.ceil(_FEWEST_ENVIRONMENTS / unit)
+    return {"sweep_envs": environments, "sweep_round": 128 * environments, "sweep_minibatch": 16 * environments}
