@@ -26,6 +26,7 @@ add_library(prl_algorithms STATIC
   ppo_presets.cpp
   ppo_setting.cpp
   presets/cleanrl.cpp
+  presets/stable.cpp
   presets/zoo.cpp
   replay/prioritised_replay.cpp
   replay/replay_buffer.cpp

@@ -12,6 +12,7 @@
 #include "algorithms/ppo.hpp"
 #include "algorithms/ppo_presets.hpp"
 #include "algorithms/presets/cleanrl.hpp"
+#include "algorithms/presets/stable.hpp"
 #include "algorithms/presets/zoo.hpp"
 #include "algorithms/reinforce.hpp"
 #include "algorithms/reinforce_presets.hpp"
@@ -157,6 +158,7 @@ std::vector<RulePreset> presets_of(std::string_view rule, std::string_view envir
   for (const auto& published : {cleanrl_preset(defaults, actions), zoo_preset(defaults, environment)}) {
     if (published) presets.push_back(*published);
   }
+  for (const RulePreset& stable : stable_presets(presets, environment)) presets.push_back(stable);
   return presets;
 }
 

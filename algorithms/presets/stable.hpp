@@ -1,0 +1,18 @@
+// Presets `stable` and `apex-stable`: settings whose policies stay at the target once they have reached it.
+//
+// They were chosen on seeds from 101 up, on CartPole-v1 (PPO: Pendulum-v1), in synchronous and asynchronous modes. The
+// studies `rules` and `schedules` measure them on other seeds.
+#pragma once
+
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "algorithms/rules.hpp"
+
+namespace prl {
+
+// Derived from `tuned` and `apex` among an algorithm's `presets`. Empty where it has neither.
+std::vector<RulePreset> stable_presets(std::span<const RulePreset> presets, std::string_view environment);
+
+}  // namespace prl
