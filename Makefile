@@ -1,7 +1,8 @@
 ## make reproduce [PROFILE=smoke|default|full]  train, measure, and write results/PROFILE/report.md and report.html
 ## make reproduce ONLY=real_workloads,...       the same, running only these studies
 ## make test [PRESET=release]                   build, then run every test
-## make plots [PROFILE=...]                     rebuild the report's tables and plots from records alone
+## make plots [PROFILE=...|RESULTS=folder]      rebuild the report's tables and plots from records alone
+## make difference [A=folder] [B=folder]        figures and verdicts that differ; by default the reference and your run
 ## make bench [FILTER=regex]                    run the benchmarks: tables, a figure, one JSON file each
 ## make limits [FILTER=regex]                   what this machine can do, which `make bench` then holds its figures against
 ## make bench-targets                           the speeds to reach, as ratios in one run (docs/benchmarks.md)
@@ -27,7 +28,7 @@ MAKEFLAGS += --no-builtin-rules --no-print-directory
 .SUFFIXES:
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
-.PHONY: help reproduce test plots bench limits bench-targets modes compare regress build install prerequisites peers format check lint tidy clean distclean FORCE
+.PHONY: help reproduce test plots difference bench limits bench-targets modes compare regress build install prerequisites peers format check lint tidy clean distclean FORCE
 
 PROFILE ?= default
 PRESET ?= release
@@ -71,14 +72,20 @@ reproduce test bench compare regress: export VIRTUAL_ENV := $(CURDIR)/.venv
 help:
 	@sed -n 's/^## \{0,1\}//p' Makefile
 
-reproduce: build $(python_packages)
-	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl $(if $(ONLY),--only "$(ONLY)")
+# A wrong name is reported before the build.
+reproduce: $(build_dir)/configured.stamp $(python_packages) | $(if $(filter build test bench install,$(MAKECMDGOALS)),build)
+	@$(python) -m experiments.reproduce --list --only "$${ONLY-}" >/dev/null
+	@ninja -C $(build_dir) -j $(JOBS) reproduce_programs
+	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}"
 
 test: build $(python_packages)
 	@ctest --preset $(PRESET) $(CTEST_ARGS)
 
 plots: $(python_packages)
-	@$(python) -m plots.report --profile $(PROFILE)
+	@$(python) -m plots.report --profile $(PROFILE) $(if $(value RESULTS),--records "$$RESULTS/records" --output "$$RESULTS")
+
+difference: $(python_packages)
+	@$(python) -m plots.difference "$${A:-results/reference/amd-epyc-avx2-2-cores}" "$${B:-results/$(PROFILE)}"
 
 bench: build $(python_packages)
 	@$(python) -m benchmarks.run_all --build $(build_dir) --filter $(filter)

@@ -1,4 +1,4 @@
-"""Checks that a profile's report holds the tables of documents D4 and D0, of the learning rules and of the studies with measured rows.
+"""Checks that a profile's report holds the tables that each study names, with measured rows.
 
     python -m experiments.check_report --profile smoke
 
@@ -59,7 +59,8 @@ def missing(folder: Path) -> list[str]:
         if not path.is_file():
             found.append(f"{path} is missing")
             continue
-        rows = count(path.read_text(encoding="utf-8"))
+        pages = [path, *folder.glob(f"studies/*{path.suffix}")]
+        rows = count("\n".join(page.read_text(encoding="utf-8") for page in pages))
         found += [f"{path} has no measured row of table {table}" for table in tables if not rows.get(table)]
     return found
 

@@ -11,7 +11,7 @@ FOLDER = Path(__file__).resolve().parent
 
 # A step costs nothing, burns processor time, or blocks.
 REGIMES = ("as_is", "busy", "wait")
-REGIME_NAMES = {"as_is": "as is", "busy": "busy", "wait": "wait"}
+REGIME_NAMES = {"as_is": "native cost", "busy": "CPU-bound", "wait": "blocking"}
 
 
 @dataclass(frozen=True)
@@ -36,6 +36,9 @@ class Experiment:
     decides: str = ""
     rows: tuple[Row, ...] = ()
     parameters: dict[str, Any] = field(default_factory=dict)
+    summary: str = ""  # a claim in a few words, for the first page
+    controls: str = ""  # what is equal in the rows that are compared, and what is not
+    depends_on_machine: bool = False
 
 
 def _row(data: dict[str, Any]) -> Row:
@@ -57,6 +60,9 @@ def experiment_of(data: dict[str, Any]) -> Experiment:
         decides=data.get("decides", ""),
         rows=tuple(_row(row) for row in data.get("row", ())),
         parameters=data.get("parameters", {}),
+        summary=data.get("summary", ""),
+        controls=data.get("controls", ""),
+        depends_on_machine=data.get("depends_on_machine", False),
     )
 
 

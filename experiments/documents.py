@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import tomllib
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +15,7 @@ class Documents:
     titles: dict[str, str]
     tables: dict[str, dict[str, Any]]
     claims: dict[str, dict[str, Any]]
+    names: dict[str, str] = field(default_factory=dict)
 
     def row(self, table: str, *key: Any) -> dict[str, Any]:
         """The row of `table` whose first columns equal `key`, as {column: figure}. KeyError if there is none."""
@@ -35,4 +36,5 @@ def load_documents(path: Path = FOLDER / "documents.toml") -> Documents:
         titles=data["documents"],
         tables={table["id"]: table for table in data["table"]},
         claims={claim["id"]: claim for claim in data["claim"]},
+        names=data.get("names", {}),
     )

@@ -63,6 +63,7 @@ def ppo_amounts(profile: Profile) -> dict[str, Any]:
     return {
         **profile.as_dict(),
         "timing_steps": profile.timing_rounds * profile.timing_steps_per_round,
+        "best_case_steps": profile.learning_steps // 5,
         "cost_steps": profile.cost_rounds * profile.cost_steps_per_round,
         "bits_steps": profile.bits_rounds * profile.timing_steps_per_round,
     }

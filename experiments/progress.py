@@ -29,10 +29,10 @@ class Progress:
         self._taken: dict[str, list[float]] = {}  # by kind: seconds guessed, seconds taken
         self._drawn = 0.0
 
-    def seconds_left(self) -> float:
-        """Guesses of what is to be done, each kind corrected by what its finished runs took."""
+    def seconds_left(self, keys: set[str] | None = None) -> float:
+        """Guesses of what is to be done, or of `keys`, each kind corrected by what its finished runs took."""
         left = 0.0
-        for kind, guess in self._left.values():
+        for kind, guess in (left for key, left in self._left.items() if keys is None or key in keys):
             guessed, taken = self._taken.get(kind, [0.0, 0.0])
             left += guess * (taken / guessed if guessed > 0 else 1.0)
         return left

@@ -8,14 +8,19 @@ The copies have the same content in fewer bytes, rounds as tables (experiments/r
 from __future__ import annotations
 
 import argparse
+import io
 import json
 import sys
+import tarfile
 from pathlib import Path
 from typing import Any
 
+from experiments import gpu
 from experiments.calibration import FILE_NAME
 from experiments.freshness import RecordError, read_json
 from experiments.row_tables import as_table, read_with_tables
+
+_MOST_ROUNDS = 400
 
 
 def compact(value: Any, indent: str = "") -> str:
@@ -37,14 +42,35 @@ def _short(value: Any) -> str:
 def names_in(plan: dict[str, Any], folder: Path) -> list[str]:
     """Of all files that the report reads, or that say where its step costs are from."""
     names = [run["record"] for run in plan["runs"]] + [plan["optimum"], plan["reinforce"].get("record", ""), FILE_NAME]
+    names.append(gpu.FILE_NAME)
     names += [path.name for path in folder.glob("calibration.serial.*.json")]
     return [name for name in names if name and (folder / name).is_file()]
+
+
+def thinned(record: dict[str, Any]) -> dict[str, Any]:
+    """Without what no report reads of a run of many rounds: diagnostics, and the rounds that have no evaluation."""
+    rounds = record.get("seconds", {}).get("rounds", []) if record.get("kind") == "train" else []
+    if len(rounds) <= _MOST_ROUNDS:
+        return record
+    curve = [point for point in record["curve"][:-1] if point.get("evaluation_return") is not None] + record["curve"][-1:]
+    return {**record, "thinned": True, "diagnostics": [], "curve": curve, "seconds": {**record["seconds"], "rounds": []}}
+
+
+def write_archive(path: Path, files: dict[str, str]) -> None:
+    with tarfile.open(path, "w:xz", preset=9) as archive:
+        for name, text in sorted(files.items()):
+            member = tarfile.TarInfo(name)
+            member.size = len(content := text.encode())
+            archive.addfile(member, io.BytesIO(content))
 
 
 def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="experiments.reference", description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--records", type=Path, required=True)
     parser.add_argument("--output", type=Path, required=True, help="a new or empty folder")
+    parser.add_argument("--archives", action="store_true", help="write STUDY.tar.xz for each study, and plan.tar.xz")
+    parser.add_argument("--thin", default="", metavar="STUDY,...",
+                        help=f"of these studies' runs beyond {_MOST_ROUNDS} rounds keep only totals and evaluated rounds")
     options = parser.parse_args(arguments)
     try:
         plan = read_json(options.records / "plan.json", "plan")
@@ -54,10 +80,30 @@ def main(arguments: list[str] | None = None) -> int:
     if options.output.is_dir() and any(options.output.iterdir()):
         print(f"reference: {options.output} is not empty: remove it, or name another folder", file=sys.stderr)
         return 2
-    options.output.mkdir(parents=True, exist_ok=True)
+    cells = plan.get("cells", {})
+    studies = {run["record"]: cells.get(run.get("cell"), {}).get("study", "runs") for run in plan["runs"]}
+    thin = set(options.thin.replace(",", " ").split())
+    if unknown := thin - set(studies.values()):
+        print(f"reference: --thin names {', '.join(sorted(unknown))}, of which the plan has no run", file=sys.stderr)
+        return 2
+    by_study: dict[str, dict[str, str]] = {}
     for name in ["plan.json", *names_in(plan, options.records)]:
-        document = read_with_tables((options.records / name).read_text(encoding="utf-8"))
-        (options.output / name).write_text(compact(document) + "\n", encoding="utf-8")
+        try:
+            document = read_with_tables((options.records / name).read_text(encoding="utf-8"))
+        except ValueError as error:
+            print(f"reference: {options.records / name} is torn or no record ({error})", file=sys.stderr)
+            return 2
+        study = studies.get(name, "plan")
+        copy = thinned(document) if study in thin else document
+        # The report reads gpu.sh's document as plain JSON.
+        by_study.setdefault(study, {})[name] = (json.dumps(copy) if name == gpu.FILE_NAME else compact(copy)) + "\n"
+    options.output.mkdir(parents=True, exist_ok=True)
+    for study, files in by_study.items():
+        if options.archives:
+            write_archive(options.output / f"{study}.tar.xz", files)
+            continue
+        for name, text in files.items():
+            (options.output / name).write_text(text, encoding="utf-8")
     return 0
 
 

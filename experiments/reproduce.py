@@ -12,7 +12,7 @@ import fcntl
 import shlex
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from importlib.util import find_spec
@@ -22,6 +22,7 @@ from typing import Any
 from experiments import calibration, optimum
 from experiments.build import BuildError, describe_build
 from experiments.documents import load_documents
+from experiments.estimate import slowness, wall_seconds
 from experiments.execution import Execution
 from experiments.freshness import RecordError, read_run_record, write_json
 from experiments.launcher import Child, stop_by_signals
@@ -40,6 +41,7 @@ def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
     parser.add_argument("--prl", type=Path, default=ROOT / "build" / "prl", help="the runner (default: build/prl)")
     parser.add_argument("--output", type=Path, help="folder of records and report (default: results/PROFILE)")
     parser.add_argument("--only", default="", metavar="NAME,...", help="run only these studies, or groups as STUDY.GROUP")
+    parser.add_argument("--list", action="store_true", help="list the studies; run nothing")
     parser.add_argument("--dry-run", action="store_true", help="say what would be run and how long it takes; run nothing")
     return parser.parse_args(arguments)
 
@@ -130,32 +132,33 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
     width = max((len(stage.title) for stage in stages), default=0)
     for stage in stages:
         to_do = [run for run in stage.runs if run.record in due]
-        seconds = sum(run.estimate_seconds for run in to_do) / stage.slots
+        seconds = progress.seconds_left({run.record for run in to_do})
         print(f"  {stage.title:{width}} {len(stage.runs):4} runs, {len(to_do):4} to do, about {clock(seconds)}")
     sys.stdout.flush()
 
 
-def estimates(task: Task, stages: list[Stage], due: set[str]) -> dict[str, tuple[str, float]]:
+def estimates(task: Task, stages: list[Stage], due: set[str], slower: float = 1.0) -> dict[str, tuple[str, float]]:
     left = {
-        run.record: (stage.title, run.estimate_seconds / stage.slots)
+        run.record: (stage.title, wall_seconds(stage, run, slower))
         for stage in stages
         for run in stage.runs
         if run.record in due
     }
     if task.optimum_due():
-        left[task.optimum_record().name] = (optimum.TITLE, optimum.ESTIMATE_SECONDS)
+        left[task.optimum_record().name] = (optimum.TITLE, optimum.ESTIMATE_SECONDS * slower)
     return left
 
 
-def execute(task: Task) -> dict[str, str]:
-    """Runs all that is due and writes plan.json. Returns the failures."""
+def execute(task: Task, show_headline: Callable[[Task], None] | None = None) -> dict[str, str]:
+    """Runs all that is due and writes plan.json. Returns the failures. `show_headline` is called between two stages, where it
+    disturbs no timing."""
     execution = Execution(task.build, task.records)
     execution.prepare()
     optimum.remove_if_torn(task.optimum_record())
     costs = calibrate(task, execution)
     stages = task.stages(costs)
     due = {run.record for stage in stages for run in stage.runs if task.chosen(stage) and execution.due(run)}
-    progress = Progress(estimates(task, stages, due))
+    progress = Progress(estimates(task, stages, due, slowness(costs)))
     describe_plan(task, stages, due, progress)
 
     def write_plan() -> None:
@@ -168,14 +171,26 @@ def execute(task: Task) -> dict[str, str]:
         write_json(task.records / "plan.json", document)
 
     write_plan()
+    headline = {study.name for study in task.all_studies if study.headline}
+    first = [stage for stage in stages if stage.study in headline]
+    rest = [stage for stage in stages if stage.study not in headline]
+    announced, started = progress.seconds_left(), time.monotonic()
     try:
+        for stage in first:
+            execution.run_stage(stage, due, progress)
+        if show_headline and all(any(run.record in due for stage in part for run in stage.runs) for part in (first, rest)):
+            write_plan()
+            progress.close()
+            show_headline(task)
         if task.optimum_due():
             run_optimum(task, execution, progress)
-        for stage in stages:
+        for stage in rest:
             execution.run_stage(stage, due, progress)
     finally:
         progress.close()
         write_plan()
+    if due:
+        print(f"the runs took {clock(time.monotonic() - started)}; the estimate was {clock(announced)}\n", flush=True)
     return execution.failures
 
 
@@ -193,7 +208,7 @@ def dry_run(task: Task) -> None:
     stages = task.stages(costs)
     chosen = [run for stage in stages for run in stage.runs if task.chosen(stage)]
     due = {run.record for run in chosen if not (task.records / run.record).is_file()}
-    describe_plan(task, stages, due, Progress(estimates(task, stages, due)))
+    describe_plan(task, stages, due, Progress(estimates(task, stages, due, slowness(costs))))
     for stage in stages:
         for run in stage.runs:
             if run.record in due:
@@ -205,23 +220,34 @@ def failed_cells(failures: dict[str, str]) -> dict[str, str]:
     return {record.rpartition("-")[0].rpartition(".")[0] or optimum.PROGRAM: why for record, why in failures.items()}
 
 
-def report(task: Task) -> None:
+def report(task: Task, with_claims: bool = True) -> None:
     """Writes report.md and report.html from the records and prints the tables."""
     from plots.report import write_report  # matplotlib takes a second to load, which Ctrl-C need not wait for
 
-    print(write_report(task.records, task.output), flush=True)
+    print(write_report(task.records, task.output, with_claims), flush=True)
+
+
+def report_headline(task: Task) -> None:
+    print("\nThe three tables are measured; the other studies follow.\n")
+    report(task, with_claims=False)
+    print()
 
 
 def main(arguments: list[str] | None = None) -> int:
     options = parse_arguments(arguments)
     stop_by_signals()
     try:
+        if options.list:
+            studies = load_studies()
+            chosen_names(options.only, studies)
+            print("\n".join(f"{study.name:18} {study.title}" for study in studies))
+            return 0
         task = load_task(options)
         if options.dry_run:
             dry_run(task)
             return 0
         with sole_user(task.records):
-            failures = execute(task)
+            failures = execute(task, report_headline)
             report(task)
     except (ValueError, BuildError, RecordError) as error:
         print(f"reproduce: {error}", file=sys.stderr)

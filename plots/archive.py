@@ -1,4 +1,4 @@
-"""A folder of records that is kept as FOLDER.tar.xz."""
+"""Records that are kept in archives: one for each study in the folder, or the whole folder as FOLDER.tar.xz."""
 
 from __future__ import annotations
 
@@ -12,20 +12,34 @@ from pathlib import Path
 from experiments.freshness import RecordError
 
 
+def _extract(archive: Path, scratch: Path) -> None:
+    try:
+        with lzma.open(archive) as stream, tarfile.open(fileobj=stream) as members:
+            for member in members:
+                # Only the base name is used, so no member can be written outside the folder.
+                if member.isfile() and (content := members.extractfile(member)):
+                    (scratch / Path(member.name).name).write_bytes(content.read())
+            # The checksum comes after the last member.
+            stream.read()
+    except (tarfile.TarError, lzma.LZMAError, EOFError) as error:
+        raise RecordError(f"{archive} is damaged or no tar archive") from error
+
+
 @contextmanager
 def unpacked(folder: Path) -> Iterator[Path]:
-    """The folder itself, or a temporary one if only its archive exists. Raises RecordError."""
-    archive = Path(f"{folder}.tar.xz")
-    if folder.exists() or not archive.is_file():
+    """The folder itself, or a temporary one with its files and those of its archives. Raises RecordError."""
+    candidates = sorted(folder.glob("*.tar.xz")) if folder.exists() else [Path(f"{folder}.tar.xz")]
+    if not (archives := [path for path in candidates if path.is_file()]):
         yield folder
         return
-    with tempfile.TemporaryDirectory() as scratch:
+    with tempfile.TemporaryDirectory() as name:
+        scratch = Path(name)
+        for archive in archives:
+            _extract(archive, scratch)
+        for path in folder.glob("*.json"):
+            (scratch / path.name).unlink(missing_ok=True)
+            (scratch / path.name).symlink_to(path.resolve())
         try:
-            with tarfile.open(archive) as members:
-                for member in members:
-                    # Only the base name is used, so no member can be written outside the folder.
-                    if member.isfile() and (content := members.extractfile(member)):
-                        Path(scratch, Path(member.name).name).write_bytes(content.read())
-        except (tarfile.TarError, lzma.LZMAError, EOFError) as error:
-            raise RecordError(f"{archive} is damaged or no tar archive") from error
-        yield Path(scratch)
+            yield scratch
+        except RecordError as error:
+            raise RecordError(str(error).replace(name, str(folder))) from error

@@ -1,6 +1,6 @@
 """What a report is made of, apart from how it looks: Markdown, HTML and the terminal each render these.
 
-Text may hold `code` and **bold**, nothing else.
+Text may hold `code` and **bold**, nothing else (plots/render/text.py).
 """
 
 from __future__ import annotations
@@ -64,4 +64,11 @@ class Details:
     blocks: tuple[Block, ...]
 
 
-Block = Heading | Paragraph | Bullets | Table | Figure | Details
+@dataclass(frozen=True)
+class Listing:
+    """Commands, one a line."""
+
+    lines: tuple[str, ...]
+
+
+Block = Heading | Paragraph | Bullets | Table | Figure | Details | Listing

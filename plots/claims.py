@@ -14,7 +14,7 @@ from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.formats import interval, number, percent, percent_interval, whole
 from plots.learning import Learning
 from plots.records import RecordSet
-from plots.statistics import Estimate, bootstrap, interquartile_mean, mean
+from plots.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean
 from plots.timing import POLICY_PURPOSES, Timing, phases, rate, round_seconds, share
 from plots.verdicts import OVERSUBSCRIBED, Verdict, all_of, decide, judge_above, judge_below, not_run
 
@@ -110,7 +110,7 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
         bounds = f"[{whole(steps.low)}, {whole(steps.high)}]" if not math.isnan(steps.low) else "–"
         reached = " and ".join(_reached(learning, name, threshold) for name in (cell, single))
         evidence.append(
-            Evidence(where, f"steps to -200, difference ({reached} reached it)", whole(steps.value), bounds, steps.n, parts[0])
+            Evidence(where, f"steps to -200, difference ({reached} held it)", whole(steps.value), bounds, steps.n, parts[0])
         )
         evidence.append(Evidence(where, "final return, difference", number(final.value), interval(final), final.n, parts[1]))
         verdicts[cell] = all_of(parts)
@@ -119,11 +119,11 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
     return conclude(experiment, documents, verdicts[decides], evidence, where)
 
 
-def _slope(workers: list[int]) -> Callable[..., NDArray[np.float64]]:
-    """Least-squares slope over log2 W of the mean shares; one group for each W."""
+def _slope(workers: list[int], centre: Statistic) -> Callable[..., NDArray[np.float64]]:
+    """Least-squares slope over log2 W of the shares; one group for each W."""
     x = np.log2(np.array(workers, float))
     weights = (x - x.mean()) / ((x - x.mean()) ** 2).sum()
-    return lambda *groups: np.asarray(sum(w * group.mean(axis=1) for w, group in zip(weights, groups, strict=True)))
+    return lambda *groups: np.asarray(sum(w * centre(group) for w, group in zip(weights, groups, strict=True)))
 
 
 def judge_c4(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
@@ -137,22 +137,12 @@ def judge_c4(experiment: Experiment, documents: Documents, records: RecordSet) -
             evidence.append(no_evidence(where, "slope of the share", missing))
             continue
         shares = [[share(record, POLICY_PURPOSES) for record in timing.launches(cell).values()] for cell in cells]
-        slope = bootstrap(shares, _slope([timing.workers(cell) for cell in cells]))
+        slope = bootstrap(shares, _slope([timing.workers(cell) for cell in cells], records.method.centre))
         verdict = by_regime[timing.regime] = missing or judge_above(slope, 0.0)
-        listed = ", ".join(percent(float(np.mean(part))) for part in shares)
+        listed = ", ".join(percent(records.method.estimate(part).value) for part in shares)
         what = f"share at W = {', '.join(str(timing.workers(cell)) for cell in cells)}: {listed}; slope a doubling"
         evidence.append(Evidence(where, what, percent(slope.value), percent_interval(slope), slope.n, verdict))
     return _overall(experiment, documents, by_regime, evidence)
-
-
-def _explained(workers: int) -> Callable[[NDArray[np.float64]], NDArray[np.float64]]:
-    """Transfer over loss, from (round at W, serial round, transfer) along the last axis."""
-
-    def statistic(samples: NDArray[np.float64]) -> NDArray[np.float64]:
-        means = samples.mean(axis=1)
-        return np.asarray(means[:, 2] / (means[:, 0] - means[:, 1] / workers))
-
-    return statistic
 
 
 def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
@@ -168,10 +158,11 @@ def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -
             continue
         workers = timing.workers(cell)
         samples = [(round_seconds(a), round_seconds(b), share(a, POLICY_PURPOSES) * round_seconds(a)) for a, b in pairs]
-        explained = bootstrap([samples], _explained(workers))
+        losses = [ours - serial_round / workers for ours, serial_round, _ in samples]
+        explained = records.method.ratio([moved for _, _, moved in samples], losses)
         verdict = by_regime[timing.regime] = missing or judge_above(explained, parameters["line"])
-        loss = float(np.mean([ours - serial_round / workers for ours, serial_round, _ in samples]))
-        learned = float(np.mean([phases(a).learn - phases(b).learn / workers for a, b in pairs]))
+        loss = float(np.median(losses))
+        learned = float(np.median([phases(a).learn - phases(b).learn / workers for a, b in pairs]))
         what = (
             f"{workers} workers: loss {number(1e3 * loss)} ms a round, of it {number(1e3 * learned)} ms learning that "
             "is not divided; part that communication explains"
@@ -181,7 +172,7 @@ def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -
 
 
 def _fastest(timing: Timing, cells: list[str]) -> str:
-    return max(cells, key=lambda cell: timing.mean(cell, rate) if timing.launches(cell) else 0.0)
+    return max(cells, key=lambda cell: timing.typical(cell, rate) if timing.launches(cell) else 0.0)
 
 
 def judge_c7(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:

@@ -8,7 +8,7 @@ from plots.blocks import Row, Table
 from plots.formats import NOTHING, milliseconds, number, percent, percent_interval, size, whole
 from plots.records import Record, RecordSet
 from plots.timing import ALL_PURPOSES, POLICY_PURPOSES, Timing, per_round, share
-from plots.verdicts import OVERSUBSCRIBED, Verdict, judge_within, not_run
+from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, not_run
 
 # The document's rows and the purposes that they are measured as.
 _ROWS = {
@@ -38,8 +38,7 @@ def judge_share(experiment: Experiment, timing: Timing, purposes: tuple[str, ...
         return not_run(timing.why_missing(cell))
     if timing.oversubscribed(cell):
         return OVERSUBSCRIBED
-    estimate = timing.estimate(cell, lambda record: share(record, purposes))
-    return judge_within(estimate, figure, experiment.parameters["tolerance"])
+    return Verdict(Kind.NOT_COMPARABLE, experiment.parameters["not_comparable"])
 
 
 def _judged_row(experiment: Experiment, timing: Timing, row: tuple[str, tuple[str, ...], float, float]) -> Row:
@@ -50,7 +49,7 @@ def _judged_row(experiment: Experiment, timing: Timing, row: tuple[str, tuple[st
     if not timing.launches(cell):
         return Row((*known, NOTHING, NOTHING, NOTHING, "0", verdict), measured=False)
     part = timing.estimate(cell, lambda record: share(record, purposes))
-    spent = timing.mean(cell, lambda record: _transfer(record, purposes))
+    spent = timing.typical(cell, lambda record: _transfer(record, purposes))
     measured = (milliseconds(spent), percent(part.value), percent_interval(part), str(part.n))
     return Row((*known, *measured, verdict), strong=name == TOTAL)
 
@@ -69,7 +68,7 @@ def _detail_row(timing: Timing, label: str, cell: str) -> Row:
         return Row((label, workers, *[NOTHING] * 8, f"0, {not_run(timing.why_missing(cell))}"), measured=False)
 
     def mean_of(purposes: tuple[str, ...], key: str) -> float:
-        return timing.mean(cell, lambda record: sum(per_round(record, purpose, key) for purpose in purposes))
+        return timing.typical(cell, lambda record: sum(per_round(record, purpose, key) for purpose in purposes))
 
     together = timing.estimate(cell, lambda record: share(record, _LEARNING_PURPOSES))
     cells = (

@@ -14,7 +14,7 @@ from plots.formats import NOTHING, censored, censored_interval, interval, number
 from plots.learning import Crossing, Learning
 from plots.records import RecordSet
 from plots.timing import Timing, rate, round_seconds
-from plots.verdicts import NO_FIGURE, Verdict, judge_within, not_run
+from plots.verdicts import NO_FIGURE, Verdict, judge_figure, not_run
 
 
 def _figures(documents: Documents, row: dict[str, Any]) -> tuple[float, float]:
@@ -34,7 +34,8 @@ def judge_row(experiment: Experiment, documents: Documents, learning: Learning, 
     steps, final = _figures(documents, row)
     tolerance = experiment.parameters["tolerance"]
     crossing = learning.crossing(row["cell"], experiment.parameters["threshold_return"])
-    return judge_within(crossing.steps, steps, tolerance), judge_within(learning.final_return(row["cell"]), final, tolerance)
+    of_steps = judge_figure(crossing.steps, steps, tolerance, higher_is_better=False)
+    return of_steps, judge_figure(learning.final_return(row["cell"]), final, tolerance)
 
 
 def _steps_row(experiment: Experiment, documents: Documents, learning: Learning, row: dict[str, Any]) -> Row:
@@ -92,7 +93,7 @@ def _composed_row(experiment: Experiment, records: RecordSet, row: dict[str, Any
             cells.append("not run")  # why stands in the speed table
             continue
         mark = " (oversubscribed)" if timing.oversubscribed(cell) else ""
-        cells.append(composed_seconds(crossing, timing.mean(cell, rate)) + mark)
+        cells.append(composed_seconds(crossing, timing.typical(cell, rate)) + mark)
     return Row((row["label"], f"{crossing.reached}/{crossing.steps.n}", *cells))
 
 
@@ -107,7 +108,7 @@ def direct_table(records: RecordSet) -> Table | None:
             continue
         direct = float(np.mean([round_seconds(record) * len(record["seconds"]["rounds"]) for record in launches.values()]))
         steps = float(np.mean([record["counts"]["environment_steps"] for record in launches.values()]))
-        composed = steps / timing.mean(cell, rate)
+        composed = steps / timing.typical(cell, rate)
         rows.append(
             Row((cell, whole(steps), seconds(composed), seconds(direct), number(direct / composed), str(len(launches))))
         )
@@ -127,8 +128,8 @@ def convergence_tables(experiment: Experiment, documents: Documents, records: Re
     tables = [
         Table(
             experiment.id,
-            f"{title}: steps until an evaluation reaches {threshold}, median over seeds",
-            ("configuration", "doc. steps", "steps", "95 % interval", "reached", "verdict"),
+            f"{title}: steps until {threshold} is held, median over seeds",
+            ("configuration", "doc. steps", "steps", "95 % interval", "held", "verdict"),
             steps,
             frozenset(range(1, 5)),
         ),
@@ -142,7 +143,7 @@ def convergence_tables(experiment: Experiment, documents: Documents, records: Re
         Table(
             experiment.id,
             f"Seconds to {threshold}, composed of the median steps and the measured steps/s",
-            ("configuration", "reached", *(f"{REGIME_NAMES[regime]} (composed)" for regime in REGIMES)),
+            ("configuration", "held", *(f"{REGIME_NAMES[regime]} (composed)" for regime in REGIMES)),
             composed,
             frozenset(range(1, 2 + len(REGIMES))),
         ),

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from plots.records import Record, RecordSet
 from plots.rules import Rules, steps_per_second
-from plots.statistics import Estimate, bootstrap, mean
+from plots.statistics import Estimate
 from plots.verdicts import Verdict, not_run
 
 _CENTRAL, _SPLIT = ("weights", "trajectories"), ("gradients", "control")
@@ -66,7 +66,7 @@ class Crossing:
     why: Verdict | None
 
     def of(self, quantity: Callable[[Record], float]) -> Estimate:
-        return bootstrap([self.rules.values(self.cell, quantity)], mean, positive=True)
+        return self.rules.estimate(self.cell, quantity)
 
     @property
     def speed(self) -> Estimate:

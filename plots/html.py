@@ -1,4 +1,4 @@
-"""Blocks as one HTML page that needs no other file: figures inside, readable on a telephone and in the dark."""
+"""Blocks as an HTML page, readable on a telephone and in the dark."""
 
 from __future__ import annotations
 
@@ -7,7 +7,9 @@ import re
 from collections.abc import Iterable, Sequence
 from html import escape
 
-from plots.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Row, Table
+from plots.blocks import Block, Bullets, Details, Figure, Heading, Listing, Paragraph, Row, Table
+from plots.markdown import FIGURE_FOLDER
+from plots.render.text import Link, plain, spans
 from plots.verdicts import Kind, Verdict
 
 _SHORT_REASON = 20  # letters that stay on the verdict's line
@@ -29,6 +31,7 @@ h2 { font-size: 1.3rem; margin: 2.5rem 0 .5rem; padding-top: .6rem; border-top: 
 h3 { font-size: 1.05rem; margin: 1.8rem 0 .4rem; }
 code { font: .88em ui-monospace, "DejaVu Sans Mono", Menlo, monospace; background: var(--panel); padding: .1em .3em;
   border-radius: 4px; }
+pre { overflow-x: auto; padding: .6rem; font-size: .8rem; background: var(--panel); border-radius: 6px; }
 .table { overflow-x: auto; margin: .8rem 0 1.4rem; }
 table { border-collapse: collapse; font-size: .86rem; font-variant-numeric: tabular-nums; }
 caption { text-align: left; font-weight: 600; padding: .3rem 0; }
@@ -39,18 +42,21 @@ th.number, .number.text { white-space: normal; }
 .number.text { min-width: 12rem; }
 tr.strong td:first-child { font-weight: 600; }
 tr.unmeasured { color: var(--faint); }
-.not-run { background: var(--panel); }
+.not-run, .not-comparable { background: var(--panel); }
 .verdict { border-radius: 1em; padding: .05em .6em; white-space: nowrap; font-size: .95em; }
-.confirmed { color: var(--confirmed); background: var(--confirmed-bg); }
-.refuted { color: var(--refuted); background: var(--refuted-bg); }
+.confirmed, .matched, .exceeded { color: var(--confirmed); background: var(--confirmed-bg); }
+.refuted, .not-reached { color: var(--refuted); background: var(--refuted-bg); }
 .inconclusive { color: var(--open); background: var(--open-bg); }
 .reason { color: var(--faint); }
 .short { white-space: nowrap; }
 a { color: inherit; text-decoration-color: var(--faint); text-underline-offset: .15em; }
-nav { columns: 20rem; font-size: .9rem; }
+nav { display: flex; flex-wrap: wrap; gap: 0 1.2rem; font-size: .9rem; }
 nav a { display: block; padding: .15rem 0; }
 td:not(.number) { min-width: 6rem; }
 td:first-child { min-width: 8rem; }
+table:has(th:nth-child(2):last-child) { width: 100%; max-width: 46rem; table-layout: fixed; }
+th:first-child:nth-last-child(2) { width: 58%; }
+@media (max-width: 40rem) { .short { white-space: normal; } td:first-child { min-width: 0; } th, td { padding: .3rem .4rem; } }
 figure { margin: 1rem 0 2rem; }
 .drawing { overflow-x: auto; background: #fff; border: 1px solid var(--line); border-radius: 6px; }
 .drawing img { display: block; width: 100%; min-width: 38rem; height: auto; }
@@ -60,9 +66,11 @@ details { margin: 1rem 0; } summary { cursor: pointer; color: var(--faint); }
 
 
 def _inline(text: str) -> str:
-    marked = escape(text, quote=False)
-    marked = re.sub(r"`([^`]+)`", r"<code>\1</code>", marked)
-    return re.sub(r"\*\*([^*]+)\*\*", r"<strong>\1</strong>", marked)
+    forms = {"text": "{}", "code": "<code>{}</code>", "bold": "<strong>{}</strong>"}
+    marked = "".join(forms[style].format(escape(part, quote=False)) for style, part in spans(text))
+    if isinstance(text, Link):
+        return f'<a href="{escape(text.page)}.html{"#" + _anchor(text.anchor) if text.anchor else ""}">{marked}</a>'
+    return marked
 
 
 def _cell(content: str | Verdict) -> str:
@@ -109,10 +117,11 @@ def _table(table: Table, anchors: frozenset[str]) -> str:
     )
 
 
-def _figure(figure: Figure) -> str:
-    data = base64.b64encode(figure.svg).decode()
+def _figure(figure: Figure, root: str) -> str:
+    embedded = f"data:image/svg+xml;base64,{base64.b64encode(figure.svg).decode()}"
+    source = escape(f"{root}{FIGURE_FOLDER}/{figure.name}.svg") if root else embedded
     return (
-        f'<figure><div class="drawing"><img alt="{escape(figure.description)}" src="data:image/svg+xml;base64,{data}"></div>'
+        f'<figure><div class="drawing"><img alt="{escape(figure.description)}" src="{source}"></div>'
         f"<figcaption>{_inline(figure.caption)}</figcaption></figure>"
     )
 
@@ -123,7 +132,7 @@ def _contents(blocks: Iterable[Block]) -> str:
     return f"<nav>\n{links}\n</nav>"
 
 
-def _block(block: Block, anchors: frozenset[str]) -> str:
+def _block(block: Block, anchors: frozenset[str], root: str) -> str:
     match block:
         case Heading(level, text):
             return f'<h{level} id="{_anchor(text)}">{_inline(text)}</h{level}>'
@@ -134,20 +143,23 @@ def _block(block: Block, anchors: frozenset[str]) -> str:
         case Table():
             return _table(block, anchors)
         case Figure():
-            return _figure(block)
+            return _figure(block, root)
+        case Listing(lines):
+            return "<pre>" + "\n".join(escape(plain(line)) for line in lines) + "</pre>"
         case Details(summary, blocks):
-            return f"<details><summary>{_inline(summary)}</summary>\n{_join(blocks, anchors)}\n</details>"
+            return f"<details><summary>{_inline(summary)}</summary>\n{_join(blocks, anchors, root)}\n</details>"
 
 
-def _join(blocks: Iterable[Block], anchors: frozenset[str]) -> str:
+def _join(blocks: Iterable[Block], anchors: frozenset[str], root: str) -> str:
     """`anchors`: headings that a table's first column may name, and then leads to."""
-    return "\n".join(_block(block, anchors) for block in blocks)
+    return "\n".join(_block(block, anchors, root) for block in blocks)
 
 
-def render_html(title: str, blocks: Sequence[Block]) -> str:
+def render_html(title: str, blocks: Sequence[Block], root: str = "") -> str:
+    """`root`: the way from the page to the report's folder. A page in that folder holds its figures, and can be sent alone."""
     anchors = frozenset(block.text for block in blocks if isinstance(block, Heading) and _anchor(block.text) == block.text)
-    first = next((i for i, block in enumerate(blocks) if isinstance(block, Heading) and block.level == 2), len(blocks))
-    page = "\n".join([_join(blocks[:first], anchors), _contents(blocks), _join(blocks[first:], anchors)])
+    first = next((i for i, block in enumerate(blocks) if not isinstance(block, Paragraph | Bullets) and i), len(blocks))
+    page = "\n".join([_join(blocks[:first], anchors, root), _contents(blocks), _join(blocks[first:], anchors, root)])
     return (
         '<!doctype html>\n<html lang="en">\n<head>\n<meta charset="utf-8">\n'
         '<meta name="viewport" content="width=device-width, initial-scale=1">\n'

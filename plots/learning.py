@@ -14,7 +14,7 @@ from plots.statistics import Estimate, bootstrap, interquartile_mean, median
 
 @dataclass(frozen=True)
 class Crossing:
-    """Steps until an evaluation first reaches a return: median over seeds, infinity where a seed never does."""
+    """Steps until a return is held: median over seeds, infinity where a seed never does."""
 
     steps: Estimate
     reached: int
@@ -37,8 +37,17 @@ def evaluations(record: Record) -> list[tuple[int, float]]:
     return [(p["steps"], p["evaluation_return"]) for p in points if p.get("evaluation_return") is not None]
 
 
-def steps_to(record: Record, threshold: float) -> float:
-    return next((float(steps) for steps, value in evaluations(record) if value >= threshold), math.inf)
+def held_from(record: Record, threshold: float, in_a_row: int, axis: str) -> float:
+    """Steps or seconds at the first of `in_a_row` evaluations at or above the threshold; infinity if there are none."""
+    points = [point for point in record["curve"] if point.get("evaluation_return") is not None]
+    for first in range(len(points) - in_a_row + 1):
+        if all(point["evaluation_return"] >= threshold for point in points[first : first + in_a_row]):
+            return float(points[first][axis])
+    return math.inf
+
+
+def steps_to(record: Record, threshold: float, in_a_row: int = 1) -> float:
+    return held_from(record, threshold, in_a_row, "steps")
 
 
 def budget(record: Record) -> int:
@@ -57,9 +66,9 @@ class Learning:
     def why_missing(self, cell: str) -> str:
         return self._records.missing.get(cell, "no such cell in these records")
 
-    def crossing(self, cell: str, threshold: float) -> Crossing:
+    def crossing(self, cell: str, threshold: float, in_a_row: int = 0) -> Crossing:
         runs = self.seeds(cell)
-        steps = [steps_to(record, threshold) for record in runs]
+        steps = [steps_to(record, threshold, in_a_row or self._records.method.in_a_row) for record in runs]
         return Crossing(
             steps=bootstrap([steps], median, positive=True),
             reached=sum(math.isfinite(value) for value in steps),
@@ -68,7 +77,8 @@ class Learning:
 
     def restricted_steps(self, cell: str, threshold: float) -> list[float]:
         """Steps to the threshold, the whole budget for a seed that never gets there."""
-        return [min(steps_to(record, threshold), float(budget(record))) for record in self.seeds(cell)]
+        in_a_row = self._records.method.in_a_row
+        return [min(steps_to(record, threshold, in_a_row), float(budget(record))) for record in self.seeds(cell)]
 
     def final_returns(self, cell: str) -> list[float]:
         """Mean return of each seed's final evaluation."""

@@ -10,7 +10,7 @@ from matplotlib.axes import Axes
 
 from experiments.definitions import REGIME_NAMES, Experiment
 from plots.blocks import Figure
-from plots.drawing import BLUE, GREEN, GREY, ORANGE, VERMILION, label_ends, style, svg_bytes
+from plots.drawing import BLUE, GREEN, GREY, ORANGE, PURPLE, VERMILION, label_ends, style, svg_bytes
 from plots.learning import Curve, Learning
 from plots.records import RecordSet
 from plots.timing import Timing, rate
@@ -19,6 +19,7 @@ _CURVES = (
     ("learning.d4-n1", "d4, 1 environment", BLUE),
     ("learning.d4-n4", "d4, 4 environments", ORANGE),
     ("learning.d4-n16", "d4, 16 environments", VERMILION),
+    ("learning.best-n4", "best case, 4 environments", PURPLE),
     ("learning.tuned-n16", "tuned, 16 environments", GREEN),
 )
 # The last two lie on each other where processes and ranks are equally fast: dashes show both.
@@ -69,7 +70,7 @@ def curves_over_steps(experiment: Experiment, records: RecordSet) -> Figure | No
 
 def curves_over_seconds(experiment: Experiment, records: RecordSet) -> Figure | None:
     learning = Learning(records)
-    rows = [row for row in experiment.parameters["rows"] if "document" in row]
+    rows = [row for row in experiment.parameters["rows"] if "document" in row and not row.get("best_case")]
     regimes = ("as_is", "wait")
     if not any(learning.seeds(row["cell"]) for row in rows):
         return None
@@ -83,7 +84,7 @@ def curves_over_seconds(experiment: Experiment, records: RecordSet) -> Figure | 
                 curve, cell = learning.curve(row["cell"]), row["rounds"][regime]
                 if curve is None or not timing.launches(cell):
                     continue
-                seconds = curve.steps / timing.mean(cell, rate)
+                seconds = curve.steps / timing.typical(cell, rate)
                 longest = max(longest, seconds[-1])
                 _draw(axes, seconds, curve, colour, dashes)
                 axes.plot([], [], color=colour, linestyle=dashes, label=row["label"])

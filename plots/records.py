@@ -11,6 +11,7 @@ from typing import Any
 from experiments import calibration, gpu
 from experiments.freshness import RecordError, read_json, read_measurement
 from plots.archive import unpacked
+from plots.method import Method
 
 Record = dict[str, Any]
 
@@ -23,6 +24,7 @@ class RecordSet:
     missing: dict[str, str]  # by cell that is not in `runs`: why
     optimum: dict[str, Any] | None
     gpu_kernels: dict[str, Any] | None = None  # what experiments/gpu.sh has left
+    method: Method = Method()
 
     @property
     def profile(self) -> dict[str, Any]:

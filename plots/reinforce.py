@@ -20,7 +20,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from plots.records import Record, RecordSet
-from plots.statistics import Estimate, bootstrap, mean, paired_ratio
+from plots.statistics import Estimate, bootstrap, mean
 
 _UNITS = {"ms": 1e-3, "us": 1e-6, "s": 1.0}
 
@@ -80,6 +80,7 @@ class Reinforce:
 
     def __init__(self, records: RecordSet):
         self._records = records
+        self.method = records.method
 
     @property
     def calibration(self) -> dict[str, Any]:
@@ -122,17 +123,17 @@ class Reinforce:
         return bootstrap([self.values(cell, quantity)], mean)
 
     def ratio(self, numerator: str, denominator: str, quantity: Callable[[Record], float]) -> Estimate | None:
-        """Mean over mean, of launches that ran side by side; a single launch is held against all of the other row."""
+        """Of launches that ran side by side; a single launch is held against all of the other row."""
         ours, theirs = self.runs(numerator), self.runs(denominator)
         if len(theirs) == 1 and len(ours) > 1:
             inverse = self.ratio(denominator, numerator, quantity)
             return Estimate(1 / inverse.value, inverse.low, inverse.high, 1) if inverse else None
         if len(ours) == 1 and theirs:
-            return paired_ratio(self.values(numerator, quantity), self.values(denominator, quantity))
+            return self.method.ratio(self.values(numerator, quantity), self.values(denominator, quantity))
         both = sorted(ours.keys() & theirs.keys())
         if not both:
             return None
-        return paired_ratio([quantity(ours[i]) for i in both], [quantity(theirs[i]) for i in both])
+        return self.method.ratio([quantity(ours[i]) for i in both], [quantity(theirs[i]) for i in both])
 
 
 @dataclass(frozen=True)
@@ -157,7 +158,7 @@ class Trainings:
         return max((abs(compose(record, self.held_out).predicted - 1) for record in runs), default=0.0)
 
     def total(self, row: str) -> Estimate:
-        return self.reinforce.estimate(self.cell(row), self.seconds)
+        return self.reinforce.method.estimate(self.reinforce.values(self.cell(row), self.seconds))
 
     def speedup(self, row: str, over: str) -> Estimate | None:
         return self.reinforce.ratio(self.cell(over), self.cell(row), self.seconds)

@@ -49,7 +49,7 @@ def _break_even_texts(experiment: Experiment, records: RecordSet) -> list[str]:
         if cost.value > 0:
             texts.append(f"{what} once a step waits for {number(cost.value, 2)} µs or more")
         elif cost.high > 0:
-            texts.append(f"{what} whatever a step costs, by the mean; the interval reaches to {number(cost.high, 2)} µs")
+            texts.append(f"{what} whatever a step costs, by the median; the interval reaches to {number(cost.high, 2)} µs")
         else:
             texts.append(f"{what} whatever a step costs")
     figures = experiment.parameters["python"]

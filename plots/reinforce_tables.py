@@ -15,8 +15,8 @@ from plots.blocks import Row, Table
 from plots.formats import NOTHING, interval, number, percent, seconds, whole
 from plots.records import Record, RecordSet
 from plots.reinforce import Reinforce, Trainings, busiest_worker_steps, training_returns, training_seconds
-from plots.statistics import Estimate, bootstrap, mean
-from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, decide, judge_within, not_judged, not_run
+from plots.statistics import Estimate
+from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, decide, judge_figure, not_judged, not_run
 
 
 @dataclass(frozen=True)
@@ -92,12 +92,11 @@ def _time_row(experiment: Experiment, documents: Documents, rows: Trainings, row
         verdicts = (why or not_run("no serial launch to hold it against"),) * 2
     elif "document" not in row:
         verdicts = (NO_FIGURE, NO_FIGURE)
+    elif rows.regime == "as_is":
+        verdicts = (Verdict(Kind.NOT_COMPARABLE, "cheaper steps"),) * 2
     else:
-        of_minutes = judge_within(minutes, _figure(documents, row, "minutes"), tolerance)
-        verdicts = (
-            not_judged("no step cost") if rows.regime == "as_is" else of_minutes,
-            judge_within(speedup, _figure(documents, row, "speedup"), tolerance),
-        )
+        of_minutes = judge_figure(minutes, _figure(documents, row, "minutes"), tolerance, higher_is_better=False)
+        verdicts = (of_minutes, judge_figure(speedup, _figure(documents, row, "speedup"), tolerance))
     return TimeRow(rows.regime, row, workers, minutes, speedup, rows.held_out_error(cell), *verdicts)
 
 
@@ -159,7 +158,7 @@ def return_rows(experiment: Experiment, documents: Documents, records: RecordSet
             continue
         value = reinforce.estimate(cell, last_return)
         episodes = sum(record["curve"][-1]["training_episodes"] for record in reinforce.runs(cell).values())
-        verdict = short_of(reinforce, cell, documents) or judge_within(value, figure, experiment.parameters["tolerance"])
+        verdict = short_of(reinforce, cell, documents) or judge_figure(value, figure, experiment.parameters["tolerance"])
         rows.append(ReturnRow(row["label"], figure, value, episodes, verdict))
     return rows
 
@@ -197,9 +196,9 @@ def break_evens(experiment: Experiment, records: RecordSet) -> list[BreakEven]:
         if _is_baseline(row) or not both:
             continue
         if len(pool) == 1:  # held against all of the serial code's, which differ more than the two rows
-            cost = Estimate(float(np.mean([_break_even(run, pool[both[0]]) for run in serial.values()])), nan, nan, 1)
+            cost = Estimate(float(np.median([_break_even(run, pool[both[0]]) for run in serial.values()])), nan, nan, 1)
         else:
-            cost = bootstrap([[_break_even(serial[i], pool[i]) for i in both]], mean)
+            cost = records.method.estimate([_break_even(serial[i], pool[i]) for i in both])
         first = both[0]
         saved = 1 - busiest_worker_steps(pool[first]).sum() / busiest_worker_steps(serial[first]).sum()
         totals = (rows.total(_serial_of(row)), rows.total(row["cell"]))

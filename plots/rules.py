@@ -9,9 +9,10 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
-from plots.learning import Curve, steps_to
+from plots.learning import Curve, held_from, steps_to
+from plots.method import Method
 from plots.records import Record, RecordSet
-from plots.statistics import Estimate, bootstrap, interquartile_mean, mean, median, paired_ratio
+from plots.statistics import Estimate, bootstrap, interquartile_mean, mean, median
 from plots.verdicts import Kind, Verdict, not_run
 
 Quantity = Callable[[Record], float]
@@ -22,10 +23,9 @@ def evaluated(record: Record) -> list[Record]:
     return [point for point in record["curve"] if point.get("evaluation_return") is not None]
 
 
-def seconds_to(record: Record, threshold: float) -> float:
-    """Seconds of collecting and learning until an evaluation first reaches it; infinity if none does."""
-    reached = (point["seconds"] for point in evaluated(record) if point["evaluation_return"] >= threshold)
-    return next((float(seconds) for seconds in reached), math.inf)
+def seconds_to(record: Record, threshold: float, in_a_row: int = 1) -> float:
+    """Seconds of collecting and learning until `in_a_row` evaluations reach it; infinity if they never do."""
+    return held_from(record, threshold, in_a_row, "seconds")
 
 
 def steps_taken(record: Record) -> float:
@@ -65,7 +65,7 @@ def steps_per_second(record: Record) -> float:
 
 @dataclass(frozen=True)
 class Passage:
-    """First passage of a threshold: medians over seeds, infinity where a seed never gets there. `held`: seeds whose final
+    """Until a threshold is held: medians over seeds, infinity where a seed never gets there. `held`: seeds whose final
     policy is still above it.
 
     All seeds have the same steps to get there, but not the same seconds. A seed that never did may have needed any time
@@ -110,6 +110,13 @@ class Rules:
     def __init__(self, records: RecordSet, family: str = "rules"):
         self._records = records
         self._family = family
+        self.method: Method = getattr(records, "method", Method())
+
+    def steps_to(self, record: Record, threshold: float) -> float:
+        return steps_to(record, threshold, self.method.in_a_row)
+
+    def seconds_to(self, record: Record, threshold: float) -> float:
+        return seconds_to(record, threshold, self.method.in_a_row)
 
     def runs(self, cell: str) -> dict[int, Record]:
         return self._records.runs.get(f"{self._family}.{cell}", {})
@@ -124,6 +131,10 @@ class Rules:
                 return not_run(self._records.missing.get(f"{self._family}.{cell}", "no such cell in these records"))
         return None
 
+    def why_not_evaluated(self, cell: str) -> Verdict | None:
+        whole = all(evaluated(run) and run.get("final_evaluation") for run in self.seeds(cell))
+        return self.why_not([cell]) or (None if whole else not_run("these records have no evaluations"))
+
     def oversubscribed(self, cell: str) -> bool:
         return any(record["oversubscribed"] for record in self.seeds(cell))
 
@@ -131,20 +142,24 @@ class Rules:
         return [quantity(record) for record in self.seeds(cell)]
 
     def estimate(self, cell: str, quantity: Quantity) -> Estimate:
+        """Of a timing."""
+        return self.method.estimate(self.values(cell, quantity))
+
+    def mean(self, cell: str, quantity: Quantity) -> Estimate:
         return bootstrap([self.values(cell, quantity)], mean)
 
     def paired(self, numerator: str, denominator: str, quantity: Quantity) -> Estimate | None:
         """Ratio of cells whose launches ran side by side."""
         ours, theirs = self.runs(numerator), self.runs(denominator)
         both = sorted(ours.keys() & theirs.keys())
-        return paired_ratio([quantity(ours[i]) for i in both], [quantity(theirs[i]) for i in both]) if both else None
+        return self.method.ratio([quantity(ours[i]) for i in both], [quantity(theirs[i]) for i in both]) if both else None
 
     def final(self, cell: str) -> Estimate:
         return bootstrap([self.values(cell, final_return)], interquartile_mean)
 
     def passage(self, cell: str, threshold: float) -> Passage:
         runs = self.seeds(cell)
-        steps, seconds = ([to(run, threshold) for run in runs] for to in (steps_to, seconds_to))
+        steps, seconds = ([to(run, threshold) for run in runs] for to in (self.steps_to, self.seconds_to))
         known_up_to = min((seconds_taken(r) for r, at in zip(runs, seconds, strict=True) if math.isinf(at)), default=math.inf)
         known = [at if at <= known_up_to else math.inf for at in seconds]
         return Passage(

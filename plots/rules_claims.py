@@ -19,7 +19,6 @@ from plots.rules import (
     mean_over_run,
     paired_difference,
     seconds_taken,
-    seconds_to,
     steps_per_second,
 )
 from plots.statistics import Estimate, bootstrap, mean
@@ -68,7 +67,7 @@ def _reached(where: str, what: str, reached: int, seeds: int, verdict: Verdict) 
 
 def _ratio_of_seconds(rules: Rules, slower: str, faster: str, threshold: float) -> Estimate:
     """Mean training seconds to the threshold, the whole run where a seed never gets there."""
-    groups = [[min(seconds_to(run, threshold), seconds_taken(run)) for run in rules.seeds(cell)] for cell in (slower, faster)]
+    groups = [[min(rules.seconds_to(run, threshold), seconds_taken(run)) for run in rules.seeds(cell)] for cell in (slower, faster)]
     return bootstrap(groups, lambda ours, theirs: mean(ours) / mean(theirs), positive=True)
 
 
@@ -76,7 +75,7 @@ def judge_d3_c3(experiment: Experiment, documents: Documents, rules: Rules) -> J
     parameters = experiment.parameters
     threshold, verdicts, evidence = parameters["threshold_return"], [], []
     for row in parameters["rows"]:
-        cell, what = row["cell"], "seeds that reach 475"
+        cell, what = row["cell"], "seeds that hold 475"
         if why := rules.why_not([cell]):
             verdict = why
             evidence.append(no_evidence(row["label"], what, why))
@@ -112,7 +111,7 @@ def judge_d3_c5(experiment: Experiment, documents: Documents, rules: Rules) -> J
             evidence.append(evidence_of(where, what, ratio, ratios[-1] if cell == more[-1] else _BESIDE))
     learned: dict[str, Verdict] = {}
     for row in parameters["rows"]:
-        cell, what = row["cell"], "seeds that reach 475"
+        cell, what = row["cell"], "seeds that hold 475"
         if why := rules.why_not([cell]):
             learned[cell] = why
             evidence.append(no_evidence(row["label"], what, why))
@@ -143,7 +142,7 @@ def judge_d1_c4(experiment: Experiment, documents: Documents, rules: Rules) -> J
                 shown = verdict if cell == parameters["decides"] else _BESIDE
                 evidence.append(_reached(row["label"], what, reached, len(steps), shown))
             passage = rules.passage(cell, parameters["threshold_return"])
-            evidence.append(_reached(row["label"], "seeds that reach 475", passage.reached, passage.n, _BESIDE))
+            evidence.append(_reached(row["label"], "seeds that hold 475", passage.reached, passage.n, _BESIDE))
         decided = verdict if cell == parameters["decides"] else decided
     return conclude(experiment, documents, decided, evidence)
 

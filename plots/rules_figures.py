@@ -14,9 +14,9 @@ from experiments.definitions import Experiment
 from plots.blocks import Figure
 from plots.drawing import BLUE, GREEN, GREY, PURPLE, SKY, VERMILION, style, svg_bytes
 from plots.formats import number
-from plots.learning import Curve, steps_to
+from plots.learning import Curve
 from plots.records import RecordSet
-from plots.rules import Rules, final_return, mean_over_run, seconds_to
+from plots.rules import Rules, final_return, mean_over_run
 from plots.statistics import Estimate, bootstrap, interquartile_mean, mean
 
 _POINTS = 40
@@ -56,7 +56,7 @@ def passage_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
             height, colour = float(len(rows) - at), BLUE if row["task"] == "CartPole-v1" else GREY
             passage = rules.passage(row["cell"], row["threshold_return"])
             medians = ((passage.steps, passage.steps_budget), (passage.seconds, passage.seconds_budget))
-            for axes, to, (estimate, budget) in zip(panels, (steps_to, seconds_to), medians, strict=True):
+            for axes, to, (estimate, budget) in zip(panels, (rules.steps_to, rules.seconds_to), medians, strict=True):
                 values = [to(run, row["threshold_return"]) for run in rules.seeds(row["cell"])]
                 _median(axes, estimate, budget, height, colour)
                 _seeds_dots(axes, values, budget, height, colour)
@@ -75,7 +75,7 @@ def passage_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
         return Figure(
             name,
             svg_bytes(drawing),
-            f"Until an evaluation of 100 episodes first reaches the threshold: median over seeds (diamond) with its 95 % "
+            f"Until the target is held: median over seeds (diamond) with its 95 % "
             f"interval, and each of at most {seeds} seeds (dots). Seconds are of collecting and learning.",
             "Steps and seconds to the threshold by learning rule, with intervals, on logarithmic axes.",
         )

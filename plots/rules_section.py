@@ -24,9 +24,8 @@ def rule_blocks(experiments: dict[str, Experiment], records: RecordSet, stated: 
     return [
         Heading(2, "Learning rules (documents D0, D1 and D3)"),
         Paragraph(
-            "Every rule that the documents name, with settings under which it learns. 'reached' counts the seeds that got to "
-            "the threshold in an evaluation, 'at the end' those whose final policy is above it in 100 other episodes: some "
-            "policies fall again, and a first passage says nothing of that."
+            "'Held' counts the seeds that stay at the target for five evaluations in a row. 'End solved' counts those whose "
+            "final policy reaches it in 100 other episodes."
         ),
         stated(learning),
         *learning_tables(learning, records),

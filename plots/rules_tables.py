@@ -8,7 +8,7 @@ from typing import Any
 
 from experiments.definitions import Experiment
 from plots.blocks import Row, Table
-from plots.formats import NOTHING, censored, censored_interval, interval, number
+from plots.formats import NOTHING, censored, interval, number
 from plots.records import RecordSet
 from plots.rules import (
     Quantity,
@@ -21,8 +21,8 @@ from plots.rules import (
     steps_taken,
 )
 from plots.statistics import bootstrap, median
+from plots.time_to_target import PASSAGE_COLUMNS, passage_cells
 
-_PASSAGE_COLUMNS = ("reached", "steps", "95 % interval", "seconds", "95 % interval", "at the end")
 _REPLAY_COLUMNS = ("added/s", "sampled/s", "sampled an added one")
 
 
@@ -38,20 +38,6 @@ def _goal(row: dict[str, Any]) -> str:
     return f"{row['task']}, {number(row['threshold_return'])}"
 
 
-def _passage_cells(rules: Rules, cell: str, threshold: float) -> tuple[str, ...]:
-    """Reached, steps, interval, seconds, interval, at the end."""
-    passage = rules.passage(cell, threshold)
-    of_steps, of_seconds = passage.steps_budget, passage.seconds_budget
-    return (
-        f"{passage.reached}/{passage.n}",
-        censored(passage.steps.value, of_steps),
-        censored_interval(passage.steps, of_steps),
-        censored(passage.seconds.value, of_seconds),
-        censored_interval(passage.seconds, of_seconds),
-        f"{passage.held}/{passage.n}",
-    )
-
-
 def _label(rules: Rules, row: dict[str, Any]) -> str:
     return row["label"] + (" (oversubscribed)" if rules.oversubscribed(row["cell"]) else "")
 
@@ -59,10 +45,10 @@ def _label(rules: Rules, row: dict[str, Any]) -> str:
 def _learning_row(experiment: Experiment, rules: Rules, row: dict[str, Any]) -> Row:
     known = (_label(rules, row), _goal(row))
     if why := rules.why_not([row["cell"]]):
-        return Row((*known, *[NOTHING] * len(_PASSAGE_COLUMNS), why), measured=False)
+        return Row((*known, *[NOTHING] * len(PASSAGE_COLUMNS), why), measured=False)
     passage = rules.passage(row["cell"], row["threshold_return"])
     verdict = judge_reached(passage.reached, passage.n, experiment.parameters["seeds_at_least"])
-    return Row((*known, *_passage_cells(rules, row["cell"], row["threshold_return"]), verdict))
+    return Row((*known, *passage_cells(rules, row["cell"], row["threshold_return"]), verdict))
 
 
 def _policy_row(rules: Rules, row: dict[str, Any]) -> Row | None:
@@ -80,15 +66,15 @@ def learning_tables(experiment: Experiment, records: RecordSet) -> list[Table]:
     return [
         Table(
             experiment.id,
-            "Learning: steps and training seconds to a mean return over 100 episodes, medians over seeds",
-            ("rule", "goal", *_PASSAGE_COLUMNS, "verdict"),
+            "Learning: steps and training seconds until the target is held, medians over seeds",
+            ("algorithm", "goal", *PASSAGE_COLUMNS, "verdict"),
             tuple(_learning_row(experiment, rules, row) for row in rows),
-            frozenset(range(2, 8)),
+            frozenset(range(2, 9)),
         ),
         Table(
             "rules.final",
             "Final policies over 100 episodes (interquartile mean over seeds), and speed of training",
-            ("rule", "task", "return", "95 % interval", "steps/s", "95 % interval", "n"),
+            ("algorithm", "task", "return", "95 % interval", "steps/s", "95 % interval", "n"),
             tuple(policies),
             frozenset(range(2, 7)),
         ),
@@ -98,7 +84,7 @@ def learning_tables(experiment: Experiment, records: RecordSet) -> list[Table]:
 def narrow_learning_table(experiment: Experiment, records: RecordSet) -> Table:
     """The first of them for a terminal: rule and goal in one column, seconds without their interval."""
     whole = learning_tables(experiment, records)[0]
-    columns = (0, 2, 3, 4, 5, 7, 8)
+    columns = (0, 2, 3, 4, 5, 7, 9)
     rows = tuple(
         Row((f"{row.cells[0]}: {row.cells[1]}", *(row.cells[i] for i in columns[1:])), row.measured) for row in whole.rows
     )
@@ -113,15 +99,15 @@ def lag_table(experiment: Experiment, records: RecordSet) -> Table:
             if why := rules.why_not([cell]):
                 rows.append(Row((f"{lag}, {name}", *[NOTHING] * 7, why), measured=False))
                 continue
-            over, final = rules.estimate(cell, mean_over_run), rules.final(cell)
+            over, final = rules.mean(cell, mean_over_run), rules.final(cell)
             figures = (number(over.value), interval(over), number(final.value), interval(final))
-            passage = _passage_cells(rules, cell, parameters["threshold_return"])
+            passage = passage_cells(rules, cell, parameters["threshold_return"])
             rows.append(Row((f"{lag}, {name}", *figures, *passage[:2], passage[5])))
     returns = ("over the run", "95 % interval", "final return", "95 % interval")
     return _table(
         "D3.vtrace_lag",
         "V-trace behind by an enforced lag, in rounds: with its importance ratios and without",
-        ("lag, form", *returns, "reached 475", "steps", "at the end"),
+        ("lag, form", *returns, "held 475", "steps", "end solved"),
         rows,
         range(1, 8),
     )
@@ -161,12 +147,12 @@ def _side_by_side(
     for row in experiment.parameters["rows"]:
         cell = row["cell"]
         if why := rules.why_not([cell]):
-            nothing = [NOTHING] * (len(_PASSAGE_COLUMNS) + len(columns))
+            nothing = [NOTHING] * (len(PASSAGE_COLUMNS) + len(columns))
             rows.append(Row((row["label"], *nothing, why), measured=False))
             continue
-        passage = _passage_cells(rules, cell, experiment.parameters["threshold_return"])
+        passage = passage_cells(rules, cell, experiment.parameters["threshold_return"])
         rows.append(Row((_label(rules, row), *passage, *more(rules, cell))))
-    return _table(identity, title, ("form", *_PASSAGE_COLUMNS, *columns), rows, range(1, 7 + len(columns)))
+    return _table(identity, title, ("form", *PASSAGE_COLUMNS, *columns), rows, range(1, 8 + len(columns)))
 
 
 def _rate_and_lag(rules: Rules, cell: str) -> tuple[str, ...]:

@@ -8,6 +8,7 @@ from typing import Any
 from plots.blocks import Block, Bullets, Paragraph, Row, Table
 from plots.formats import milliseconds, number, size, whole
 from plots.records import RecordSet
+from plots.render.text import literal
 from plots.timing import Timing, rate
 
 # What the document gives (D4.speed's setting); everything else in a record's hyper-parameters was left open.
@@ -33,10 +34,11 @@ def _text(value: Any) -> str:
 
 def settings_blocks(records: RecordSet) -> list[Block]:
     ours, tuned = _hyperparameters(records, "wait.serial"), _hyperparameters(records, "learning.tuned-n16")
+    best = _hyperparameters(records, "learning.best-n4")
     ours = ours or _hyperparameters(records, "learning.d4-n1")
     rows = tuple(
-        Row((key.replace("_", " "), _GIVEN.get(key, "chosen"), _text(value), _text(tuned.get(key, "–"))))
-        for key, value in sorted(ours.items(), key=lambda item: (item[0] not in _GIVEN, item[0]))
+        Row((key.replace("_", " "), _GIVEN.get(key, "chosen"), *(literal(_text(one.get(key, "–"))) for one in (ours, best, tuned))))
+        for key in sorted(ours | best, key=lambda key: (key not in _GIVEN, key))
     )
     if not rows:
         return [Paragraph("No record holds them yet.")]
@@ -44,7 +46,7 @@ def settings_blocks(records: RecordSet) -> list[Block]:
         "'given' is the document's own figure; 'chosen' is what it leaves open, the same for every mode. Preset `tuned` "
         "shows what PPO can do on Pendulum-v1; no figure of the document is held against it."
     )
-    return [Paragraph(text), Table("settings", "Hyper-parameters", ("setting", "document", "d4", "tuned"), rows)]
+    return [Paragraph(text), Table("settings", "Hyper-parameters", ("setting", "document", "d4", "best case", "tuned"), rows)]
 
 
 def calibration_blocks(records: RecordSet) -> list[Block]:
@@ -59,7 +61,7 @@ def calibration_blocks(records: RecordSet) -> list[Block]:
     for regime in ("busy", "wait"):
         timing = Timing(records, regime)
         if timing.launches("serial"):
-            measured = timing.mean("serial", rate)
+            measured = timing.typical("serial", rate)
             items.append(
                 f"{regime}: the serial row then makes {number(measured, 4)} steps/s, {number(measured / target, 4)} of the "
                 f"{number(target)} that it was calibrated for; it is not judged"
@@ -101,14 +103,14 @@ def machine_blocks(records: RecordSet) -> list[Block]:
         *(f"{key.replace('_', ' ')}: {_text(value)}" for key, value in sorted(build.items()) if key != "libraries"),
         *(f"{name}: {version}" for name, version in sorted(build.get("libraries", {}).items())),
     ]
-    return [Bullets(tuple(items))]
+    return [Bullets(tuple(map(literal, items)))]
 
 
 def profile_text(records: RecordSet) -> str:
     profile = records.profile
     runs = sum(len(launches) for launches in records.runs.values())
     return (
-        f"Profile `{profile['name']}`: {whole(runs)} of {whole(len(records.plan['runs']))} runs; {profile['launches']} process "
+        f"Profile {literal(profile['name'])}: {whole(runs)} of {whole(len(records.plan['runs']))} runs; {profile['launches']} process "
         f"launches a timing row ({profile['cost_launches']} with a step cost), {profile['learning_seeds']} seeds a learning row, budget "
         f"{whole(profile['learning_steps'])} steps, rounds of {profile['timing_steps_per_round']} steps as is and "
         f"{profile['cost_steps_per_round']} with a step cost."

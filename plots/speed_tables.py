@@ -13,7 +13,7 @@ from plots.formats import NOTHING, interval, number, whole
 from plots.records import RecordSet
 from plots.statistics import Estimate
 from plots.timing import Timing, rate
-from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Verdict, decide, judge_within, not_judged, not_run
+from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, decide, judge_figure, not_judged, not_run
 
 
 @dataclass(frozen=True)
@@ -31,9 +31,9 @@ class SpeedRow:
 
 def regime_title(records: RecordSet, regime: str) -> str:
     if regime == "as_is":
-        return "as is, steps cost nothing"
+        return "native cost"
     cost = f"{1e3 * records.calibration['step_cost_seconds']:.2f} ms"
-    return f"busy, a step burns {cost}" if regime == "busy" else f"wait, a step blocks for {cost}"
+    return f"CPU-bound steps of {cost}" if regime == "busy" else f"blocking steps of {cost}"
 
 
 def _document_figures(experiment: Experiment, documents: Documents, row: Definition) -> tuple[float, float]:
@@ -50,7 +50,9 @@ def _verdict(timing: Timing, row: Definition, workers: int, speedup: Estimate, f
         return OVERSUBSCRIBED
     if math.isnan(figure):
         return NO_FIGURE
-    return not_judged("base") if workers == 1 else judge_within(speedup, figure, tolerance)
+    if timing.regime == "as_is" and workers > 1:
+        return Verdict(Kind.NOT_COMPARABLE, "cheaper steps")
+    return not_judged("base") if workers == 1 else judge_figure(speedup, figure, tolerance)
 
 
 def speed_rows(experiment: Experiment, documents: Documents, records: RecordSet, regime: str) -> list[SpeedRow]:
@@ -111,6 +113,7 @@ class Decision:
     regime: str
     speedup: Estimate | None
     verdict: Verdict
+    row: SpeedRow | None = None
 
 
 def decisions(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Decision]:
@@ -126,5 +129,5 @@ def decisions(experiment: Experiment, documents: Documents, records: RecordSet) 
         row = present.get(regime)
         if row is None or row.workers == 1:
             continue
-        out.append(Decision(definition.label, row.workers, row.document_speedup, REGIME_NAMES[regime], row.speedup, verdict))
+        out.append(Decision(definition.label, row.workers, row.document_speedup, REGIME_NAMES[regime], row.speedup, verdict, row))
     return out

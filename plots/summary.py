@@ -35,7 +35,7 @@ def _speed_rows(experiment: Experiment, documents: Documents, records: RecordSet
 def _convergence_rows(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Row]:
     learning, rows = Learning(records), []
     for definition in experiment.parameters["rows"]:
-        if "document" not in definition:
+        if "document" not in definition or definition.get("best_case"):
             continue
         cell, figures = definition["cell"], documents.row(experiment.id, *definition["document"])
         steps_verdict, final_verdict = judge_row(experiment, documents, learning, definition)
@@ -77,10 +77,13 @@ def summary_table(experiments: dict[str, Experiment], documents: Documents, reco
         *_communication_rows(experiments["D4.communication"], documents, records),
         *reinforce_summary_rows(experiments["D0.reinforce"], documents, records),
     ]
+    # The speed table and the scaling table share two figures.
+    once = {row.cells[1]: row for row in reversed(rows)}
+    rows = [row for row in rows if once[row.cells[1]] is row]
     columns = ("table", "figure", "document", "measured", "95 % interval", "n", "verdict", "decided by")
     return Table("summary", "Document and measurement", columns, tuple(rows), frozenset({2, 3, 4, 5}))
 
 
 def distinct_figures(summary: Table) -> int:
-    """How many figures the documents have there: one may have several rows, by ways to measure it and by tables it is in."""
+    """How many figures the documents have there."""
     return len({(str(row.cells[1]).partition(",")[0], row.cells[2]) for row in summary.rows})

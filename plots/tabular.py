@@ -8,7 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from plots.records import Record, RecordSet
-from plots.statistics import Estimate, bootstrap, mean, paired_ratio
+from plots.statistics import Estimate, bootstrap, mean
 from plots.verdicts import OVERSUBSCRIBED, Verdict, not_run
 
 
@@ -74,13 +74,16 @@ class Tabular:
     def estimate(self, cell: str, quantity: Callable[[Record], float]) -> Estimate:
         return bootstrap([self.values(cell, quantity)], mean)
 
+    def timing(self, cell: str, quantity: Callable[[Record], float]) -> Estimate:
+        return self._records.method.estimate(self.values(cell, quantity))
+
     def paired(self, numerator: str, denominator: str, quantity: Callable[[Record], float]) -> Estimate | None:
         """Ratio of cells whose launches ran side by side."""
         ours, theirs = self.runs(numerator), self.runs(denominator)
         both = sorted(ours.keys() & theirs.keys())
         if not both:
             return None
-        return paired_ratio([quantity(ours[i]) for i in both], [quantity(theirs[i]) for i in both])
+        return self._records.method.ratio([quantity(ours[i]) for i in both], [quantity(theirs[i]) for i in both])
 
     def unpaired(self, numerator: str, denominator: str, quantity: Callable[[Record], float]) -> Estimate:
         """Ratio of means over seeds, whose numbers of steps have nothing to do with each other."""

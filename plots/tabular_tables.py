@@ -22,7 +22,7 @@ def speed_table(records: RecordSet) -> Table:
     for cell in tabular.cells("speed"):
         own = _configuration(tabular, cell)
         serial = f"speed-{own['experience']}-serial"
-        rate = tabular.estimate(cell, updates_per_second)
+        rate = tabular.timing(cell, updates_per_second)
         ratio = tabular.paired(cell, serial, updates_per_second)
         label = own["collect"] if cell == serial else f"{own['collect']}, {own['agreement']}{_mark(tabular, cell)}"
         over = (number(ratio.value), interval(ratio)) if ratio and cell != serial else (NOTHING, NOTHING)

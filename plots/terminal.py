@@ -5,6 +5,7 @@ from __future__ import annotations
 import textwrap
 
 from plots.blocks import Table
+from plots.render.text import plain
 from plots.verdicts import Verdict
 
 WIDTH = 100
@@ -13,9 +14,7 @@ _NARROWEST = 15
 
 
 def _plain(content: str | Verdict) -> str:
-    if isinstance(content, Verdict):
-        return content.short()
-    return content.replace("**", "").replace("`", "")
+    return plain(content.short() if isinstance(content, Verdict) else content)
 
 
 def _fit(widths: list[int], textual: list[int]) -> list[int]:
@@ -46,6 +45,9 @@ def render_table(table: Table) -> str:
     natural = [max(len(line[i]) for line in [header, *rows]) for i in range(len(header))]
     textual = [i for i in range(len(header)) if i not in table.numeric] or [0]
     widths = _fit(natural, textual)
+    if sum(widths) + len(_GAP) * (len(widths) - 1) > WIDTH:
+        # Headings of figures may take two lines.
+        widths = _fit([max(map(len, ["", *name.split(), *(row[i] for row in rows)])) for i, name in enumerate(header)], textual)
     lines = [*textwrap.wrap(f"{table.id}: {table.title}", WIDTH), *_lines(header, widths, table.numeric)]
     lines.append("-" * min(WIDTH, sum(widths) + len(_GAP) * (len(widths) - 1)))
     for row in rows:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from plots.records import Record, RecordSet
-from plots.statistics import Estimate, bootstrap, mean, paired_ratio
+from plots.statistics import Estimate
 
 POLICY_PURPOSES = ("weights", "trajectories")
 ALL_PURPOSES = ("weights", "trajectories", "gradients", "control")
@@ -75,7 +75,7 @@ class Timing:
     """The timing cells of one regime; cells are named without it."""
 
     def __init__(self, records: RecordSet, regime: str):
-        self._records, self.regime = records, regime
+        self._records, self.regime, self.method = records, regime, records.method
 
     def launches(self, cell: str) -> dict[int, Record]:
         return self._records.runs.get(f"{self.regime}.{cell}", {})
@@ -100,8 +100,11 @@ class Timing:
         return wanting and int(definition["workers"]) > self._records.usable_cores
 
     def estimate(self, cell: str, quantity: Callable[[Record], float]) -> Estimate:
-        """Mean over launches. The cell must have some."""
-        return bootstrap([[quantity(record) for record in self.launches(cell).values()]], mean, positive=True)
+        """Over launches. The cell must have some."""
+        return self.method.estimate([quantity(record) for record in self.launches(cell).values()])
+
+    def typical(self, cell: str, quantity: Callable[[Record], float]) -> float:
+        return self.estimate(cell, quantity).value
 
     def mean(self, cell: str, quantity: Callable[[Record], float]) -> float:
         return float(np.mean([quantity(record) for record in self.launches(cell).values()]))
@@ -115,6 +118,6 @@ class Timing:
         """Steps per second of `cell` over those of `other`: against the serial cell, the speedup."""
         ours = [rate(record) for record in self.launches(cell).values()]
         if len(ours) == 1 and self.launches(other):
-            return paired_ratio(ours, [rate(record) for record in self.launches(other).values()])
+            return self.method.ratio(ours, [rate(record) for record in self.launches(other).values()])
         pairs = self.pairs(cell, other)
-        return paired_ratio([rate(a) for a, _ in pairs], [rate(b) for _, b in pairs]) if pairs else None
+        return self.method.ratio([rate(a) for a, _ in pairs], [rate(b) for _, b in pairs]) if pairs else None

@@ -98,7 +98,7 @@ def communication_figure(experiment: Experiment, documents: Documents, records: 
             timing = Timing(records, regime)
             for purpose, colour, marker, row in purposes:
                 cells = [(w, f"mpi-{w}") for w in _WORKERS[1:] if timing.launches(f"mpi-{w}")]
-                shares = [100 * timing.mean(cell, partial(share, purposes=(purpose,))) for _, cell in cells]
+                shares = [100 * timing.typical(cell, partial(share, purposes=(purpose,))) for _, cell in cells]
                 over = [timing.oversubscribed(cell) for _, cell in cells]
                 axes.plot([w for w, _ in cells], shares, color=colour, marker=marker, label=f"{purpose}, measured")
                 axes.plot([w for (w, _), o in zip(cells, over, strict=True) if o],
@@ -135,7 +135,7 @@ def _phase_bars(axes: Axes, timing: Timing, rows: list[tuple[str, str]]) -> None
             width = 100 * float(np.mean([getattr(part, phase) for part in parts])) / total
             axes.barh(position, width, left=left, color=colour, height=0.72)
             left += width
-        seconds = timing.mean(cell, round_seconds)
+        seconds = timing.typical(cell, round_seconds)
         text = f"{number(1e3 * seconds)} ms" if seconds < 1 else f"{number(seconds)} s"
         axes.annotate(text, (100, position), xytext=(4, 0), textcoords="offset points", va="center", fontsize=8)
     axes.set_yticks(range(len(rows)), [f"{label}, W = {timing.workers(cell)}" for label, cell in rows], fontsize=8.5)

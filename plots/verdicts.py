@@ -1,4 +1,4 @@
-"""Verdicts on a document's figures and claims, by rules that are stated before anything is run."""
+"""Verdicts on a document's figures and claims, by the criteria of experiments/studies."""
 
 from __future__ import annotations
 
@@ -18,6 +18,11 @@ class Kind(Enum):
     INCONCLUSIVE = "inconclusive"
     NOT_RUN = "not run"
     NOT_JUDGED = "not judged"
+    NOT_COMPARABLE = "not comparable"
+    # Of a document's figures, which are never confirmed or refuted.
+    MATCHED = "matched"
+    EXCEEDED = "exceeded"
+    NOT_REACHED = "not reached"
 
 
 @dataclass(frozen=True)
@@ -60,6 +65,14 @@ def judge_within(estimate: Estimate, figure: float, tolerance: float) -> Verdict
     return judge_between(estimate, *sorted((figure * (1 - tolerance), figure * (1 + tolerance))))
 
 
+def judge_figure(estimate: Estimate, figure: float, tolerance: float, higher_is_better: bool = True) -> Verdict:
+    """Matched within `tolerance` (relative). Wholly outside it, exceeded on the better side and not reached on the other."""
+    verdict = judge_within(estimate, figure, tolerance)
+    if verdict.kind is Kind.REFUTED:
+        return Verdict(Kind.EXCEEDED if (estimate.low > figure) == higher_is_better else Kind.NOT_REACHED)
+    return Verdict(Kind.MATCHED) if verdict.kind is Kind.CONFIRMED else verdict
+
+
 def judge_between(estimate: Estimate, low: float, high: float) -> Verdict:
     """Confirmed when the interval lies within low to high, refuted when wholly outside."""
     if few := _too_few(estimate):
@@ -87,11 +100,19 @@ def judge_below(estimate: Estimate, line: float) -> Verdict:
 def all_of(verdicts: Iterable[Verdict]) -> Verdict:
     """A claim of several parts: refuted with any part, confirmed with all. What was not judged keeps its reason."""
     parts = list(verdicts)
-    for kind in (Kind.REFUTED, Kind.NOT_RUN, Kind.NOT_JUDGED, Kind.INCONCLUSIVE):
+    for kind in (Kind.REFUTED, Kind.NOT_RUN, Kind.NOT_JUDGED, Kind.NOT_COMPARABLE, Kind.INCONCLUSIVE):
         for part in parts:
             if part.kind is kind:
                 return part
     return Verdict(Kind.CONFIRMED)
+
+
+def any_of(verdicts: Iterable[Verdict]) -> Verdict:
+    """A claim with 'may': one setting confirms it, and no number of settings refutes it."""
+    parts = list(verdicts)
+    if any(part.kind is Kind.CONFIRMED for part in parts):
+        return Verdict(Kind.CONFIRMED)
+    return parts[0] if all(part.kind is Kind.NOT_RUN for part in parts) else Verdict(Kind.INCONCLUSIVE)
 
 
 def decide(by_regime: dict[str, Verdict], order: Iterable[str]) -> tuple[str, Verdict]:

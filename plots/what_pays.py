@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 import tomllib
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -19,8 +19,9 @@ from plots.blocks import Block, Figure, Heading, Paragraph, Row, Table
 from plots.drawing import BLACK, GREEN, GREY, VERMILION, style, svg_bytes
 from plots.formats import NOTHING, interval, number
 from plots.records import Record, RecordSet
-from plots.statistics import Estimate, paired_ratio
-from plots.verdicts import REPLICATES_AT_LEAST, Kind, judge_above
+from plots.rules import Rules
+from plots.statistics import Estimate
+from plots.verdicts import Kind, judge_above
 
 _FILE = Path(__file__).resolve().parent.parent / "experiments" / "what_pays.toml"
 _COLOURS = {Kind.CONFIRMED: GREEN, Kind.INCONCLUSIVE: GREY, Kind.REFUTED: VERMILION}
@@ -32,6 +33,9 @@ class Way:
 
     label: str
     gain: Estimate
+    changes_learning: bool = False
+    sooner: Estimate | None = None  # seconds to the held target, the baseline's over these
+    held: str = NOTHING
 
     @property
     def kind(self) -> Kind:
@@ -59,12 +63,26 @@ def _gain(records: RecordSet, cell: str, base: str) -> Estimate | None:
     def speed(record: Record) -> float:
         return float(record["steps_per_second"])
 
-    return paired_ratio([speed(ours[i]) for i in both], [speed(theirs[i]) for i in both])
+    return records.method.ratio([speed(ours[i]) for i in both], [speed(theirs[i]) for i in both])
+
+
+def _with_learning(way: Way, rules: Rules, cell: str, base: str, target: float) -> Way:
+    if rules.why_not([cell, base]):
+        return replace(way, changes_learning=True)
+    passage = rules.passage(cell, target)
+    sooner = rules.paired(base, cell, lambda record: rules.seconds_to(record, target))
+    return replace(way, changes_learning=True, sooner=sooner, held=f"{passage.reached}/{passage.n}")
 
 
 def _situation(records: RecordSet, stated: dict[str, Any]) -> Situation:
-    gains = [(way["label"], _gain(records, way["cell"], way.get("base", stated.get("base", "")))) for way in stated["ways"]]
-    ways = [Way(label, gain) for label, gain in gains if gain is not None]
+    ways = []
+    counts = sorted({int(end) for name in records.runs if (end := name.rpartition("-")[2]).isdigit()} - {1})
+    for entry in stated["ways"]:
+        for workers in counts if "{workers}" in entry["cell"] else [0]:
+            cell, label = (entry[key].format(workers=workers) for key in ("cell", "label"))
+            if gain := _gain(records, cell, entry.get("base", stated.get("base", ""))):
+                way, rules = Way(label, gain), Rules(records, cell.partition(".")[0])
+                ways.append(_with_learning(way, rules, *entry["learning"]) if "learning" in entry else way)
     return Situation(stated["when"], stated["against"], tuple(sorted(ways, key=lambda way: -way.gain.value)))
 
 
@@ -77,14 +95,14 @@ def situations(records: RecordSet) -> list[Situation]:
 def what_pays_table(found: list[Situation]) -> Table:
     rows = []
     for situation in found:
-        pays = [str(way) for way in situation.ways if way.kind is Kind.CONFIRMED]
-        others = [str(way) for way in situation.ways if way.kind is not Kind.CONFIRMED]
-        launches = max(way.gain.n for way in situation.ways)
-        nothing = "nothing clearly" if launches >= REPLICATES_AT_LEAST else f"a verdict needs {REPLICATES_AT_LEAST} launches"
-        shown = ("; ".join(pays) or nothing, "; ".join(others) or NOTHING)
-        rows.append(Row((situation.when, situation.against, *shown)))
-    columns = ("situation", "held against", "what pays, times as fast", "what does not, or not clearly")
-    return Table("what_pays", "Steps a second over those without it, with 95 % intervals", columns, tuple(rows))
+        for way in situation.ways:
+            unmeasured = ("not run" if way.changes_learning else "the same", NOTHING)
+            sooner = (number(way.sooner.value), interval(way.sooner)) if way.sooner else unmeasured
+            gain = (number(way.gain.value), interval(way.gain), str(way.gain.n))
+            rows.append(Row((situation.when, situation.against, way.label, *gain, *sooner, way.held)))
+    columns = ("situation", "baseline", "parallel mode", "in steps/s", "95 % interval", "n")
+    columns += ("in time to target", "95 % interval", "held")
+    return Table("what_pays", "Speedup over the baseline", columns, tuple(rows), frozenset(range(3, 9)))
 
 
 def what_pays_figure(found: list[Situation]) -> Figure:
@@ -104,6 +122,8 @@ def what_pays_figure(found: list[Situation]) -> Figure:
                 if not math.isnan(way.gain.low):
                     axes.plot([way.gain.low, way.gain.high], [-at, -at], color=colour, linewidth=2.2)
                 axes.plot([way.gain.value], [-at], "o", color=colour, markersize=4.5)
+                if way.sooner and 0 < way.sooner.value < math.inf:
+                    axes.plot([way.sooner.value], [-at], "D", color=BLACK, markerfacecolor="none", markersize=5)
             at += 1.6
         axes.axvline(1.0, color=BLACK, linewidth=1.0)
         axes.set_xscale("log")
@@ -114,12 +134,11 @@ def what_pays_figure(found: list[Situation]) -> Figure:
         axes.set_ylim(-at + 0.6, 0.8)
         axes.margins(x=0.04)
         axes.grid(axis="y", visible=False)
-        axes.set_xlabel("times as fast as without")
+        axes.set_xlabel("speedup in steps/s (dots) and in time to target (diamonds)")
         return Figure(
             name,
             svg_bytes(drawing),
-            "Ways to parallelise, by situation: steps a second over those without them, with 95 % intervals. Green pays, red "
-            "loses, grey can't be told from no change.",
+            "Speedup over the baseline, with 95 % intervals. Green is faster, red slower, grey unclear.",
             "Dots with intervals around a line at 1, grouped by situation.",
         )
 
@@ -130,8 +149,8 @@ def what_pays_blocks(records: RecordSet) -> list[Block]:
     if not found:
         return []
     text = (
-        "Which way pays depends on what a round is made of: workers that only act share the time of steps, those that learn as "
-        "well share the learner's, too. Find the situation that is most like yours. Speed is not all: cut rounds and workers "
-        "that nobody waits for learn from other steps, whose effect stands with the tables below."
+        "Find the situation that is most like yours. Rollout workers share the time of steps; all-reduce also shares the "
+        "learner's. Where a mode changes what is learned, its speedup in seconds to a held target stands beside that in "
+        "steps/s. For stragglers it comes from runs whose steps cost a tenth."
     )
-    return [Heading(2, "What pays on this machine"), Paragraph(text), what_pays_table(found), what_pays_figure(found)]
+    return [Heading(3, "By situation"), Paragraph(text), what_pays_figure(found), what_pays_table(found)]

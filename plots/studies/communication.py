@@ -15,15 +15,17 @@ from experiments.definitions import REGIME_NAMES, Experiment
 from experiments.documents import Documents
 from experiments.study import Study
 from plots.blocks import Block, Figure, Heading, Paragraph, Row, Table
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, label_ends, style, svg_bytes
+from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.exchanges import measured_seconds
 from plots.formats import NOTHING, interval, number, percent, percent_interval, size
+from plots.method import median_interval
 from plots.records import Record, RecordSet
 from plots.rules import Quantity, Rules, steps_per_second
-from plots.statistics import Estimate, bootstrap, mean, paired_ratio
+from plots.statistics import Estimate, bootstrap, mean
 from plots.studies import Stated
 from plots.studies.communication_meetings import meetings_figure, meetings_table
+from plots.time_to_target import passage_table
 from plots.timing import ALL_PURPOSES, per_round, share
 from plots.verdicts import OVERSUBSCRIBED, Verdict, all_of, judge_below, not_judged, not_run
 
@@ -98,9 +100,9 @@ class Costs:
         return [Cost(**record["codecs"][codec][str(floats)], decoded_once=once) for record in records]
 
     def typical(self, codec: str, floats: int) -> Cost:
-        """Means over launches."""
+        """Medians over launches."""
         costs = self.of(codec, floats)
-        encode, decode = (float(np.mean([getattr(c, key) for c in costs])) for key in ("encode_seconds", "decode_seconds"))
+        encode, decode = (float(np.median([getattr(c, key) for c in costs])) for key in ("encode_seconds", "decode_seconds"))
         return Cost(encode, decode, costs[0].encoded_bytes, costs[0].decoded_once)
 
 
@@ -167,7 +169,7 @@ def learned_table(experiment: Experiment, records: RecordSet) -> Table:
 def _crossovers(costs: Costs, codec: str, floats: int, workers: int) -> Estimate:
     """Gigabits a second, over launches."""
     found = [crossover_bytes_per_second(4 * floats, cost, workers) for cost in costs.of(codec, floats)]
-    return bootstrap([[_BITS * value for value in found]], mean)
+    return median_interval([_BITS * value for value in found])
 
 
 def crossover_table(experiment: Experiment, records: RecordSet) -> Table:
@@ -264,6 +266,8 @@ def bandwidth_figure(experiment: Experiment, records: RecordSet) -> Figure | Non
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     less = study.experiment("communication.less")
     meetings, rules = study.experiment("communication.meetings"), Rules(records, _FAMILY)
+    learners = [{**row, "cell": f"learning-{row.get('learned', row['cell'])}"} for row in less.parameters["rows"]]
+    learners = [row for row in learners if not row["cell"].startswith("learning-every-")]
     figure, learning = bandwidth_figure(less, records), meetings_figure(meetings, rules)
     return [
         Paragraph(
@@ -274,9 +278,12 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         stated(less),
         moved_table(less, records),
         learned_table(less, records),
+        passage_table("communication.target", "Time until -200 is held", rules, learners, less.parameters["threshold_return"]),
         Heading(3, "What rarer meetings do to learning"),
         stated(meetings),
         meetings_table(meetings, rules),
+        passage_table("communication.meetings_target", "Time until 475 is held", rules, meetings.parameters["rows"],
+                      meetings.parameters["threshold_return"]),
         *([learning] if learning else []),
         Heading(3, "From which bandwidth on a codec wins"),
         crossover_table(less, records),
@@ -295,7 +302,7 @@ def _over_link(experiment: Experiment, records: RecordSet) -> Evidence | None:
     runs = list(records.runs.get(link["cell"], {}).values()) if link else []
     if not runs:
         return None
-    ratio = paired_ratio(*(measured_seconds(runs, link[form], link["workers"]) for form in ("form", "against")))
+    ratio = records.method.ratio(*(measured_seconds(runs, link[form], link["workers"]) for form in ("form", "against")))
     what = f"{link['form']} / uncompressed, an update's exchange"
     return evidence_of(link["label"], what, ratio, judge_below(ratio, experiment.parameters["line"]))
 
@@ -316,11 +323,15 @@ def _evidence(experiment: Experiment, pair: Record, rules: Rules, quantity: Quan
 def _judge(experiment: Experiment, documents: Documents, records: RecordSet, quantity: Quantity) -> Judged:
     rules, evidence, verdicts = Rules(records, _FAMILY), [], []
     pairs = experiment.parameters["ratios"]
+    quantity = overhead_seconds if experiment.parameters.get("with_waiting") else quantity
     if over_link := _over_link(experiment, records):
         evidence.append(over_link)
         verdicts.append(over_link.verdict)
         here = experiment.parameters["link"]["instead_of"]
         pairs = [{**pair, "decides": pair["decides"] and pair["cell"] != here} for pair in pairs]
+    elif link := experiment.parameters.get("link"):
+        verdicts.append(not_run(records.missing.get(link["cell"], "no link between two hosts was measured")))
+        pairs = [{**pair, "decides": pair["decides"] and pair["cell"] != link["instead_of"]} for pair in pairs]
     for pair in pairs:
         found, verdict = _evidence(experiment, pair, rules, quantity)
         evidence.append(found)

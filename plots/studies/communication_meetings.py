@@ -9,7 +9,6 @@ from experiments.definitions import Experiment
 from plots.blocks import Figure, Row, Table
 from plots.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, VERMILION, style, svg_bytes
 from plots.formats import NOTHING, censored, censored_interval, number, size
-from plots.learning import steps_to
 from plots.records import Record
 from plots.rules import Rules
 from plots.timing import ALL_PURPOSES, per_round
@@ -26,8 +25,8 @@ def _sent_a_step(record: Record) -> float:
 
 def meetings_table(experiment: Experiment, rules: Rules) -> Table:
     parameters, rows = experiment.parameters, []
-    passed = ("reached 475", "steps", "95 % interval", "sent until then")
-    columns = ("parameters meet", *passed, "final return", "at the end", "seeds")
+    passed = ("held 475", "steps", "95 % interval", "sent until then")
+    columns = ("parameters meet", *passed, "final return", "end solved", "seeds")
     for row in parameters["rows"]:
         if why := rules.why_not([row["cell"]]):
             rows.append(Row((row["label"], *[NOTHING] * (len(columns) - 2), str(why)), measured=False))
@@ -59,7 +58,7 @@ def meetings_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         for at, (row, colour) in enumerate(rows):
             curve = rules.curve(row["cell"], "steps", _POINTS)
             learning.plot(curve.steps / 1e3, curve.value, color=colour, linewidth=1.6)
-            steps = [steps_to(run, parameters["threshold_return"]) / 1e3 for run in rules.seeds(row["cell"])]
+            steps = [rules.steps_to(run, parameters["threshold_return"]) / 1e3 for run in rules.seeds(row["cell"])]
             passage, height = rules.passage(row["cell"], parameters["threshold_return"]), float(len(rows) - at)
             interval = [min(bound, passage.steps_budget) / 1e3 for bound in (passage.steps.low, passage.steps.high)]
             passages.plot(interval, [height] * 2, color=colour, linewidth=2)
@@ -75,7 +74,7 @@ def meetings_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         passages.tick_params(axis="y", length=0)
         passages.set_ylim(0.4, len(rows) + 0.5)
         passages.grid(axis="y", visible=False)
-        passages.set_title(f"first to {parameters['threshold_return']:.0f}")
+        passages.set_title(f"holds {parameters['threshold_return']:.0f}")
         for axes in (learning, passages):
             axes.set_xlim(left=0)
             axes.set_xlabel("environment steps (thousands)")
@@ -83,6 +82,6 @@ def meetings_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             name,
             svg_bytes(drawing),
             "PPO on CartPole-v1 by how often two workers' parameters meet. On the left interquartile means over seeds, 475 dashed; "
-            "on the right when an evaluation first gets there: median (diamond), 95 % interval and each seed (dots).",
+            "on the right when it is first held: median (diamond), 95 % interval and each seed (dots).",
             "Return over environment steps, and the steps to 475, for each number of rounds between meetings.",
         )

@@ -13,19 +13,20 @@ from experiments.study import Study
 from plots.blocks import Block, Figure, Paragraph, Row, Table
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.formats import NOTHING, censored, interval, number, size
-from plots.studies.gossip_figures import bytes_figure, mixing_figure, seconds_figure
-from plots.studies.gossip_mixing import mixing_table
-from plots.studies.gossip_pairs import pairs_table
-from plots.studies.gossip_traffic import GOSSIPS, Traffic, disagreement_over_run
 from plots.records import RecordSet
 from plots.rules import Rules, judge_reached, steps_per_second
 from plots.statistics import bootstrap, mean, median
 from plots.studies import Stated
+from plots.studies.gossip_figures import bytes_figure, mixing_figure, seconds_figure
+from plots.studies.gossip_mixing import mixing_table
+from plots.studies.gossip_pairs import pairs_table
+from plots.studies.gossip_traffic import GOSSIPS, Traffic, disagreement_over_run
+from plots.time_to_target import passage_table
 from plots.verdicts import Verdict, all_of, judge_below, not_judged
 
 _BESIDE = not_judged("beside it")
 _TABLE_COLUMNS = (
-    "agreement", "reached 475", "steps", "bytes until then", "bytes in all", "most by one worker", "disagreement", "final return",
+    "agreement", "held 475", "steps", "bytes until then", "bytes in all", "most by one worker", "disagreement", "final return",
     "95 % interval",
 )  # fmt: skip
 
@@ -35,7 +36,7 @@ def _traffic_row(experiment: Experiment, rules: Rules, row: dict[str, Any]) -> R
     if why := rules.why_not([cell]):
         return Row((label, *[NOTHING] * (len(_TABLE_COLUMNS) - 1), why), measured=False)
     passage, traffic = rules.passage(cell, threshold), [Traffic(record, row["messages"]) for record in rules.seeds(cell)]
-    until = bootstrap([[one.bytes_to(threshold) for one in traffic]], median).value
+    until = bootstrap([[one.bytes_to(threshold, rules.method.in_a_row) for one in traffic]], median).value
     in_all, apart = mean_of([one.total for one in traffic]), [disagreement_over_run(one.record) for one in traffic]
     final = rules.final(cell)
     figures = (
@@ -68,7 +69,7 @@ def traffic_table(claim: Experiment, rules: Rules) -> Table:
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     rules = Rules(records, family=study.name)
     table, mixing, claim = (study.experiment(name) for name in ("D3.gossip", "gossip.mixing", "D3.c2"))
-    pairs = study.experiment("gossip.pairs")
+    pairs, target = study.experiment("gossip.pairs"), claim.parameters["threshold_return"]
     figures: list[Figure | None] = [mixing_figure(mixing, rules), bytes_figure(claim, rules), seconds_figure(pairs, rules)]
     return [
         Paragraph(
@@ -76,11 +77,11 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
             "which all bytes go, and **gossip**, where every worker averages with its neighbours in a graph and no worker ever "
             "holds the result. What is evaluated of a gossip is the average of all copies; measuring it is not counted. "
             "Optimisers' moments stay with the workers in both. **disagreement** is the root mean square distance of the "
-            "copies from their average, a mean over the run's evaluations. Four processes are more than the cores, so this "
-            "table has no seconds."
+            "copies from their average, a mean over the run's evaluations."
         ),
         stated(table),
         traffic_table(claim, rules),
+        passage_table("gossip.target", "Time until 475 is held", rules, claim.parameters["rows"], target),
         Paragraph(
             "Per meeting of P workers with S bytes of parameters, the server moves 2 S (P - 1) bytes, S (P - 1) of them its "
             "own; all-reduce as many, evenly; the ring 2 P S, the exponential graph P log2(P) (S + 8), one-peer and random peer "
@@ -96,12 +97,13 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         ),
         stated(pairs),
         pairs_table(pairs, rules),
+        passage_table("gossip.slow_target", "Time until 475 is held", rules, pairs.parameters["rows"], target),
         *[figure for figure in figures if figure is not None],
     ]
 
 
 def _reached(rules: Rules, claim: Experiment, cell: str, label: str) -> tuple[Verdict, Evidence]:
-    what = "seeds that reach 475"
+    what = "seeds that hold 475"
     if why := rules.why_not([cell]):
         return why, no_evidence(label, what, why)
     passage = rules.passage(cell, claim.parameters["threshold_return"])

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from plots.learning import steps_to
 from plots.records import Record
-from plots.rules import evaluated
 
 BYTES_OF_A_PARAMETER = 4
 # Of messages: where every worker has a copy of its own.
@@ -51,10 +51,10 @@ class Traffic:
             return dict(self._counted())[steps]
         return self.total * steps / float(self.record["curve"][-1]["steps"])
 
-    def bytes_to(self, threshold: float) -> float:
-        """Until an evaluation first reaches it; infinity if none does."""
-        points = (point for point in evaluated(self.record) if point["evaluation_return"] >= threshold)
-        return next((self.at(float(point["steps"])) for point in points), math.inf)
+    def bytes_to(self, threshold: float, in_a_row: int = 1) -> float:
+        """Until `in_a_row` evaluations reach it; infinity if they never do."""
+        steps = steps_to(self.record, threshold, in_a_row)
+        return self.at(steps) if math.isfinite(steps) else math.inf
 
 
 def disagreement_over_run(record: Record) -> float:

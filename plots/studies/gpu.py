@@ -15,11 +15,12 @@ from plots.blocks import Block, Heading, Paragraph, Row, Table
 from plots.evidence import Evidence, Judged, conclude
 from plots.formats import NOTHING, censored, interval, number, percent
 from plots.records import Record, RecordSet
+from plots.render.text import literal
 from plots.rules import Rules, steps_per_second
 from plots.studies import Stated
 from plots.verdicts import Verdict, not_judged, not_run
 
-_MEASURED = not_judged("future work, nothing was claimed")
+_MEASURED = not_judged("measured; no claim")
 _NO_FILE = "no CUDA device, and experiments/gpu.sh has left no figures of one"
 _SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}
 
@@ -125,7 +126,7 @@ def speed_table(experiment: Experiment, rules: Rules) -> Table:
 
 
 def learning_table(experiment: Experiment, rules: Rules) -> Table:
-    columns = ("environment", "threshold", "seeds that reach it", "steps", "seconds", "n")
+    columns = ("environment", "threshold", "seeds that hold it", "steps", "seconds", "n")
     rows = []
     for environment in experiment.parameters["environments"]:
         cell, threshold = f"learning-{environment['name']}", float(environment["threshold_return"])
@@ -167,7 +168,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         Heading(3, "Kernels"),
         kernels_table(experiment, document),
         Paragraph(
-            checks_text(document)
+            literal(checks_text(document))
             if document
             else "On a machine with a GPU, `experiments/gpu.sh` builds the kernels, compares each with the processor, times them, "
             "and leaves its figures where `make plots` finds them."

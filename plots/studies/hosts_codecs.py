@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from statistics import median
+
 from experiments.definitions import Experiment
 from plots.blocks import Row, Table
 from plots.exchanges import measured_seconds
 from plots.formats import NOTHING, interval, milliseconds, number
+from plots.method import Method
 from plots.records import Record, RecordSet
-from plots.statistics import paired_ratio
 from plots.studies.communication import Costs, update_seconds
 from plots.verdicts import Verdict, judge_above, judge_below, not_judged, not_run
 
@@ -29,12 +31,12 @@ def _predicted(experiment: Experiment, costs: Costs, codec: str, bits_per_second
 
 def _row(experiment: Experiment, costs: Costs, runs: list[Record], codec: str, link: dict[str, str | float]) -> Row:
     encoded, plain = (measured_seconds(runs, form, _WORKERS) for form in (codec, _PLAIN))
-    ratio = paired_ratio(encoded, plain)
+    ratio = Method().ratio(encoded, plain)
     predicted = _predicted(experiment, costs, codec, float(link["bits_per_second"]))
     verdict: Verdict = not_judged("no costs of codecs")
     if predicted is not None:
         verdict = judge_below(ratio, 1.0) if predicted < 1 else judge_above(ratio, 1.0)
-    figures = (milliseconds(sum(plain) / len(plain)), milliseconds(sum(encoded) / len(encoded)), number(ratio.value))
+    figures = (milliseconds(median(plain)), milliseconds(median(encoded)), number(ratio.value))
     shown = NOTHING if predicted is None else number(predicted)
     return Row((codec, str(link["label"]), *figures, interval(ratio), shown, str(ratio.n), verdict))
 

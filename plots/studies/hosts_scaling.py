@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from statistics import median
+
 from matplotlib import pyplot as plt
 from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 
@@ -12,17 +14,12 @@ from plots.drawing import BLACK, BLUE, GREEN, VERMILION, style, svg_bytes
 from plots.formats import NOTHING, interval, number
 from plots.records import Record, RecordSet
 from plots.rules import Rules
-from plots.statistics import Estimate, bootstrap, mean
+from plots.statistics import Estimate
 from plots.timing import rate
 from plots.verdicts import not_judged, not_run
 
 _BESIDE = not_judged("beside it")
 _COLUMNS = ("link", "workers", "steps/s", "speedup", "95 % interval", "one machine", "document", "n", "verdict")
-
-
-def _speedup(launches: list[Record], serial: list[Record]) -> Estimate:
-    sides = [[rate(record) for record in side] for side in (launches, serial)]
-    return bootstrap(sides, lambda a, b: mean(a) / mean(b), positive=True)
 
 
 class Scaling:
@@ -33,8 +30,8 @@ class Scaling:
 
     def over(self, link: str, workers: int) -> tuple[list[Record], Estimate | None]:
         """Launches, and their speedup; `link`: "here" where all ranks are on one machine."""
-        launches, serial = (self.rules.seeds(f"scaling-{cell}") for cell in (f"{workers}-{link}", "serial"))
-        return launches, _speedup(launches, serial) if launches and serial else None
+        cell = f"scaling-{workers}-{link}"
+        return self.rules.seeds(cell), self.rules.paired(cell, "scaling-serial", rate)
 
 
 def _document(documents: Documents) -> dict[int, float]:
@@ -53,7 +50,7 @@ def scaling_table(experiment: Experiment, documents: Documents, records: RecordS
                 why = scaling.rules.why_not([cell]) or not_run("no serial rounds to compare with")
                 rows.append(Row((link["label"], str(workers), *[NOTHING] * 3, *beside, "0", why), measured=False))
                 continue
-            steps = number(sum(map(rate, launches)) / len(launches))
+            steps = number(median(map(rate, launches)))
             figures = (steps, number(speedup.value), interval(speedup), *beside, str(len(launches)))
             rows.append(Row((link["label"], str(workers), *figures, _BESIDE)))
     title = "Speedup over the serial code with half of the workers on another host, steps that wait"
@@ -74,6 +71,8 @@ def scaling_figure(experiment: Experiment, documents: Documents, records: Record
         axes.plot(workers, [claimed[count] for count in workers], "x--", color=BLACK, linewidth=1, label="document D4")
         for label, colour, speedups in lines:
             shown = [(count, speedup) for count, speedup in zip(workers, speedups, strict=True) if speedup is not None]
+            if not shown:
+                continue
             axes.plot([count for count, _ in shown], [s.value for _, s in shown], "o-", color=colour, label=label)
             axes.vlines([count for count, _ in shown], [s.low for _, s in shown], [s.high for _, s in shown], color=colour)
         axes.set_xscale("log", base=2)

@@ -11,6 +11,7 @@ from experiments.study import Study
 from plots.blocks import Block, Heading, Paragraph
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
 from plots.records import Record, RecordSet
+from plots.rules import Rules
 from plots.statistics import Estimate, bootstrap
 from plots.studies import Stated
 from plots.studies.parameter_servers_figures import STEP_SIZES, forms_figure, sizes_figure, synchronous_forms_figure
@@ -18,7 +19,8 @@ from plots.studies.parameter_servers_networks import networks_table
 from plots.studies.parameter_servers_quantities import changes_to, oscillation, ratio_of_medians, slope, transitions_to
 from plots.studies.parameter_servers_tables import coordination_table, servers_table, steps_table, undone_table
 from plots.tabular import Tabular, relative_error, updates_per_second
-from plots.verdicts import Kind, Verdict, all_of, judge_above, judge_below, not_judged, not_run
+from plots.time_to_target import passage_table
+from plots.verdicts import Kind, Verdict, all_of, any_of, judge_above, judge_below, not_judged, not_run
 
 _BESIDE = not_judged("beside it")
 _SEEDS_AT_LEAST = 3
@@ -71,9 +73,11 @@ def judge_faster_per_update(experiment: Experiment, documents: Documents, tabula
             if judge.missing(where, what, [other, average]):
                 continue
             ratio = judge.ratio(other, average, lambda r: changes_to(r, part))
-            judge.add(where, what, ratio, _above(ratio, line))
+            both = judge.parameters.get("single_learner_decides", False)
+            judge.add(where, what, ratio, _above(ratio, line) if both or other == merge else _BESIDE)
             by_transition = judge.ratio(other, average, lambda r: transitions_to(r, part))
-            judge.add(where, f"transitions to 5 %, {name} / averaged", by_transition, _BESIDE)
+            verdict = _above(by_transition, line) if other == merge and not both else _BESIDE
+            judge.add(where, f"transitions to 5 %, {name} / averaged", by_transition, verdict)
     more, serial = judge.parameters["more"], next(iter(judge.parameters["tables"].values()))[0]
     if tabular.runs(more) and tabular.runs(serial):
         ratio = judge.ratio(serial, more, lambda r: changes_to(r, part))
@@ -90,6 +94,8 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, tabular: Ta
         return judge.judged(documents)
     rows = [(merge, average, "merged / averaged"), (*judge.parameters["lake"], "merged / averaged, FrozenLake-v1")]
     rows += [(other, average, f"{other.split('-')[1]} / averaged") for other in judge.parameters["others"]]
+    any_setting = judge.parameters["any_setting"]
+    effects: dict[str, list[Verdict]] = {"oscillation": [], "transitions to 5 %": []}
     for other, base, what in rows:
         if not (tabular.runs(other) and tabular.runs(base)):
             continue
@@ -98,12 +104,14 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, tabular: Ta
         if rate is not None:
             verdict = (tabular.why_not([other, base]) or judge_above(rate, line)) if decides else _BESIDE
             judge.add("updates/s", what, rate, verdict)
-        swing = tabular.unpaired(other, base, oscillation)
-        judge.add("oscillation", what, swing, judge_above(swing, line) if decides else _BESIDE)
-        slower = judge.ratio(other, base, lambda r: transitions_to(r, part))
-        judge.add("transitions to 5 %", what, slower, _above(slower, line) if decides else _BESIDE)
-        error = tabular.unpaired(other, base, relative_error)
-        judge.add("error at the end", what, error, _BESIDE)
+        counts = decides or (any_setting and other in judge.parameters["fair"])
+        swing, slower = tabular.unpaired(other, base, oscillation), judge.ratio(other, base, lambda r: transitions_to(r, part))
+        for (effect, verdicts), estimate in zip(effects.items(), (swing, slower), strict=True):
+            verdict = any_of([_above(estimate, line)]) if any_setting else _above(estimate, line)
+            verdicts += [verdict] if counts else []
+            judge.evidence.append(evidence_of(effect, what, estimate, verdict if counts else _BESIDE))
+        judge.add("error at the end", what, tabular.unpaired(other, base, relative_error), _BESIDE)
+    judge.verdicts += map(any_of if any_setting else all_of, effects.values())
     return judge.judged(documents)
 
 
@@ -139,7 +147,7 @@ def judge_forms(experiment: Experiment, documents: Documents, tabular: Tabular) 
             verdict = Verdict(Kind.CONFIRMED if there else Kind.REFUTED)
         judge.evidence.append(Evidence(where, "seeds that get to 5 %", reached, "–", len(passages), verdict))
         judge.verdicts.append(verdict)
-        judge.add(where, "M updates/s", tabular.estimate(cell, lambda r: updates_per_second(r) / 1e6), _BESIDE)
+        judge.add(where, "M updates/s", tabular.timing(cell, lambda r: updates_per_second(r) / 1e6), _BESIDE)
     return judge.judged(documents)
 
 
@@ -159,6 +167,8 @@ def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     tabular = Tabular(records, study.name)
     forms, synchronous, sizes = forms_figure(tabular), synchronous_forms_figure(tabular), sizes_figure(tabular)
+    names = [cell.name.partition(".")[2] for cell in study.cells if cell.group == "networks"]
+    networks = [{"cell": name, "label": ", ".join(name.split("-")[1:])} for name in names]
     coordination = study.experiment("parameter_servers.coordination")
     return [
         Paragraph(
@@ -200,4 +210,5 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
             "serve have no core of their own here: a worker waits while it is served."
         ),
         networks_table(tabular),
+        passage_table("D2.networks_target", "Time until 475 is held", Rules(records, study.name), networks, 475.0),
     ]

@@ -46,13 +46,13 @@ def place(record: Record) -> str:
 
 def _row(tabular: Tabular, cell: str) -> Row:
     runs = list(tabular.runs(cell).values())
-    rate = tabular.estimate(cell, steps_per_second)
+    rate = tabular.timing(cell, steps_per_second)
     return Row((
         runs[0]["configuration"]["server_takes"],
         place(runs[0]),
         number(rate.value),
         interval(rate),
-        percent(tabular.estimate(cell, share_at_server).value),
+        percent(tabular.timing(cell, share_at_server).value),
         number(tabular.estimate(cell, bytes_per_segment).value),
         number(tabular.estimate(cell, mean_lag).value, 2),
         number(tabular.estimate(cell, final_return).value),

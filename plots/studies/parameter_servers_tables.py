@@ -60,7 +60,7 @@ def servers_table(tabular: Tabular, group: str, identity: str, title: str) -> Ta
     for cell in tabular.cells(group):
         runs = list(tabular.runs(cell).values())
         busy = runs[0]["oversubscribed"]
-        rate = NOTHING if busy else number(tabular.estimate(cell, updates_per_second).value / 1e6)
+        rate = NOTHING if busy else number(tabular.timing(cell, updates_per_second).value / 1e6)
         moved = tabular.estimate(cell, lambda r: r["counts"]["server_bytes"] / r["counts"]["updates"])
         lag = bootstrap([tabular.values(cell, lambda r: r["lag"]["mean"])], median)
         lag_text = number(lag.value, 2) if "merged" in label(runs[0]) else NOTHING

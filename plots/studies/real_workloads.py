@@ -13,6 +13,7 @@ from experiments.study import Study
 from plots.blocks import Block, Heading, Paragraph, Row, Table
 from plots.evidence import Judged
 from plots.formats import NOTHING, interval, number, percent, size, whole
+from plots.learning import held_from
 from plots.records import RecordSet
 from plots.rules import Rules, final_return, steps_per_second
 from plots.statistics import Estimate, bootstrap, median
@@ -69,21 +70,22 @@ def _prediction(rules: Rules, twin: str, cell: str, serial: str) -> list[str]:
 
 def _convergence(target: float, in_a_row: int, rules: Rules, cell: str) -> list[str]:
     steps, seconds = (
-        rules.values(cell, partial(quantity.held_from, target, in_a_row, axis)) for axis in ("steps", "seconds")
+        rules.values(cell, partial(held_from, threshold=target, in_a_row=in_a_row, axis=axis))
+        for axis in ("steps", "seconds")
     )
     return [
         whole(rules.estimate(cell, steps_per_second).value),
         f"{sum(map(math.isfinite, steps))}/{len(steps)}",
         *_with_interval(bootstrap([steps], median, positive=True)),
         *_with_interval(bootstrap([seconds], median, positive=True)),
-        whole(rules.estimate(cell, final_return).value),
+        whole(rules.mean(cell, final_return).value),
     ]
 
 
 def _returns(rules: Rules, cell: str) -> list[str]:
     return [
-        *_with_interval(rules.estimate(cell, quantity.last_training_return)),
-        *_with_interval(rules.estimate(cell, final_return)),
+        *_with_interval(rules.mean(cell, quantity.last_training_return)),
+        *_with_interval(rules.mean(cell, final_return)),
         number(float(np.min(rules.values(cell, final_return)))),
     ]
 
@@ -120,7 +122,6 @@ def _speed_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
         ),
         Heading(3, "Does a synthetic step cost predict the simulator?"),
         stated(study.experiment("real.prediction")),
-        Paragraph("**Amendment.** " + study.experiment("real.prediction").parameters["amendment"]),
         _table(
             rules,
             "prediction",
@@ -150,7 +151,7 @@ def _learning_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
             f"PPO on InvertedPendulum-v5: steps and seconds until a return of {target:g} is held",
             "parallel mode|steps/s|seeds that hold it|steps|95 % interval|seconds|95 % interval|final return",
             [([label], [cell]) for cell, label in modes.items()],
-            partial(_convergence, target, convergence.parameters["in_a_row"]),
+            partial(_convergence, target, rules.method.in_a_row),
         ),
         *([figure] if figure else []),
         Heading(3, "Returns beside published ones"),

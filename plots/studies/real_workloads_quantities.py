@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 
 from plots.records import Record
-from plots.rules import evaluated
 
 LAST_EPISODES = 100
 _MICROSECONDS = {"us": 1.0, "ms": 1e3, "s": 1e6}
@@ -33,15 +32,6 @@ def step_cost_microseconds(record: Record) -> float:
 def predicted_speedup(record: Record) -> float:
     """Of a record of experiments/stand_in.py."""
     return float(record["steps_per_second"] / record["serial_steps_per_second"])
-
-
-def held_from(target: float, in_a_row: int, axis: str, record: Record) -> float:
-    """Steps or seconds at the first of `in_a_row` evaluations at or above the target; infinity if there are none."""
-    points = evaluated(record)
-    for first in range(len(points) - in_a_row + 1):
-        if all(point["evaluation_return"] >= target for point in points[first : first + in_a_row]):
-            return float(points[first][axis])
-    return math.inf
 
 
 def last_training_return(record: Record) -> float:

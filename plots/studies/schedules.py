@@ -13,25 +13,26 @@ from experiments.study import Study
 from plots.blocks import Block, Figure, Heading, Paragraph, Row, Table
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.formats import NOTHING, censored, censored_interval, interval, milliseconds, number
-from plots.learning import steps_to
 from plots.records import Record, RecordSet
 from plots.rules import Rules, steps_per_second, steps_taken
-from plots.statistics import Estimate, bootstrap, mean, paired_ratio
+from plots.statistics import Estimate, bootstrap, mean
 from plots.studies import Stated
 from plots.studies.schedules_figures import phase_seconds, phases_figure, stragglers_figure
-from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, judge_above, judge_below, not_judged, not_run
+from plots.time_to_target import passage_table
+from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, judge_above, judge_below, not_judged, not_run
 
 _BESIDE = not_judged("beside it")
 
 
-def longer_phase(record: Record) -> float:
-    return max(phase_seconds(record, "collect"), phase_seconds(record, "learn"))
+def longer_phase(record: Record, with_last_round: bool = False) -> float:
+    return max(phase_seconds(record, phase, with_last_round) for phase in ("collect", "learn"))
 
 
 class Pair:
     """The same cell in lock-step and pipelined, launches side by side."""
 
-    def __init__(self, rules: Rules, cells: str):
+    def __init__(self, rules: Rules, cells: str, with_last_round: bool = False):
+        self._method, self._last = rules.method, with_last_round
         self.names = [f"{cells}-lock-step", f"{cells}-pipelined"]
         self.why = rules.why_not(self.names)
         self.oversubscribed = any(rules.oversubscribed(name) for name in self.names)
@@ -41,15 +42,16 @@ class Pair:
         self.pipelined = [pipelined[i] for i in both]
 
     def over_longer_phase(self) -> Estimate:
-        return paired_ratio([phase_seconds(r, "total") for r in self.pipelined], [longer_phase(r) for r in self.lock_step])
+        rounds = [phase_seconds(r, "total", self._last) for r in self.pipelined]
+        return self._method.ratio(rounds, [longer_phase(r, self._last) for r in self.lock_step])
 
     def over_lock_step(self) -> Estimate:
-        return paired_ratio(*([phase_seconds(r, "total") for r in side] for side in (self.lock_step, self.pipelined)))
+        return self._method.ratio(*([phase_seconds(r, "total") for r in side] for side in (self.lock_step, self.pipelined)))
 
     def allowed(self) -> float:
         """What lock-step's round is over its longer phase: the speedup of a pipeline that costs nothing."""
         whole, longer = (
-            np.mean([of(r) for r in self.lock_step]) for of in (lambda r: phase_seconds(r, "total"), longer_phase)
+            np.median([of(r) for r in self.lock_step]) for of in (lambda r: phase_seconds(r, "total"), longer_phase)
         )
         return float(whole / longer)
 
@@ -68,13 +70,13 @@ def _table(identity: str, title: str, columns: tuple[str, ...], rows: list[Row])
 def pipeline_table(experiment: Experiment, rules: Rules) -> Table:
     rows = []
     for row in experiment.parameters["rows"]:
-        pair = Pair(rules, row["cells"])
+        pair = Pair(rules, row["cells"], experiment.parameters.get("with_last_round", False))
         verdict = pair.verdict(experiment.parameters["line"])
         if pair.why or not pair.lock_step:
             rows.append(Row((row["label"], *[NOTHING] * 8, verdict), measured=False))
             continue
-        phases = [np.mean([phase_seconds(r, phase) for r in pair.lock_step]) for phase in ("collect", "learn")]
-        own = [np.mean([phase_seconds(r, phase) for r in pair.pipelined]) for phase in ("total", "overlap")]
+        phases = [np.median([phase_seconds(r, phase) for r in pair.lock_step]) for phase in ("collect", "learn")]
+        own = [np.median([phase_seconds(r, phase) for r in pair.pipelined]) for phase in ("total", "overlap")]
         ratio, saved = pair.over_longer_phase(), pair.over_lock_step()
         shown = (number(ratio.value), interval(ratio), number(saved.value), number(pair.allowed()))
         rows.append(Row((row["label"], *map(milliseconds, (*phases, *own)), *shown, verdict)))
@@ -82,28 +84,6 @@ def pipeline_table(experiment: Experiment, rules: Rules) -> Table:
     columns = ("workers", *times, "over longer phase", "95 % interval", "speedup", "phases allow", "verdict")
     title = "A round in lock-step and pipelined, milliseconds; the speedup, and what lock-step's phases allow"
     return _table("D0.pipeline", title, columns, rows)
-
-
-def _passage_row(rules: Rules, label: str, cell: str, threshold: float) -> Row:
-    if why := rules.why_not([cell]):
-        return Row((label, *[NOTHING] * 6, str(why)), measured=False)
-    passage, speed = rules.passage(cell, threshold), rules.estimate(cell, steps_per_second)
-    figures = (
-        f"{passage.reached}/{passage.n}",
-        censored(passage.steps.value, passage.steps_budget),
-        censored_interval(passage.steps, passage.steps_budget),
-        censored(passage.seconds.value, passage.seconds_budget),
-        censored_interval(passage.seconds, passage.seconds_budget),
-        f"{passage.held}/{passage.n}",
-        number(speed.value),
-    )
-    return Row((label, *figures))
-
-
-def passage_table(identity: str, title: str, rules: Rules, entries: list[dict[str, str]], threshold: float) -> Table:
-    passage = ("reached", "steps", "95 % interval", "seconds", "95 % interval", "at the end")
-    columns = ("schedule", *passage, "steps/s")
-    return _table(identity, title, columns, [_passage_row(rules, e["label"], e["cell"], threshold) for e in entries])
 
 
 def burdens_of(schedule: dict[str, Any], burdens: list[dict[str, str]]) -> list[dict[str, str]]:
@@ -139,11 +119,14 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         stated(pipeline),
         pipeline_table(pipeline, rules),
         *[figure for figure in figures[:1] if figure is not None],
+        Heading(3, "D4.f1: what PPO learns in each schedule"),
+        stated(study.experiment("D4.f1")),
         Paragraph(
-            "In a pipeline the workers act with parameters that are one round old; its bits are those of lock-step with that "
-            "lag. Until an evaluation on Pendulum-v1 first reaches the threshold, steps that block for 100 us:"
+            "A pipeline acts with parameters that are one round old. An asynchronous learner also takes each worker's segment "
+            "as a batch, which is a quarter of the round here. The rows separate the two effects: a synchronous run with the "
+            "small batch, and an asynchronous one with the large batch. Preset `stable` adds normalisation."
         ),
-        passage_table("D0.pipeline_learning", "PPO with and without one round's lag, medians over seeds", rules,
+        passage_table("D0.pipeline_learning", "PPO on Pendulum-v1 until -200 is held, medians over seeds", rules,
                       pipeline.parameters["learning"], pipeline.parameters["threshold_return"]),
         Heading(3, "D2.c4, D3.c6, D4.f3: stragglers"),
         stated(held_back),
@@ -159,7 +142,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         ),
         stragglers_table(slowest, rules),
         *[figure for figure in figures[1:] if figure is not None],
-        passage_table("D3.stragglers_learning", "Until 475 on CartPole-v1, medians over seeds", rules,
+        passage_table("D3.stragglers_learning", "Until 475 is held on CartPole-v1, medians over seeds", rules,
                       slowest.parameters["learning"], slowest.parameters["threshold_return"]),
     ]  # fmt: skip
 
@@ -167,7 +150,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
 def judge_pipeline(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     evidence, verdicts, what = [], [], "pipelined round over the longer phase"
     for row in experiment.parameters["rows"]:
-        pair = Pair(rules, row["cells"])
+        pair = Pair(rules, row["cells"], experiment.parameters.get("with_last_round", False))
         verdict = pair.verdict(experiment.parameters["line"])
         verdicts.append(verdict)
         if pair.why or not pair.lock_step:
@@ -203,13 +186,13 @@ def judge_held_back(experiment: Experiment, documents: Documents, rules: Rules) 
     return conclude(experiment, documents, all_of([held_back, newest]), evidence)
 
 
-def _convergence(rules: Rules, cells: dict[str, str], threshold: float) -> Estimate:
+def _convergence(rules: Rules, cells: dict[str, str], threshold: float, comparisons: int) -> Estimate:
     """Mean steps to the threshold, asynchronous over synchronous; the whole run where a seed does not get there."""
     groups = [
-        [min(steps_to(run, threshold), steps_taken(run)) for run in rules.seeds(cells[form])]
+        [min(rules.steps_to(run, threshold), steps_taken(run)) for run in rules.seeds(cells[form])]
         for form in ("asynchronous", "synchronous")
     ]
-    return bootstrap(groups, lambda ours, theirs: mean(ours) / mean(theirs), positive=True)
+    return bootstrap(groups, lambda ours, theirs: mean(ours) / mean(theirs), 0.025 / comparisons, positive=True)
 
 
 def judge_slowest(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
@@ -231,26 +214,23 @@ def judge_slowest(experiment: Experiment, documents: Documents, rules: Rules) ->
             judged = judge_above(ratio, parameters["kept_line"])
         verdicts.append(judged)
         evidence.append(evidence_of(form, name, ratio, judged))
-    cells, what = parameters["convergence"], "steps to 475, asynchronous over synchronous"
-    if why := rules.why_not(list(cells.values())):
-        verdicts.append(why)
-        evidence.append(no_evidence("convergence", what, why))
-    else:
-        cost = _convergence(rules, cells, parameters["threshold_return"])
-        verdicts.append(judge_above(cost, parameters["cost_line"]))
-        evidence.append(evidence_of("convergence", what, cost, verdicts[-1]))
-    for entry in parameters["learning"]:
-        if not rules.why_not([entry["cell"]]):
-            passage = rules.passage(entry["cell"], parameters["threshold_return"])
-            reached = f"{passage.reached}/{passage.n}"
-            evidence.append(Evidence(entry["label"], "seeds that reach 475", reached, NOTHING, passage.n, _BESIDE))
+    settings, what, effects = parameters["convergence"], "steps to 475, asynchronous over synchronous", []
+    for cells in settings:
+        why = rules.why_not([cells["synchronous"], cells["asynchronous"]])
+        cost = None if why else _convergence(rules, cells, parameters["threshold_return"], len(settings))
+        effect = why or judge_above(cost, parameters["cost_line"])
+        if parameters["either_direction"] and effect.kind in (Kind.CONFIRMED, Kind.REFUTED):
+            effect = Verdict(Kind.CONFIRMED, "more steps" if effect.kind is Kind.CONFIRMED else "fewer steps")
+        effects.append(effect)
+        evidence.append(evidence_of(cells["label"], what, cost, effect))
+    verdicts.append((any_of if parameters["either_direction"] else all_of)(effects))
     return conclude(experiment, documents, all_of(verdicts), evidence)
 
 
 def judge_asynchronous(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     parameters, evidence = experiment.parameters, []
     cells = {form: parameters[form] for form in ("synchronous", "asynchronous")}
-    measured = not_judged("future work, nothing was claimed")
+    measured = not_judged("measured; no claim")
     verdict = rules.why_not(list(cells.values())) or measured
     what = "PPO, free-running over lock-step"
     ratio = rules.paired(cells["asynchronous"], cells["synchronous"], steps_per_second)
@@ -260,7 +240,7 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, rules: Rule
     for form, cell in cells.items():
         passage, lags = rules.passage(cell, parameters["threshold_return"]), rules.staleness(cell)
         reached = f"{passage.reached}/{passage.n}"
-        evidence.append(Evidence(form, "seeds that reach -200", reached, NOTHING, passage.n, measured))
+        evidence.append(Evidence(form, "seeds that hold -200", reached, NOTHING, passage.n, measured))
         steps = censored(passage.steps.value, passage.steps_budget)
         spread = censored_interval(passage.steps, passage.steps_budget)
         evidence.append(Evidence(form, "steps to -200", steps, spread, passage.n, measured))
@@ -271,7 +251,7 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, rules: Rule
 def judge_balancing(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     evidence, what = [], "steps/s over fixed ranges, one of 4 workers 8 times slower"
     fixed = experiment.parameters["fixed"]
-    measured = not_judged("future work, nothing was claimed")
+    measured = not_judged("measured; no claim")
     verdict = rules.why_not([fixed]) or measured
     for entry in experiment.parameters["adaptive"]:
         ratio = rules.paired(entry["cell"], fixed, steps_per_second)

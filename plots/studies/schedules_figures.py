@@ -16,10 +16,10 @@ from plots.rules import Rules, steps_per_second
 _COLOURS = (VERMILION, GREEN, SKY, ORANGE, BLUE)
 
 
-def phase_seconds(record: Record, phase: str) -> float:
+def phase_seconds(record: Record, phase: str, with_last_round: bool = False) -> float:
     """Mean over the counted rounds but the last, beside which a pipeline collects none."""
     rounds = record["seconds"]["rounds"]
-    return float(np.mean([one[phase] for one in rounds[:-1] or rounds]))
+    return float(np.mean([one[phase] for one in (rounds if with_last_round else rounds[:-1]) or rounds]))
 
 
 def _mean_milliseconds(rules: Rules, cell: str, phase: str) -> float:

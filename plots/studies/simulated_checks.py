@@ -10,9 +10,10 @@ from plots.blocks import Row, Table
 from plots.exchanges import crowded, measured_seconds
 from plots.formats import NOTHING, interval, milliseconds
 from plots.hosts import communication_seconds, crossing_of
+from plots.method import median_interval
 from plots.records import Record, RecordSet
 from plots.simulation import exchange_seconds, form_points, round_seconds, work_of
-from plots.statistics import Estimate, bootstrap, mean
+from plots.statistics import Estimate
 from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, judge_within
 
 _STEPS = 2048
@@ -69,7 +70,7 @@ def _machine_checks(experiment: Experiment, records: RecordSet) -> Iterator[Chec
                 predicted = round_seconds(form, work, workers, seconds, int(experiment.parameters["updates"]))
                 what = "split gradients" if suffix else "central learner"
                 measured = [_STEPS / run["steps_per_second"] for run in records.runs[cell].values()]
-                rounds = bootstrap([measured], mean, positive=True)
+                rounds = median_interval(measured)
                 yield Check(f"one machine, whole round, {what}, {names[regime]}, W = {workers}", rounds, predicted)
 
 
@@ -91,7 +92,7 @@ def _central_checks(experiment: Experiment, records: RecordSet) -> Iterator[Chec
         for workers, predicted in exchange_seconds(simulated).items() if simulated is not None else ():
             runs = records.runs.get(f"hosts.scaling-{workers}-{link['name']}", {}).values()
             if runs:
-                measured = bootstrap([[communication_seconds(run) for run in runs]], mean, positive=True)
+                measured = median_interval([communication_seconds(run) for run in runs])
                 yield Check(f"{link['label']}, a round's crossing, wait, W = {workers}", measured, predicted)
 
 
@@ -103,7 +104,7 @@ def _exchange_checks(experiment: Experiment, records: RecordSet) -> Iterator[Che
         if simulated is None or not runs:
             continue
         for (form, workers), point in form_points(simulated).items():
-            measured = bootstrap([measured_seconds(runs, form, workers)], mean, positive=True)
+            measured = median_interval(measured_seconds(runs, form, workers))
             setting = f"{place['label']}, {labels[form]}, W = {workers}"
             in_turn, busy = point.get("in_turn_seconds"), crowded(runs, form, workers, records.usable_cores)
             yield Check(setting, measured, point["seconds"], in_turn, busy)

@@ -12,8 +12,8 @@ from experiments.definitions import REGIME_NAMES, Experiment
 from experiments.documents import Documents
 from experiments.study import Study
 from plots.blocks import Block, Figure, Heading, Paragraph, Row, Table
-from plots.evidence import Judged, conclude, evidence_of
 from plots.drawing import BLUE, GREY, VERMILION, style, svg_bytes
+from plots.evidence import Judged, conclude, evidence_of
 from plots.formats import NOTHING, interval, number, whole
 from plots.records import Record, RecordSet
 from plots.rules import Rules
@@ -88,7 +88,7 @@ def _evaluation_row(experiment: Experiment, rules: Rules, cell: str, columns: in
 def search_table(experiment: Experiment, rules: Rules) -> Table:
     p = experiment.parameters
     columns = ("tasks", "of them", "at once", "seconds", "speedup", "steps", "saved")
-    columns += ("reached 475", "steps to it", "seconds to it", "n")
+    columns += ("touched 475", "steps to it", "seconds to it", "n")
     rows = []
     for cell, label in ((p["one"], "random search"), (p["two"], "random search"), (p["halving"], "successive halving")):
         if why := rules.why_not([cell]):
@@ -131,7 +131,7 @@ def _label(experiment: Experiment, cell: str) -> str:
 
 
 def ways_table(experiment: Experiment, rules: Rules) -> Table:
-    columns = ("regime", "way", "seconds", "steps/s", "to serial", "models at 475", "seconds to all four", "n")
+    columns = ("regime", "way", "seconds", "steps/s", "to serial", "models that touch 475", "seconds to all four", "n")
     rows = []
     for regime in _REGIMES:
         baseline = _cells(experiment, regime)[0]
@@ -192,7 +192,7 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             name,
             svg_bytes(drawing),
             "Steps a second of a set of four models, process starts included, by the way in which the same two cores are shared out: "
-            "mean over launches (diamond) with its 95 % interval, and each launch (dots). Grey is serial, blue one kind of "
+            "median over launches (diamond) with its 95 % interval, and each launch (dots). Grey is serial, blue one kind of "
             "parallelism, red a hybrid.",
             "Throughput of training four models, by way of sharing out the cores, where steps wait and where they burn time.",
         )
@@ -228,18 +228,18 @@ def judge_tasks(experiment: Experiment, documents: Documents, rules: Rules) -> J
     p = experiment.parameters
     verdicts, evidence = [], []
     pairs = ((p["one"], p["two"], "8 trials"), (p["evaluate_one"], p["evaluate_two"], "evaluating 4 policies"))
-    for one, two, what in pairs:
+    for one, two, what in pairs[: 1 if p.get("search_only") else None]:
         speedup = _ratio(rules, one, two, seconds_total)
         verdicts.append(_above(rules, [one, two], speedup, p["line"]))
-        evidence.append(evidence_of("as is", f"seconds of {what}, one after another / two at once", speedup, verdicts[-1]))
+        evidence.append(evidence_of("native cost", f"seconds of {what}, one after another / two at once", speedup, verdicts[-1]))
     beside = not_judged("beside it")
     sooner = _ratio(rules, p["one"], p["two"], seconds_to_target)
     if sooner is not None and math.isfinite(sooner.value):
-        evidence.append(evidence_of("as is", "seconds until a trial has reached 475, one after another / two at once", sooner, beside))
+        evidence.append(evidence_of("native cost", "seconds until a trial has reached 475, one after another / two at once", sooner, beside))
     for what, quantity in (("steps", steps_taken), ("seconds", seconds_total)):
         ratio = _ratio(rules, p["halving"], p["two"], quantity)
-        evidence.append(evidence_of("as is", f"{what} of successive halving of 18 trials / random search of 8", ratio, beside))
-    return conclude(experiment, documents, all_of(verdicts), evidence, "as is")
+        evidence.append(evidence_of("native cost", f"{what} of successive halving of 18 trials / random search of 8", ratio, beside))
+    return conclude(experiment, documents, all_of(verdicts), evidence, "native cost")
 
 
 def _best(rules: Rules, cells: list[str]) -> str:

@@ -13,13 +13,12 @@ from experiments.study import Study
 from plots.blocks import Block, Heading, Paragraph, Row, Table
 from plots.evidence import Evidence, Judged, conclude, evidence_of
 from plots.formats import NOTHING, censored, censored_interval, interval, number, percent
-from plots.learning import steps_to
 from plots.records import Record, RecordSet
 from plots.rules import Rules, steps_per_second
 from plots.statistics import Estimate
 from plots.studies import Stated
 from plots.studies.three_ways_figures import spread_figure, ways_figure
-from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, judge_above, not_judged, not_run
+from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, judge_above, not_judged, not_run
 
 _BESIDE = not_judged("beside it")
 _SEEDS_AT_LEAST = 3
@@ -53,10 +52,10 @@ def judge_ways(experiment: Experiment, documents: Documents, rules: Rules) -> Ju
         if ratio is not None and rules.oversubscribed(way["cell"]):
             verdict = OVERSUBSCRIBED
         evidence.append(evidence_of(way["label"], "steps/s over the serial code's", ratio, verdict))
-        values = rules.values(way["cell"], lambda record: steps_to(record, p["threshold_return"]))
+        values = rules.values(way["cell"], lambda record: rules.steps_to(record, p["threshold_return"]))
         reached = f"{sum(map(math.isfinite, values))}/{len(values)}"
         passed = judge_passages(values) if values else verdict
-        evidence.append(Evidence(way["label"], "seeds that get to 475", reached, NOTHING, len(values), passed))
+        evidence.append(Evidence(way["label"], "seeds that hold 475", reached, NOTHING, len(values), passed))
     return conclude(experiment, documents, all_of(e.verdict for e in evidence), evidence)
 
 
@@ -65,8 +64,9 @@ def _fastest(rules: Rules, cells: list[str]) -> str:
 
 
 def judge_spread(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
-    p, evidence, verdicts = experiment.parameters, [], []
+    p, evidence, readings = experiment.parameters, [], {}
     for setting in p["settings"]:
+        verdicts = readings.setdefault(setting["reading"], [])
         winner, others = setting["winner"], setting["others"]
         if why := rules.why_not([winner, *others]):
             verdicts.append(why)
@@ -80,7 +80,9 @@ def judge_spread(experiment: Experiment, documents: Documents, rules: Rules) -> 
             evidence.append(evidence_of(setting["label"], what, ratio, verdict if decides else _BESIDE))
             if decides:
                 verdicts.append(verdict)
-    return conclude(experiment, documents, all_of(verdicts), evidence)
+    outcomes = [all_of(verdicts) for verdicts in readings.values()]
+    verdict = outcomes[0] if len(set(outcomes)) == 1 else any_of(outcomes)
+    return conclude(experiment, documents, verdict, evidence)
 
 
 def _table(identity: str, title: str, columns: tuple[str, ...], rows: list[Row]) -> Table:
@@ -90,7 +92,7 @@ def _table(identity: str, title: str, columns: tuple[str, ...], rows: list[Row])
 def ways_table(experiment: Experiment, rules: Rules) -> Table:
     p, rows = experiment.parameters, []
     speeds = ("steps/s", "over serial", "95 % interval")
-    passages = ("reached 475", "steps to it", "95 % interval", "seconds to it", "at the end")
+    passages = ("held 475", "steps to it", "95 % interval", "seconds to it", "end solved", "final return")
     columns = ("way", *speeds, *passages, "n")
     serial: dict[str, Any] = {"cell": p["serial"], "label": "serial code"}
     for way in (serial, *p["ways"]):
@@ -100,7 +102,7 @@ def ways_table(experiment: Experiment, rules: Rules) -> Table:
             continue
         speed = rules.estimate(cell, steps_per_second)
         if cell == p["serial"]:
-            rows.append(Row((way["label"], number(speed.value), *[NOTHING] * 7, str(speed.n))))
+            rows.append(Row((way["label"], number(speed.value), *[NOTHING] * 8, str(speed.n))))
             continue
         ratio, passage = rules.paired(cell, p["serial"], steps_per_second), rules.passage(cell, p["threshold_return"])
         over = (NOTHING, NOTHING) if ratio is None else (number(ratio.value), interval(ratio))
@@ -110,6 +112,7 @@ def ways_table(experiment: Experiment, rules: Rules) -> Table:
             censored_interval(passage.steps, passage.steps_budget),
             censored(passage.seconds.value, passage.seconds_budget),
             f"{passage.held}/{passage.n}",
+            number(rules.final(cell).value),
         )
         rows.append(Row((way["label"], number(speed.value), *over, *passed, str(passage.n))))
     return _table("D3.ways", "V-trace on CartPole-v1 in three ways, 2 workers whose steps block for 25 us", columns, rows)
@@ -144,9 +147,8 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         stated(spread),
         spread_table(spread, rules),
         Paragraph(
-            "Workers of distributed sampling want no core while their steps block, those of a parameter server want one each to "
-            "learn. Learners of a server have as many steps to learn from as a worker makes, and update as often as those fill "
-            "their minibatches."
+            "Rollout workers need no core while their steps block; workers that compute gradients need one each. Own networks "
+            "change what is learned: the studies of gossip and of less communication have their time to target."
         ),
         *([shared] if shared else []),
     ]

@@ -11,7 +11,7 @@ from experiments.definitions import Experiment
 from plots.blocks import Figure
 from plots.drawing import BLUE, GREY, ORANGE, SKY, VERMILION, style, svg_bytes
 from plots.records import Record
-from plots.rules import Rules, evaluated, seconds_to
+from plots.rules import Rules, evaluated
 
 
 def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
@@ -29,7 +29,7 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             for run in rules.seeds(way["cell"]):
                 seconds, returns = zip(*((p["seconds"], p["evaluation_return"]) for p in evaluated(run)), strict=True)
                 axes.plot(seconds, returns, color=BLUE, linewidth=1, alpha=0.6)
-                if math.isfinite(first := seconds_to(run, threshold)):
+                if math.isfinite(first := rules.seconds_to(run, threshold)):
                     axes.plot(first, returns[seconds.index(first)], "o", color=VERMILION)
             axes.axhline(threshold, color=GREY, linewidth=1, linestyle=(0, (4, 3)))
             axes.set_title(way["label"], fontsize=9.5)
@@ -40,7 +40,7 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         return Figure(
             name,
             svg_bytes(drawing),
-            "V-trace in the three ways, the same number of steps: a line for each seed, a dot where it first gets to "
+            "V-trace in the three ways, the same number of steps: a line for each seed, a dot where it first holds "
             f"{threshold:.0f} (dashed). A shorter line is a faster way.",
             "Return of evaluations over training seconds, a panel for each of three ways to parallelise.",
         )

@@ -49,7 +49,7 @@ def records_of(speeds: dict[str, float], moving: float = 0.0, launches: int = 5)
 def test_processes_are_held_against_ranks_at_the_documents_number_of_workers() -> None:
     speeds = {"wait.processes-4": 1050.0, "wait.mpi-4": 1000.0, "wait.processes-2": 500.0, "wait.mpi-2": 1000.0}
     judged = judge_c1(EXPERIMENTS["D4.c1"], DOCUMENTS, records_of(speeds))
-    assert (judged.verdict.kind.value, judged.decided_by) == ("confirmed", "wait")
+    assert (judged.verdict.kind.value, judged.decided_by) == ("confirmed", "blocking")
     assert [evidence.verdict.kind.value for evidence in judged.evidence] == ["confirmed", "refuted"]
     judged = judge_c1(EXPERIMENTS["D4.c1"], DOCUMENTS, records_of({**speeds, "wait.processes-4": 1010.0}))
     assert judged.verdict.kind.value == "refuted"
@@ -68,12 +68,12 @@ def test_shares_of_a_round_are_held_against_the_documents_own() -> None:
     for runs in records.runs.values():
         runs.update({n: launch(1000.0, weights=0.084, trajectories=0.192) for n in runs})
     table = judged_table(EXPERIMENTS["D4.communication"], DOCUMENTS, records)
-    assert {row.cells[-1] for row in table.rows if row.cells[0] == "busy"} == {OVERSUBSCRIBED}
-    shown = {row.cells[1]: (*row.cells[4:6], str(row.cells[-1])) for row in table.rows if row.cells[0] == "wait"}
+    assert {row.cells[-1] for row in table.rows if row.cells[0] == "CPU-bound"} == {OVERSUBSCRIBED}
+    shown = {row.cells[1]: (*row.cells[4:6], row.cells[-1].kind.value) for row in table.rows if row.cells[0] == "blocking"}
     assert shown == {
-        "policy weight synchronisation": ("84.0", "4.2 %", "confirmed"),
-        "trajectory transfer": ("192", "9.6 %", "confirmed"),
-        "together": ("276", "14 %", "confirmed"),
+        "policy weight synchronisation": ("84.0", "4.2 %", "not comparable"),
+        "trajectory transfer": ("192", "9.6 %", "not comparable"),
+        "together": ("276", "14 %", "not comparable"),
     }
     (row,) = detail_table(EXPERIMENTS["D4.communication"], records, "wait").rows
     assert row.cells[:6] == ("MPI", "4", "84.0", "192", "0", "14 %")
@@ -99,7 +99,7 @@ def test_ranks_have_to_win_with_many_workers_and_to_lose_with_few(many: float, f
     assert judge_c7(EXPERIMENTS["D4.c7"], DOCUMENTS, records_of(speeds)).verdict.kind.value == verdict
 
 
-@pytest.mark.parametrize(("speedup", "verdict"), [(2.9, "confirmed"), (3.5, "refuted")])
+@pytest.mark.parametrize(("speedup", "verdict"), [(2.9, "matched"), (3.5, "exceeded"), (2.0, "not reached")])
 def test_a_speedup_is_held_against_the_documents(speedup: float, verdict: str) -> None:
     records = records_of({"wait.serial": 245.0, "wait.mpi-4": 245.0 * speedup})
     rows = speed_rows(EXPERIMENTS["D4.speed"], DOCUMENTS, records, "wait")
@@ -111,7 +111,7 @@ def test_seconds_that_were_measured_directly_stand_over_composed_ones() -> None:
     records = RecordSet({"machine": synthetic.MACHINE, "cells": {}}, {"step_cost_seconds": 0.00403}, runs, {}, None)
     table = direct_table(records)
     assert table is not None and table.rows[0].cells == ("mpi-4", "2,000", "2.00 s", "2.50 s", "1.25", "1")
-    assert regime_title(records, "wait") == "wait, a step blocks for 4.03 ms"
+    assert regime_title(records, "wait") == "blocking steps of 4.03 ms"
 
 
 def test_shares_and_phases_are_those_of_a_mean_round() -> None:

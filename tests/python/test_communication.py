@@ -84,11 +84,13 @@ def kinds(moving: dict[str, float], oversubscribed: str = "", exchanges: dict[st
 
 
 def test_both_halves_of_a_claim_decide_it() -> None:
-    less = {"plain": 0.4, "every-8": 0.01, "fp16": 0.2, "ranks-central": 0.01, "ranks-free": 0.001}
-    assert kinds(less) == {"D4.c5": Kind.CONFIRMED, "D3.c7": Kind.CONFIRMED}
-    assert kinds({**less, "fp16": 0.6}) == {"D4.c5": Kind.CONFIRMED, "D3.c7": Kind.REFUTED}
-    assert kinds({**less, "ranks-free": 0.1}) == {"D4.c5": Kind.REFUTED, "D3.c7": Kind.REFUTED}
-    assert kinds(less, oversubscribed="ranks-free") == {"D4.c5": Kind.NOT_JUDGED, "D3.c7": Kind.NOT_JUDGED}
+    less = {"plain": 0.4, "every-1": 0.08, "every-8": 0.01, "fp16": 0.6, "ranks-central": 0.01, "ranks-free": 0.001}
+    link = {"direct": 9e-3, "fp16": 5e-3}
+    assert kinds(less, "", link) == {"D4.c5": Kind.CONFIRMED, "D3.c7": Kind.CONFIRMED}
+    assert kinds({**less, "every-8": 0.1}, "", link) == {"D4.c5": Kind.REFUTED, "D3.c7": Kind.CONFIRMED}
+    assert kinds(less) == {"D4.c5": Kind.CONFIRMED, "D3.c7": Kind.NOT_RUN}  # shared memory refutes no codec
+    assert kinds({**less, "ranks-free": 0.1}, "", link) == {"D4.c5": Kind.REFUTED, "D3.c7": Kind.REFUTED}
+    assert kinds(less, "ranks-free", link) == {"D4.c5": Kind.NOT_JUDGED, "D3.c7": Kind.NOT_JUDGED}
 
 
 def test_codecs_are_judged_between_hosts_where_there_are_some() -> None:

@@ -76,7 +76,7 @@ def test_it_does_not_wait_where_patience_has_run_out(monkeypatch: pytest.MonkeyP
     assert cores.settle(0.0) == APART
 
 
-def execute_one(tmp_path: Path, *seen: Look, cell: str = "as_is.serial", title: str = "speed, as is") -> tuple[Execution, Run]:
+def execute_one(tmp_path: Path, *seen: Look, cell: str = "as_is.serial", title: str = "speed, native cost") -> tuple[Execution, Run]:
     task = small_task(tmp_path / "results", ("as_is.serial", cell), launches=1)
     execution = Execution(describe_build(FAKE_RUNNER), task.records)
     execution.prepare()
@@ -134,7 +134,7 @@ def test_a_long_run_is_noted_and_not_repeated(tmp_path: Path, monkeypatch: pytes
 
 
 def test_a_run_whose_steps_wait_for_long_is_noted_and_not_repeated(tmp_path: Path) -> None:
-    _, cores = run_once(tmp_path, APART, NEAR, cell="wait.mpi-16", title="speed, wait")
+    _, cores = run_once(tmp_path, APART, NEAR, cell="wait.mpi-16", title="speed, blocking steps")
     assert cores["repeats"] == 0 and cores["apart"] is True
 
 

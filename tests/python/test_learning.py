@@ -12,6 +12,7 @@ from experiments.documents import load_documents
 from plots.claims import judge_c3
 from plots.convergence_tables import composed_seconds, judge_row
 from plots.learning import Crossing, Learning, evaluations, steps_to
+from plots.method import Method
 from plots.records import RecordSet
 from plots.statistics import Estimate
 
@@ -31,7 +32,7 @@ def run(returns: list[float | None], final: float = -200.0, episodes: int = 100)
 
 def learning(*records: dict[str, Any]) -> Learning:
     plan = {"cells": {}, "machine": {"usable_cores": 2}}
-    return Learning(RecordSet(plan, {}, {"learning.x": dict(enumerate(records, 1))}, {}, None))
+    return Learning(RecordSet(plan, {}, {"learning.x": dict(enumerate(records, 1))}, {}, None, method=Method(in_a_row=1)))
 
 
 def test_first_evaluation_that_reaches_it_counts() -> None:
@@ -95,14 +96,14 @@ def test_more_environments_have_to_need_fewer_steps_and_to_end_higher(
     cells = {f"learning.d4-n{count}": {"environments": count} for count in (1, 4, 16)}
     single = {seed: run([-900.0, -900.0, -100.0, -100.0], -200.0) for seed in range(1, 6)}
     runs = {"learning.d4-n1": single, "learning.d4-n4": {seed: run(returns, final) for seed in range(1, 6)}}
-    records = RecordSet({"cells": cells}, {}, runs, {}, None)
+    records = RecordSet({"cells": cells}, {}, runs, {}, None, method=Method(in_a_row=1))
     assert judge_c3(load_experiments()["D4.c3"], load_documents(), records).verdict.kind.value == verdict
 
 
 def test_steps_and_returns_are_held_against_the_documents_own() -> None:
     """Which are 24,200 and -119.8."""
     row = {"cell": "learning.x", "document": ["parallel PPO", 4]}
-    for late, final, verdicts in ((11, -119.8, ["confirmed", "confirmed"]), (15, -150.0, ["refuted", "refuted"])):
+    for late, final, verdicts in ((11, -119.8, ["matched", "matched"]), (15, -150.0, ["not reached", "not reached"])):
         seeds = learning(*[run([-900.0] * late + [-199.0], final)] * 5)
         judged = judge_row(load_experiments()["D4.convergence"], load_documents(), seeds, row)
         assert [verdict.kind.value for verdict in judged] == verdicts

@@ -32,7 +32,8 @@ def test_rows_without_verdict_run_once_where_they_take_long() -> None:
     assert launches_of(CELLS["busy.mpi-4"], profile, 2) == 1
     assert launches_of(CELLS["busy.mpi-4"], profile, 4) == profile.cost_launches
     assert launches_of(CELLS["wait.mpi-16"], profile, 2) == profile.cost_launches
-    assert launches_of(CELLS["as_is.mpi-16"], profile, 2) == profile.launches
+    assert launches_of(CELLS["as_is.mpi-16"], profile, 2) == 1
+    assert launches_of(CELLS["as_is.mpi-16"], profile, 16) == profile.launches
     assert launches_of(CELLS["as_is.mpi-16-split"], profile, 2) == 1
     assert launches_of(CELLS["busy.mpi-4-split"], profile, 2) == 0
     assert launches_of(CELLS["busy.mpi-4-split"], profile, 4) == profile.cost_launches

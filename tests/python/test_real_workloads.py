@@ -4,7 +4,8 @@ import math
 
 import pytest
 
-from plots.studies.real_workloads_quantities import held_from, last_training_return, step_cost_microseconds
+from plots.learning import held_from
+from plots.studies.real_workloads_quantities import last_training_return, step_cost_microseconds
 
 
 @pytest.mark.parametrize(
@@ -13,7 +14,7 @@ from plots.studies.real_workloads_quantities import held_from, last_training_ret
 )
 def test_a_target_counts_once_it_is_held(returns, steps):
     record = {"curve": [{"steps": at, "evaluation_return": value} for at, value in enumerate(returns)]}
-    assert held_from(9, 3, "steps", record) == steps
+    assert held_from(record, 9, 3, "steps") == steps
 
 
 def test_the_last_episodes_count_alike():

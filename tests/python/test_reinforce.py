@@ -190,15 +190,15 @@ def test_a_single_launch_is_held_against_all_of_the_other_row() -> None:
 
 def test_verdicts_on_a_known_machine(runs: Runs) -> None:
     claims = judged(runs)
-    speedup = next(e for e in claims["D0.c1"].evidence if e.where == "wait")
+    speedup = next(e for e in claims["D0.c1"].evidence if e.where == "blocking")
     assert float(speedup.measured) == pytest.approx(4 / (1 + model.IMBALANCE), rel=0.01)
-    assert (claims["D0.c1"].verdict.kind, claims["D0.c1"].decided_by) == (Kind.CONFIRMED, "wait")
+    assert (claims["D0.c1"].verdict.kind, claims["D0.c1"].decided_by) == (Kind.CONFIRMED, "blocking")
     assert claims["D0.c2"].verdict.kind is Kind.CONFIRMED
-    assert claims["D0.c2"].decided_by == "sampling: wait, W = 4; gradients: as is, W = 2"
+    assert claims["D0.c2"].decided_by == "sampling: blocking, W = 4; gradients: native cost, W = 2"
     assert claims["D0.c7"].verdict.kind is not Kind.CONFIRMED  # the model's returns do not depend on the environments
     rows = time_rows(TABLE, DOCUMENTS, record_set(runs, load_profile("default")))
     by_place = {(row.regime, row.definition["cell"]): row for row in rows}
-    assert by_place["wait", "processes-4"].speedup_verdict.kind is Kind.CONFIRMED  # 3.85 of 3.75
+    assert by_place["wait", "processes-4"].speedup_verdict.kind is Kind.MATCHED  # 3.85 of 3.75
     assert by_place["as_is", "processes-4"].speedup_verdict == OVERSUBSCRIBED
     assert by_place["wait", "processes-4-split"].speedup_verdict == OVERSUBSCRIBED
     assert by_place["busy", "processes-4"].speedup_verdict.kind is Kind.NOT_RUN
@@ -279,10 +279,8 @@ def test_a_single_launch_is_held_against_all_of_the_serial_code() -> None:
         sample["total"] *= 2
     runs["reinforce.as_is-serial"] = {**serial, 1: slow}
     found = {found.row["cell"]: found for found in break_evens(TABLE, record_set(runs, profile))}["processes-4"]
-    slower = found.serial.value - even.serial.value
-    steps = float(epoch_steps(serial[1]).sum())
-    assert slower == pytest.approx(even.serial.value / len(serial))
-    assert even.cost_seconds.value - found.cost_seconds.value == pytest.approx(slower / (found.steps_saved * steps), rel=1e-3)
+    # The launch that it ran beside is slow, and the median of all is not.
+    assert (found.serial.value, found.cost_seconds.value) == (even.serial.value, even.cost_seconds.value)
 
 
 def test_tables_hold_every_row_in_its_columns(runs: Runs) -> None:

@@ -11,9 +11,11 @@ from pathlib import Path
 
 import pytest
 from conftest import ROOT
+from markdown_it import MarkdownIt
 from matplotlib.figure import Figure as Drawing
 from small_task import REPORT_CELLS, execute_at_once, small_task
 
+from experiments import reference
 from experiments.check_report import main as check_report
 from experiments.check_report import missing
 from experiments.definitions import load_experiments
@@ -93,13 +95,13 @@ def test_page_needs_no_other_file_and_holds_no_date(report: Report) -> None:
 
 
 def test_opening_names_the_claim_that_judges_an_oversubscribed_speed(report: Report) -> None:
-    opening = (report.folder / "report.md").read_text(encoding="utf-8").partition("\n- D0: ")[0]
+    opening = (report.folder / "run.md").read_text(encoding="utf-8")
     assert "oversubscribed" in opening and "D3.c8" in opening
 
 
 def test_terminal_tables_fit_a_hundred_columns(report: Report) -> None:
     assert max(map(len, report.terminal.splitlines())) <= 100
-    for table in ("D4.speed", "D4.convergence", "D4.scaling", "D4.communication", "rules.learning"):
+    for table in ("speedup:", "convergence:", "communication:", *load_documents().claims):
         assert table in report.terminal
 
 
@@ -110,7 +112,7 @@ def test_model_machine_is_found_again(records: RecordSet) -> None:
     mpi = next(row for row in rows if row.definition.cell == "mpi-4")
     assert mpi.speedup is not None and mpi.speed is not None
     assert mpi.speedup.value == pytest.approx((1 / 245) / ((1 / 245 - 50e-6) / 4 + 50e-6), rel=0.05)
-    assert mpi.verdict.kind is Kind.REFUTED  # the document says 2.9
+    assert mpi.verdict.kind is Kind.EXCEEDED  # the document says 2.9
 
 
 def test_rows_with_more_workers_than_cores_get_no_verdict(records: RecordSet) -> None:
@@ -140,7 +142,7 @@ def test_claims_of_the_model_machine(records: RecordSet) -> None:
     assert kinds["D4.c4"] is Kind.CONFIRMED  # transfer grows with W - 1
     assert kinds["D4.c6"] is Kind.REFUTED  # the undivided learner explains the loss
     assert kinds["D4.c7"] is Kind.REFUTED  # MPI never overtakes
-    assert claims["D4.c2"].decided_by == "wait"
+    assert claims["D4.c2"].decided_by == "blocking"
 
 
 def test_torn_record_is_refused_by_name(copied: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -162,7 +164,7 @@ def test_rows_without_records_read_not_run(copied: Path, tmp_path: Path) -> None
     for path in copied.glob("wait.mpi-8.*.json"):
         path.unlink()
     write_report(copied, tmp_path)
-    rows = [line for line in (tmp_path / "report.md").read_text(encoding="utf-8").splitlines() if "not run" in line]
+    rows = [line for line in (tmp_path / "studies/ppo.md").read_text(encoding="utf-8").splitlines() if "not run" in line]
     assert any("no record yet" in row for row in rows)
 
 
@@ -193,16 +195,16 @@ def test_a_figure_that_is_measured_in_several_ways_or_stands_in_two_tables_is_on
         if row.get("speedup", 1) != 1
     }
     others = {(row.cells[0], row.cells[1]) for row in summary.rows if not str(row.cells[1]).startswith("speedup")}
-    assert distinct_figures(summary) == len(speedups) + len(others) < len(summary.rows)
+    assert distinct_figures(summary) == len(speedups) + len(others) == len(summary.rows)
 
 
 def test_the_summary_has_the_figures_of_the_regime_that_decides(records: RecordSet) -> None:
     experiments, documents = load_experiments(), load_documents()
     shares = judged_table(experiments["D4.communication"], documents, records).rows
     summary = {row.cells[1]: row.cells for row in summary_table(experiments, documents, records).rows}
-    for row in (row for row in shares if row.cells[0] == "wait"):
+    for row in (row for row in shares if row.cells[0] == "blocking"):
         shown = summary[f"share of the round, {row.cells[1]}, W = 4"]
-        assert (shown[3:6], shown[-1]) == (row.cells[5:8], "wait")
+        assert (shown[3:6], shown[-1]) == (row.cells[5:8], "blocking")
 
 
 def test_only_runs_that_compute_the_same_have_to_end_with_the_same_bits() -> None:
@@ -222,8 +224,8 @@ def test_different_bits_are_shown(report: Report, copied: Path, tmp_path: Path) 
     record["parameters_digest"] = "0"
     path.write_text(json.dumps(record), encoding="utf-8")
     write_report(copied, tmp_path)
-    assert "different parameters" in (tmp_path / "report.md").read_text(encoding="utf-8")
-    assert "different parameters" not in (report.folder / "report.md").read_text(encoding="utf-8")
+    assert "different parameters" in (tmp_path / "studies/ppo.md").read_text(encoding="utf-8")
+    assert "different parameters" not in (report.folder / "studies/ppo.md").read_text(encoding="utf-8")
 
 
 @pytest.fixture
@@ -239,8 +241,8 @@ def test_check_finds_every_table_and_names_what_lacks(
     shutil.copytree(report.folder, tmp_path, dirs_exist_ok=True)
     assert check_report(["--report", str(tmp_path)]) == 0
     assert len(missing(tmp_path / "nowhere")) == 2
-    page = (tmp_path / "report.html").read_text(encoding="utf-8")
-    (tmp_path / "report.html").write_text(page.replace('data-table="D4.scaling"', 'data-table="x"'), encoding="utf-8")
+    page = (tmp_path / "studies/ppo.html").read_text(encoding="utf-8")
+    (tmp_path / "studies/ppo.html").write_text(page.replace('data-table="D4.scaling"', 'data-table="x"'), encoding="utf-8")
     assert check_report(["--report", str(tmp_path)]) == 1
     errors = capsys.readouterr().err
     assert "D4.scaling" in errors and "D4.speed" not in errors
@@ -254,3 +256,37 @@ def test_check_is_not_content_with_tables_that_were_not_run(copied: Path, tmp_pa
     assert missing(tmp_path) == [
         f"{tmp_path / name} has no measured row of table D4.convergence" for name in ("report.md", "report.html")
     ]
+
+
+def test_claims_about_ray_are_not_refuted_by_mpi(report: Report) -> None:
+    data = json.loads((report.folder / "verdicts.json").read_text(encoding="utf-8"))
+    claim = next(claim for claim in data["claims"] if claim["id"] == "D4.c6")
+    assert claim["verdict"] == "not comparable" and claim["depends_on_machine"]
+    assert claim["amendments"][-1]["outcome"].startswith("refuted")
+    assert not {"confirmed", "refuted"} & {figure["verdict"] for figure in data["figures"]}
+
+
+def test_every_table_is_also_a_csv_file(report: Report) -> None:
+    for page in report.folder.rglob("*.html"):
+        written = [path for path in (report.folder / "tables" / page.stem).iterdir() if path.stem != "commands"]
+        assert len(written) == page.read_text(encoding="utf-8").count("<table "), page
+
+
+@pytest.mark.usefixtures("no_drawing")
+def test_text_from_records_adds_no_markup(copied: Path, tmp_path: Path) -> None:
+    text = "<blink>\n\n# `mine` **mine**"
+    plan = json.loads((copied / "plan.json").read_text(encoding="utf-8"))
+    plan["machine"]["cpu"] = plan["build"]["flags"] = plan["runs"][0]["command"] = text
+    plan["failures"] = {next(copied.glob("wait.mpi-8.2-*.json")).name: text}
+    (copied / "plan.json").write_text(json.dumps(plan), encoding="utf-8")
+    write_report(copied, tmp_path)
+    for page in ("report", "run", "studies/ppo"):
+        markdown, html = ((tmp_path / f"{page}.{suffix}").read_text(encoding="utf-8") for suffix in ("md", "html"))
+        for shown in (MarkdownIt().enable("table").render(markdown), html):
+            assert shown.count("blink") == shown.count("&lt;blink&gt; # `mine` **mine**") > 0
+
+
+def test_archives_hold_the_same_records(results: Path, records: RecordSet, tmp_path: Path) -> None:
+    assert reference.main(["--records", str(results / "records"), "--output", str(tmp_path), "--archives"]) == 0
+    assert {path.name for path in tmp_path.iterdir()} == {f"{name}.tar.xz" for name in ("plan", "ppo", "reinforce", "rules")}
+    assert load_records(tmp_path) == records

@@ -108,7 +108,8 @@ def test_seconds_beyond_the_shortest_run_that_never_got_there_are_not_known(runs
 
 
 def test_a_return_of_zero_is_a_return(runs: Runs) -> None:
-    runs["rules.learning-a2c"][1]["curve"][3]["evaluation_return"] = 0.0
+    for point in runs["rules.learning-a2c"][1]["curve"][3:8]:
+        point["evaluation_return"] = 0.0
     passage = Rules(record_set(runs)).passage("learning-a2c", -100.0)
     assert passage.steps.low == 8_000 and passage.seconds.low == pytest.approx(0.8, rel=0.03)
     run = runs["rules.learning-a2c"][1]
@@ -222,7 +223,7 @@ def test_records_without_single_episodes_give_no_verdict(runs: Runs) -> None:
         del made["first_episode_above"]
     assert judged(runs)["D1.c4"].verdict.kind is Kind.NOT_RUN
     table = agents_table(load_experiments()["D1.c4"], record_set(runs))
-    assert table.rows[0].cells[7:9] == ("–", "–") and table.rows[2].cells[7:9] == ("5/5", "4,000")
+    assert table.rows[0].cells[8:10] == ("–", "–") and table.rows[2].cells[8:10] == ("5/5", "4,000")
 
 
 def test_without_records_every_claim_and_row_reads_not_run() -> None:

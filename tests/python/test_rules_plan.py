@@ -60,7 +60,7 @@ def test_default_profile_decides_by_five_seeds_or_more() -> None:
 
 def test_smoke_runs_a_part_of_the_steps() -> None:
     words = cell_named("learning-a2c").arguments(load_profile("smoke").rules, 2, StepCosts())
-    assert words[words.index("--steps") + 1] == "40000"
+    assert words[words.index("--steps") + 1] == "20000"
     assert words[words.index("--seed") + 1] == "2"
     words = cell_named("learning-reinforce").arguments(load_profile("smoke").rules, 1, StepCosts())
     assert words[words.index("--rounds") + 1] == "12"

@@ -19,12 +19,12 @@ STEPS = {"convergence-free-even": 6000}  # until 475, of the others 4,000
 
 
 def record(speed: float, steps: int, round_seconds: float, lag: int, oversubscribed: bool) -> dict[str, Any]:
-    curve = [{"steps": s, "seconds": s / speed, "evaluation_return": 500.0 if s >= steps else 9.0} for s in (4000, 6000, 8000)]
+    curve = [{"steps": s, "seconds": s / speed, "evaluation_return": 500.0 if s >= steps else 9.0} for s in range(4000, 18000, 2000)]
     return {
         "steps_per_second": speed,
         "seconds": {"rounds": [{"collect": 1.0, "learn": 0.8, "total": round_seconds, "overlap": 0.8}]},
         "curve": curve,
-        "counts": {"environment_steps": 8000},
+        "counts": {"environment_steps": 16000},
         "staleness": [{"lag": 0, "segments": 9}, {"lag": lag, "segments": 1}],
         "oversubscribed": oversubscribed,
         "final_evaluation": {"mean": 480.0},
@@ -69,7 +69,8 @@ def test_lock_step_is_held_back_by_a_slow_worker_and_learns_from_the_newest_para
         ({}, {}, "confirmed"),
         ({"stragglers-lock-step-slow-8": 300.0}, {}, "refuted"),
         ({"stragglers-free-slow-8": 680.0}, {}, "refuted"),  # 0.87 of what all can take
-        ({}, {"convergence-lock-step-even": 8000}, "refuted"),
+        ({}, {"convergence-lock-step-small": 8000}, "confirmed"),  # fewer steps are an effect too
+        ({}, {"convergence-lock-step-small": 6000}, "inconclusive"),  # the batch size explains it all
         ({}, {"convergence-free-even": 1 << 30}, "confirmed"),  # the whole run counts
     ],
 )

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import math
+import tomllib
 from argparse import Namespace
 from typing import Any
 
 import synthetic
-import tomllib
 
 from experiments import model_search, policy_evaluations
 from experiments.documents import load_documents
@@ -74,6 +74,7 @@ def test_a_hybrid_is_held_against_the_best_single_kind_in_both_regimes() -> None
     better = {"wait-tasks-data": 2.0, "wait-tasks": 3.0, "busy-stages": 2.0, "busy-tasks": 3.0}
     assert verdicts(records(better))["D0.c6"] == "confirmed"
     assert verdicts(records({**better, "busy-data": 1.5}))["D0.c6"] == "refuted"
+    assert verdicts(records({**better, "busy-tasks": 1.5}))["D0.c6"] == "refuted"
     assert verdicts(records({**better, "wait-data": 1.5}))["D0.c6"] == "refuted"
 
 

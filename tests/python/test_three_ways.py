@@ -18,11 +18,11 @@ STUDY = next(study for study in load_studies() if study.name == "three_ways")
 
 
 def record(speed: float, reached_at: float, oversubscribed: bool) -> dict[str, Any]:
-    curve = [{"steps": s, "seconds": s / speed, "evaluation_return": 500.0 if s >= reached_at else 9.0} for s in (2000, 4000)]
+    curve = [{"steps": s, "seconds": s / speed, "evaluation_return": 500.0 if s >= reached_at else 9.0} for s in range(2000, 14000, 2000)]
     return {
         "steps_per_second": speed,
         "curve": curve,
-        "counts": {"environment_steps": 4000},
+        "counts": {"environment_steps": 12000},
         "seconds": {"rounds": [{"collect": 3.0, "learn": 1.0, "total": 4.0}]},
         "oversubscribed": oversubscribed,
         "final_evaluation": {"mean": 480.0},
@@ -69,12 +69,13 @@ def test_every_way_has_to_be_faster_than_the_serial_code_and_to_learn() -> None:
     assert verdicts(FASTER, oversubscribed="ways-asynchronous")["D3.c1"] == "not judged"
 
 
-def test_each_of_two_has_to_win_a_setting_against_the_faster_of_the_others_rows() -> None:
-    each = {"samples-sampling": 1300.0, "gradients-server": 1300.0}
+def test_each_of_two_has_to_win_a_setting_in_one_reading() -> None:
+    each = {"samples-sampling": 1300.0, "gradients-central": 1300.0}
     assert verdicts(each)["D3.c8"] == "confirmed"
-    assert verdicts({**each, "samples-server-2": 1500.0})["D3.c8"] == "refuted"
-    assert verdicts({**each, "gradients-sampling": 1500.0})["D3.c8"] == "refuted"
-    assert verdicts(each, oversubscribed="samples-server")["D3.c8"] == "confirmed"
+    assert verdicts({"samples-server": 1300.0, "gradients-central": 1300.0})["D3.c8"] == "confirmed"
+    assert verdicts({**each, "samples-central": 1500.0})["D3.c8"] == "refuted"
+    assert verdicts({**each, "gradients-sampling": 1500.0})["D3.c8"] == "inconclusive"
+    assert verdicts(each, oversubscribed="samples-central")["D3.c8"] == "confirmed"
 
 
 def test_seeds_that_get_there_are_judged_from_three_on() -> None:

@@ -29,7 +29,8 @@ def records_of(speeds: dict[str, float], oversubscribed: str = "", launches: int
 def test_every_cell_that_is_named_exists() -> None:
     known = {cell.name for cell in load_cells()} | {cell.name for study in load_studies() for cell in study.cells}
     named = {cell for one in STATED for way in one["ways"] for cell in (way["cell"], way.get("base", one.get("base")))}
-    assert named <= known
+    named |= {f"schedules.{cell}" for one in STATED for way in one["ways"] for cell in way.get("learning", [])[:2]}
+    assert {name.format(workers=2) for name in named} <= {name.format(workers=2) for name in known}
 
 
 def test_ways_are_held_against_doing_without_and_the_fastest_comes_first() -> None:
@@ -37,16 +38,13 @@ def test_ways_are_held_against_doing_without_and_the_fastest_comes_first() -> No
     found = situations(records_of(speeds))
     assert [one.when for one in found] == [one["when"] for one in STATED if one.get("base") == "busy.serial"]
     assert [round(way.gain.value, 2) for way in found[0].ways] == [1.95, 1.8, 0.9]
-    (row,) = what_pays_table(found).rows
-    assert row.cells[2] == "2 processes act 1.95 [1.95, 1.95]; 2 threads act 1.80 [1.80, 1.80]"
-    assert row.cells[3] == "2 MPI ranks act 0.900 [0.900, 0.900]"
+    assert [row.cells[3:5] for row in what_pays_table(found).rows[::2]] == [("1.95", "[1.95, 1.95]"), ("0.900", "[0.900, 0.900]")]
 
 
 def test_two_launches_are_too_few_to_say_that_something_pays() -> None:
-    (row,) = what_pays_table(situations(records_of({"busy.serial": 100.0, "busy.threads-2": 200.0}, launches=2))).rows
-    assert row.cells[2] == "a verdict needs 3 launches" and row.cells[3].startswith("2 threads act 2.00")
-    (row,) = what_pays_table(situations(records_of({"busy.serial": 100.0, "busy.threads-2": 90.0}, launches=3))).rows
-    assert row.cells[2] == "nothing clearly"
+    for launches, kind in ((2, "inconclusive"), (3, "confirmed")):
+        (found,) = situations(records_of({"busy.serial": 100.0, "busy.threads-2": 200.0}, launches=launches))
+        assert found.ways[0].kind.value == kind
 
 
 def test_more_busy_workers_than_cores_say_nothing() -> None:

@@ -1,0 +1,43 @@
+"""How long planned runs take on this machine.
+
+A study's `seconds` are those of the reference machine. The calibration runs say how much slower this one computes.
+Injected step costs and limited links take the same time everywhere.
+"""
+
+from __future__ import annotations
+
+from statistics import geometric_mean
+
+from experiments import core_distance
+from experiments.plan import Run, Stage
+from experiments.task import Costs
+
+# What the two calibrations measure on the reference machine.
+_LEARNING_SECONDS_PER_STEP = 70e-6
+_REINFORCE_SECONDS = 2.3
+_COMPUTING_SHARE_WITH_COST = 0.25
+# Looking at the cores twice, and checking the record.
+_AROUND_A_TIMED_RUN_SECONDS = 0.06
+# Shorter runs of another profile still start Python or MPI.
+_START_UP_SECONDS = 0.5
+
+
+def slowness(costs: Costs) -> float:
+    """1 until both calibrations have run."""
+    if not costs.reinforce:
+        return 1.0
+    learning = costs.pendulum.learning / _LEARNING_SECONDS_PER_STEP
+    return geometric_mean([learning, costs.reinforce["seconds_without_cost"] / _REINFORCE_SECONDS])
+
+
+def wall_seconds(stage: Stage, run: Run, slower: float) -> float:
+    """What the run adds to the time of its stage."""
+    waits = any(mark in word for word in run.arguments for mark in ("wait:", "busy:", "mbit"))
+    computing = _COMPUTING_SHARE_WITH_COST if waits else 1.0
+    seconds = max(run.estimate_seconds, _START_UP_SECONDS if run.program or "mpi" in run.arguments else 0.0)
+    seconds *= 1 + computing * (slower - 1)
+    if stage.slots > 1:
+        return seconds / min(stage.slots, len(stage.runs))
+    # Hosts use between none and all of the time that is allowed for displaced cores.
+    patience = core_distance.PATIENCE_SHARE / 2 if run.cell.near_cores else 0.0
+    return seconds * (1 + patience) + _AROUND_A_TIMED_RUN_SECONDS * slower

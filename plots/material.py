@@ -1,0 +1,58 @@
+"""All that a report is made from: records, studies, and the verdict on every claim."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from experiments.definitions import Experiment
+from experiments.documents import Documents, load_documents
+from experiments.study import Study, load_studies
+from plots.claims import not_measured
+from plots.evidence import Judged
+from plots.records import RecordSet, load_records
+from plots.render.text import literal
+from plots.studies import section_of
+from plots.verdicts import Kind, Verdict, not_judged
+
+
+@dataclass(frozen=True)
+class Material:
+    records: RecordSet
+    documents: Documents
+    experiments: dict[str, Experiment]
+    claims: list[Judged]
+    studies: tuple[Study, ...]
+
+    def study_of(self, experiment: str) -> Study:
+        return next(study for study in self.studies if experiment in study.by_id)
+
+
+def fair_verdict(claim: Judged, experiment: Experiment) -> Judged:
+    """Only a fair test refutes. One of another system, or with a threshold that the document never names, does not."""
+    why, kind = experiment.parameters.get("not_comparable"), claim.verdict.kind
+    if why and kind is not Kind.NOT_RUN:
+        verdict = Verdict(Kind.NOT_COMPARABLE, why)
+    elif experiment.parameters.get("stricter_than_claim"):
+        verdict = Verdict(Kind.INCONCLUSIVE, "our threshold missed") if kind is Kind.REFUTED else claim.verdict
+    else:
+        return claim
+    outcomes = {Kind.CONFIRMED: not_judged("criterion met"), Kind.REFUTED: not_judged("criterion missed")}
+    evidence = tuple(replace(one, verdict=outcomes.get(one.verdict.kind, one.verdict)) for one in claim.evidence)
+    return replace(claim, verdict=verdict, evidence=evidence)
+
+
+def judge_study(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
+    claims = section_of(study).judge(study, documents, records)
+    return [fair_verdict(claim, study.experiment(claim.id)) for claim in claims]
+
+
+def gather(folder: Path) -> Material:
+    """Raises RecordError for missing, torn or foreign records."""
+    records, documents, studies = load_records(folder), load_documents(), load_studies()
+    # These reasons are programs' error messages, and end up in many tables.
+    records = replace(records, missing={cell: literal(why) for cell, why in records.missing.items()})
+    experiments = {name: experiment for study in studies for name, experiment in study.by_id.items()}
+    claims = [claim for study in studies for claim in judge_study(study, documents, records)]
+    claims += not_measured(experiments, documents, claims)
+    return Material(records, documents, experiments, sorted(claims, key=lambda claim: claim.id), studies)

@@ -1,0 +1,50 @@
+"""The page on the run as a whole: every figure of the documents, failures, the machine and the files."""
+
+from __future__ import annotations
+
+from plots import settings
+from plots.blocks import Block, Bullets, Heading, Paragraph
+from plots.material import Material
+from plots.render.text import Link, literal
+from plots.summary import summary_table
+
+
+def closing_blocks(material: Material) -> list[Block]:
+    records = material.records
+    by_run = {record.rpartition("-")[0]: why for record, why in records.plan["failures"].items()}
+    failures = tuple(literal(f"{run}: {why}") for run, why in sorted(by_run.items()))
+    failed: list[Block] = [Heading(2, "Runs that failed"), Bullets(failures)] if failures else []
+    files = (
+        "`verdicts.json` has every verdict with its evidence and amendments.",
+        "`tables/` has every table as CSV, and each study's commands.",
+        "`make plots RESULTS=FOLDER` rebuilds all pages from `FOLDER/records`, byte for byte.",
+    )
+    return [
+        *failed,
+        Heading(2, "Machine and versions"),
+        Paragraph(settings.profile_text(records)),
+        *settings.machine_blocks(records),
+        Heading(2, "Files"),
+        Bullets(files),
+    ]
+
+
+def run_page(material: Material) -> list[Block]:
+    documents = material.documents
+    return [
+        Heading(1, "All figures, machine and files"),
+        Bullets((Link("Back to the overview", "report"),)),
+        Heading(2, "The documents"),
+        Bullets(
+            tuple(f"**{documents.names.get(key, key)}** ({key}): {text}" for key, text in documents.titles.items())
+        ),
+        Heading(2, "Their figures"),
+        Paragraph(
+            "Each figure counts once. It is **matched** when our 95 % interval lies within 10 % of it. When the "
+            "interval lies wholly outside, it is **exceeded** on the better side and **not reached** on the worse. "
+            "Timings depend on the machine. Rows with more busy workers than cores are oversubscribed and get no "
+            "verdict on speed, except in claim D3.c8."
+        ),
+        summary_table(material.experiments, documents, material.records),
+        *closing_blocks(material),
+    ]

@@ -1,0 +1,1 @@
+"""What the renderers of a report share, and its tables as data."""

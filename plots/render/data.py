@@ -1,0 +1,52 @@
+"""Tables as CSV. Numbers lose their thousands separators, and an interval becomes two columns."""
+
+from __future__ import annotations
+
+import csv
+import io
+import re
+
+from plots.blocks import Table
+from plots.formats import NOTHING
+from plots.render.text import plain
+from plots.verdicts import Verdict
+
+_NUMBER = re.compile(r"(> )?-?(\d{1,3}(,\d{3})+|\d+)(\.\d+)?( %)?")
+
+
+def value_of(text: str) -> float | None:
+    """The number that a cell shows, with percentages as fractions; None for anything else, and for '> budget'."""
+    found = _NUMBER.fullmatch(text)
+    if not found or found[1]:
+        return None
+    return float(text.replace(",", "").replace(" %", "e-2"))
+
+
+def bounds_of(text: str) -> tuple[str, str]:
+    """Both ends of '[1, 2] %', each with the unit. Other text comes back as the first."""
+    found = re.fullmatch(r"\[(.+), (.+)\]( %|)", text)
+    return (found[1] + found[3], found[2] + found[3]) if found else (text, "")
+
+
+def _field(text: str) -> str:
+    if _NUMBER.fullmatch(text.removeprefix("+")):
+        return text.replace(",", "")
+    # A spreadsheet would run such text as a formula.
+    return f"'{text}" if text.lstrip().startswith(("=", "+", "-", "@")) else "" if text == NOTHING else text
+
+
+def render_csv(table: Table) -> str:
+    names = [plain(column) for column in table.columns]
+    split = [name.startswith("95 % interval") for name in names]
+    header: list[str] = []
+    for at, name in enumerate(names):
+        for part in [f"{names[at - 1]} low", f"{names[at - 1]} high"] if split[at] else [name]:
+            header.append(f"{part} ({at + 1})" if part in header else part)
+    text = io.StringIO()
+    writer = csv.writer(text, lineterminator="\n")
+    writer.writerow(map(_field, header))
+    for row in table.rows:
+        cells = [plain(cell.short() if isinstance(cell, Verdict) else cell) for cell in row.cells]
+        parts = (bounds_of(cell) if two else [cell] for cell, two in zip(cells, split, strict=False))
+        writer.writerow(_field(part) for cell in parts for part in cell)
+    return text.getvalue()

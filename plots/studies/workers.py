@@ -1,0 +1,41 @@
+"""Speedup by parallel mode and worker count, and the summary of which mode is faster in which situation."""
+
+from __future__ import annotations
+
+from experiments.documents import Documents
+from experiments.study import Study
+from plots.blocks import Block, Heading, Row, Table
+from plots.evidence import Judged
+from plots.formats import NOTHING, interval, number, whole
+from plots.records import RecordSet
+from plots.rules import Rules, steps_per_second
+from plots.studies import Stated
+from plots.what_pays import what_pays_blocks
+
+
+def sweep_table(study: Study, records: RecordSet) -> Table:
+    """The rows come from the plan, since they depend on the machine that ran it."""
+    rules, rows = Rules(records, study.name), []
+    for group, workload in study.experiment("workers.sweep").parameters["workloads"].items():
+        cells = [cell for name, cell in records.plan["cells"].items() if name.startswith(f"{study.name}.{group}-")]
+        for cell in sorted(cells, key=lambda cell: (cell["workers"], cell["agreement"] != "none", cell["collect"])):
+            name, serial = cell["name"].partition(".")[2], f"{group}-serial"
+            mode = cell["collect"].replace("mpi", "MPI") + ("" if cell["agreement"] == "none" else ", all-reduce")
+            known = (workload, mode + (" (oversubscribed)" if rules.oversubscribed(name) else ""), str(cell["workers"]))
+            if ratio := rules.paired(name, serial, steps_per_second):
+                speed = whole(rules.estimate(name, steps_per_second).value)
+                bounds = NOTHING if name == serial else interval(ratio)
+                rows.append(Row((*known, speed, number(ratio.value), bounds, str(ratio.n))))
+            else:
+                rows.append(Row((*known, *[NOTHING] * 3, str(rules.why_not([name, serial]) or 0)), measured=False))
+    columns = ("environment", "parallel mode", "workers", "steps/s", "speedup", "95 % interval", "n")
+    return Table("workers.sweep", "Speedup over the serial run", columns, tuple(rows), frozenset(range(2, 7)))
+
+
+def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
+    sweep: list[Block] = [stated(study.experiment("workers.sweep")), sweep_table(study, records)]
+    return [*what_pays_blocks(records), Heading(3, "Up to the physical cores"), *sweep]
+
+
+def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
+    return []

@@ -1,0 +1,59 @@
+"""The verdicts on the documents' figures and claims as data: verdicts.json."""
+
+from __future__ import annotations
+
+from dataclasses import asdict
+from typing import Any
+
+from experiments.freshness import SCHEMA_VERSION
+from plots.amendments import Amendments
+from plots.material import Material
+from plots.render.data import bounds_of, value_of
+from plots.render.text import plain
+from plots.summary import summary_table
+from plots.verdicts import Verdict
+
+
+def _verdict(verdict: Verdict) -> dict[str, str]:
+    return {"verdict": verdict.kind.value, "reason": plain(verdict.reason)}
+
+
+def _measured(text: str, bounds: str, n: int) -> dict[str, Any]:
+    low, high = map(value_of, bounds_of(bounds))
+    return {"shown": text, "value": value_of(text), "low": low, "high": high, "n": n}
+
+
+def verdict_data(material: Material, amendments: Amendments) -> dict[str, Any]:
+    def about(name: str) -> dict[str, Any]:
+        experiment = material.experiments[name]
+        return {
+            "id": name,
+            "study": material.study_of(name).name,
+            "criterion": experiment.line,
+            "depends_on_machine": experiment.depends_on_machine,
+            "amendments": [{**asdict(one), "outcome": plain(one.outcome)} for one in amendments.get(name, [])],
+        }
+
+    figures = []
+    for row in summary_table(material.experiments, material.documents, material.records).rows:
+        (table, what, document, text, bounds, n, _, where), verdict = map(str, row.cells), row.cells[-2]
+        assert isinstance(verdict, Verdict)
+        own = {"what": what, "document": value_of(document), "where": where, **_measured(text, bounds, int(n))}
+        figures.append({**about(table), **own, **_verdict(verdict)})
+        # Returns follow from the seeds alone, also in a table that has timings.
+        figures[-1]["depends_on_machine"] &= where != "seeds"
+    claims = []
+    for claim in material.claims:
+        evidence = [
+            {
+                "where": one.where,
+                "what": one.what,
+                **_measured(one.measured, one.bounds, one.n),
+                **_verdict(one.verdict),
+            }
+            for one in claim.evidence
+        ]
+        claims.append({**about(claim.id), "text": claim.text, **_verdict(claim.verdict), "evidence": evidence})
+    plan = material.records.plan
+    header = {"schema_version": SCHEMA_VERSION, "kind": "verdicts", "machine": plan["machine"], "build": plan["build"]}
+    return {**header, "profile": plan["profile"]["name"], "figures": figures, "claims": claims}

@@ -1,0 +1,77 @@
+"""Plans on other machines, the order of a run, its estimate, and study files with mistakes."""
+
+from dataclasses import replace
+from pathlib import Path
+from unittest import mock
+
+import pytest
+import synthetic
+from small_task import FEW_CELLS, FinishedChild, small_task
+
+from experiments.build import Build
+from experiments.calibration import StepCosts
+from experiments.estimate import slowness, wall_seconds
+from experiments.profile import load_profile
+from experiments.reproduce import execute
+from experiments.study import FOLDER, load_study, study_named
+from experiments.task import Costs
+from experiments.worker_counts import physical_cores
+from plots.records import load_records
+
+
+def stages(study, cpus=2, cores=2):
+    build = Build(Path("prl"), synthetic.BUILD, {**synthetic.MACHINE, "usable_cores": cpus}, (), cores=cores)
+    return study_named(study).stages(load_profile("default"), build, StepCosts())
+
+
+@pytest.mark.parametrize(
+    ("cpus", "cores", "counts"),
+    [
+        (2, 2, {2}),
+        (16, 16, {2, 4, 8, 16}),
+        (128, 64, {2, 4, 8, 16, 32, 64}),
+        (12, 12, {2, 3, 6, 12}),
+        (4, 64, {2, 4}),  # a container's quota
+    ],
+)
+def test_workers_are_swept_up_to_the_physical_cores_on_one_problem(cpus, cores, counts):
+    for stage in stages("workers", cpus, cores):
+        runs = [synthetic.parse_options(list(run.arguments)) for run in stage.runs]
+        assert {int(run["workers"]) for run in runs} == {1, *counts}
+        (sizes,) = {(run["envs"], run["steps-per-round"], run["minibatch"]) for run in runs}
+        assert all(int(size) % count == 0 for size in sizes for count in counts)
+
+
+def test_hardware_threads_of_a_core_count_once(tmp_path):
+    for cpu, siblings in enumerate(["0,2", "1,3", "0,2", "1,3"]):
+        (tmp_path / f"cpu{cpu}/topology").mkdir(parents=True)
+        (tmp_path / f"cpu{cpu}/topology/thread_siblings_list").write_text(siblings)
+    assert [physical_cores(cpus, tmp_path) for cpus in ([0, 1, 2, 3], [0, 2], [8, 9])] == [2, 1, 2]
+
+
+def test_the_three_tables_are_shown_before_other_studies_run(tmp_path):
+    task, seen = small_task(tmp_path, FEW_CELLS, [study_named("rules")]), []
+    with mock.patch("experiments.execution.Child", FinishedChild):
+        for _ in range(2):
+            execute(task, lambda task: seen.append(set(load_records(task.records).runs)))
+    assert seen == [set(FEW_CELLS)]
+    assert "rules.learning-a2c" in load_records(task.records).runs
+
+
+def test_a_slower_machine_lengthens_computing_more_than_waiting():
+    usual = Costs(StepCosts(learning=1e-4), {"seconds_without_cost": 2.0})
+    slow = Costs(replace(usual.pendulum, learning=2e-4), {"seconds_without_cost": 4.0})
+    assert slowness(slow) == pytest.approx(2 * slowness(usual))
+    longer = {s.group: wall_seconds(s, s.runs[0], 2) / wall_seconds(s, s.runs[0], 1) for s in stages("ppo")}
+    assert longer["learning"] == pytest.approx(2) and longer["wait"] < 1.3
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "named"),
+    [("requirements.txt", "requirement*.text", "requirement*.text"), ("order =", "place =", "order")],
+)
+def test_a_mistake_in_a_study_names_the_file_and_the_cause(tmp_path, right, wrong, named):
+    (tmp_path / "mine.toml").write_text((FOLDER / "workers.toml").read_text().replace(right, wrong))
+    with pytest.raises(ValueError, match=r"mine\.toml") as error:
+        load_study(tmp_path / "mine.toml")
+    assert named in str(error.value)

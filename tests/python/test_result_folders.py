@@ -1,0 +1,95 @@
+"""The reference run and a result folder of the first release: pages, amendments, and what differs between them."""
+
+import json
+import re
+import tarfile
+import tomllib
+from copy import deepcopy
+
+import pytest
+from conftest import ROOT
+from matplotlib.figure import Figure
+
+from plots import difference
+from plots.amendments import amendments_of
+from plots.material import gather
+from plots.readme import REFERENCE, with_tables
+from plots.report import write_report
+from plots.rules import Rules
+from plots.time_to_target import updates
+from plots.verdict_data import verdict_data
+
+RELEASED = ROOT / "tests/released/f21396c9/records"
+
+
+@pytest.fixture(scope="module")
+def reference():
+    return gather(REFERENCE / "records")
+
+
+def test_a_released_folder_opens_whole_and_is_judged_by_both_criteria(tmp_path, monkeypatch):
+    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+    with tarfile.open(f"{RELEASED}.tar.xz") as archive:
+        names = archive.getnames()
+    write_report(RELEASED, tmp_path)
+    listed = "".join(path.read_text() for path in tmp_path.glob("tables/*/commands.csv"))
+    assert [name for name in names if re.search(r"\.\d+-\w+\.json", name) and name not in listed] == []
+    data = json.loads((tmp_path / "verdicts.json").read_text())
+    hybrid = next(claim for claim in data["claims"] if claim["id"] == "D0.c6")
+    assert hybrid["verdict"] == "refuted"
+    assert any("0.88" in one["outcome"] for one in hybrid["amendments"] if one["general"])
+    assert any(one["changes_verdict"] for one in hybrid["amendments"] if not one["general"])
+
+
+def test_the_readme_has_the_tables_of_the_reference():
+    readme = (ROOT / "README.md").read_text()
+    assert with_tables(readme.replace("| exceeded |", "| stale |"), REFERENCE / "records") == readme
+
+
+def test_the_first_page_is_short_and_no_link_is_broken():
+    assert len((REFERENCE / "report.md").read_text().split()) <= 1500
+    for page in REFERENCE.rglob("*.html"):
+        for target, anchor in re.findall(r'(?:href|src)="(?!data:)([^"#]*)#?([^"]*)"', page.read_text()):
+            path = page.parent / target if target else page
+            assert path.is_file() and (not anchor or f'id="{anchor}"' in path.read_text()), (page, target, anchor)
+
+
+def test_the_kept_results_stay_within_15_megabytes():
+    kept = [path for name in ("reference", "history") for path in (ROOT / "results" / name).rglob("*.*")]
+    assert sum(path.stat().st_size for path in kept) <= 15e6
+
+
+def test_amendments_name_experiments_and_judge_those_of_41c9800a_again(reference):
+    entries = tomllib.loads((ROOT / "experiments/amendments.toml").read_text())["amendment"]
+    assert {name for entry in entries for name in entry.get("of", [])} <= reference.experiments.keys()
+    amendments = amendments_of(reference)
+    for claim in ("D0.c5", "D0.c6", "D3.c5", "D3.c7", "D4.c2"):
+        (one,) = [one for one in amendments[claim] if one.commit == "41c9800a"]
+        assert one.then and one.outcome.startswith(("confirmed", "refuted", "inconclusive"))
+
+
+def test_schedules_are_compared_at_equal_numbers_of_updates(reference):
+    parameters = {name: experiment.parameters for name, experiment in reference.experiments.items()}
+    pairs = [("schedules", pair) for pair in (*parameters["D3.c6"]["convergence"], parameters["D4.f1"])]
+    pairs += [("rules", pair) for pair in parameters["D3.c3"]["ratios"]]
+    sets = [(study, [pair["synchronous"], pair["asynchronous"]]) for study, pair in pairs]
+    for study, cells in [*sets, ("three_ways", [way["cell"] for way in parameters["D3.c1"]["ways"]])]:
+        counts = [Rules(reference.records, study).estimate(cell, updates).value for cell in cells]
+        assert max(counts) == min(counts), cells
+
+
+def test_only_what_differs_is_listed(reference):
+    a = verdict_data(reference, {})
+    assert [table.rows for table in difference.differences(a, a)] == [(), ()]
+    b = deepcopy(a)
+    apart, overlapping = b["figures"][:2]
+    apart.update(shown="99", value=99, low=98, high=100, verdict="not reached")
+    overlapping.update(shown="99", value=99, high=100)
+    verdicts, figures = difference.differences(a, b)
+    assert [row.cells[1::2] for row in verdicts.rows] == [(apart["what"], "not reached")]
+    assert [row.cells[1::2] for row in figures.rows] == [(apart["what"], "99")]
+
+
+def test_a_folder_without_records_is_named(tmp_path, capsys):
+    assert difference.main([str(tmp_path), str(RELEASED)]) == 2
+    assert str(tmp_path) in capsys.readouterr().err
