@@ -59,7 +59,7 @@ th:first-child:nth-last-child(2) { width: 58%; }
 @media (max-width: 40rem) { .short { white-space: normal; } td:first-child { min-width: 0; } th, td { padding: .3rem .4rem; } }
 figure { margin: 1rem 0 2rem; }
 .drawing { overflow-x: auto; background: #fff; border: 1px solid var(--line); border-radius: 6px; }
-.drawing img { display: block; width: 100%; min-width: 38rem; height: auto; }
+.drawing img { display: block; width: 100%; min-width: 30rem; max-width: 54rem; margin: auto; height: auto; }
 figcaption { color: var(--faint); font-size: .9rem; margin-top: .4rem; max-width: 46rem; }
 details { margin: 1rem 0; } summary { cursor: pointer; color: var(--faint); }
 """.strip()

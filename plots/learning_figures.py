@@ -16,9 +16,9 @@ from plots.records import RecordSet
 from plots.timing import Timing, rate
 
 _CURVES = (
-    ("learning.d4-n1", "d4, 1 environment", BLUE),
-    ("learning.d4-n4", "d4, 4 environments", ORANGE),
-    ("learning.d4-n16", "d4, 16 environments", VERMILION),
+    ("learning.d4-n1", "PPO report, 1 environment", BLUE),
+    ("learning.d4-n4", "PPO report, 4 environments", ORANGE),
+    ("learning.d4-n16", "PPO report, 16 environments", VERMILION),
     ("learning.best-n4", "best case, 4 environments", PURPLE),
     ("learning.tuned-n16", "tuned, 16 environments", GREEN),
 )

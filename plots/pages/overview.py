@@ -72,34 +72,36 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     machine = literal(
         f"{records.plan['machine']['cpu']}, {records.usable_cores} cores, profile {records.profile['name']}"
     )
-    studies = (Link(study.name.replace("_", " "), f"studies/{study.name}") for study in material.studies)
+    studies = (Link(study.title.partition(":")[0], f"studies/{study.name}") for study in material.studies)
     failed = [Paragraph(f"**{len(failures)} runs failed.**")] if (failures := records.plan["failures"]) else []
     return [
         Heading(1, TITLE),
         Paragraph(
-            f"The PPO report's tables for Pendulum-v1, beside ours ({machine}). Matched means within 10 %. "
-            "† depends on the machine; ‡ criterion amended after seeing data."
+            f"Five documents on parallel RL are measured again here ({machine}). The three tables are those of the "
+            "PPO report, on Pendulum-v1. Matched means within 10 %. Timings and their verdicts depend on the machine."
         ),
         *earlier_release(material),
         *failed,
-        Heading(2, "Speedup†‡"),
+        Heading(2, "Speedup"),
         speedup,
         Paragraph(_speedup_text(material)),
         *plot("speedup", "Speedup by workers", "Hollow: more busy workers than cores."),
-        Heading(2, "Convergence‡"),
+        Heading(2, "Convergence"),
         convergence,
         Paragraph(
             "Held means five evaluations in a row. Parallel and distributed runs (4 workers) are bitwise identical. "
             "The best case tunes what the document leaves open."
         ),
         *plot("learning-over-steps", "Return over steps", "Interquartile means with 95 % bands."),
-        Heading(2, "Communication overhead†‡"),
+        Heading(2, "Communication overhead"),
         communication,
         Paragraph("The document measures Ray; our MPI ranks share memory."),
         *plot("communication", "Communication by workers", "Transfer time, without waiting."),
-        Heading(2, "Real workloads†"),
+        Bullets((Link("Evidence, amendments and commands for the three tables", "studies/ppo"),)),
+        Heading(2, "Real workloads"),
         _real_table(material),
         Heading(2, "Claims"),
+        Paragraph("† depends on the machine. ‡ has a criterion or setting that was amended after seeing data."),
         *claim_tables(material, amendments),
         Heading(2, "Evidence"),
         Bullets((Link("All figures, machine and files", "run"), *studies)),

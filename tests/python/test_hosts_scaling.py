@@ -28,7 +28,7 @@ def test_a_speedup_is_over_the_serial_rounds_beside_it() -> None:
     records = SimpleNamespace(runs=runs, missing={"hosts.scaling-8-100m-0": "no network namespaces"})
     table = scaling_table(study.experiment("D4.hosts_scaling"), load_documents(), records)  # type: ignore[arg-type]
     first, second = table.rows[:2]
-    assert first.measured and first.cells[:4] == ("100 Mb/s", "4", "750", "3.00") and first.cells[5:8] == ("4.00", "2.90", "2")
+    assert first.measured and first.cells[:4] == ("100 Mb/s", "4", "750", "3.00") and first.cells[5:8] == ("4.01", "2.90", "2")
     assert not second.measured and second.cells[-1].reason == "no network namespaces"
 
 

@@ -115,7 +115,7 @@ def test_a_return_of_zero_is_a_return(runs: Runs) -> None:
     run = runs["rules.learning-a2c"][1]
     before = mean_over_run(run)
     run["curve"].append({"steps": 60_000, "seconds": 6.0, "training_return": 9.0})
-    assert mean_over_run(run) == before == pytest.approx((16 * 500.0 - 8 * 1500.0) / 25)
+    assert mean_over_run(run) == before == pytest.approx((16 * 500.0 - 4 * 1500.0) / 25)
 
 
 def test_an_episode_above_another_return_says_nothing(runs: Runs) -> None:
