@@ -90,6 +90,10 @@ else()
   target_include_directories(prl_runner SYSTEM PRIVATE ${PRL_TOMLPLUSPLUS_INCLUDE})
 endif()
 
+# These read options once. Optimising the parsers that they include doubles their compile time.
+set_source_files_properties(main.cpp option_values.cpp rule_options.cpp train_options.cpp tabular/tabular_options.cpp
+  tune/study.cpp tune/trial_words.cpp tune/tune_command.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O1>)
+
 add_executable(prl main.cpp)
 target_link_libraries(prl PRIVATE prl_runner)
 # README and experiments call it build/prl.

@@ -14,8 +14,9 @@ inline void check_mpi(int code, const char* action) {
   char text[MPI_MAX_ERROR_STRING] = "unknown error";
   int length = 0;
   MPI_Error_string(code, text, &length);
-  throw std::runtime_error(std::string("MPI could not ") + action + ": " + text +
-                           "; see mpirun's own message for the rank that failed, and run again");
+  std::string message = "MPI could not ";
+  message.append(action).append(": ").append(text);
+  throw std::runtime_error(message.append("; see mpirun's own message for the rank that failed, and run again"));
 }
 
 }  // namespace prl
