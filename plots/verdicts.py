@@ -100,11 +100,12 @@ def judge_below(estimate: Estimate, line: float) -> Verdict:
 def all_of(verdicts: Iterable[Verdict]) -> Verdict:
     """A claim of several parts: refuted with any part, confirmed with all. What was not judged keeps its reason."""
     parts = list(verdicts)
-    for kind in (Kind.REFUTED, Kind.NOT_RUN, Kind.NOT_JUDGED, Kind.NOT_COMPARABLE, Kind.INCONCLUSIVE):
+    for kind in (Kind.REFUTED, Kind.NOT_RUN, Kind.NOT_JUDGED, Kind.NOT_COMPARABLE):
         for part in parts:
             if part.kind is kind:
                 return part
-    return Verdict(Kind.CONFIRMED)
+    reasons = dict.fromkeys(part.reason for part in parts if part.kind is Kind.INCONCLUSIVE)
+    return Verdict(Kind.INCONCLUSIVE, " and ".join(filter(None, reasons))) if reasons else Verdict(Kind.CONFIRMED)
 
 
 def any_of(verdicts: Iterable[Verdict]) -> Verdict:
