@@ -16,7 +16,7 @@ std::string why_no_device(cudaError_t status) {
   if (status == cudaErrorNoDevice) {
     return "no CUDA device: the driver sees no GPU; check nvidia-smi and CUDA_VISIBLE_DEVICES";
   }
-  if (status == cudaErrorInsufficientDriver) {
+  if (status == cudaErrorInsufficientDriver || status == cudaErrorUnsupportedPtxVersion) {
     int driver = 0;
     if (cudaDriverGetVersion(&driver) != cudaSuccess || driver == 0) {
       return "no CUDA device: this machine has no NVIDIA driver; install it, or run where there is one";
@@ -51,9 +51,11 @@ CudaDeviceAnswer find_cuda_device() {
   // The first call that needs the device itself, which others may hold or have filled.
   if (const cudaError_t status = cudaFuncGetAttributes(&attributes, probe); status != cudaSuccess) {
     (void)cudaGetLastError();
-    const bool built_for_another = status == cudaErrorNoKernelImageForDevice ||
-                                   status == cudaErrorInvalidDeviceFunction || status == cudaErrorUnsupportedPtxVersion;
+    const bool built_for_another = status == cudaErrorNoKernelImageForDevice || status == cudaErrorInvalidDeviceFunction;
     if (!built_for_another) return {std::nullopt, why_no_device(status)};
+    if (properties.major * 10 + properties.minor < 75) {
+      return {std::nullopt, "no CUDA device: " + device.name + " is older than compute capability 7.5, which the kernels need"};
+    }
     return {std::nullopt, "no CUDA device: " + device.name + " has compute capability " + device.capability +
                               ", the kernels were built for " PRL_CUDA_TARGETS
                               ": build with -DPRL_CUDA_ARCHITECTURES=" +

@@ -44,7 +44,16 @@ class CudaWarp {
 
   template <typename Operands>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void multiply(const Operands& operands) {
-#if defined(__CUDA_ARCH__)
+#if defined(__CUDA_ARCH__) && __CUDA_ARCH__ < 800
+    // Turing's tiles are half as deep, and its fragments are the halves of these.
+    const TileOperands given = operands(own_);
+#pragma unroll
+    for (int half = 0; half < 2; ++half) {
+      asm volatile("mma.sync.aligned.m16n8k8.row.col.f32.f16.f16.f32 {%0, %1, %2, %3}, {%4, %5}, {%6}, {%0, %1, %2, %3};"
+                   : "+f"(given.c[0]), "+f"(given.c[1]), "+f"(given.c[2]), "+f"(given.c[3])
+                   : "r"(given.a[2 * half]), "r"(given.a[2 * half + 1]), "r"(given.b[half]));
+    }
+#elif defined(__CUDA_ARCH__)
     const TileOperands given = operands(own_);
     asm volatile(
         "mma.sync.aligned.m16n8k16.row.col.f32.f16.f16.f32 {%0, %1, %2, %3}, {%4, %5, %6, %7}, {%8, %9}, "

@@ -47,7 +47,13 @@ PRL_HOST_DEVICE inline float clip_to_half(float x) { return clip(x, -kLargestHal
 
 // Both rounded; |x| <= 65504 or NaN.
 PRL_HOST_DEVICE inline HalfPair half_pair(float first, float second) {
-#if defined(__CUDA_ARCH__)
+#if defined(__CUDA_ARCH__) && __CUDA_ARCH__ < 800
+  HalfPair pair;
+  asm("{ .reg .b16 a, b; cvt.rn.f16.f32 a, %1; cvt.rn.f16.f32 b, %2; mov.b32 %0, {a, b}; }"
+      : "=r"(pair)
+      : "f"(first), "f"(second));
+  return pair;
+#elif defined(__CUDA_ARCH__)
   HalfPair pair;
   asm("cvt.rn.f16x2.f32 %0, %1, %2;" : "=r"(pair) : "f"(second), "f"(first));
   return pair;

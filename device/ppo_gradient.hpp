@@ -59,21 +59,22 @@ struct PpoGradient {
   std::int32_t blocks = 1;
   float* partial_gradients = nullptr;  // [blocks][parameter_count], written
 
-  // Where in a block's shared memory, in floats: parameters; observations [size][row]; activations, a layer after the
-  // other, and delta, [unit][row] each; a layer's weights transposed with 64 zeros for biases; derivatives by the
-  // heads' outputs, the value's last, and by the log standard deviations, [output][row].
-  PRL_HOST_DEVICE std::size_t observations_at() const { return (network.parameter_count + 3) / 4 * 4; }
+  // Where in a block's shared memory, in floats: observations [size][row]; activations [unit][row], a layer after the other,
+  // which each layer's delta replaces; one layer's weights and biases, going backward transposed and with biases of 0;
+  // derivatives by the heads' outputs, the value's last, and by the log standard deviations, [output][row]. Two hidden
+  // layers then fit into the 99 KiB of consumer GPUs.
+  PRL_HOST_DEVICE std::size_t observations_at() const { return 0; }
   PRL_HOST_DEVICE std::size_t activations_at(std::int32_t layer) const {
     return observations_at() + (E::kObservationSize + static_cast<std::size_t>(layer) * kWidth) * kRows;
   }
-  PRL_HOST_DEVICE std::size_t delta_at() const { return activations_at(network.layers); }
+  PRL_HOST_DEVICE std::size_t delta_at() const { return activations_at(network.layers - 1); }
   PRL_HOST_DEVICE std::size_t transposed_at() const { return delta_at() + kWidth * kRows; }
   PRL_HOST_DEVICE std::size_t outputs_at() const { return transposed_at() + (kWidth + 1) * kWidth; }
   std::size_t shared_bytes() const { return (outputs_at() + (2 * kHeadSize + 1) * kRows) * sizeof(float); }
 
   template <typename Block>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void run(Block& block) const {
-    block.phase([&](const ThreadIndex& index, Own&) { begin(index, shared_of(block)); });
+    block.phase([&](const ThreadIndex& index, Own&) { begin(index); });
     const auto tiles = static_cast<std::int32_t>((minibatch.rows + kRows - 1) / kRows);
     PRL_DEVICE_ROLLED
     for (std::int32_t first = 0; first < tiles; first += blocks) {
@@ -83,6 +84,7 @@ struct PpoGradient {
         forward(block, stack);
         block.phase([&](const ThreadIndex& index, Own& own) { derive_outputs(stack, index, own, shared_of(block)); });
         block.phase([&](const ThreadIndex& index, Own&) { add_head_gradients(stack, index, shared_of(block)); });
+        block.phase([&](const ThreadIndex& index, Own&) { derive_last_layer(stack, index, shared_of(block)); });
         backward(block, stack);
       }
     }
@@ -102,14 +104,22 @@ struct PpoGradient {
     return partial_gradients + static_cast<std::size_t>(index.block) * network.parameter_count;
   }
 
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE void begin(const ThreadIndex& index, float* shared) const {
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE void begin(const ThreadIndex& index) const {
     for (std::size_t p = static_cast<std::size_t>(index.thread); p < network.parameter_count; p += kRows) {
-      shared[p] = parameters[p];
       partial(index)[p] = 0.0F;
     }
-    if (index.thread < kRolloutWidth) {
-      shared[transposed_at() + kWidth * kWidth + static_cast<std::size_t>(index.thread)] = 0.0F;
+  }
+
+  PRL_HOST_DEVICE DenseLayer staged(std::int32_t inputs) const {
+    return {inputs, kRolloutWidth, transposed_at(), transposed_at() + kWidth * kWidth};
+  }
+
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE void stage(const DenseLayer& layer, const ThreadIndex& index, float* shared) const {
+    const auto thread = static_cast<std::size_t>(index.thread);
+    for (std::size_t e = thread; e < static_cast<std::size_t>(layer.inputs) * kWidth; e += kRows) {
+      shared[transposed_at() + e] = parameters[layer.weight_offset + e];
     }
+    if (thread < kWidth) shared[staged(layer.inputs).bias_offset + thread] = parameters[layer.bias_offset + thread];
   }
 
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void load(const ThreadIndex& index, std::int32_t tile, Own& own,
@@ -127,8 +137,10 @@ struct PpoGradient {
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void forward(Block& block, std::int32_t stack) const {
     PRL_DEVICE_ROLLED
     for (std::int32_t l = 0; l < network.layers; ++l) {
+      block.phase([&](const ThreadIndex& index, Own&) { stage(layer_of(stack, l), index, shared_of(block)); });
       block.phase([&](const ThreadIndex& index, Own& own) {
-        multiply_tile(layer_of(stack, l), shared_of(block), inputs_of(l, shared_of(block)), index.thread, own.tile);
+        multiply_tile(staged(layer_of(stack, l).inputs), shared_of(block), inputs_of(l, shared_of(block)), index.thread,
+                      own.tile);
         store_tile(network.activation, index.thread, own.tile, shared_of(block) + activations_at(l));
       });
     }
@@ -138,41 +150,47 @@ struct PpoGradient {
     return shared + (l == 0 ? observations_at() : activations_at(l - 1));
   }
 
-  // Of the thread's own row: the heads' outputs, the loss's derivatives by them, and delta of the last hidden layer.
+  // Of the thread's own row: the heads' outputs, and the loss's derivatives by them.
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void derive_outputs(std::int32_t stack, const ThreadIndex& index, const Own& own,
                                                         float* shared) const {
     std::array<float, kHeadSize> d_head{};
     std::array<float, kHeadSize> d_log_std{};
     float d_value = 0.0F;
     const float* hidden = shared + activations_at(network.layers - 1) + index.thread;
-    if (has_policy(stack) && own.active) derive_policy(hidden, shared, own.row, d_head, d_log_std);
-    if (has_value(stack) && own.active) d_value = derive_value(hidden, shared, own.row);
+    if (has_policy(stack) && own.active) derive_policy(hidden, own.row, d_head, d_log_std);
+    if (has_value(stack) && own.active) d_value = derive_value(hidden, own.row);
     float* outputs = shared + outputs_at() + index.thread;
     for (std::size_t j = 0; j < kHeadSize; ++j) {
       outputs[j * kRows] = d_head[j];
       outputs[(kHeadSize + 1 + j) * kRows] = d_log_std[j];
     }
     outputs[kHeadSize * kRows] = d_value;
+  }
+
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE void derive_last_layer(std::int32_t stack, const ThreadIndex& index,
+                                                           float* shared) const {
+    const float* outputs = shared + outputs_at() + index.thread;
     float* delta = shared + delta_at() + index.thread;
     for (std::size_t k = 0; k < kWidth; ++k) {
       float sum = 0.0F;
       for (std::size_t j = 0; has_policy(stack) && j < kHeadSize; ++j) {
-        sum = multiply_add(d_head[j], shared[network.policy_head.weight_offset + k * kHeadSize + j], sum);
+        sum = multiply_add(outputs[j * kRows], parameters[network.policy_head.weight_offset + k * kHeadSize + j], sum);
       }
-      if (has_value(stack)) sum = multiply_add(d_value, shared[network.value_head.weight_offset + k], sum);
-      delta[k * kRows] = sum * activation_slope(hidden[k * kRows]);
+      if (has_value(stack))
+        sum = multiply_add(outputs[kHeadSize * kRows], parameters[network.value_head.weight_offset + k], sum);
+      delta[k * kRows] = sum * activation_slope(delta[k * kRows]);
     }
   }
 
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE void derive_policy(const float* hidden, const float* shared, std::size_t row,
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE void derive_policy(const float* hidden, std::size_t row,
                                                        std::array<float, kHeadSize>& d_head,
                                                        std::array<float, kHeadSize>& d_log_std) const {
     std::array<float, kHeadSize> head;
-    apply_head(network.policy_head, shared, hidden, head);
+    apply_head(network.policy_head, parameters, hidden, head);
     const float weight = 1.0F / static_cast<float>(minibatch.rows);
     const float d_entropy = -loss.entropy_coefficient * weight;
     const float advantage = (advantages[row] - advantage_moments[0]) * advantage_moments[1];
-    const float* log_std = shared + network.log_std_offset;
+    const float* log_std = parameters + network.log_std_offset;
     const float* action = segment.actions + row * E::kActionSize;
     const int chosen = E::kDiscrete ? static_cast<int>(action[0]) : 0;
     const float log_prob = E::kDiscrete ? categorical_log_prob(head.data(), kHeadSize, chosen)
@@ -187,10 +205,9 @@ struct PpoGradient {
     }
   }
 
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE float derive_value(const float* hidden, const float* shared,
-                                                       std::size_t row) const {
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE float derive_value(const float* hidden, std::size_t row) const {
     std::array<float, 1> value;
-    apply_head(network.value_head, shared, hidden, value);
+    apply_head(network.value_head, parameters, hidden, value);
     const float weight = 1.0F / static_cast<float>(minibatch.rows);
     return loss.value_coefficient * weight * value_error(value[0], segment.values[row], returns[row], loss).d_value;
   }
@@ -223,28 +240,28 @@ struct PpoGradient {
     for (std::int32_t l = network.layers - 1; l >= 0; --l) {
       const DenseLayer& layer = layer_of(stack, l);
       block.phase([&](const ThreadIndex& index, Own&) {
-        const float* delta = shared_of(block) + delta_at();
+        const float* delta = shared_of(block) + activations_at(l);
         if (l == 0) {
           add_layer_gradient(index.thread, layer, shared_of(block) + observations_at(), delta, partial(index));
           return;
         }
         add_square_gradient(index.thread, layer, shared_of(block) + activations_at(l - 1), delta, partial(index));
-        transpose_weights(index.thread, layer, shared_of(block), shared_of(block) + transposed_at());
+        transpose_weights(index.thread, layer, parameters, shared_of(block) + transposed_at());
+        if (index.thread < kRolloutWidth) (shared_of(block) + staged(kRolloutWidth).bias_offset)[index.thread] = 0.0F;
       });
       if (l == 0) break;
       block.phase([&](const ThreadIndex& index, Own& own) {
-        const DenseLayer transposed{kRolloutWidth, kRolloutWidth, transposed_at(), transposed_at() + kWidth * kWidth};
-        multiply_tile(transposed, shared_of(block), shared_of(block) + delta_at(), index.thread, own.tile);
+        multiply_tile(staged(kRolloutWidth), shared_of(block), shared_of(block) + activations_at(l), index.thread,
+                      own.tile);
+        store_delta(l - 1, index, own, shared_of(block));
       });
-      block.phase([&](const ThreadIndex& index, Own& own) { store_delta(l - 1, index, own, shared_of(block)); });
     }
   }
 
-  // The tile of delta W^T, times the slope of the layer below, in the place of delta.
+  // The tile of delta W^T, times the slope of the layer below, in the place of that layer's activations.
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void store_delta(std::int32_t below, const ThreadIndex& index, const Own& own,
                                                      float* shared) const {
-    const float* activations = shared + activations_at(below);
-    float* delta = shared + delta_at();
+    float* delta = shared + activations_at(below);
     PRL_DEVICE_UNROLL
     for (std::int32_t i = 0; i < kTileEdge; ++i) {
       PRL_DEVICE_UNROLL
@@ -253,7 +270,7 @@ struct PpoGradient {
         const std::int32_t unit = tile_column(index.thread, j / 4) + j % 4;
         const std::size_t at = static_cast<std::size_t>(unit) * kRows + static_cast<std::size_t>(row);
         const float sum = own.tile[static_cast<std::size_t>(i)][static_cast<std::size_t>(j)];
-        delta[at] = sum * activation_slope(activations[at]);
+        delta[at] = sum * activation_slope(delta[at]);
       }
     }
   }

@@ -176,29 +176,30 @@ void time_q_learning(const Place& place, Report& report) {
   }
 }
 
-// Learning keeps a tile's activations of all layers in shared memory, of which some devices have less.
+// Networks keep a tile's activations in shared memory, of which some devices have less.
 void if_it_fits(const std::function<void()>& rows) {
   try {
     rows();
   } catch (const prl::SharedMemoryError& error) {
-    std::fprintf(stderr, "left out: PPO in kernels: %s\n", error.what());
+    std::fprintf(stderr, "left out: %s\n", error.what());
   }
 }
 
 void check_and_time(const Place& place, Report& report) {
   for (const prl::EnvironmentEntry* entry : prl::environments()) {
     check_random_steps(place, report, entry->info());
-    check_rollouts(place, report, entry->info());
+    if_it_fits([&] { check_rollouts(place, report, entry->info()); });
   }
   check_returns(place, report);
   check_tables(place, report);
-  prl::gpu::check_wide_rollouts(place, report);
+  if_it_fits([&] { prl::gpu::check_wide_rollouts(place, report); });
   if_it_fits([&] { prl::gpu::check_training(place, report); });
-  prl::gpu::check_refusals(place, report);
-  for (const prl::EnvironmentEntry* entry : prl::environments()) time_environments(place, report, entry->info());
+  if_it_fits([&] { prl::gpu::check_refusals(place, report); });
+  for (const prl::EnvironmentEntry* entry : prl::environments())
+    if_it_fits([&] { time_environments(place, report, entry->info()); });
   time_q_learning(place, report);
-  prl::gpu::time_wide_rollouts(place, report);
-  prl::gpu::compare_policy_places(place, report);
+  if_it_fits([&] { prl::gpu::time_wide_rollouts(place, report); });
+  if_it_fits([&] { prl::gpu::compare_policy_places(place, report); });
   if_it_fits([&] { prl::gpu::time_training(place, report); });
   prl::gpu::time_transfers(place, report);
 }

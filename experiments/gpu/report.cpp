@@ -24,14 +24,15 @@ void Report::time(const std::string& name, double seconds, const std::string& ra
                   const std::string& label) {
   const std::string labelled = label.empty() ? "" : ", \"label\": \"" + label + "\"";
   add("{\"name\": \"" + name + "\", \"run_type\": \"iteration\", \"real_time\": " + text(seconds * 1e9) +
-      ", \"time_unit\": \"ns\", \"" + rate + "\": " + text(amount / seconds) + labelled + "}");
+      ", \"cpu_time\": " + text(seconds * 1e9) + ", \"time_unit\": \"ns\", \"" + rate +
+      "\": " + text(amount / seconds) + labelled + "}");
 }
 
 void Report::check(const std::string& name, bool good, double difference) {
   all_good_ = all_good_ && good;
   add("{\"name\": \"check/" + name + "\", \"run_type\": \"check\", \"error_occurred\": " + (good ? "false" : "true") +
       ", \"error_message\": \"check failed\", \"difference\": " + text(difference) +
-      ", \"real_time\": 0, \"time_unit\": \"ns\"}");
+      ", \"real_time\": 0, \"cpu_time\": 0, \"time_unit\": \"ns\"}");
 }
 
 void Report::add(std::string line) {
@@ -60,7 +61,8 @@ double largest_difference(const std::vector<float>& a, const std::vector<float>&
   double largest = 0.0;
   for (std::size_t n = 0; n < a.size(); ++n) {
     const double apart = std::abs(static_cast<double>(a[n]) - static_cast<double>(b[n]));
-    largest = apart <= largest ? largest : apart;  // a NaN stays
+    if (std::isnan(apart)) return apart;
+    largest = std::max(largest, apart);
   }
   return largest;
 }
