@@ -18,9 +18,14 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 find_program(PRL_CCACHE ccache)
 if(PRL_CCACHE)
+  # ccache hashes the word -march=native, not the CPU that it stands for.
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -march=native -dM -E -x c++ /dev/null OUTPUT_VARIABLE prl_cpu ERROR_QUIET)
+  string(MD5 prl_cpu "${prl_cpu}")
+  file(CONFIGURE OUTPUT native_cpu CONTENT ${prl_cpu})
   # Without the sloppiness a precompiled header's time stamp makes every look-up a miss; paths below the base count
   # relative to it, so that another clone of the same sources finds what this one has compiled.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      CCACHE_EXTRAFILES=${CMAKE_BINARY_DIR}/native_cpu
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${PRL_CCACHE})
 endif()
 

@@ -62,7 +62,9 @@ peer_stamps := $(patsubst benchmarks/peers/requirements/%.txt,.venv-peers/%.stam
 
 # With an own LibTorch the wheel is not installed.
 own_torch := $(if $(Torch_DIR),-DTorch_DIR="$(Torch_DIR)")
-ifneq (,$(own_torch)$(findstring Torch_DIR,$(CMAKE_ARGS))$(findstring CMAKE_PREFIX_PATH,$(CMAKE_ARGS)))
+prefixes := $(subst ;, ,$(subst =, ,$(filter -DCMAKE_PREFIX_PATH%,$(subst \,,$(subst ',,$(subst ",,$(CMAKE_ARGS)))))))
+torch_in_prefix := $(wildcard $(foreach below,. Torch share/cmake/Torch,$(prefixes:%=%/$(below)/TorchConfig.cmake)))
+ifneq (,$(own_torch)$(findstring Torch_DIR,$(CMAKE_ARGS))$(torch_in_prefix))
   libtorch :=
 endif
 
@@ -186,7 +188,7 @@ format:
 check:
 	@command -v $(CLANG_FORMAT) >/dev/null || { echo "make check: $(CLANG_FORMAT) is missing: apt-get install clang-format" >&2; exit 1; }
 	@$(sources) | xargs -r $(CLANG_FORMAT) --dry-run --Werror
-	@! command -v shellcheck >/dev/null || shellcheck tools/*.sh experiments/*.sh .ci/run
+	@! command -v shellcheck >/dev/null || shellcheck tools/*.sh experiments/*.sh examples/*.sh .ci/run
 	@python3 tests/check_include_layers.py .
 
 lint: $(build_dir)/configured.stamp .venv/requirements-lint.stamp

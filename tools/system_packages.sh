@@ -15,13 +15,12 @@ readonly kRequirements='
 g++                 command c++
 cmake               command cmake
 ninja-build         command ninja
-ccache              command ccache
 pkg-config          command pkg-config
-python3             command python3
 python3-venv        venv    3.11
 openmpi-bin         command mpirun
 libopenmpi-dev      command mpicc
 libtbb-dev          header  tbb/global_control.h
+libhwloc-dev        header  hwloc.h
 libbenchmark-dev    header  benchmark/benchmark.h
 catch2              header  catch2/catch.hpp|catch2/catch_all.hpp
 nlohmann-json3-dev  header  nlohmann/json.hpp
@@ -39,16 +38,16 @@ header_found() { # ALTERNATIVES
   local -a headers
   IFS='|' read -ra headers <<<"$1"
   for header in "${headers[@]}"; do
-    "${CXX:-c++}" -std=c++20 -E -x c++ - <<<"#include <$header>" >/dev/null 2>&1 && return 0
+    "${CXX:-c++}" -std=c++20 ${CONDA_PREFIX:+-isystem "$CONDA_PREFIX/include"} -E -x c++ - <<<"#include <$header>" >/dev/null 2>&1 && return 0
   done
   return 1
 }
 
 content_found() { # KIND WHAT
   case $1 in
-    command) command -v "$2" >/dev/null ;;
+    command) command -v "${2/#c++/${CXX:-c++}}" >/dev/null ;;
     header) header_found "$2" ;;
-    venv) python3 -c "import ensurepip, sys, venv; sys.exit(sys.version_info < (${2/./, }))" 2>/dev/null ;;
+    venv) "${PYTHON:-python3}" -c "import ensurepip, sys, venv; sys.exit(sys.version_info < (${2/./, }))" 2>/dev/null ;;
   esac
 }
 
@@ -66,6 +65,11 @@ apt() { # ARGUMENTS...; a fresh machine may still hold apt's lock for its own fi
   "${privilege[@]}" DEBIAN_FRONTEND=noninteractive PATH="$PATH:/usr/sbin:/sbin" \
     apt-get -y -q -o DPkg::Lock::Timeout=300 "$@" >>"$log" 2>&1 </dev/null
 }
+
+if command -v mpirun >/dev/null && [[ $(mpirun --version 2>&1) =~ HYDRA|Intel ]]; then
+  echo "setup: $(command -v mpirun) is not Open MPI's. MPI runs, tests and studies need Open MPI 4 or 5: put it first on the" \
+    "PATH (environment.yml has it). The other modes work without." >&2
+fi
 
 missing=()
 missing_content=()
@@ -89,6 +93,7 @@ if ! set_privilege; then
   exit 1
 fi
 
+command -v ccache >/dev/null || missing+=(ccache) # optional, so only along with others
 mkdir -p "$(dirname "$log")"
 : >>"$log"
 log_start_bytes=$(stat -c %s "$log")

@@ -5,13 +5,16 @@ name: pull request
 
 on:
   pull_request:
+  # A pull request can read the caches of the default branch, but not those of other pull requests.
+  push:
+    branches: [main]
 
 permissions:
   contents: read
   pull-requests: write
 
 concurrency:
-  group: pull-request-${{ github.event.pull_request.number }}
+  group: ${{ github.ref }}
   cancel-in-progress: true
 
 env:
@@ -35,7 +38,7 @@ jobs:
         uses: actions/cache@v4
         with:
           path: .cache/ccache
-          key: ccache-${{ github.event.pull_request.head.sha }}
+          key: ccache-${{ github.sha }}
           restore-keys: ccache-
 
       - name: Test
@@ -49,7 +52,7 @@ jobs:
 
       # Not through make, which turns every failure into the same status: 1 is a regression, 2 that it could not be run.
       - name: Compare with the merge base
-        if: success() || failure()
+        if: github.event_name == 'pull_request' && !cancelled()
         env:
           BASE_BRANCH: origin/${{ github.base_ref }}
         run: |
@@ -57,7 +60,7 @@ jobs:
           .venv/bin/python -m benchmarks.regress --base "$(git merge-base HEAD "$BASE_BRANCH")"
 
       - name: Show the table
-        if: always()
+        if: always() && github.event_name == 'pull_request'
         run: |
           if [ ! -f results/regress/report.md ]; then
             mkdir -p results/regress
@@ -83,3 +86,25 @@ jobs:
             results/regress/
             results/smoke/report.html
           if-no-files-found: ignore
+
+  conda-forge:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+
+      - uses: actions/cache@v4
+        with:
+          path: .cache/ccache
+          key: conda-ccache-${{ github.sha }}
+          restore-keys: conda-ccache-
+
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-file: environment.yml
+
+      - name: Test against current dependencies
+        shell: bash -el {0}
+        run: make test

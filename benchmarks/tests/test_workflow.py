@@ -37,9 +37,7 @@ def steps() -> list[dict[str, Any]]:
     document = parsed(WORKFLOW)
     # YAML 1.1 reads the key `on` as true.
     assert "pull_request" in document["true"]
-    (job,) = document["jobs"].values()
-    found: list[dict[str, Any]] = job["steps"]
-    return found
+    return [step for job in document["jobs"].values() for step in job["steps"]]
 
 
 def test_it_tests_reproduces_and_compares() -> None:

@@ -1,0 +1,22 @@
+# The compiler and libraries from conda-forge, for a machine where you are not root. See docs/clusters.md.
+name: prl
+channels:
+  - conda-forge
+dependencies:
+  - python=3.12
+  - pip
+  - cxx-compiler
+  - cmake
+  - ninja
+  - make
+  - ccache
+  - pkg-config
+  - openmpi>=5
+  - libhwloc
+  - tbb-devel
+  - benchmark
+  - catch2
+  - nlohmann_json
+  - cli11
+  - tomlplusplus
+  - fmt

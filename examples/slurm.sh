@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# A training run that survives pre-emption and the time limit: sbatch examples/slurm.sh [options of prl train]
+#SBATCH --ntasks=4
+#SBATCH --time=01:00:00
+#SBATCH --requeue
+#SBATCH --signal=B:TERM@120
+#SBATCH --open-mode=append
+set -u
+
+run=run-$SLURM_JOB_ID # a requeued job keeps its id
+resume=()
+[[ -e $run.checkpoint ]] && resume=(--resume "$run.checkpoint")
+
+# The periodic checkpoints are for a job that is killed without warning.
+"${PRL:-build/prl}" train --collect mpi --workers "$SLURM_NTASKS" --progress plain \
+  --checkpoint "$run.checkpoint" --checkpoint-every 100 --record "$run.json" --save-policy "$run.policy" \
+  "${resume[@]}" "$@" &
+trainer=$!
+
+# Slurm requeues a pre-empted job by itself, but not one that reaches its time limit.
+trap 'trap "" TERM; kill -TERM $trainer; wait $trainer || scontrol requeue "$SLURM_JOB_ID"; exit' TERM
+wait $trainer
