@@ -8,13 +8,15 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <span>
 
 #include "core/network_layout.hpp"
 
 namespace prl {
 
-// Fills `parameters` (layout.parameter_count floats) from `seed`.
-void initialise_parameters(const NetworkLayout& layout, std::uint64_t seed, std::span<float> parameters);
+// Fills `parameters` (layout.parameter_count floats) from `seed`. `watch` is that of make_orthogonal().
+void initialise_parameters(const NetworkLayout& layout, std::uint64_t seed, std::span<float> parameters,
+                           const std::function<void()>& watch = {});
 
 }  // namespace prl

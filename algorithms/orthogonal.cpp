@@ -1,5 +1,6 @@
 #include "algorithms/orthogonal.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstddef>
@@ -23,21 +24,29 @@ double dot(Vector a, Vector b) {
   return std::accumulate(sums.begin(), sums.end(), 0.0);
 }
 
-void orthonormalise(std::span<const Vector> vectors) {
-  for (std::size_t i = 0; i < vectors.size(); ++i) {
-    const Vector unit = vectors[i];
-    const double scale = 1.0 / std::sqrt(dot(unit, unit));
-    for (double& x : unit) x *= scale;
-    for (const Vector later : vectors.subspan(i + 1)) {
-      const double share = dot(unit, later);
-      for (std::size_t k = 0; k < unit.size(); ++k) later[k] -= share * unit[k];
+// A block of unit vectors stays in the cache while all later vectors pass it. Each vector sees the same operations in the
+// same order as without blocks.
+void orthonormalise(std::span<const Vector> vectors, const std::function<void()>& watch) {
+  constexpr std::size_t kBlock = 12;
+  constexpr std::size_t kWatchedFrom = 512;
+  for (std::size_t first = 0; first < vectors.size(); first += kBlock) {
+    if (watch && vectors.size() > kWatchedFrom) watch();
+    for (std::size_t j = first; j < vectors.size(); ++j) {
+      const Vector later = vectors[j];
+      for (const Vector unit : vectors.subspan(first, std::min(kBlock, j - first))) {
+        const double share = dot(unit, later);
+        for (std::size_t k = 0; k < unit.size(); ++k) later[k] -= share * unit[k];
+      }
+      if (j >= first + kBlock) continue;
+      const double scale = 1.0 / std::sqrt(dot(later, later));
+      for (double& x : later) x *= scale;
     }
   }
 }
 
 }  // namespace
 
-void make_orthogonal(std::span<float> matrix, int rows, int columns) {
+void make_orthogonal(std::span<float> matrix, int rows, int columns, const std::function<void()>& watch) {
   const bool wide = rows < columns;
   const auto count = static_cast<std::size_t>(wide ? rows : columns);
   const auto length = static_cast<std::size_t>(wide ? columns : rows);
@@ -50,7 +59,7 @@ void make_orthogonal(std::span<float> matrix, int rows, int columns) {
     vectors.emplace_back(elements.data() + v * length, length);
     for (std::size_t k = 0; k < length; ++k) vectors[v][k] = static_cast<double>(element(v, k));
   }
-  orthonormalise(vectors);
+  orthonormalise(vectors, watch);
   for (std::size_t v = 0; v < count; ++v) {
     for (std::size_t k = 0; k < length; ++k) element(v, k) = static_cast<float>(vectors[v][k]);
   }

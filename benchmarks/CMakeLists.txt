@@ -1,5 +1,11 @@
 # Google Benchmark, one program a subject; benchmarks/run_all.py runs what lies in this folder of the build.
-add_library(prl_benchmark STATIC harness.cpp preset_network.cpp required_work.cpp)
+add_library(prl_benchmark STATIC harness.cpp preset_network.cpp required_work.cpp micro/thread_timing.cpp)
+try_run(probe_status probe_built SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/micro/thread_timing_probe.cpp NO_CACHE
+  LINK_LIBRARIES benchmark::benchmark COMPILE_OUTPUT_VARIABLE probe_log RUN_OUTPUT_STDOUT_VARIABLE thread_timing)
+if(NOT probe_built OR NOT probe_status EQUAL 0)
+  message(FATAL_ERROR "A program that uses Google Benchmark does not run here: ${probe_log}")
+endif()
+set_source_files_properties(micro/thread_timing.cpp PROPERTIES COMPILE_DEFINITIONS "${thread_timing}")
 target_link_libraries(prl_benchmark
   PUBLIC prl_envs prl_algorithms prl_parallel benchmark::benchmark
   PRIVATE prl_build_info)

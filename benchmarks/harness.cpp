@@ -3,6 +3,7 @@
 #include <string_view>
 #include <vector>
 
+#include "benchmarks/micro/thread_timing.hpp"
 #include "build_info.hpp"
 #include "parallel/transport/usable_cores.hpp"
 
@@ -19,6 +20,7 @@ void add_context() {
   benchmark::AddCustomContext("onetbb", PRL_BUILD_TBB_VERSION);
   benchmark::AddCustomContext("mpi", PRL_BUILD_MPI_VERSION);
   benchmark::AddCustomContext("usable_cores", std::to_string(usable_cores()));
+  benchmark::AddCustomContext("physical_cores", std::to_string(physical_cores(job_affinity())));
   benchmark::AddCustomContext("threads", "1, or as many as the name says");
 }
 
@@ -47,8 +49,9 @@ bool names_output(std::string_view argument) { return argument.starts_with("--be
 
 int run_benchmarks(int argc, char** argv) {
   add_context();
+  const std::vector<std::string> arguments(argv, argv + argc);
   if (!parse_flags(argc, argv)) return 2;
-  benchmark::RunSpecifiedBenchmarks();
+  run_with_wall_clock_timing(arguments);
   benchmark::Shutdown();
   return 0;
 }
@@ -70,7 +73,7 @@ void set_rate(benchmark::State& state, const std::string& unit, double count) {
 }
 
 void label_oversubscribed(benchmark::State& state, int busy_workers) {
-  if (busy_workers > usable_cores()) state.SetLabel("oversubscribed");
+  if (busy_workers > physical_cores(job_affinity())) state.SetLabel("oversubscribed");
 }
 
 }  // namespace prl

@@ -248,7 +248,7 @@ def main() -> int:
     arguments, problem = parse_arguments()
     program = (arguments.build / "prl").resolve()
     build, watch = describe_build(program), LoadWatch()
-    chosen = modes(numbers_of_workers(arguments.workers, problem, build.usable_cores))
+    chosen = modes(numbers_of_workers(arguments.workers, problem, build.physical_cores))
     print(f"modes: {len(chosen)} modes, {arguments.passes} launches each; a line follows every pass", flush=True)
     try:
         samples, refused = launch_all(chosen, program, problem, arguments.passes)

@@ -46,8 +46,11 @@ class EnvironmentCrashed : public EnvironmentError {
   using EnvironmentError::EnvironmentError;
 };
 
-// The run was stopped while it waited for an environment.
-class EnvironmentStopped : public std::exception {};
+// The run was stopped while it started up or waited for an environment.
+class EnvironmentStopped : public std::exception {
+ public:
+  const char* what() const noexcept override { return "the run was stopped"; }
+};
 
 class Simulator {
  public:

@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from experiments.worker_counts import physical_cores
 
 SCHEMA_VERSION = 1
 # What `prl train` takes where an option is not given: the coordinates of the matrix.
@@ -27,7 +26,6 @@ class Build:
     cells: tuple[dict[str, Any], ...]
     gpu_reason: str = "the runner says nothing of a GPU"  # why kernels cannot run on a device; empty if they can
     gpu_learner_reason: str = "the runner says nothing of LibTorch on a GPU"  # why that cannot learn there; empty if it can
-    cores: int = 0  # physical ones among the usable CPUs; 0: not known
 
     @property
     def usable_cores(self) -> int:
@@ -35,7 +33,7 @@ class Build:
 
     @property
     def physical_cores(self) -> int:
-        return min(self.cores or self.usable_cores, self.usable_cores)
+        return int(self.machine.get("physical_cores", self.usable_cores))
 
     def hardware(self) -> dict[str, Any]:
         """What tells machines apart whose speeds are compared. Hosts of different processors may all call them 'AMD EPYC'."""
@@ -99,7 +97,7 @@ def describe_build(program: Path) -> Build:
             raise BuildError(f"{program} speaks schema {data['schema_version']}, expected {SCHEMA_VERSION}: rebuild it")
         gpu = data.get("gpu", {})
         reasons = gpu.get("reason", Build.gpu_reason), gpu.get("learner_reason", Build.gpu_learner_reason)
-        build = Build(program.resolve(), data["build"], data["machine"], tuple(data.get("cells", ())), *reasons, physical_cores())
+        build = Build(program.resolve(), data["build"], data["machine"], tuple(data.get("cells", ())), *reasons)
         build.identity()
     except (OSError, subprocess.SubprocessError, ValueError, KeyError) as error:
         raise BuildError(f"`{program} list --json` gave no description of its build ({error!r}): rebuild it") from error

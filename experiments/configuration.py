@@ -88,7 +88,7 @@ class Configuration:
 
     def reason_unavailable(self, build: Build) -> str:
         """Why it cannot be run here; empty if it can."""
-        cores = build.usable_cores
+        cores = build.physical_cores
         if cores < self.needs_cores:
             return f"its group needs {self.needs_cores} cores, and this machine has {cores} cores"
         if self.when_oversubscribed == 0 and self.oversubscribed(cores):

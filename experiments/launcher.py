@@ -60,7 +60,10 @@ class Child:
             stderr=self._errors,
             start_new_session=True,  # Ctrl-C reaches this script alone, which then ends its children in order
         )
-        self._ended = os.pidfd_open(self._process.pid)  # readable once it has
+        try:
+            self._ended = os.pidfd_open(self._process.pid)  # readable once it has
+        except (AttributeError, OSError):  # conda's Python, and kernels before 5.3
+            self._ended = -1
         self.timed_out = False
 
     def __enter__(self) -> Child:
@@ -79,7 +82,11 @@ class Child:
 
     def wait(self, seconds: float) -> None:
         """Until it has ended, so long at most."""
-        select.select([self._ended], [], [], seconds)
+        if self._ended >= 0:
+            select.select([self._ended], [], [], seconds)
+            return
+        with suppress(subprocess.TimeoutExpired):
+            self._process.wait(seconds)
 
     def poll(self) -> int | None:
         """The exit status once it has ended. A program that runs over its time is ended."""

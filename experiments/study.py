@@ -79,7 +79,7 @@ class Study:
         stages = []
         for group in dict.fromkeys(cell.group for cell in available):
             own = [cell for cell in available if cell.group == group]
-            replicates = {cell.name: cell.count(amounts, build.usable_cores) for cell in own}
+            replicates = {cell.name: cell.count(amounts, build.physical_cores) for cell in own}
             runs = tuple(self.run(cell, amounts, replicate, build, costs) for cell, replicate in interleave(own, replicates))
             stages.append(Stage(own[0].title, 1 if own[0].timed else build.usable_cores, runs, self.name, group))
         return [stage for stage in stages if stage.runs]

@@ -3,22 +3,8 @@
 from __future__ import annotations
 
 import math
-import os
-from collections.abc import Iterable
-from pathlib import Path
 
 _FEWEST_ENVIRONMENTS = 16
-
-
-def physical_cores(cpus: Iterable[int] | None = None, system: Path = Path("/sys/devices/system/cpu")) -> int:
-    """How many cores the CPUs belong to; hardware threads of one core count once. Default: this process's CPUs."""
-    cores = set()
-    for cpu in os.sched_getaffinity(0) if cpus is None else cpus:
-        try:
-            cores.add((system / f"cpu{cpu}/topology/thread_siblings_list").read_text(encoding="utf-8").strip())
-        except OSError:
-            cores.add(str(cpu))
-    return len(cores)
 
 
 def worker_counts(cores: int) -> list[int]:

@@ -32,7 +32,8 @@ class RecordSet:
 
     @property
     def usable_cores(self) -> int:
-        return int(self.plan["machine"]["usable_cores"])
+        """Physical ones, where the records tell them from hardware threads."""
+        return int(self.plan["machine"].get("physical_cores", self.plan["machine"]["usable_cores"]))
 
     def cell(self, name: str) -> dict[str, Any] | None:
         cells: dict[str, dict[str, Any]] = self.plan["cells"]

@@ -29,12 +29,13 @@ class Phases:
 
 
 def rounds_of(record: Record) -> int:
-    return len(record["seconds"]["rounds"])
+    """In a long run an element of seconds.rounds is the sum of several."""
+    return int(record.get("counts", {}).get("rounds", len(record["seconds"]["rounds"])))
 
 
 def round_seconds(record: Record) -> float:
     """Mean seconds of a counted round."""
-    return float(np.mean([sample["total"] for sample in record["seconds"]["rounds"]]))
+    return float(np.sum([sample["total"] for sample in record["seconds"]["rounds"]])) / rounds_of(record)
 
 
 def rate(record: Record) -> float:
@@ -56,7 +57,7 @@ def phases(record: Record) -> Phases:
     """Gradients cross while learning, and with them the statistics (control) that their holders share; what a central
     learner exchanges crosses while collecting."""
     samples = record["seconds"]["rounds"]
-    collect, learn = (float(np.mean([sample[key] for sample in samples])) for key in ("collect", "learn"))
+    collect, learn = (float(np.sum([sample[key] for sample in samples])) / rounds_of(record) for key in ("collect", "learn"))
     transfer = {purpose: per_round(record, purpose, "transfer_seconds") for purpose in ALL_PURPOSES}
     waiting = {purpose: per_round(record, purpose, "waiting_seconds") for purpose in ALL_PURPOSES}
     learning = transfer["gradients"] + waiting["gradients"]

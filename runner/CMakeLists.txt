@@ -9,6 +9,14 @@ add_library(prl_runner STATIC
   central_rounds.cpp
   checkpoint.cpp
   checkpoint_file.cpp
+  cli/distinct_files.cpp
+  cli/option_sources.cpp
+  cli/resumed_options.cpp
+  config/memory_demand.cpp
+  launch/mpirun_output.cpp
+  trainers/round_boundary.cpp
+  cli/option_spellings.cpp
+  cli/spelling.cpp
   config_file.cpp
   config/environment_choice.cpp
   config/environment_options.cpp
@@ -20,6 +28,7 @@ add_library(prl_runner STATIC
   gpu_collector.cpp
   help_format.cpp
   interrupt.cpp
+  io/curve_limit.cpp
   io/diagnostics_log.cpp
   joined_rounds.cpp
   list_command.cpp
@@ -92,10 +101,12 @@ endif()
 
 # These read options once. Optimising the parsers that they include doubles their compile time.
 set_source_files_properties(main.cpp option_values.cpp rule_options.cpp train_options.cpp tabular/tabular_options.cpp
-  tune/study.cpp tune/trial_words.cpp tune/tune_command.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O1>)
+  cli/option_spellings.cpp cli/spelling.cpp tune/study.cpp tune/trial_words.cpp tune/tune_command.cpp
+  PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O1>)
 
 add_executable(prl main.cpp)
 target_link_libraries(prl PRIVATE prl_runner)
+target_compile_definitions(prl PRIVATE PRL_VERSION="${PROJECT_VERSION}")
 # README and experiments call it build/prl.
 set_target_properties(prl PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} INSTALL_RPATH_USE_LINK_PATH ON)
 install(TARGETS prl)

@@ -49,7 +49,8 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
       pipelined_(c.pipelined()),
       publish_(c.publish_weights),
       learner_parameters_(acts_with_others(c) ? layout.parameter_count : 0),
-      episodes_(c.environments, c.solved_return) {
+      episodes_(c.environments, c.solved_return),
+      boundary_(c, {0, c.environments}) {
   LearnerStorage storage{acts_with_others(c) ? learner_parameters_.span() : collector_->parameters(), {}};
   start_parameters(c, layout, storage.parameters);
   if (acts_with_others(c)) delayed_ = std::make_unique<DelayedParameters>(storage.parameters, c.lag);
@@ -85,8 +86,7 @@ void CentralRounds::add_state(RunState& state) {
     state.add(name_of_delayed(0), std::span(acting_));
     state.add(name_of_delayed(1), learner_->parameters());
   }
-  const SegmentView segment = collector_->segment();
-  add_environments(segment, segment.count(), state);
+  boundary_.add_to(state);
 }
 
 bool CentralRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
@@ -118,6 +118,7 @@ bool CentralRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outco
   outcome.training_return_sum = std::accumulate(returns.begin(), returns.end(), 0.0);
   outcome.training_episodes = static_cast<long>(returns.size());
   outcome.steps_to_solved = episodes_.steps_to_solved();
+  boundary_.mark(collector_->segment(), episodes_);
   return true;
 }
 

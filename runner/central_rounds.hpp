@@ -12,6 +12,7 @@
 #include "parallel/schedule/delayed_parameters.hpp"
 #include "runner/round_runner.hpp"
 #include "runner/run_configuration.hpp"
+#include "runner/trainers/round_boundary.hpp"
 
 namespace prl {
 
@@ -52,6 +53,7 @@ class CentralRounds final : public RoundRunner {
   std::unique_ptr<Learner> learner_;
   std::unique_ptr<ThreadUpdate> threads_;  // null with one shard and one thread
   EpisodeReturns episodes_;
+  RoundBoundary boundary_;
   std::vector<float> acting_;  // kept of a pipeline: what the round under way acts with
 };
 

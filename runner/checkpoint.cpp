@@ -70,6 +70,18 @@ Json defining_settings(const RunConfiguration& c) {
   return defining.flatten();
 }
 
+// What --resume needs beside those settings (cli/resumed_options.hpp).
+Json options_json(const RunConfiguration& c) {
+  Json options = configuration_json(c);
+  options.erase("hyperparameters");
+  options.erase("initial_policy");
+  if (!c.merge_rate) options.erase("merge_rate");
+  if (c.slow_worker >= 0) options["slow_worker"] = fmt::format("{}:{}", c.slow_worker, c.slow_factor);
+  options["checkpoint_every"] = c.checkpoint.every_rounds;
+  options["record_points"] = c.record_points;
+  return options;
+}
+
 // Whether a run may go on although the setting is another than the file's.
 bool may_differ(const std::string& name, CheckpointUse use, const RunConfiguration& c) {
   if (use == CheckpointUse::kLearnerFrom) return name != "/algorithm" && name != "/environment";
@@ -94,6 +106,7 @@ void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& 
   rounds.add_state(state);
   write_checkpoint(path,
                    {{"settings", defining_settings(c)},
+                    {"options", options_json(c)},
                     {"reached", fmt::format("round {}", reached.rounds_done)},
                     {"rounds_done", reached.rounds_done},
                     {"measured", progress_json(reached.so_far)}},
@@ -101,14 +114,22 @@ void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& 
 }
 
 Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(option_of(use), path_for(use, c)) {
-  file_.check_settings(defining_settings(c), [&](const std::string& name) { return may_differ(name, use, c); });
+  bool extended = false;
+  file_.read_header([&](const Json& header) { extended = header.at("settings").value("/steps", 0L) < c.steps(); });
+  file_.check_settings(defining_settings(c), [&](const std::string& name) {
+    return (extended && name == "/steps") || may_differ(name, use, c);
+  });
   file_.read_header([this](const Json& header) {
     reached_ = {header.at("rounds_done").get<long>(), progress_from(header.at("measured"))};
   });
+  environments_ = std::make_shared<EnvironmentStates>();
+  if (use == CheckpointUse::kLearnerFrom) return;
+  if (reached_.rounds_done < 0 || reached_.rounds_done > c.warmup_rounds + c.rounds)
+    file_.refuse("contradicts itself about its rounds");
   auto environments = std::make_shared<EnvironmentStates>();
   environments->steps = static_cast<std::uint64_t>(reached_.rounds_done * c.steps_per_environment());
   if (const std::size_t bytes = file_.size_of(kKeptEnvironments); bytes > 0) {
-    if (use == CheckpointUse::kResume && bytes != area(c.environments, environment_of(c).info().state_bytes)) {
+    if (bytes != area(c.environments, environment_of(c).info().state_bytes)) {
       throw UsageError(fmt::format("{} holds states of another version of {}: resume it with the build that wrote it",
                                    file_.source(), c.environment));
     }

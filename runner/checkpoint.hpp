@@ -52,6 +52,7 @@ class Checkpoint {
   // Overwrites the parameters and what the optimiser keeps of its gradients; rounds and episodes stay the run's own.
   // Throws UsageError if they are of another network or optimiser.
   void hand_over_learner(RoundRunner& rounds) const;
+  void copy_to(const std::filesystem::path& path) const { file_.copy_to(path); }
 
  private:
   CheckpointFile file_;

@@ -130,6 +130,7 @@ CheckpointFile::CheckpointFile(const std::string& option, const std::filesystem:
   if (!file.read(content_.data(), static_cast<std::streamsize>(content_.size()))) refuse("cannot be read");
   std::size_t next = 0;
   const std::size_t header_bytes = read_first_line(next);
+  if (header_bytes > content_.size() - next) refuse("contradicts itself about its size");
   const auto read_items = [&](const Json& header) {
     for (const Json& item : header.at("items")) {
       const auto stored = item.at(2).get<std::size_t>();
@@ -139,7 +140,12 @@ CheckpointFile::CheckpointFile(const std::string& option, const std::filesystem:
       next += stored;
     }
   };
-  header_ = Json::parse(std::string_view(content_).substr(next, header_bytes), nullptr, false);
+  // Copying and printing JSON recurse.
+  const auto shallow = [this](int depth, Json::parse_event_t, const Json&) {
+    if (depth > 32) refuse("is nested too deeply");
+    return true;
+  };
+  header_ = Json::parse(std::string_view(content_).substr(next, header_bytes), shallow, false);
   next += header_bytes;
   read_header(read_items);
   if (next != content_.size()) refuse("contradicts itself about its size");
@@ -162,6 +168,8 @@ std::size_t CheckpointFile::read_first_line(std::size_t& end) const {
   if (digest != digest_of_bytes({&body, 1})) refuse("is damaged or cut short");
   return bytes;
 }
+
+void CheckpointFile::copy_to(const std::filesystem::path& path) const { write_file_atomically(path, content_); }
 
 void CheckpointFile::refuse(const std::string& why) const {
   throw UsageError(fmt::format("{} {}: give a file that 'prl train --checkpoint' wrote", source_, why));

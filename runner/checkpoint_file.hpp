@@ -57,13 +57,15 @@ class CheckpointFile {
 
   // The option and the file, for messages.
   const std::string& source() const { return source_; }
+  [[noreturn]] void refuse(const std::string& why) const;
+  void copy_to(const std::filesystem::path& path) const;
 
  private:
   struct Item {
     std::size_t whole = 0;
     std::string_view stored;  // in content_; zeros follow
   };
-  [[noreturn]] void refuse(const std::string& why) const;
+
   std::size_t read_first_line(std::size_t& end) const;
 
   std::string source_;

@@ -4,8 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 #include <sstream>
 
+#include "runner/cli/spelling.hpp"
 #include "runner/config/environment_options.hpp"
 #include "runner/run_configuration.hpp"
 #include "runner/toml_file.hpp"
@@ -56,12 +58,17 @@ std::vector<std::string> options_from_toml(const std::filesystem::path& path, co
   const toml::table* settings = table.empty() ? &file : file[table].as_table();
   std::vector<std::string> options;
   if (settings == nullptr) return options;
+  std::set<std::string> seen;
   for (const auto& [key, node] : *settings) {
-    std::string option = fmt::format("--{}", key.str());
-    std::replace(option.begin(), option.end(), '_', '-');
+    const std::string option = known_spelling(fmt::format("--{}", key.str()), known);
     if (option == "--config" || option == "--help" || std::find(known.begin(), known.end(), option) == known.end()) {
-      throw UsageError(fmt::format("{} line {}: '{}' is no setting: give some of {}", path.string(),
-                                   key.source().begin.line, key.str(), fmt::join(as_settings(known), ", ")));
+      throw UsageError(fmt::format("{} line {}: '{}' is no setting: {}", path.string(), key.source().begin.line,
+                                   key.str(), suggestion(key.str(), as_settings(known), "see prl train --help")));
+    }
+    // A table has no order, so neither spelling could have the last word.
+    if (!seen.insert(option).second) {
+      throw UsageError(
+          fmt::format("{} line {}: {} is set twice: give it once", path.string(), key.source().begin.line, option));
     }
     if (option == kEnvironmentArgument) {
       for (const std::string& argument : keyword_arguments(node, std::string(key.str())))
@@ -74,7 +81,10 @@ std::vector<std::string> options_from_toml(const std::filesystem::path& path, co
 }
 
 std::string text_from_toml(const std::filesystem::path& path, const std::string& setting) {
-  return read_toml(path, kWanted)[setting].value_or(std::string());
+  for (const auto& [key, node] : read_toml(path, kWanted)) {
+    if (known_spelling(key.str(), {setting}) == setting) return node.value_or(std::string());
+  }
+  return "";
 }
 
 }  // namespace prl

@@ -3,6 +3,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "core/error_text.hpp"
 #include "envs/registry.hpp"
 #include "parallel/transport/communication.hpp"
 #include "runner/atomic_file.hpp"
@@ -101,6 +102,7 @@ Json comparison_json(const EvaluateOptions& options, const std::vector<Evaluatio
 }  // namespace
 
 int run_evaluate(const EvaluateOptions& options) {
+  memory_advice() = "give fewer --episodes or --workers";
   if (options.episodes < 1) throw UsageError("--episodes must be at least 1: give a positive number");
   if (options.workers < 1 || options.workers > kMostWorkers) {
     throw UsageError(fmt::format("--workers is {}: give a whole number from 1 to {}", options.workers, kMostWorkers));

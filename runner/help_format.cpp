@@ -44,6 +44,26 @@ std::string HelpFormat::make_option(const CLI::Option* option, bool is_positiona
   return two_columns(name, description);
 }
 
+// The whole page, because CLI11's own layout differs between its versions.
+std::string HelpFormat::make_help(const CLI::App* command, std::string /*name*/, CLI::AppFormatMode /*mode*/) const {
+  const bool top = command->get_parent() == nullptr;
+  std::string text =
+      fmt::format("{}\nUsage: prl {} [OPTIONS]", command->get_description(), top ? "COMMAND" : command->get_name());
+  for (const CLI::Option* option : command->get_options()) {
+    if (option->get_positional()) text += fmt::format(" {}...", option->get_type_name());
+  }
+  text += '\n';
+  for (const std::string& group : command->get_groups()) {
+    text += fmt::format("\n{}:\n", group == "OPTIONS" ? "Options" : group);
+    for (const CLI::Option* option : command->get_options()) {
+      if (option->get_group() == group) text += make_option(option, false);
+    }
+  }
+  if (top) text += "\nCommands:\n";
+  for (const CLI::App* below : command->get_subcommands({})) text += make_subcommand(below);
+  return command->get_footer().empty() ? text : fmt::format("{}\n{}\n", text, command->get_footer());
+}
+
 std::string HelpFormat::make_subcommand(const CLI::App* command) const {
   return two_columns(command->get_name(), command->get_description());
 }

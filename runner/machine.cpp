@@ -52,8 +52,10 @@ std::string instruction_set_of_build() {
 Machine describe_machine() {
   Machine machine;
   machine.cpu = cpu_model();
-  machine.usable_cores = usable_cores();
-  machine.cores_of_job = cores_of_job(machine.usable_cores);
+  machine.usable_cores = usable_cores(job_affinity());
+  machine.physical_cores = physical_cores(job_affinity());
+  machine.cores_of_process = physical_cores(process_affinity());
+  machine.cores_of_job = cores_of_job(machine.physical_cores);
   machine.caches = cache_sizes();
   machine.memory_bytes = static_cast<std::int64_t>(::sysconf(_SC_PHYS_PAGES)) * ::sysconf(_SC_PAGE_SIZE);
   utsname name{};

@@ -15,11 +15,13 @@ struct CacheSize {
 struct Machine {
   std::string cpu;
   int usable_cores = 1;  // by affinity and cgroup quota, rounded down, at least 1
-  int cores_of_job = 1;  // with those of the other hosts that a launcher has put ranks on
+  int cores_of_job = 1;  // physical, with those of the other hosts that a launcher has put ranks on
   std::vector<CacheSize> caches;
   std::int64_t memory_bytes = 0;
   std::string kernel;
   std::string instruction_set;  // widest one that this build uses
+  int physical_cores = 1;       // among the usable ones
+  int cores_of_process = 1;     // physical; fewer where a launcher has bound this rank
 };
 
 Machine describe_machine();

@@ -16,16 +16,20 @@
 #include "core/error_text.hpp"
 #include "core/simulator.hpp"
 #include "runner/add_option.hpp"
+#include "runner/cli/option_sources.hpp"
 #include "runner/commands.hpp"
 #include "runner/config/environment_options.hpp"
-#include "runner/config_file.hpp"
 #include "runner/help_format.hpp"
 #include "runner/interrupt.hpp"
 #include "runner/mpi_launch.hpp"
 #include "runner/option_values.hpp"
 #include "runner/processor_level.hpp"
 #include "runner/run_configuration.hpp"
-#include "runner/tabular/tabular_cells.hpp"
+
+#include "runner/cli/distinct_files.hpp"
+#include "runner/cli/option_spellings.hpp"
+#include "runner/cli/spelling.hpp"
+#include "runner/run_record.hpp"
 #include "runner/tabular/tabular_command.hpp"
 #include "runner/tune/tune_options.hpp"
 
@@ -76,12 +80,13 @@ struct CommandLine {
   explicit CommandLine(bool tabular) {
     app.require_subcommand(1);
     app.formatter(std::make_shared<HelpFormat>());  // inherited by the commands that are added after it
+
     train = app.add_subcommand("train", "Train a policy in one cell of the matrix and record what it cost.");
     tune = app.add_subcommand("tune", "Search for good settings: many training runs side by side.");
     evaluate = app.add_subcommand("evaluate", "Mean return of saved policies.");
     list = app.add_subcommand("list", "Environments, presets and the cells of the matrix.");
     app.footer(
-        "prl COMMAND --help has each command's options.\n"
+        "prl COMMAND --help has each command's options; prl --version names the build.\n"
         "Exit status: 0; 1 the run failed; 2 bad input; 130 after Ctrl-C.");
     if (tabular) {
       add_tabular_options(*train, tabular_options);
@@ -92,6 +97,8 @@ struct CommandLine {
     add_tune_options(*tune, tune_options);
     tune->footer(kTuneExamples);
     add_evaluate_options();
+    accept_usual_spellings(*tune);
+    accept_usual_spellings(*evaluate);
     list->add_flag("--json", list_options.json, "as JSON, with build and machine");
   }
 
@@ -134,32 +141,6 @@ const CLI::App& command_of(const CLI::App& app, const std::vector<std::string>& 
   throw UsageError(fmt::format("{}: give one of {}; see prl --help", what, fmt::join(names, ", ")));
 }
 
-// Puts the options of --config files before those of the command line, so that the latter have the last word.
-std::vector<std::string> with_config_files(const CLI::App& command, const std::vector<std::string>& arguments) {
-  std::vector<std::string> words = {arguments.front()};
-  for (std::size_t i = 1; i < arguments.size(); ++i) {
-    std::string path;
-    if (arguments[i] == "--config" && i + 1 < arguments.size()) path = arguments[i + 1];
-    if (arguments[i].rfind("--config=", 0) == 0) path = arguments[i].substr(9);
-    if (path.empty()) continue;
-    const auto options = options_from_toml(path, option_names(command));
-    words.insert(words.end(), options.begin(), options.end());
-  }
-  words.insert(words.end(), arguments.begin() + 1, arguments.end());
-  return words;
-}
-
-// --record= as the two words that it means: CLI11 would take the next option for its value.
-std::vector<std::string> with_empty_values(const std::vector<std::string>& words) {
-  std::vector<std::string> split;
-  for (const std::string& word : words) {
-    const bool without_value = word.rfind("--", 0) == 0 && word.find('=') == word.size() - 1;
-    split.push_back(without_value ? word.substr(0, word.size() - 1) : word);
-    if (without_value) split.emplace_back();
-  }
-  return split;
-}
-
 // A type of --help in words.
 std::string expected_value(const std::string& type) {
   if (type == "N") return "a whole number that is not too large";
@@ -173,8 +154,9 @@ std::string explain(const CLI::ParseError& error, const CLI::App& command) {
   const std::string name = command.get_name();
   if (dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr && !command.remaining(true).empty()) {
     const std::string word = command.remaining(true).front();
-    return fmt::format("prl {} has no option '{}': give some of {}", name, word.substr(0, word.find('=')),
-                       fmt::join(option_names(command), ", "));
+    const std::string option = word.substr(0, word.find('='));
+    return fmt::format("prl {} has no option '{}': {}", name, option,
+                       suggestion(option, option_names(command), fmt::format("see prl {} --help", name)));
   }
   for (const CLI::Option* option : command.get_options()) {
     const std::string begin = fmt::format("Could not convert: {} = ", option->get_name());
@@ -186,27 +168,23 @@ std::string explain(const CLI::ParseError& error, const CLI::App& command) {
   return fmt::format("{}; see prl {} --help", what, name);
 }
 
-// The last value of `option` among `words`; empty if it is not given.
-std::string last_value(const std::vector<std::string>& words, const std::string& option) {
-  std::string value;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    if (words[i] == option && i + 1 < words.size()) value = words[i + 1];
-    if (words[i].rfind(option + "=", 0) == 0) value = words[i].substr(option.size() + 1);
+std::vector<NamedFile> files_of(const CLI::App& command) {
+  std::vector<NamedFile> files;
+  for (const CLI::Option* option : command.get_options()) {
+    for (const std::string& value : option->results()) {
+      if (option->get_type_name() == "FILE") files.push_back({option->get_name(), value});
+      if (option->get_name() == "--env" && value.starts_with("py:"))
+        files.push_back({"--env", value.substr(3, value.rfind(':') - 3)});
+    }
   }
-  return value;
-}
-
-// Whether `prl train` is asked for with a tabular rule, by the command line or else by its file.
-bool asks_for_table(const std::vector<std::string>& arguments) {
-  if (arguments.empty() || arguments.front() != "train") return false;
-  std::string algorithm = last_value(arguments, "--algorithm");
-  const std::string file = last_value(arguments, "--config");
-  if (algorithm.empty() && !file.empty()) algorithm = text_from_toml(file, "algorithm");
-  const auto names = tabular_rule_names();
-  return std::find(names.begin(), names.end(), algorithm) != names.end();
+  return files;
 }
 
 int run(std::vector<std::string> arguments) {
+  if (arguments.size() == 1 && arguments.front() == "--version") {
+    fmt::print("prl {} (commit {})\n", PRL_VERSION, build_json().at("commit").get<std::string>());
+    return 0;
+  }
   std::string place;
   if (arguments.size() > 2 && arguments.front() == kActorCommand) {
     place = arguments[1];
@@ -217,7 +195,7 @@ int run(std::vector<std::string> arguments) {
   const bool asks_for_help = !arguments.empty() && (arguments.front() == "-h" || arguments.front() == "--help");
   std::vector<std::string> words = arguments;
   const CLI::App& command = asks_for_help ? line.app : command_of(line.app, arguments);
-  if (!asks_for_help) words = with_empty_values(with_config_files(command, arguments));
+  if (!asks_for_help) words = from_all_sources(arguments, option_names(command));
   std::reverse(words.begin(), words.end());  // CLI11 takes them from the back.
   try {
     line.app.parse(words);
@@ -226,6 +204,7 @@ int run(std::vector<std::string> arguments) {
   } catch (const CLI::ParseError& error) {
     throw UsageError(explain(error, command));
   }
+  require_distinct_files(files_of(command));
   line.train_options.base.spawn.place = place;
   handle_interrupts();
   if (tabular && line.train->parsed()) return run_train_tabular(line.tabular_options, arguments);
@@ -260,6 +239,8 @@ int main(int argc, char** argv) {
     if (prl::launched_rank_on_host() == 0) fmt::print(stderr, "prl: {}\n", error.what());
     return prl::kExitUsage;
   } catch (const std::exception& error) {
+    // Whoever read the output has left, as `head` does.
+    if (errno == EPIPE && std::ferror(stdout) != 0) return prl::kExitFailed;
     fmt::print(stderr, "prl: {}\n", prl::error_text(error));
     return prl::kExitFailed;
   }

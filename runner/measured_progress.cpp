@@ -16,11 +16,14 @@ Json point_json(const CurvePoint& point) {
           point.training_return_sum,
           point.busiest_worker_steps,
           evaluation_json(point.evaluation),
-          point.members ? Json{point.members->disagreement, point.members->bytes} : Json(nullptr)};
+          point.members ? Json{point.members->disagreement, point.members->bytes} : Json(nullptr),
+          point.round};
 }
 
-CurvePoint point_from(const Json& json) {
+CurvePoint point_from(const Json& json, long round_before) {
   CurvePoint point;
+  // Released checkpoints have a point for every round, and do not number them.
+  point.round = json.size() > 7 ? json.at(7).get<long>() : round_before + 1;
   point.steps = json.at(0).get<long>();
   point.seconds = json.at(1).get<double>();
   point.training_episodes = json.at(2).get<long>();
@@ -92,7 +95,10 @@ TrainingResult progress_from(const Json& json) {
   for (const Json& round : json.at("rounds")) {
     result.rounds.push_back({round.at(0).get<double>(), round.at(1).get<double>(), round.at(2).get<double>()});
   }
-  for (const Json& point : json.at("curve")) result.curve.push_back(point_from(point));
+  for (const Json& point : json.at("curve")) {
+    result.curve.push_back(point_from(point, static_cast<long>(result.curve.size())));
+  }
+  result.rounds.resize(result.curve.size());
   for (const Json& lag : json.at("lags")) result.lags[lag.at(0).get<long>()] = lag.at(1).get<long>();
   for (const Json& division : json.at("divisions")) {
     result.divisions.push_back({division.at(0).get<long>(), division.at(1).get<std::vector<int>>()});

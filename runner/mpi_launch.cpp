@@ -9,6 +9,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "parallel/transport/mpi_c.hpp"
 #include "runner/checkpoint_file.hpp"
 #include "runner/mpirun_process.hpp"
 #include "runner/processor_level.hpp"
@@ -51,6 +52,23 @@ LaunchedJob launched_job() {
   return {};
 }
 
+#ifdef OMPI_MAJOR_VERSION
+constexpr int kOpenMpi = OMPI_MAJOR_VERSION;
+#else
+constexpr int kOpenMpi = 0;
+#endif
+
+// A batch script has SLURM_NTASKS as well, but is no step.
+bool is_one_of_several_srun_tasks() {
+  const auto number = [](const char* name, long otherwise) {
+    const char* value = std::getenv(name);
+    return value != nullptr ? std::strtol(value, nullptr, 10) : otherwise;
+  };
+  const long step = number("SLURM_STEP_ID", -1);
+  const long tasks = step >= 0 && step < (1L << 31) ? number("SLURM_NTASKS", 1) : 1;
+  return number("SLURM_STEP_NUM_TASKS", tasks) > 1 || number("SLURM_PROCID", 0) > 0;
+}
+
 }  // namespace
 
 int launched_ranks() { return launched_job().ranks; }
@@ -75,6 +93,13 @@ void check_launched_ranks(CollectMode collect, int workers, int ranks) {
     throw UsageError(fmt::format("--workers {} but the launcher started {} ranks: {}start {}", workers, launched,
                                  fitting > 0 ? fmt::format("give --workers {} or ", fitting) : "", ranks));
   }
+}
+
+void require_recovering_mpi() {
+  if (kOpenMpi == 4) return;
+  throw UsageError(
+      "--spawn-actors needs Open MPI 4, and this build has another MPI library: omit it, or use --collect processes, "
+      "which also replaces actors that die");
 }
 
 bool mpirun_ends_with_a_rank() {
@@ -103,6 +128,14 @@ void prepare_to_start_ranks() {
 }
 
 void start_under_mpirun(int ranks, const std::vector<std::string>& arguments, const std::filesystem::path& checkpoint) {
+  if (is_one_of_several_srun_tasks()) {
+    throw UsageError(
+        "srun started several tasks without MPI support, and each would start the whole run: use srun --mpi=pmix, or "
+        "start prl without srun");
+  }
+  if (kOpenMpi == 0) {
+    throw UsageError(fmt::format("prl starts its own ranks only with Open MPI: start it with mpiexec -n {}", ranks));
+  }
   // Oversubscription is always allowed: mpirun counts cores where prl counts the processors that it may use.
   std::vector<std::string> words = {"mpirun", "-n", std::to_string(ranks), "--bind-to", "none", "--oversubscribe"};
   if (::geteuid() == 0) words.emplace_back("--allow-run-as-root");

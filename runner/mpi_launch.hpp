@@ -34,6 +34,9 @@ void check_launched_ranks(CollectMode collect, int workers, int ranks);
 // under --enable-recovery forgets the exit status.
 void prepare_to_start_ranks();
 
+// Throws UsageError unless the MPI library lets a run outlive the ranks that it has spawned.
+void require_recovering_mpi();
+
 // Whether Open MPI's mpirun has started this process, and ends the run when a rank of any of its jobs dies.
 bool mpirun_ends_with_a_rank();
 

@@ -12,9 +12,13 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <regex>
+#include <filesystem>
+#include <fstream>
 #include <stdexcept>
 #include <string_view>
+#include <utility>
+
+#include "runner/launch/mpirun_output.hpp"
 
 namespace prl {
 namespace {
@@ -62,38 +66,35 @@ void write_whole(std::string_view text) {
   }
 }
 
-// Looks for the line in which Open MPI 4.1 names a rank that was killed.
-class DeathNotice {
- public:
-  void read(std::string_view text) {
-    for (const char character : text) {
-      if (character != '\n') {
-        line_ += character;
-        continue;
-      }
-      static const std::regex notice("noticed that process (rank [0-9]+) .* exited on (signal .*)\\.");
-      std::smatch parts;
-      if (std::regex_search(line_, parts, notice)) {
-        killed_by_ = fmt::format("{} was killed by {}", parts[1].str(), parts[2].str());
-      }
-      line_.clear();
+// Rank 0, if it is a child of mpirun and handles the signal by now; otherwise 0.
+pid_t rank_to_signal(pid_t mpirun, unsigned signal) {
+  std::error_code error;
+  for (const auto& process : std::filesystem::directory_iterator("/proc", error)) {
+    const pid_t pid = std::atoi(process.path().filename().c_str());
+    if (pid <= 0) continue;
+    pid_t parent = 0;
+    std::uint64_t caught = 0;
+    std::ifstream status(process.path() / "status");
+    for (std::string word; status >> word;) {
+      if (word == "PPid:") status >> parent;
+      if (word == "SigCgt:") status >> std::hex >> caught;
+    }
+    if (parent != mpirun || (caught >> (signal - 1) & 1) == 0) continue;
+    std::ifstream variables(process.path() / "environ");
+    for (std::string variable; std::getline(variables, variable, '\0');) {
+      if (variable == "OMPI_COMM_WORLD_RANK=0") return pid;
     }
   }
-  const std::string& killed_by() const { return killed_by_; }
-
- private:
-  std::string line_;
-  std::string killed_by_;
-};
+  return 0;
+}
 
 // Returns false once there is nothing more.
-bool pass_on(int from, DeathNotice& notice) {
+bool pass_on(int from, MpirunOutput& notice) {
   std::array<char, 4096> buffer;
   const ssize_t count = ::read(from, buffer.data(), buffer.size());
   if (count <= 0) return count < 0 && errno == EINTR;
   const std::string_view text(buffer.data(), static_cast<std::size_t>(count));
-  write_whole(text);
-  notice.read(text);
+  write_whole(notice.read(text));
   return true;
 }
 
@@ -101,23 +102,30 @@ int exit_status_of(int status) { return WIFSIGNALED(status) ? 128 + WTERMSIG(sta
 
 // Until mpirun has ended.
 MpirunEnd attend(pid_t mpirun, int signals, int errors) {
-  DeathNotice notice;
+  MpirunOutput notice;
   std::array<pollfd, 2> sources{{{signals, POLLIN, 0}, {errors, POLLIN, 0}}};
   int status = 0;
+  bool stopping = false;
   while (::waitpid(mpirun, &status, WNOHANG) == 0) {
     ::poll(sources.data(), sources.size(), -1);
     if (sources[1].revents != 0 && !pass_on(errors, notice)) sources[1].fd = -1;
     signalfd_siginfo signal;
     if ((sources[0].revents & POLLIN) != 0 && ::read(signals, &signal, sizeof signal) > 0 &&
         signal.ssi_signo != SIGCHLD) {
-      ::kill(mpirun, static_cast<int>(signal.ssi_signo));
+      // A signalled mpirun gives its ranks a second to save the run, and none after another signal. So rank 0 is told
+      // directly, and only a second Ctrl-C is passed on.
+      if (std::exchange(stopping, true) && signal.ssi_signo != SIGINT) continue;
+      const pid_t rank = rank_to_signal(mpirun, signal.ssi_signo);
+      ::kill(rank > 0 ? rank : mpirun, static_cast<int>(signal.ssi_signo));
+      notice.hide_notices();
     }
   }
   // What it has said last; a process that it has left behind may hold the pipe open.
   ::fcntl(errors, F_SETFL, O_NONBLOCK);
   while (sources[1].fd >= 0 && pass_on(errors, notice)) {
   }
-  return {exit_status_of(status), notice.killed_by()};
+  // A stopped MPI run has the status of a signalled mpirun.
+  return {stopping && status != 0 ? 1 : exit_status_of(status), notice.killed_by()};
 }
 
 }  // namespace

@@ -41,7 +41,8 @@ ParameterRounds::ParameterRounds(const RunConfiguration& c, const NetworkLayout&
       own_(layout.parameter_count),
       gradient_(layout.parameter_count),
       agreed_(layout.parameter_count),
-      episodes_(c.environments / c.workers, c.solved_return) {
+      episodes_(c.environments / c.workers, c.solved_return),
+      boundary_(c, environments_of(transport.rank(), c.workers, c.environments)) {
   const EnvironmentRange range = environments_of(transport.rank(), c.workers, c.environments);
   const SegmentLayout blocks = segment_layout(c);
   blocks_ = AlignedBuffer<std::byte>(blocks.block_bytes() * static_cast<std::size_t>(range.count));
@@ -81,7 +82,7 @@ void ParameterRounds::keep() {
   weights_sent_ = weights_sent_before_ + before.of(Purpose::kWeights).bytes;
   RunState own;
   add_own_state(own);
-  add_environments(segment_, configuration_.environments, own);
+  boundary_.add_to(own);
   kept_.gather(own, transport_.rank(), transport_.size(), [this](std::span<double> values) { sums_.add_up(values); });
   transport_.ledger() = before;
 }
@@ -89,7 +90,7 @@ void ParameterRounds::keep() {
 void ParameterRounds::add_state(RunState& state) {
   state.add(kKeptParameters, parameters());
   add_own_state(state);
-  add_environments(segment_, configuration_.environments, state);
+  boundary_.add_to(state);
   kept_.add_to(state);
 }
 
@@ -109,12 +110,18 @@ bool ParameterRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& out
   const double collected = monotonic_seconds();
   if (!complete) shared_stop_.store(true);
   const WorkerReport report = report_of(complete, segment_, episodes_, collected - begin);
-  if (complete) learn();
+  // A checkpoint needs all learners in one round, so they first make sure that nobody has given this one up.
+  const bool learns_at_once = configuration_.checkpoint.file.empty();
+  if (complete && learns_at_once) learn();
   const auto sum = [this](std::span<double> values) { sums_.add_up(values); };
   if (!join_reports(report, transport_.rank(), transport_.size(), sum, outcome)) {
     if (average_) average_members(outcome);
+    boundary_.rewind(episodes_);
+    if (configuration_.checkpoint.unsaved_after(rounds_done_)) keep();
     return false;
   }
+  if (!learns_at_once) learn();
+  boundary_.mark(segment_, episodes_);
   join_replay_counts();
   ++rounds_done_;
   if (meeting_due()) {

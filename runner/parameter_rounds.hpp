@@ -24,6 +24,7 @@
 #include "runner/gathered_state.hpp"
 #include "runner/round_runner.hpp"
 #include "runner/run_configuration.hpp"
+#include "runner/trainers/round_boundary.hpp"
 
 namespace prl {
 
@@ -82,6 +83,7 @@ class ParameterRounds final : public RoundRunner {
   std::optional<AverageOfMembers<float>> average_;  // where members gossip
   std::unique_ptr<Learner> learner_;
   EpisodeReturns episodes_;
+  RoundBoundary boundary_;
   std::optional<ReplayCounts> replay_counts_;
   GatheredState kept_;  // worker 0's, after keep()
 };

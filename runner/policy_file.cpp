@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <bit>
+#include <cmath>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -12,6 +14,7 @@
 
 #include "runner/atomic_file.hpp"
 #include "runner/run_configuration.hpp"
+#include "runner/training_run.hpp"
 
 namespace prl {
 namespace {
@@ -59,7 +62,8 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
                                    {"trunk", network.shared_trunk ? "shared" : "separate"},
                                    {"activation", network.activation == Activation::kTanh ? "tanh" : "relu"},
                                    {"action_values", policy.action_values},
-                                   {"parameters", policy.parameters.size()}};
+                                   {"parameters", policy.parameters.size()},
+                                   {"checksum", digest_of(policy.parameters)}};
   if (network.normalise_observations || network.normalise_rewards || !network.action_counts.empty()) {
     header["format"] = kExtendedFormat;
     header["normalise_observations"] = network.normalise_observations;
@@ -86,6 +90,7 @@ Policy load_policy(const std::filesystem::path& path) {
   line.resize(std::strlen(line.c_str()));
   Policy policy;
   std::size_t count = 0;
+  std::string checksum;
   try {
     const nlohmann::json header = nlohmann::json::parse(line);
     const char* format = header.contains("normalise_observations") ? kExtendedFormat : kFormat;
@@ -95,6 +100,7 @@ Policy load_policy(const std::filesystem::path& path) {
     policy.action_values = header.value("action_values", false);
     policy.environment_arguments = header.value("environment_arguments", std::vector<std::string>());
     policy.max_episode_steps = header.value("max_episode_steps", 0);
+    checksum = header.value("checksum", "");
     count = header.at("parameters").get<std::size_t>();
     if (count != NetworkLayout(policy.network).parameter_count) refuse(path, "contradicts itself about its size");
   } catch (const nlohmann::json::exception&) {
@@ -108,6 +114,11 @@ Policy load_policy(const std::filesystem::path& path) {
   policy.parameters.resize(count);
   file.read(reinterpret_cast<char*>(policy.parameters.data()), static_cast<std::streamsize>(bytes));
   if (!file) refuse(path, "cannot be read");
+  if (!checksum.empty() && checksum != digest_of(policy.parameters))
+    refuse(path, "is damaged, its checksum does not match");
+  if (!std::all_of(policy.parameters.begin(), policy.parameters.end(), [](float x) { return std::isfinite(x); })) {
+    refuse(path, "has parameters that are not finite");
+  }
   return policy;
 }
 

@@ -1,6 +1,7 @@
 // A trained policy on disk: one line of JSON that describes the network, then its flat parameters as little-endian
 // 32-bit floats. prl-policy-2 adds normalisation statistics (core/network_layout.hpp) and MultiDiscrete actions; a policy
-// with neither is written as prl-policy-1.
+// with neither is written as prl-policy-1. `checksum` is the parameters' digest, as in the run's record; released files
+// have none.
 #pragma once
 
 #include <filesystem>
@@ -24,7 +25,7 @@ struct Policy {
 // Written whole or not at all; throws std::runtime_error.
 void save_policy(const std::filesystem::path& path, const Policy& policy);
 
-// Throws UsageError for files that cannot be read, are not a policy of this format, or have another length than they say.
+// Throws UsageError for files that cannot be read, are not a policy of this format, are damaged or hold NaN.
 Policy load_policy(const std::filesystem::path& path);
 
 }  // namespace prl

@@ -22,6 +22,11 @@ struct RoundSeconds {
   double learn = 0.0;
   double overlap = 0.0;  // of learn, in which workers collected the next round
   double total() const { return collect + learn; }
+  void add(const RoundSeconds& other) {
+    collect += other.collect;
+    learn += other.learn;
+    overlap += other.overlap;
+  }
 };
 
 struct RoundOutcome {
@@ -57,8 +62,8 @@ class RoundRunner {
   // Whether the next rounds pay the step cost.
   virtual void charge_step_cost(bool charge) = 0;
 
-  // Adds what the next rounds depend on, of all workers, after a round that CheckpointSetting::due_after() names and until
-  // the next one. Throws std::logic_error where runs cannot go on (runner/run_validation.cpp refuses them).
+  // Adds what the next rounds depend on, of all workers, after a round that CheckpointSetting::due_after() names or that
+  // was given up, and until the next one. Throws std::logic_error where runs cannot go on (runner/run_validation.cpp refuses them).
   virtual void add_state(RunState& /*state*/) { throw std::logic_error("this cell's state cannot be kept"); }
 
   // Optimiser updates of the last round.

@@ -12,7 +12,7 @@ bool RunConfiguration::oversubscribed(const Machine& machine) const {
   const int beside = learner_beside_workers() ? 1 : 0;
   const int threads = workers_wait ? workers : workers * threads_per_worker;
   const int busy_workers = workers_wait && agreement == Agreement::kNone ? 1 : threads + beside;
-  return busy_workers > machine.cores_of_job || learner_threads > machine.usable_cores;
+  return busy_workers > machine.cores_of_job || learner_threads > machine.cores_of_process;
 }
 
 bool RunConfiguration::pays_step_cost(long round) const {
@@ -40,7 +40,7 @@ SegmentLayout segment_layout(const RunConfiguration& c) {
   layout.action_values = needs_of(c.rule).action_values;
   layout.whole_episodes = c.episodes_per_round() > 0;
   const bool moves = c.balance == Balance::kSpeed;
-  const bool keeps = c.checkpoint.every_rounds > 0 && !c.free_running();
+  const bool keeps = !c.checkpoint.file.empty() && !c.free_running();
   if ((moves || keeps) && !layout.whole_episodes) {
     layout.state_bytes = info.state_bytes;
   }

@@ -51,6 +51,8 @@ enum class Schedule { kLockStep, kPipelined, kFreeRunning };
 // What free-running workers send to a parameter server.
 enum class ServerTakes { kParameters, kGradients };
 
+inline constexpr int kRecordPoints = 4096;
+
 struct EvaluationSetting {
   int every_rounds = 0;  // 0: no evaluations during training
   int episodes = 32;
@@ -63,17 +65,22 @@ struct EvaluationSetting {
 // takes over of another.
 struct CheckpointSetting {
   std::filesystem::path file;          // empty: none is written
-  int every_rounds = 0;                // 0: none is written
+  int every_rounds = 0;                // 0: only at the end
   std::filesystem::path resume;        // empty: from the start
   std::filesystem::path learner_from;  // of another run, whose parameters and averages this one takes over; empty: none
   long stop_after = 0;                 // counted rounds; 0: the run is not cut short
-  long stop_after_all = 0;             // the same with warm-up rounds
+  long stop_after_all = 0;             // the last round of this process, warm-up rounds included
   // What `resume` holds, once it has been read; null: from the start.
   std::shared_ptr<const Checkpoint> resumed;
 
+  // Whether a run that is stopped after that round has a checkpoint to write.
+  bool unsaved_after(long rounds_done) const { return !file.empty() && !due_after(rounds_done); }
   // `rounds_done` are those of the whole run, warm-up rounds included.
   bool due_after(long rounds_done) const {
-    return every_rounds > 0 && (rounds_done % every_rounds == 0 || rounds_done == stop_after_all);
+    return periodic_after(rounds_done) || (!file.empty() && rounds_done == stop_after_all);
+  }
+  bool periodic_after(long rounds_done) const {
+    return every_rounds > 0 && rounds_done > 0 && rounds_done % every_rounds == 0;
   }
 };
 
@@ -136,6 +143,7 @@ struct RunConfiguration {
   EnvironmentOptions environment_options;
   std::shared_ptr<const EnvironmentEntry> opened_environment;  // null: the built-in one of that name
   std::vector<std::string> warnings;                           // for the user and the record
+  int record_points = kRecordPoints;                           // io/curve_limit.hpp
 
   std::string_view algorithm() const { return name_of(rule); }
   int steps_per_environment() const { return steps_per_round / environments; }

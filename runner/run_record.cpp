@@ -117,7 +117,7 @@ Json seconds_json(const TrainingResult& result) {
 Json curve_json(const std::vector<CurvePoint>& curve) {
   Json json = Json::array();
   for (const CurvePoint& point : curve) {
-    Json entry = {{"steps", point.steps}, {"seconds", to_nanoseconds(point.seconds)}};
+    Json entry = {{"round", point.round}, {"steps", point.steps}, {"seconds", to_nanoseconds(point.seconds)}};
     if (point.training_episodes > 0) {
       entry["training_return"] = point.training_return_sum / static_cast<double>(point.training_episodes);
     } else {
@@ -159,11 +159,8 @@ Json build_json() {
 Json machine_json(const Machine& machine) {
   Json caches;
   for (const CacheSize& cache : machine.caches) caches[cache.name + "_bytes"] = cache.bytes;
-  return {{"cpu", machine.cpu},
-          {"usable_cores", machine.usable_cores},
-          {"caches", caches},
-          {"memory_bytes", machine.memory_bytes},
-          {"kernel", machine.kernel}};
+  return {{"cpu", machine.cpu}, {"usable_cores", machine.usable_cores}, {"physical_cores", machine.physical_cores},
+          {"caches", caches},   {"memory_bytes", machine.memory_bytes}, {"kernel", machine.kernel}};
 }
 
 Json settings_json(RuleSetting rule, NetworkSpec network) {
@@ -243,7 +240,7 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   json["provenance"] = build_json();
   if (const EnvironmentInfo info = environment_of(c).info(); !info.built_in) json["simulator"] = info.software;
   json["machine"] = machine_json(machine);
-  json["counts"] = {{"rounds", result.rounds.size()},
+  json["counts"] = {{"rounds", result.counted_rounds()},
                     {"environment_steps", result.environment_steps},
                     {"updates", result.updates},
                     {"episodes", result.episodes},

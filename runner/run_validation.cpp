@@ -30,6 +30,7 @@ void validate_counts(const RunConfiguration& c) {
   require_positive("queue-depth", c.queue_depth);
   require_positive("agree-every", c.agree_every);
   require_positive("server-shards", c.server_shards);
+  require(c.record_points >= 0, "--record-points is negative: give 0 (all) or a number of points");
   require(c.lag >= 0, "--lag is negative: give 0 or a number of rounds");
   require_positive("evaluation-episodes", c.evaluation.episodes);
   require_positive("evaluation-threads", c.evaluation.threads);
@@ -79,8 +80,8 @@ void validate_gpu(const RunConfiguration& c) {
   require(!costs_something(c),
           "--collect gpu steps environments in a kernel, where steps cost nothing beside their own time: leave "
           "--step-cost and --reset-cost away");
-  require(c.checkpoint.every_rounds == 0 && c.checkpoint.resume.empty(),
-          "--collect gpu does not keep the states of its environments: leave --checkpoint-every and --resume away");
+  require(c.checkpoint.file.empty() && c.checkpoint.resume.empty(),
+          "--collect gpu does not keep the states of its environments: omit --checkpoint and --resume");
   if (c.gpu_learner == GpuLearner::kInPlace) {
     const std::string reason = why_not_resident(c);
     require(reason.empty(), "--gpu-learner in-place: " + reason + ", or give --gpu-learner processor");
@@ -226,8 +227,8 @@ void validate_threads_per_worker(const RunConfiguration& c) {
 void validate_checkpoints(const RunConfiguration& c) {
   const CheckpointSetting& checkpoint = c.checkpoint;
   require(checkpoint.every_rounds >= 0, "--checkpoint-every is negative: give 0 (none) or a number of rounds");
-  require(checkpoint.file.empty() == (checkpoint.every_rounds == 0),
-          "--checkpoint names the file and --checkpoint-every the rounds between writing it: give both or none");
+  require(!checkpoint.file.empty() || checkpoint.every_rounds == 0,
+          "--checkpoint-every needs a file: give --checkpoint");
   require(checkpoint.stop_after >= 0 && checkpoint.stop_after <= c.rounds,
           fmt::format("--stop-after is {}: give a round of the run's {}, or 0 to run all", checkpoint.stop_after,
                       c.rounds));

@@ -17,7 +17,8 @@ SplitRounds::SplitRounds(const RunConfiguration& c, const NetworkLayout& layout,
       member_(std::move(member)),
       rounds_(c.cut_stragglers.value_or(0.0), c.workers, c.steps_per_environment(), *member_.left_rounds,
               *member_.actor),
-      episodes_(c.environments / c.workers, c.solved_return) {
+      episodes_(c.environments / c.workers, c.solved_return),
+      boundary_(c, environments_of(member_.member, c.workers, c.environments)) {
   const EnvironmentRange range = environments_of(member_.member, c.workers, c.environments);
   const SegmentLayout blocks = segment_layout(c);
   blocks_ = AlignedBuffer<std::byte>(blocks.block_bytes() * static_cast<std::size_t>(range.count));
@@ -54,7 +55,12 @@ bool SplitRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome
   if (!complete) member_.shared_stop->store(true);
   const WorkerReport report = report_of(complete, segment_, episodes_, monotonic_seconds() - begin);
   const auto sum = [this](std::span<double> values) { sum_over_workers(values); };
-  if (!join_reports(report, member_.member, configuration_.workers, sum, outcome)) return false;
+  if (!join_reports(report, member_.member, configuration_.workers, sum, outcome)) {
+    boundary_.rewind(episodes_);
+    if (configuration_.checkpoint.unsaved_after(rounds_done_)) keep();
+    return false;
+  }
+  boundary_.mark(segment_, episodes_);
   const double collected = monotonic_seconds();
   learn();
   outcome.seconds = {collected - begin, monotonic_seconds() - collected};
@@ -77,7 +83,7 @@ void SplitRounds::keep() {
   const CommunicationLedger before = member_.agreement->ledger();
   RunState own;
   add_own_state(own);
-  add_environments(segment_, configuration_.environments, own);
+  boundary_.add_to(own);
   kept_.gather(own, member_.member, configuration_.workers,
                [this](std::span<double> values) { sum_over_workers(values); });
   member_.agreement->ledger() = before;
@@ -86,7 +92,7 @@ void SplitRounds::keep() {
 void SplitRounds::add_state(RunState& state) {
   state.add(kKeptParameters, parameters());
   add_own_state(state);
-  add_environments(segment_, configuration_.environments, state);
+  boundary_.add_to(state);
   kept_.add_to(state);
 }
 

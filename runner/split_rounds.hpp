@@ -13,6 +13,7 @@
 #include "runner/gathered_state.hpp"
 #include "runner/round_runner.hpp"
 #include "runner/run_configuration.hpp"
+#include "runner/trainers/round_boundary.hpp"
 
 namespace prl {
 
@@ -63,6 +64,7 @@ class SplitRounds final : public RoundRunner {
   CutRounds rounds_;
   std::unique_ptr<Learner> learner_;
   EpisodeReturns episodes_;
+  RoundBoundary boundary_;
   GatheredState kept_;  // worker 0's, after keep()
 };
 

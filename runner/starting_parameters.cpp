@@ -5,7 +5,9 @@
 #include <algorithm>
 
 #include "algorithms/initialisation.hpp"
+#include "core/simulator.hpp"
 #include "runner/checkpoint.hpp"
+#include "runner/interrupt.hpp"
 #include "runner/policy_file.hpp"
 
 namespace prl {
@@ -42,7 +44,10 @@ void start_parameters(const RunConfiguration& c, const NetworkLayout& layout, st
     state.add(kKeptParameters, parameters);
     return restore_state(c, state);
   }
-  if (c.initial_policy.empty()) return initialise_parameters(layout, c.seed, parameters);
+  const auto watch = [] {
+    if (stop_requested().load()) throw EnvironmentStopped();
+  };
+  if (c.initial_policy.empty()) return initialise_parameters(layout, c.seed, parameters, watch);
   const Policy policy = initial_policy(c);
   std::copy(policy.parameters.begin(), policy.parameters.end(), parameters.begin());
 }

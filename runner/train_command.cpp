@@ -6,6 +6,7 @@
 
 #include "device/cuda_device.hpp"
 #include "envs/registry.hpp"
+#include "parallel/host/topology.hpp"
 #include "parallel/transport/process_group.hpp"
 #include "parallel/transport/usable_cores.hpp"
 #include "parallel/transport/worker_died.hpp"
@@ -13,6 +14,7 @@
 #include "runner/cell_assembly.hpp"
 #include "runner/checkpoint.hpp"
 #include "runner/commands.hpp"
+#include "runner/config/memory_demand.hpp"
 #include "runner/interrupt.hpp"
 #include "runner/mpi_launch.hpp"
 #include "runner/policy_file.hpp"
@@ -39,17 +41,10 @@ std::string command_text(const std::vector<std::string>& arguments) {
 }
 
 void check_outputs(const TrainOptions& options) {
-  if (!options.record.empty() && options.record == options.save_policy) {
-    throw UsageError(fmt::format("--record and --save-policy are both {}: give two files", options.record.string()));
-  }
   if (!options.record.empty()) check_writable(options.record);
   if (!options.save_policy.empty()) check_writable(options.save_policy);
   const std::filesystem::path& checkpoint = options.base.checkpoint.file;
-  if (checkpoint.empty()) return;
-  if (checkpoint == options.record || checkpoint == options.save_policy) {
-    throw UsageError(fmt::format("--checkpoint and another output are both {}: give two files", checkpoint.string()));
-  }
-  check_writable(checkpoint);
+  if (!checkpoint.empty()) check_writable(checkpoint);
 }
 
 // Throws DeviceError where there is none.
@@ -65,6 +60,7 @@ void start_where_it_runs(const RunConfiguration& c, const TrainOptions& options,
                          const std::vector<std::string>& arguments) {
   if (!c.spawn.place.empty()) return;  // Checked where its learner was started.
   check_launched_ranks(c.collect, c.workers, c.ranks());
+  if (c.spawn.actors) require_recovering_mpi();
   if (c.spawn.actors && mpirun_ends_with_a_rank()) {
     throw UsageError(
         "--spawn-actors true, but this mpirun ends the run when an actor dies: start it with --enable-recovery");
@@ -86,7 +82,7 @@ std::vector<std::string> actor_command(const std::vector<std::string>& arguments
 
 // One that can't be written doesn't cost the other. Throws the first error once both were tried.
 void write_outputs(const TrainOptions& options, const RunConfiguration& c, const TrainingResult& result,
-                   const Json& record) {
+                   const Json& record, const std::function<void()>& last_checkpoint) {
   std::exception_ptr failure;
   const auto attempt = [&failure](const std::filesystem::path& file, const auto& write) {
     try {
@@ -103,16 +99,30 @@ void write_outputs(const TrainOptions& options, const RunConfiguration& c, const
                 {c.environment, c.network, result.parameters, !samples_actions(c),
                  c.environment_options.keyword_arguments(), c.environment_options.max_episode_steps});
   });
+  attempt(c.checkpoint.file, last_checkpoint);
   if (failure) std::rethrow_exception(failure);
+}
+
+void announce(const TrainOptions& options, const RunConfiguration& c, const NetworkLayout& layout) {
+  constexpr std::size_t kSlowToInitialise = 2'000'000;
+  if (!c.checkpoint.resumed && c.initial_policy.empty() && layout.parameter_count > kSlowToInitialise) {
+    fmt::print(stderr, "initialising {} parameters with orthogonal weights...\n", layout.parameter_count);
+  }
+  if (c.checkpoint.resumed && c.checkpoint.file.empty() && options.save_policy.empty()) {
+    fmt::print(stderr, "prl: warning: the resumed run saves no policy: give --checkpoint or --save-policy\n");
+  }
 }
 
 void print_summary(const RunConfiguration& c, const TrainingResult& result) {
   const RoundSeconds sum = result.sum();
   fmt::print("{} {} {} W={}: {} rounds of {}, {:.0f} steps/s (collect {:.3f} s, learn {:.3f} s)", c.algorithm(),
-             c.environment, name_of(c.collect), c.workers, result.rounds.size(),
+             c.environment, name_of(c.collect), c.workers, result.counted_rounds(),
              c.episodes_per_round() > 0 ? fmt::format("{} episodes", c.episodes_per_round())
                                         : fmt::format("{} steps", c.steps_per_round),
              result.steps_per_second(), sum.collect, sum.learn);
+  const double wall_seconds = result.start_up_seconds + result.total_seconds;
+  fmt::print(", {:.0f} steps/s wall-clock",
+             static_cast<double>(result.warmup_steps + result.environment_steps) / wall_seconds);
   if (result.final_evaluation) {
     fmt::print(", mean return {:.1f} over {} episodes", result.final_evaluation->mean(),
                result.final_evaluation->returns.size());
@@ -126,12 +136,14 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   const double begin = monotonic_seconds();
   RunConfiguration configuration = going_on(configure(options));
   if (configuration.spawn.actors) configuration.spawn.command = actor_command(arguments);
-  const Machine machine = describe_machine();
+  expect_memory(configuration);
+  host_topology();  // once, before workers start and clocks run
   std::optional<Checkpoint> other;
   if (!configuration.checkpoint.learner_from.empty()) other.emplace(CheckpointUse::kLearnerFrom, configuration);
   start_where_it_runs(configuration, options, arguments);
   check_initial_policy(configuration);
   const NetworkLayout layout(configuration.network);
+  if (launched_rank() == 0 && options.progress != ProgressStyle::kNone) announce(options, configuration, layout);
   const EnvironmentEntry& environment = environment_of(configuration);
   TrainingResult result;
   const CheckpointWatch kept(configuration.checkpoint.file);
@@ -142,14 +154,14 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     const double start_up_seconds = monotonic_seconds() - begin;
     if (other) other->hand_over_learner(rounds);
     const long all_rounds = configuration.warmup_rounds + configuration.rounds_to_run();
+    const CheckpointSetting& checkpoint = configuration.checkpoint;
+    long rounds_done = rounds_done_before(configuration);
     const auto after_round = [&](long done, const TrainingResult& so_far) {
       // Nobody needs the workers any more.
       if (done == all_rounds) heed_children_no_more();
       progress.show(done, so_far);
-      const CheckpointSetting& checkpoint = configuration.checkpoint;
-      if (!checkpoint.due_after(done)) return;
-      // After an evaluation that was cut short the run goes on from the file before, or the curve would lack it for good.
-      if (configuration.evaluates_after(done - 1) && !so_far.curve.back().evaluation) return;
+      rounds_done = done;
+      if (!checkpoint.periodic_after(done)) return;
       rounds.pause();
       save_checkpoint(checkpoint.file, configuration, {done, so_far}, rounds);
     };
@@ -158,7 +170,20 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     if (result.interrupted && stopped_by_a_child()) ProcessGroup::check_all();
     result.start_up_seconds = start_up_seconds;
     progress.finish();
-    write_outputs(options, configuration, result, record_json(command_text(arguments), configuration, machine, result));
+    Json record = record_json(command_text(arguments), configuration, describe_machine(), result);
+    if (result.updates == 0 && !result.interrupted) {
+      const char* const warning =
+          "the run made no update: give more --steps, or a lower --learning-starts or --train-every";
+      record["warnings"].push_back(warning);
+      std::fprintf(stderr, "prl: warning: %s\n", warning);
+    }
+    write_outputs(options, configuration, result, record, [&] {
+      if (checkpoint.resumed && rounds_done == rounds_done_before(configuration)) {
+        checkpoint.resumed->copy_to(checkpoint.file);
+      } else if (!checkpoint.periodic_after(rounds_done) && (!result.environment_failed || rounds_done == all_rounds)) {
+        save_checkpoint(checkpoint.file, configuration, {rounds_done, result}, rounds);
+      }
+    });
   };
   // Free-running workers are replaced by a process that starts them all.
   const bool forks_workers = configuration.collect == CollectMode::kProcesses;
@@ -173,7 +198,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   if (result.environment_failed) {
     const std::string cause = environment.failure();
     throw std::runtime_error(fmt::format("{} failed after {} of {} rounds: {}{}", configuration.environment,
-                                         result.rounds.size(), configuration.rounds_to_run(),
+                                         result.counted_rounds(), configuration.rounds_to_run(),
                                          cause.empty() ? "a worker has named the cause above" : cause,
                                          kept.way_to_go_on()));
   }

@@ -7,13 +7,14 @@
 #include <algorithm>
 #include <charconv>
 
-#include "envs/mujoco/tasks.hpp"
 #include "envs/registry.hpp"
+#include "envs/tabular/registry.hpp"
 #include "runner/add_option.hpp"
 #include "runner/cell_matrix.hpp"
+#include "runner/cli/option_spellings.hpp"
+#include "runner/cli/spelling.hpp"
 #include "runner/config/environment_options.hpp"
 #include "runner/option_values.hpp"
-#include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
 namespace {
@@ -31,7 +32,8 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
   command.option_defaults()->group("Run");
   add_value(command, "--config", o.config_file, "FILE",
             "TOML file with any of these options (gae_lambda = 0.9); the command line has the last word");
-  add_value(command, "--algorithm", o.algorithm, "NAME", "learning rule (see prl list)");
+  add_value(command, "--algorithm", o.algorithm, "NAME",
+            "algorithm (see prl list); a3c, impala and ape-x also choose the parallel mode");
   add_value(command, "--env", c.environment, "NAME",
             "environment: a name from prl list, gym:ID, or py:FILE_OR_MODULE:CALLABLE");
   add_environment_options(command, c.environment_options);
@@ -70,8 +72,7 @@ void add_mode_options(CLI::App& command, TrainOptions& o) {
       "vtrace [auto]");
   add_value(command, "--workers", c.workers, kWhole, "workers that collect; in lock-step worker 0 also learns");
   add_value(command, "--envs", c.environments, kWhole,
-            "environments, shared out over the workers; presets cleanrl and zoo have their own default")
-      ->each([&o](const std::string&) { o.environments_given = true; });
+            "environments, shared out over the workers; presets cleanrl and zoo have their own default");
   add_choice<InferencePlace>(
       command, "--inference", c.inference,
       {{"workers", InferencePlace::kWorkers}, {"learner", InferencePlace::kLearner}},
@@ -176,11 +177,15 @@ void add_output_options(CLI::App& command, TrainOptions& o) {
                                {{"mean", EvaluationAction::kMean}, {"sampled", EvaluationAction::kSampled}},
                                "which action an evaluated policy takes [mean]");
   add_value(command, "--record", o.record, "FILE", "write the run record (JSON) here")->check(file_name());
+  add_value(command, "--record-points", o.base.record_points, kWhole,
+            "most points of the curve besides evaluations; beyond it rounds are merged; 0 keeps every round");
   CheckpointSetting& checkpoint = o.base.checkpoint;
-  add_value(command, "--checkpoint", checkpoint.file, "FILE", "keep the run here while it goes on")->check(file_name());
+  add_value(command, "--checkpoint", checkpoint.file, "FILE", "save the run here when it ends or is stopped")
+      ->check(file_name());
   add_value(command, "--checkpoint-every", checkpoint.every_rounds, kWhole,
             "rounds between checkpoints, warm-up rounds included; 0 for none");
-  add_value(command, "--resume", checkpoint.resume, "FILE", "go on with the run that a checkpoint has kept")
+  add_value(command, "--resume", checkpoint.resume, "FILE",
+            "resume a checkpoint with its options; a larger --steps extends it")
       ->check(file_name());
   add_value(command, "--stop-after", checkpoint.stop_after, kWhole,
             "end after so many of the rounds, and write --checkpoint then too; 0 to run all");
@@ -266,11 +271,12 @@ long steps_per_round(const RulePreset& preset, const EnvironmentInfo& environmen
 const EnvironmentEntry& known_environment(const std::string& name) {
   const EnvironmentEntry* entry = find_environment(name);
   if (entry != nullptr) return *entry;
-  std::vector<std::string_view> names;
-  for (const EnvironmentEntry* known : environments()) names.push_back(known->info().name);
-  for (const MujocoTask& task : mujoco_tasks()) names.push_back(task.name);
-  throw UsageError(fmt::format("--env '{}' is unknown: give one of {}, gym:ID or py:FILE_OR_MODULE:CALLABLE", name,
-                               fmt::join(names, ", ")));
+  if (is_table_name(name)) {
+    throw UsageError(fmt::format("--env {} needs a tabular algorithm: give --algorithm q-learning or sarsa", name));
+  }
+  throw UsageError(fmt::format(
+      "--env '{}' is unknown: {}", name,
+      suggestion(name, environment_names(), "give a name from prl list, gym:ID or py:FILE_OR_MODULE:CALLABLE")));
 }
 
 void add_train_options(CLI::App& command, TrainOptions& options) {
@@ -278,19 +284,20 @@ void add_train_options(CLI::App& command, TrainOptions& options) {
   add_mode_options(command, options);
   add_rule_options(command, options.settings);
   add_output_options(command, options);
+  accept_usual_spellings(command);
   for (CLI::Option* option : command.get_options()) {
+    option->each([&options, name = option->get_name()](const std::string&) { options.given.insert(name); });
     if (option->get_name() != kEnvironmentArgument) option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   }
 }
 
-RunConfiguration configure(const TrainOptions& options) {
+RunConfiguration configure(const TrainOptions& typed) {
+  const TrainOptions options = without_shorthand(typed);
   RunConfiguration c = options.base;
-  auto names = rule_names();
+  const auto names = rule_names();
   if (std::find(names.begin(), names.end(), options.algorithm) == names.end()) {
-    const auto tabular = tabular_rule_names();
-    names.insert(names.end(), tabular.begin(), tabular.end());
-    throw UsageError(
-        fmt::format("--algorithm '{}' is unknown: give one of {}", options.algorithm, fmt::join(names, ", ")));
+    throw UsageError(fmt::format("--algorithm '{}' is unknown: give one of {}", options.algorithm,
+                                 fmt::join(algorithm_names(), ", ")));
   }
   c.opened_environment = open_environment(c.environment, c.environment_options);
   const EnvironmentInfo info = c.opened_environment->info();
@@ -300,7 +307,7 @@ RunConfiguration configure(const TrainOptions& options) {
   }
   c.preset = preset.name;
   c.network = info.fitted(preset.network);
-  if (preset.environments > 0 && !options.environments_given) c.environments = preset.environments;
+  if (preset.environments > 0 && !options.given.contains("--envs")) c.environments = preset.environments;
   c.rule = preset.setting;
   apply_rule_options(options.settings, c);
   set_length(options, preset, info, c);
@@ -314,10 +321,11 @@ RunConfiguration configure(const TrainOptions& options) {
   } catch (const std::invalid_argument& error) {
     throw UsageError(error.what());
   }
-  if (c.checkpoint.stop_after > 0) c.checkpoint.stop_after_all = c.warmup_rounds + c.checkpoint.stop_after;
+
   if (options.slow_worker) set_slow_worker(*options.slow_worker, c);
   if (options.cost_rounds) c.cost_rounds = parse_rounds(*options.cost_rounds);
   validate(c);
+  c.checkpoint.stop_after_all = c.warmup_rounds + c.rounds_to_run();
   return c;
 }
 

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,7 +39,7 @@ struct TrainOptions {
   std::filesystem::path record;
   std::filesystem::path save_policy;
   ProgressStyle progress = ProgressStyle::kAuto;
-  bool environments_given = false;  // otherwise a preset may choose their number
+  std::set<std::string> given;  // options that were; presets and shorthands choose the others
 };
 
 // Of all environments together; of whole episodes, the most that they can take.
@@ -47,7 +48,7 @@ long steps_per_round(const RulePreset& preset, const EnvironmentInfo& environmen
 // Adds the options to `command`; values land in `options`, which must outlive it.
 void add_train_options(CLI::App& command, TrainOptions& options);
 
-// The built-in environment of that name; throws UsageError with the names that there are.
+// The built-in environment of that name; throws UsageError with the nearest name.
 const EnvironmentEntry& known_environment(const std::string& name);
 
 // Applies the preset, then what was given, and validates. Throws UsageError.

@@ -12,6 +12,7 @@
 #include "parallel/collect/collector.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/worker_died.hpp"
+#include "runner/io/curve_limit.hpp"
 
 namespace prl {
 namespace {
@@ -49,7 +50,7 @@ Evaluation evaluate(const RunConfiguration& c, const NetworkLayout& layout, cons
   return evaluation;
 }
 
-void take_round(const RoundOutcome& outcome, TrainingResult& result) {
+void take_round(long round, const RoundOutcome& outcome, TrainingResult& result) {
   result.rounds.push_back(outcome.seconds);
   // A run that goes on may have other workers than it began with.
   result.worker_collect_seconds.resize(
@@ -63,7 +64,7 @@ void take_round(const RoundOutcome& outcome, TrainingResult& result) {
   for (const long lag : outcome.lags) ++result.lags[lag];
   const bool moved = result.divisions.empty() || result.divisions.back().environments != outcome.worker_environments;
   if (!outcome.worker_environments.empty() && moved) {
-    result.divisions.push_back({static_cast<long>(result.rounds.size()), outcome.worker_environments});
+    result.divisions.push_back({round, outcome.worker_environments});
   }
 }
 
@@ -138,11 +139,7 @@ double Evaluation::standard_error() const {
 
 RoundSeconds TrainingResult::sum() const {
   RoundSeconds sum;
-  for (const RoundSeconds& round : rounds) {
-    sum.collect += round.collect;
-    sum.learn += round.learn;
-    sum.overlap += round.overlap;
-  }
+  for (const RoundSeconds& round : rounds) sum.add(round);
   return sum;
 }
 
@@ -166,6 +163,20 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
   } else {
     result.replay = replay_before;
   }
+  RoundSeconds counted_seconds = result.sum();
+  const auto evaluate_point = [&](CurvePoint& point) {
+    rounds.pause();
+    const double evaluation_begin = monotonic_seconds();
+    point.evaluation =
+        evaluate(c, layout, environment, rounds.parameters(), c.evaluation.episodes, kCurveEvaluationSalt, stop);
+    result.evaluate_seconds += monotonic_seconds() - evaluation_begin;
+    if (point.evaluation->returns.empty()) point.evaluation.reset();
+    result.environment_failed = !point.evaluation && !stop.load();
+  };
+  // The run was stopped during this evaluation.
+  if (c.evaluates_after(start.rounds_done - 1) && !result.curve.empty() && !result.curve.back().evaluation) {
+    evaluate_point(result.curve.back());
+  }
   bool given_up = false;
   long rounds_done = start.rounds_done;
   for (long round = start.rounds_done; round < all_rounds && !result.environment_failed; ++round) {
@@ -185,33 +196,28 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
     const long steps_before = result.warmup_steps + result.environment_steps;
     if (counted < 0) result.warmup_steps += outcome.environment_steps;
     if (counted >= 0) {
-      take_round(outcome, result);
+      take_round(counted + 1, outcome, result);
+      counted_seconds.add(outcome.seconds);
       result.updates += rounds.updates_of_round();
       result.replay = replay_since(replay_before, rounds);
       result.communication = communication_before;
       result.communication.add(rounds.communication());
       CurvePoint point{result.warmup_steps + result.environment_steps,
-                       result.sum().total(),
+                       counted_seconds.total(),
                        outcome.training_episodes,
                        outcome.training_return_sum,
                        busiest(outcome.worker_steps),
                        std::nullopt,
-                       outcome.members};
+                       outcome.members,
+                       counted + 1};
       if (DiagnosticsLog::due(counted + 1, c.rounds))
         result.diagnostics.add(counted + 1, point.steps, rounds.diagnostics());
-      if (c.evaluates_after(round)) {
-        rounds.pause();
-        const double evaluation_begin = monotonic_seconds();
-        point.evaluation =
-            evaluate(c, layout, environment, rounds.parameters(), c.evaluation.episodes, kCurveEvaluationSalt, stop);
-        result.evaluate_seconds += monotonic_seconds() - evaluation_begin;
-        if (point.evaluation->returns.empty()) point.evaluation.reset();
-        result.environment_failed = !point.evaluation && !stop.load();
-      }
+      if (c.evaluates_after(round)) evaluate_point(point);
       result.curve.push_back(std::move(point));
+      limit_curve(result, c.record_points);
     }
     if (outcome.steps_to_solved && !result.first_episode_above) {
-      result.first_episode_above = {steps_before + *outcome.steps_to_solved, result.sum().total()};
+      result.first_episode_above = {steps_before + *outcome.steps_to_solved, counted_seconds.total()};
     }
     result.total_seconds = seconds_before + monotonic_seconds() - begin;
     result.faults = faults_since(faults_before, rounds);

@@ -21,7 +21,7 @@ struct Evaluation {
   double standard_error() const;  // of the mean; 0 for fewer than two episodes
 };
 
-// One counted round on the learning curve.
+// One counted round on the learning curve, or several in a long run (io/curve_limit.hpp).
 struct CurvePoint {
   long steps = 0;        // environment steps so far, all environments together, warm-up included
   double seconds = 0.0;  // of counted rounds so far, evaluation excluded
@@ -30,6 +30,7 @@ struct CurvePoint {
   long busiest_worker_steps = 0;  // in this round, of the worker that took most
   std::optional<Evaluation> evaluation;
   std::optional<MemberAverage> members;  // where workers hold different parameters: how far they were apart
+  long round = 0;                        // the last of them, from 1
 };
 
 // When a training episode first had a return above the one that was asked for.
@@ -45,7 +46,7 @@ struct Division {
 };
 
 struct TrainingResult {
-  std::vector<RoundSeconds> rounds;            // counted rounds, raw
+  std::vector<RoundSeconds> rounds;            // of each point of the curve
   std::vector<double> worker_collect_seconds;  // sums over counted rounds
   double kernel_seconds = 0.0;                 // of collecting on a GPU, sum over counted rounds
   CommunicationLedger communication;           // counted rounds
@@ -70,6 +71,7 @@ struct TrainingResult {
   bool environment_failed = false;  // then the run is interrupted too
   DiagnosticsLog diagnostics;
 
+  long counted_rounds() const { return curve.empty() ? static_cast<long>(rounds.size()) : curve.back().round; }
   RoundSeconds sum() const;
   // Steps of counted rounds by their seconds; 0 before the first.
   double steps_per_second() const;

@@ -113,6 +113,10 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
   endforeach()
 endif()
 
+prl_add_test(gpu/gpu_report_test prl_gpu_rows)
+prl_add_test(benchmarks/thread_timing_test prl_benchmark nlohmann_json::nlohmann_json)
+prl_add_test(parallel/topology_test prl_parallel)
+
 # The runner's own parts.
 foreach(name runner_free_rounds_test runner_search_test)
   prl_add_test(${name} prl_runner)

@@ -58,7 +58,12 @@ bool CollectingAhead::collect(const std::atomic<bool>& stop) {
   if (error_) std::rethrow_exception(std::exchange(error_, nullptr));
   if (!complete_ || stop.load()) return false;
   take();
-  if (begun_ < rounds_) begin();
+  if (begun_ < rounds_) {
+    begin();
+  } else {
+    // For a run that is extended later.
+    std::copy_n(parameters_.data(), parameters_.size(), collector_->parameters().begin());
+  }
   return true;
 }
 

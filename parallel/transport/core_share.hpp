@@ -8,8 +8,8 @@
 
 namespace prl {
 
-// Keeps the calling thread to the share of worker `worker` of `workers`: contiguous, disjoint and as even as whole cores
-// allow. With more workers than usable cores the thread may use all of the process's cores. Costs a system call when the
+// Keeps the calling thread to the share of worker `worker` of `workers`: contiguous, disjoint and as even as physical
+// cores allow. With more workers than usable cores the thread may use all of the process's cores. Costs a system call when the
 // share is another than the thread's last one. The kernel's refusal is passed over: placement is no matter of correctness.
 void keep_to_core_share(int worker, int workers);
 

@@ -94,8 +94,8 @@ void MpiSession::look_at_host() {
   const cpu_set_t& mask = process_affinity();
   const cpu_set_t any = joined(mask, MPI_BOR, host_);
   const cpu_set_t every = joined(mask, MPI_BAND, host_);
-  const bool quota_binds = usable_cores() < CPU_COUNT(&mask);
-  cores_on_host_ = quota_binds ? std::min(usable_cores(), CPU_COUNT(&any)) : CPU_COUNT(&any);
+  job_affinity() = any;
+  cores_on_host_ = usable_cores(any);
   bound_by_launcher_ = CPU_EQUAL(&any, &every) == 0;
   host_rank_of_ = host_ranks(host_, size_);
   keep_to_own_cores();

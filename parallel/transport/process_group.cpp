@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -19,6 +18,7 @@
 #include <utility>
 
 #include "core/error_text.hpp"
+#include "parallel/host/process_watch.hpp"
 #include "parallel/transport/communication.hpp"
 #include "parallel/transport/worker_died.hpp"
 
@@ -51,8 +51,6 @@ void require_single_thread() {
                              " threads: start them before LibTorch, MPI or oneTBB are used");
   }
 }
-
-int open_pidfd(pid_t pid) { return static_cast<int>(syscall(SYS_pidfd_open, pid, 0)); }
 
 // In the child. _exit: the parent's destructors and buffered output are not the child's to run or to print.
 [[noreturn]] void run_member(int member, const ProcessGroup::MemberMain& member_main) {
@@ -129,19 +127,14 @@ void ProcessGroup::start_member(int member) {
     }
     run_member(member, member_main_);
   }
-  const int descriptor = pid > 0 ? open_pidfd(pid) : -1;
-  if (descriptor >= 0) {
-    processes_[static_cast<std::size_t>(member) - 1] = {pid, descriptor};
+  if (pid > 0) {
+    processes_[static_cast<std::size_t>(member) - 1] = {pid, watch_process(pid)};
     return;
   }
   const int error = errno;
-  if (pid > 0) {
-    kill(pid, SIGKILL);
-    waitpid(pid, nullptr, 0);
-  }
-  throw std::runtime_error("worker process " + std::to_string(member) +
-                           " could not be started: " + std::strerror(error) +
-                           "; use fewer workers, or raise the limit on processes or open files (ulimit -u, ulimit -n)");
+
+  throw std::runtime_error("worker process " + std::to_string(member) + " could not be started: " +
+                           std::strerror(error) + "; use fewer workers, or raise the limit on processes (ulimit -u)");
 }
 
 std::optional<ProcessGroup::End> ProcessGroup::reap_one() {
@@ -172,7 +165,7 @@ std::optional<ProcessGroup::End> ProcessGroup::await_end() {
     if (std::optional<End> end = reap_one()) return end;
     std::vector<pollfd> alive = descriptors();
     if (alive.empty()) return std::nullopt;
-    poll(alive.data(), alive.size(), -1);
+    poll_processes(alive, -1);
   }
 }
 
@@ -192,7 +185,7 @@ bool ProcessGroup::reap_within(double seconds) {
     std::vector<pollfd> alive = descriptors();
     const double left_seconds = deadline - monotonic_seconds();
     if (alive.empty() || left_seconds <= 0.0) return alive.empty();
-    poll(alive.data(), alive.size(), static_cast<int>(left_seconds * 1e3) + 1);
+    poll_processes(alive, static_cast<int>(left_seconds * 1e3) + 1);
   }
 }
 

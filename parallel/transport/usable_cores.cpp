@@ -8,6 +8,8 @@
 #include <string>
 #include <thread>
 
+#include "parallel/host/topology.hpp"
+
 namespace prl {
 namespace {
 
@@ -58,8 +60,8 @@ cpu_set_t affinity_now() {
   return mask;
 }
 
-int affinity_cores() {
-  const int cores = CPU_COUNT(&process_affinity());
+int affinity_cores(const cpu_set_t& cpus) {
+  const int cores = CPU_COUNT(&cpus);
   return cores > 0 ? cores : static_cast<int>(std::thread::hardware_concurrency());
 }
 
@@ -88,9 +90,21 @@ double control_group_cores(std::string_view membership, const std::filesystem::p
   return cores;
 }
 
-int usable_cores() {
+cpu_set_t& job_affinity() {
+  static cpu_set_t mask = process_affinity();
+  return mask;
+}
+
+int physical_cores(const cpu_set_t& cpus) {
+  const int cores = host_topology().physical_cores(cpus);
+  return cores > 0 ? std::min(cores, usable_cores(cpus)) : usable_cores(cpus);
+}
+
+int usable_cores() { return usable_cores(process_affinity()); }
+
+int usable_cores(const cpu_set_t& cpus) {
   const double quota = control_group_cores(read_text("/proc/self/cgroup"), "/sys/fs/cgroup");
-  const int affinity = affinity_cores();
+  const int affinity = affinity_cores(cpus);
   return std::max(1, quota < affinity ? static_cast<int>(quota) : affinity);
 }
 

@@ -11,6 +11,13 @@ namespace prl {
 
 // The smaller of the affinity mask's cores and the control group's quota, at least 1.
 int usable_cores();
+int usable_cores(const cpu_set_t& cpus);
+
+// The same with the hardware threads of a core counted once.
+int physical_cores(const cpu_set_t& cpus);
+
+// The CPUs of all ranks on this host once an MPI session has begun, and until then the process's own.
+cpu_set_t& job_affinity();
 
 // The cores of the first caller's affinity mask: the process's, if it is called before threads are kept to some of them.
 // Empty where the kernel has more cores than the mask of a fixed size.

@@ -39,7 +39,7 @@ Json measured_json(const TabularResult& result) {
       {"updates", result.updates}, {"received", result.received},         {"server_bytes", result.server_bytes}};
   for (const TabularPoint& point : result.curve) {
     const Json disagreement = point.disagreement ? Json(*point.disagreement) : Json(nullptr);
-    json["curve"].push_back({point.steps, point.seconds, point.error, disagreement});
+    json["curve"].push_back({point.steps, point.seconds, point.error, disagreement, point.look});
   }
   return json;
 }
@@ -49,10 +49,13 @@ TabularResult measured_from(const Json& json) {
   for (const Json& entry : json.at("curve")) {
     TabularPoint point{entry.at(0).get<std::uint64_t>(), entry.at(1).get<double>(), entry.at(2).get<double>(), {}};
     if (!entry.at(3).is_null()) point.disagreement = entry.at(3).get<double>();
+    point.look = entry.size() > 4 ? entry.at(4).get<long>() : result.looks() + 1;
     result.curve.push_back(point);
   }
-  result.steps = result.curve.at(result.curve.size() - 1).steps;
-  result.seconds = result.curve.back().seconds;
+  // The first release saved only at a point of the curve.
+  const TabularPoint last = result.curve.empty() ? TabularPoint{} : result.curve.back();
+  result.steps = json.value("steps", last.steps);
+  result.seconds = json.value("seconds", last.seconds);
   result.look_seconds = json.at("look_seconds").get<double>();
   result.total_seconds = json.at("total_seconds").get<double>();
   result.updates = json.at("updates").get<std::uint64_t>();
@@ -66,6 +69,37 @@ std::vector<T> copy_of_cells(std::span<const T> cells) {
   std::vector<T> copy(cells.size());
   std::transform(cells.begin(), cells.end(), copy.begin(), [](const T& cell) { return RelaxedCells::load(cell); });
   return copy;
+}
+
+void write_after(const TabularParts& parts, std::uint64_t steps, double seconds, const RunState& state) {
+  const TabularConfiguration& c = parts.configuration;
+  Json options = tabular_configuration_json(c);
+  options.update({{"look_every", c.look_every},
+                  {"stop_at_error", c.stop_at_error},
+                  {"record_points", c.record_points},
+                  {"checkpoint_every", c.checkpoint.every_looks}});
+  Json measured = measured_json(parts.result);
+  measured.update({{"steps", steps}, {"seconds", seconds}});
+  write_checkpoint(c.checkpoint.file,
+                   {{"settings", defining_settings(c)},
+                    {"options", options},
+                    {"reached", fmt::format("{} steps", steps)},
+                    {"measured", measured}},
+                   state);
+}
+
+void save_shared_table(const TabularParts& parts, const std::function<void(RunState& state)>& add_more,
+                       void (*save)(const TabularParts&, const RunState&)) {
+  std::vector<std::uint64_t> steps;
+  for (const StepCount& count : parts.storage.steps) steps.push_back(count.steps.load());
+  std::vector<double> values = copy_of_cells<double>(parts.storage.q);
+  std::vector<std::uint32_t> visits = copy_of_cells<std::uint32_t>(parts.storage.visits);
+  RunState state;
+  state.add("values", std::span(values));
+  state.add("visits", std::span(visits));
+  if (parts.configuration.schedule == Schedule::kFreeRunning) state.add("steps", std::span(steps));
+  if (add_more) add_more(state);
+  save(parts, state);
 }
 
 }  // namespace
@@ -93,12 +127,12 @@ void restore_state(const TabularConfiguration& c, const RunState& state) {
 }
 
 void save_checkpoint(const TabularParts& parts, const RunState& state) {
-  if (parts.result.reached) return;
-  write_checkpoint(parts.configuration.checkpoint.file,
-                   {{"settings", defining_settings(parts.configuration)},
-                    {"reached", fmt::format("{} steps", parts.result.curve.back().steps)},
-                    {"measured", measured_json(parts.result)}},
-                   state);
+  if (!parts.result.reached)
+    write_after(parts, parts.result.curve.back().steps, parts.result.curve.back().seconds, state);
+}
+
+void save_last_checkpoint(const TabularParts& parts, const RunState& state) {
+  write_after(parts, parts.result.steps, reached_before(parts.configuration).seconds + parts.result.seconds, state);
 }
 
 void restore_shared_table(const TabularParts& parts) {
@@ -119,18 +153,11 @@ void restore_shared_table(const TabularParts& parts) {
 
 void keep_shared_table(const TabularParts& parts, std::uint64_t looks,
                        const std::function<void(RunState& state)>& add_more) {
-  const TabularConfiguration& c = parts.configuration;
-  if (!c.checkpoint.due_after(looks)) return;
-  std::vector<std::uint64_t> steps;
-  for (const StepCount& count : parts.storage.steps) steps.push_back(count.steps.load());
-  std::vector<double> values = copy_of_cells<double>(parts.storage.q);
-  std::vector<std::uint32_t> visits = copy_of_cells<std::uint32_t>(parts.storage.visits);
-  RunState state;
-  state.add("values", std::span(values));
-  state.add("visits", std::span(visits));
-  if (c.schedule == Schedule::kFreeRunning) state.add("steps", std::span(steps));
-  if (add_more) add_more(state);
-  save_checkpoint(parts, state);
+  if (parts.configuration.checkpoint.due_after(looks)) save_shared_table(parts, add_more, save_checkpoint);
+}
+
+void keep_last_shared_table(const TabularParts& parts, const std::function<void(RunState& state)>& add_more) {
+  if (!parts.configuration.checkpoint.file.empty()) save_shared_table(parts, add_more, save_last_checkpoint);
 }
 
 }  // namespace prl

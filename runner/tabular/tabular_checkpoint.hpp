@@ -1,4 +1,4 @@
-// Checkpoints of runs on tables (runner/checkpoint_file.hpp), written after looks.
+// Checkpoints of runs on tables (runner/checkpoint_file.hpp), written after looks and at the end.
 //
 // A run in lock-step that goes on from one ends in the bits of a run that was never interrupted: where rows are divided or
 // one learns for all, with any number of workers, else with as many. It may go on for more steps than it was begun with,
@@ -45,5 +45,9 @@ void save_checkpoint(const TabularParts& parts, const RunState& state);
 void restore_shared_table(const TabularParts& parts);
 void keep_shared_table(const TabularParts& parts, std::uint64_t looks,
                        const std::function<void(RunState& state)>& add_more = {});
+
+// The same once the run has ended or was stopped, and its result has the steps and this process's seconds.
+void save_last_checkpoint(const TabularParts& parts, const RunState& state);
+void keep_last_shared_table(const TabularParts& parts, const std::function<void(RunState& state)>& add_more = {});
 
 }  // namespace prl

@@ -5,9 +5,11 @@
 
 #include <cstdio>
 
+#include "parallel/host/topology.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/atomic_file.hpp"
 #include "runner/commands.hpp"
+#include "runner/config/memory_demand.hpp"
 #include "runner/interrupt.hpp"
 #include "runner/mpi_launch.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
@@ -32,9 +34,7 @@ void print_summary(const TabularConfiguration& c, const TabularResult& result) {
 
 void check_outputs(const TabularOptions& options) {
   const std::filesystem::path& checkpoint = options.base.checkpoint.file;
-  if (!checkpoint.empty() && checkpoint == options.record) {
-    throw UsageError(fmt::format("--checkpoint and --record are both {}: give two files", checkpoint.string()));
-  }
+
   if (!options.record.empty()) check_writable(options.record);
   if (!checkpoint.empty()) check_writable(checkpoint);
 }
@@ -43,6 +43,8 @@ void check_outputs(const TabularOptions& options) {
 
 int run_train_tabular(const TabularOptions& options, const std::vector<std::string>& arguments) {
   const TabularConfiguration configuration = going_on(configure(options));
+  expect_memory(configuration);
+  host_topology();  // once, before workers start and clocks run
   const int ranks = configuration.workers + configuration.serving_ranks();
   check_launched_ranks(configuration.collect, configuration.workers, ranks);
   if (launched_rank() == 0) check_outputs(options);

@@ -74,14 +74,14 @@ void validate_agents(const TabularConfiguration& c) {
 void validate_checkpoints(const TabularConfiguration& c) {
   const TabularCheckpointSetting& checkpoint = c.checkpoint;
   require(checkpoint.every_looks >= 0, "--checkpoint-every is negative: give 0 (none) or a number of looks");
-  require(checkpoint.file.empty() == (checkpoint.every_looks == 0),
-          "--checkpoint names the file and --checkpoint-every the looks between writing it: give both or none");
-  if (checkpoint.every_looks == 0 && checkpoint.resume.empty()) return;
+  require(!checkpoint.file.empty() || checkpoint.every_looks == 0,
+          "--checkpoint-every needs a file: give --checkpoint");
+  if (checkpoint.file.empty() && checkpoint.resume.empty()) return;
   require(
       c.schedule == Schedule::kLockStep || c.agreement == TableAgreement::kShared,
       fmt::format("{}: free-running workers with tables or copies of their own never come together to be kept: give "
                   "--schedule lock-step, or --agreement shared",
-                  checkpoint.every_looks > 0 ? "--checkpoint-every" : "--resume"));
+                  checkpoint.file.empty() ? "--resume" : "--checkpoint"));
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ class TabularCheckpoint;
 // Where and how often a run is kept, and from where it goes on.
 struct TabularCheckpointSetting {
   std::filesystem::path file;    // empty: none is written
-  int every_looks = 0;           // 0: none is written
+  int every_looks = 0;           // 0: only at the end
   std::filesystem::path resume;  // empty: from the start
   // What `resume` holds, once it has been read; null: from the start.
   std::shared_ptr<const TabularCheckpoint> resumed;
@@ -58,6 +58,7 @@ struct TabularConfiguration {
   std::uint64_t look_every = 10000;
   double stop_at_error = 0.0;  // 0: never
   TabularCheckpointSetting checkpoint;
+  int record_points = kRecordPoints;
 
   bool oversubscribed(int usable_cores) const {
     return workers > usable_cores && step_cost.kind != StepCost::Kind::kWait;

@@ -6,6 +6,7 @@
 
 #include "envs/tabular/registry.hpp"
 #include "runner/add_option.hpp"
+#include "runner/cli/option_spellings.hpp"
 #include "runner/option_values.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
@@ -98,8 +99,10 @@ void add_output_options(CLI::App& command, TabularOptions& o) {
   add_value(command, "--stop-at-error", o.base.stop_at_error, kReal,
             "end the run once a look finds ||Q - Q*|| at most this; 0 for never");
   add_value(command, "--record", o.record, "FILE", "write the run record (JSON) here")->check(file_name());
+  add_value(command, "--record-points", o.base.record_points, kWhole, "most points of the curve; 0 keeps every look");
   TabularCheckpointSetting& checkpoint = o.base.checkpoint;
-  add_value(command, "--checkpoint", checkpoint.file, "FILE", "keep the run here while it goes on")->check(file_name());
+  add_value(command, "--checkpoint", checkpoint.file, "FILE", "save the run here when it ends or is stopped")
+      ->check(file_name());
   add_value(command, "--checkpoint-every", checkpoint.every_looks, kWhole,
             "looks (--look-every) between checkpoints; 0 for none");
   add_value(command, "--resume", checkpoint.resume, "FILE",
@@ -142,6 +145,7 @@ void add_tabular_options(CLI::App& command, TabularOptions& options) {
   add_mode_options(command, options);
   add_rule_options(command, options);
   add_output_options(command, options);
+  accept_usual_spellings(command);
   for (CLI::Option* option : command.get_options()) {
     option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   }
@@ -152,6 +156,7 @@ TabularConfiguration configure(const TabularOptions& options) {
   if (options.steps < 1 || options.steps > kMostSteps) {
     throw UsageError(fmt::format("--steps is {}: give a whole number from 1 to {}", options.steps, kMostSteps));
   }
+  if (c.record_points < 0) throw UsageError("--record-points is negative: give 0 (all) or a number of points");
   if (options.look_every < 1) {
     throw UsageError(fmt::format("--look-every is {}: give a whole number of at least 1", options.look_every));
   }

@@ -9,6 +9,7 @@
 #include "algorithms/tabular/cell_access.hpp"
 #include "envs/tabular/transition_table.hpp"
 #include "parallel/tabular/table_storage.hpp"
+#include "runner/io/curve_limit.hpp"
 #include "runner/tabular/tabular_run.hpp"
 
 namespace prl {
@@ -24,6 +25,7 @@ class TableLooker {
   TableLooker(const TabularConfiguration& configuration, const LookListener& listener, std::span<const double> q,
               TabularResult& result)
       : stop_at_error_(configuration.stop_at_error),
+        record_points_(configuration.record_points),
         listener_(listener),
         q_(q),
         result_(result),
@@ -36,7 +38,8 @@ class TableLooker {
     const double start_seconds = monotonic_seconds();
     for (std::size_t i = 0; i < seen_.size(); ++i) seen_[i] = RelaxedCells::load(q_[i]);
     const double error = largest_error(seen_, result_.goal.optimum.q, result_.goal.pairs);
-    result_.curve.push_back({steps, seconds_before_ + seconds, error, result_.disagreement});
+    result_.curve.push_back({steps, seconds_before_ + seconds, error, result_.disagreement, result_.looks() + 1});
+    limit_curve(result_, record_points_);
     result_.total_seconds = total_seconds_before_ + result_.start_up_seconds + seconds;
     listener_(result_.curve.back());
     result_.look_seconds += monotonic_seconds() - start_seconds;
@@ -46,6 +49,7 @@ class TableLooker {
 
  private:
   double stop_at_error_;
+  int record_points_;
   const LookListener& listener_;
   std::span<const double> q_;
   TabularResult& result_;

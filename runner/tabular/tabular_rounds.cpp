@@ -39,7 +39,7 @@ void add_tables(int worker, LocalTables& tables, RunState& state) {
 
 // All workers call it after the same meeting; worker 0 writes.
 void keep_local_tables(const TabularParts& parts, Transport& transport, LocalTables& tables,
-                       ParameterAgreement<double>& agreement) {
+                       ParameterAgreement<double>& agreement, void (*save)(const TabularParts&, const RunState&)) {
   RunState state;
   add_tables(transport.rank(), tables, state);
   add_agreement_state(transport.rank(), agreement, state);
@@ -51,7 +51,7 @@ void keep_local_tables(const TabularParts& parts, Transport& transport, LocalTab
   if (transport.rank() != 0) return;
   state.set_owner("");
   others.add_to(state);
-  save_checkpoint(parts, state);
+  save(parts, state);
 }
 
 // One worker's part. `make_agreement(theta)` begins with the table that all have. `lay_out(theta)` runs on every worker
@@ -79,14 +79,17 @@ void learn_in_rounds(const TabularParts& parts, const Source& source, Transport*
         lay_out(tables.theta);
         const bool enough = member.worker() == 0 && parts.looker.look(done * steps_of_round, member.elapsed_seconds());
         if (c.checkpoint.due_after(done / plan.rounds_between_looks)) {
-          keep_local_tables(parts, *transport, tables, *agreement);
+          keep_local_tables(parts, *transport, tables, *agreement, save_checkpoint);
         }
         return enough;
       });
   lay_out(tables.theta);
-  if (member.worker() != 0) return;
-  parts.result.merges = rounds;
-  parts.result.steps = rounds * steps_of_round;
+  if (member.worker() == 0) {
+    parts.result.merges = rounds;
+    parts.result.steps = rounds * steps_of_round;
+    parts.result.seconds = member.elapsed_seconds();
+  }
+  if (!c.checkpoint.file.empty()) keep_local_tables(parts, *transport, tables, *agreement, save_last_checkpoint);
 }
 
 // A server in memory that the workers share. Messages cross for a checkpoint alone.
@@ -98,7 +101,7 @@ void meet_in_shared_memory(const TabularParts& parts, const Source& source) {
   SharedRegion region("the server's table", AverageBoard<double>::bytes(c.workers, pairs));
   AverageBoard<double> board(region, c.workers, pairs);
   std::optional<SharedMailboxes> mailboxes;
-  if (c.checkpoint.every_looks > 0) mailboxes.emplace(c.workers);
+  if (!c.checkpoint.file.empty()) mailboxes.emplace(c.workers);
   parts.result.seconds = run_team(place_of(c.collect), c.workers, parts.stop, [&](TeamMember& member) {
     std::optional<SharedMemoryTransport> transport;
     if (mailboxes) transport.emplace(*mailboxes, member.worker(), member.waiter().watch);

@@ -109,7 +109,7 @@ void run_shared(const TabularParts& parts, const Step& step, const StandIn& stan
     run_free_updates(member, plan, counts, step, [&] {
       const bool enough = parts.looker.look(total_steps(counts), member.elapsed_seconds());
       parts.take_counts();
-      keep_shared_table(parts, parts.result.curve.size());
+      keep_shared_table(parts, static_cast<std::uint64_t>(parts.result.looks()));
       return enough;
     });
   };
@@ -183,6 +183,8 @@ void run_agents(const TabularParts& parts) {
       parts.take_counts();
       keep_shared_table(parts, looks, add_agents);
     });
+    parts.take_counts();
+    keep_last_shared_table(parts, add_agents);
   } else {
     // A worker's agents step in turn, so that each has made its part of the worker's steps.
     run_shared(parts, step, [&](std::size_t worker, std::uint64_t steps) {
@@ -235,6 +237,10 @@ TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& s
   if (!c.meets_in_rounds()) restore_shared_table(parts);
   run_experience(parts);
   if (!looks) return result;
+  // Serial agents and workers with tables of their own have more state, and have saved it.
+  const bool saved =
+      c.meets_in_rounds() || (c.experience == Experience::kAgents && c.agreement == TableAgreement::kNone);
+  if (!saved) keep_last_shared_table(parts);
   result.seconds += seconds_before;
   result.error = largest_error(storage.q, result.goal.optimum.q, result.goal.pairs);
   result.own_error = largest_error(storage.q, result.goal.own.q, result.goal.pairs);

@@ -21,6 +21,7 @@ struct TabularPoint {
   double seconds = 0.0;                // since all workers had started
   double error = 0.0;                  // max |Q - Q*| over the pairs that count
   std::optional<double> disagreement;  // as of TabularResult
+  long look = 0;                       // from 1
 };
 
 // What the run's values are held against. Errors are taken over the pairs that can be met: with experience of agents
@@ -56,6 +57,7 @@ struct TabularResult {
   bool reached = false;               // --stop-at-error
   bool interrupted = false;
 
+  long looks() const { return curve.empty() ? 0 : curve.back().look; }
   double updates_per_second() const { return seconds > 0.0 ? static_cast<double>(updates) / seconds : 0.0; }
 };
 

@@ -5,10 +5,12 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <charconv>
 #include <fstream>
 #include <iterator>
 #include <set>
 
+#include "runner/cli/spelling.hpp"
 #include "runner/config_file.hpp"
 #include "runner/toml_file.hpp"
 #include "runner/train_options.hpp"
@@ -68,9 +70,13 @@ class StudyReader {
 
   long whole(const toml::table& table, const std::string& key, long otherwise, long least, long most) const {
     const toml::node* node = table.get(key);
-    if (node != nullptr && !node->is_integer()) refuse("{} must be a whole number", key);
-    return static_cast<long>(
-        number(table, key, static_cast<double>(otherwise), static_cast<double>(least), static_cast<double>(most)));
+    if (node == nullptr) return otherwise;
+    const std::string text = node->is_number() || node->is_string() ? plain_count(option_text(*node, key)) : "";
+    long value = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+    if (error != std::errc{} || end != text.data() + text.size()) refuse("{} must be a whole number", key);
+    if (value < least || value > most) refuse("{} must be a number from {} to {}", key, least, most);
+    return value;
   }
 
   void read_numbers() {
@@ -94,7 +100,7 @@ class StudyReader {
     }
     plan.first_rounds = whole(*table, "first_rounds", plan.rounds, 1, plan.rounds);
     if (table->contains("target")) study_.target = number(*table, "target", 0.0, -1e12, 1e12);
-    const std::string objective = (*table)["objective"].value_or(std::string("best"));
+    const std::string objective = plain_words((*table)["objective"].value_or(std::string("best")));
     if (objective != "best" && objective != "final") refuse("objective '{}' is unknown: give best or final", objective);
     study_.objective = objective == "best" ? Objective::kBest : Objective::kFinal;
   }
@@ -119,10 +125,10 @@ class StudyReader {
     const std::vector<std::string> known = known_options();
     for (const auto& [key, node] : *space) {
       Dimension dimension;
-      dimension.option = fmt::format("--{}", key.str());
-      std::replace(dimension.option.begin(), dimension.option.end(), '_', '-');
+      dimension.option = known_spelling(fmt::format("--{}", key.str()), known);
       if (std::find(known.begin(), known.end(), dimension.option) == known.end()) {
-        refuse("space.{} is no option of prl train that a study may draw", std::string(key.str()));
+        refuse("space.{} is no option of prl train that a study may draw: {}", std::string(key.str()),
+               suggestion(key.str(), known, "see docs/tuning.md"));
       }
       if (study_.plan.kind == SearchKind::kPopulation && kOfPolicies.contains(dimension.option)) {
         refuse(
@@ -141,7 +147,7 @@ class StudyReader {
   }
 
   void read_dimension(const std::string& name, const toml::table& table, Dimension& dimension) const {
-    const std::string kind = table["kind"].value_or(std::string());
+    const std::string kind = plain_words(table["kind"].value_or(std::string()));
     if (kind == "choice") {
       allow(table, name, {"kind", "values"});
       dimension.law = SpaceLaw::kChoice;

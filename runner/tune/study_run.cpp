@@ -23,8 +23,11 @@ std::optional<double> objective_of(const Json& record, Objective objective, long
   const auto take = [&](double mean) {
     value = objective == Objective::kBest && value ? std::max(*value, mean) : mean;
   };
+  long round = 0;
   for (const Json& point : record.at("curve")) {
-    if (rounds-- <= 0 && point.contains("evaluation_return")) take(point.at("evaluation_return").get<double>());
+    // Released records have a point for every round, and do not number them.
+    round = point.value("round", round + 1);
+    if (round > rounds && point.contains("evaluation_return")) take(point.at("evaluation_return").get<double>());
   }
   if (record.contains("final_evaluation")) take(record.at("final_evaluation").at("mean").get<double>());
   return value;

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <poll.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -16,6 +15,8 @@
 #include <stdexcept>
 #include <string_view>
 
+#include "parallel/host/process_watch.hpp"
+#include "parallel/host/topology.hpp"
 #include "parallel/transport/communication.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/usable_cores.hpp"
@@ -25,7 +26,8 @@ namespace {
 
 // A trial of a rank is no rank itself, so it must not find a launcher's variables.
 bool is_of_launcher(std::string_view variable) {
-  const std::string_view prefixes[] = {"OMPI_", "PMIX_", "PMI_", "MV2_COMM_", "SLURM_NTASKS="};
+  const std::string_view prefixes[] = {
+      "OMPI_", "PMIX_", "PMI_", "MV2_COMM_", "SLURM_NTASKS=", "SLURM_STEP_NUM_TASKS=", "SLURM_PROCID="};
   return std::any_of(std::begin(prefixes), std::end(prefixes),
                      [variable](std::string_view prefix) { return variable.substr(0, prefix.size()) == prefix; });
 }
@@ -81,6 +83,7 @@ TrialProcesses::TrialProcesses(int workers, bool share_cores, double patience_se
       share_cores_(share_cores),
       patience_seconds_(patience_seconds) {
   process_affinity();  // of all cores, before a child is kept to some
+  host_topology();     // a forked child may not load it
 }
 
 TrialProcesses::~TrialProcesses() {
@@ -111,19 +114,15 @@ void TrialProcesses::start(int worker, const TrialJob& job) {
     if (share_cores_) keep_to_core_share(worker, workers());
     become_trial(program_.c_str(), job.log.c_str(), arguments.data(), variables.data(), parent);
   }
-  const int descriptor = pid > 0 ? static_cast<int>(syscall(SYS_pidfd_open, pid, 0)) : -1;
-  if (descriptor < 0) {
+  if (pid < 0) {
     const int error = errno;
-    if (pid > 0) {
-      kill(pid, SIGKILL);
-      waitpid(pid, nullptr, 0);
-    }
+
     throw std::runtime_error(fmt::format(
         "a trial could not be started: {}; use fewer --workers, or raise the limit on processes or open files (ulimit "
         "-u, ulimit -n), then go on with --resume",
         std::strerror(error)));
   }
-  slots_[static_cast<std::size_t>(worker)] = {pid, descriptor, job.log};
+  slots_[static_cast<std::size_t>(worker)] = {pid, watch_process(pid), job.log};
 }
 
 std::vector<TrialEnd> TrialProcesses::reap() {
@@ -150,7 +149,7 @@ std::vector<TrialEnd> TrialProcesses::await(double seconds) {
     const double left_seconds = deadline - monotonic_seconds();
     if (!ends.empty() || running.empty() || left_seconds <= 0.0) return ends;
     // A signal to this process ends the wait, so that the caller can look at what it asked for.
-    if (poll(running.data(), running.size(), static_cast<int>(left_seconds * 1e3) + 1) < 0) return reap();
+    if (poll_processes(running, static_cast<int>(left_seconds * 1e3) + 1) < 0) return reap();
   }
 }
 

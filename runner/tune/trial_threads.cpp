@@ -6,11 +6,13 @@
 #include <algorithm>
 #include <chrono>
 #include <fstream>
-#include <new>
+
 #include <stdexcept>
 #include <system_error>
 
+#include "core/error_text.hpp"
 #include "parallel/transport/core_share.hpp"
+#include "runner/cli/option_spellings.hpp"
 #include "runner/commands.hpp"
 #include "runner/interrupt.hpp"
 
@@ -25,7 +27,7 @@ int train(const std::vector<std::string>& words) {
   std::vector<std::string> reversed(words.rbegin(),
                                     words.rend() - 1);  // without "train"; CLI11 takes them from the back
   app.parse(reversed);
-  if (options.base.collect != CollectMode::kSerial) {
+  if (without_shorthand(options).base.collect != CollectMode::kSerial) {
     throw UsageError(
         "--place threads has trials that collect serially: leave --collect away, or use --place processes");
   }
@@ -38,10 +40,8 @@ std::string error_of(const TrialJob& job) {
   try {
     const int status = train(job.arguments);
     if (status != 0) error = fmt::format("it ended with exit status {}", status);
-  } catch (const std::bad_alloc&) {
-    error = "memory ran out: give fewer environments or steps a round, or a smaller network";
   } catch (const std::exception& failure) {
-    error = failure.what();
+    error = error_text(failure);
   }
   std::ofstream log(job.log);
   if (!error.empty()) log << "prl: " << error << '\n';

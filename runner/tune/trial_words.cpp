@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "runner/cli/spelling.hpp"
 #include "runner/free_learner_plan.hpp"
 #include "runner/train_options.hpp"
 #include "runner/tune/successive_halving.hpp"
@@ -17,7 +18,7 @@ namespace {
 std::string seed_word(const std::vector<std::string>& words, const Trial& trial) {
   std::uint64_t seed = 1;
   for (const std::string& word : words) {
-    if (word.rfind("--seed=", 0) == 0) seed = std::stoull(word.substr(7));
+    if (word.rfind("--seed=", 0) == 0) seed = std::stoull(plain_count(word.substr(7)));
   }
   return fmt::format("--seed={}", seed + static_cast<std::uint64_t>(trial.stage));
 }

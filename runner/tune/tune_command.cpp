@@ -9,6 +9,7 @@
 
 #include "parallel/transport/mpi_session.hpp"
 #include "runner/add_option.hpp"
+#include "runner/cli/spelling.hpp"
 #include "runner/commands.hpp"
 #include "runner/interrupt.hpp"
 #include "runner/mpi_launch.hpp"
@@ -109,7 +110,7 @@ int trials_of_grid(const TuneOptions& options, const SettingSpace& space) {
 // Whether all trials can be run by threads is known before anything is; what a trial draws it says itself.
 void check_for_threads(const Study& study) {
   for (const std::string& word : study.train) {
-    if (word.rfind("--collect=", 0) != 0 || word == "--collect=serial") continue;
+    if (word.rfind("--collect=", 0) != 0 || plain_words(word) == "--collect=serial") continue;
     throw UsageError(
         fmt::format("--place threads with train.collect {}: a process with threads must not fork, and oneTBB's number "
                     "of threads is "

@@ -15,12 +15,13 @@ from experiments.profile import load_profile
 from experiments.reproduce import execute
 from experiments.study import FOLDER, load_study, study_named
 from experiments.task import Costs
-from experiments.worker_counts import physical_cores
 from plots.records import load_records
 
 
 def stages(study, cpus=2, cores=2):
-    build = Build(Path("prl"), synthetic.BUILD, {**synthetic.MACHINE, "usable_cores": cpus}, (), cores=cores)
+    build = Build(
+        Path("prl"), synthetic.BUILD, {**synthetic.MACHINE, "usable_cores": cpus, "physical_cores": cores}, ()
+    )
     return study_named(study).stages(load_profile("default"), build, StepCosts())
 
 
@@ -31,7 +32,6 @@ def stages(study, cpus=2, cores=2):
         (16, 16, {2, 4, 8, 16}),
         (128, 64, {2, 4, 8, 16, 32, 64}),
         (12, 12, {2, 3, 6, 12}),
-        (4, 64, {2, 4}),  # a container's quota
     ],
 )
 def test_workers_are_swept_up_to_the_physical_cores_on_one_problem(cpus, cores, counts):
@@ -40,13 +40,6 @@ def test_workers_are_swept_up_to_the_physical_cores_on_one_problem(cpus, cores, 
         assert {int(run["workers"]) for run in runs} == {1, *counts}
         (sizes,) = {(run["envs"], run["steps-per-round"], run["minibatch"]) for run in runs}
         assert all(int(size) % count == 0 for size in sizes for count in counts)
-
-
-def test_hardware_threads_of_a_core_count_once(tmp_path):
-    for cpu, siblings in enumerate(["0,2", "1,3", "0,2", "1,3"]):
-        (tmp_path / f"cpu{cpu}/topology").mkdir(parents=True)
-        (tmp_path / f"cpu{cpu}/topology/thread_siblings_list").write_text(siblings)
-    assert [physical_cores(cpus, tmp_path) for cpus in ([0, 1, 2, 3], [0, 2], [8, 9])] == [2, 1, 2]
 
 
 def test_the_three_tables_are_shown_before_other_studies_run(tmp_path):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import checkpoint_file
 from program import train
 
 # 5 warm-up and 15 counted rounds of 19 steps of 8 environments: episodes go on over many rounds and end in some.
@@ -26,9 +27,14 @@ def what_is_learned(record: dict[str, Any]) -> dict[str, Any]:
 
 
 def kept_after(folder: Path, rounds: int, *options: str) -> tuple[Path, dict[str, Any]]:
-    """The checkpoint of a whole run after that many rounds, the only one written, and what the run learned: the same as
-    without (test_checkpoint.py has a test of that)."""
-    assert rounds > ALL_ROUNDS // 2, "else a later one follows"
+    """The checkpoint of a run after that many rounds, warm-up included, and what the whole run learns."""
     file = folder / "kept.checkpoint"
-    whole = train(folder, *options, "--checkpoint", str(file), "--checkpoint-every", str(rounds))
+    whole = train(folder, *options)
+    counted = rounds - whole["configuration"]["warmup_rounds"]
+    train(folder, *options, f"--checkpoint {file} --stop-after {counted}")
+    # A run evaluates where it stops, which the whole one may not.
+    if "evaluation_return" not in whole["curve"][counted - 1]:
+        kept = checkpoint_file.read(file)
+        kept.header["measured"]["curve"][-1][5:7] = None, None
+        checkpoint_file.write(file, kept)
     return file, what_is_learned(whole)

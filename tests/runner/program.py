@@ -19,6 +19,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import IO, Any
 
+import pytest
+
 ROOT = Path(__file__).resolve().parents[2]
 PRL = Path(os.environ.get("PRL_BUILD_DIR", ROOT / "build")).resolve() / "prl"
 # Of a launcher, and of an active Python environment, which prl would take in place of the project's.
@@ -229,6 +231,17 @@ def missing_gpu() -> str:
     """Why --collect gpu cannot use a device here; empty where it can."""
     listed = subprocess.run([PRL, "list", "--json"], capture_output=True, check=True)
     return str(json.loads(listed.stdout)["gpu"]["reason"])
+
+
+@functools.cache
+def open_mpi_version() -> int:
+    listed = json.loads(subprocess.check_output([PRL, "list", "--json"]))
+    return int(listed["build"]["libraries"]["mpi"].split(".")[0])
+
+
+def skip_unless_it_spawns(mode: str = "--spawn-actors") -> None:
+    if "--spawn-actors" in mode and open_mpi_version() != 4:
+        pytest.skip("--spawn-actors needs Open MPI 4")
 
 
 def train(folder: Path, *options: str, **how: Any) -> dict[str, Any]:

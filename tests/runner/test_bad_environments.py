@@ -5,7 +5,7 @@ import signal
 
 import numpy as np
 import pytest
-from program import Program, read_json, run, train
+from program import Program, read_json, run, skip_unless_it_spawns, train
 from test_bad_input import expect_usage_error
 from workloads import (
     ASYNCHRONOUS,
@@ -85,6 +85,7 @@ def test_each_fault_is_named(tmp_path, two_rounds, fault):
 
 @pytest.mark.parametrize("mode", [*SYNCHRONOUS, *OTHERS, *ASYNCHRONOUS, f"{MPI} {FREE} --spawn-actors true"])
 def test_one_failing_environment_ends_every_mode_in_order(tmp_path, two_rounds, mode):
+    skip_unless_it_spawns(mode)
     who = "other" if mode.startswith((PROCESSES, MPI)) and "--spawn-actors" not in mode else "first"
     environment = user_env(tmp_path, "Faulty", fault="exception", who=who, at=715 if FREE in mode else 75)
     errors, record = failed_run(tmp_path, environment, mode, "--rounds 100000", "--shards 2" * (mode in SYNCHRONOUS))

@@ -16,14 +16,13 @@ COMMANDS = "train, tune, evaluate, list"
 REFUSED = [
     # Unknown names list the known ones.
     ("--algorithm dqm", "'dqm' is unknown: give one of ppo, a2c, vtrace, dqn"),
-    ("--env Hopper-v4", "'Hopper-v4' is unknown: give one of CartPole-v1, Acrobot-v1, "
-     "MountainCar-v0, MountainCarContinuous-v0, Pendulum-v1"),
+    ("--env Hopper-v4", "'Hopper-v4' is unknown: did you mean Hopper-v5?"),
     ("--preset best", "'best' is unknown: give one of d4, sb3, tuned"),
     ("--collect tpu", "'tpu' is unknown: give one of serial, threads, processes, mpi, gpu"),
     ("--collect gpu --workers 2", "--collect gpu has one worker, not 2"),
     ("--collect gpu --hidden 32", "give --hidden 64,64"),
     ("--collect gpu --hidden 64,64 --step-cost wait:1ms", "leave --step-cost and --reset-cost away"),
-    ("--collect gpu --hidden 64,64 --checkpoint c --checkpoint-every 1", "leave --checkpoint-every and --resume away"),
+    ("--collect gpu --hidden 64,64 --checkpoint c --checkpoint-every 1", "omit --checkpoint and --resume"),
     ("--collect threads --gpu-kernels host", "--gpu-kernels says where the kernels of --collect gpu run"),
     ("--collect threads --gpu-learner processor", "--gpu-learner says who learns from what --collect gpu collects"),
     ("--collect gpu --hidden 64,64 --gpu-learner in-place --lag 1", "leave --schedule, --lag and --publish-weights away"),
@@ -35,7 +34,7 @@ REFUSED = [
     ("--evaluation-action best", "'best' is unknown: give one of mean, sampled"),
     ("--activation gelu", "'gelu' is unknown: give one of tanh, relu"),
     ("--progress loud", "'loud' is unknown: give one of auto, plain, none"),
-    ("--worker 2", "no option '--worker': give some of --activation, "),
+    ("--worker 2", "no option '--worker': did you mean --workers?"),
     ("2048", "no option '2048'"),
     # Counts.
     ("--workers 0", "--workers is 0"),
@@ -230,7 +229,7 @@ def test_action_values_refuse(tmp_path: Path, options: str, named: str) -> None:
     [
         ([], f"no command: give one of {COMMANDS}"),
         (["trian"], f"'trian' is no command: give one of {COMMANDS}"),
-        (["list", "--yaml"], "no option '--yaml': give some of --help, --json"),
+        (["list", "--yaml"], "no option '--yaml': see prl list --help"),
         (["evaluate"], "--policy is required"),
         (["train", "--record"], "--record: 1 required FILE missing"),
         (["train", "--record", ""], "--record: give a file name"),

@@ -58,7 +58,7 @@ def test_bits_are_the_serial_ones_and_moves_are_counted(tmp_path: Path, rule: st
 
 def test_a_balanced_run_is_kept_and_goes_on_with_the_same_bits(tmp_path: Path) -> None:
     whole = train(tmp_path, f"--env CartPole-v1 --rounds {ROUNDS}")
-    kept = f"--checkpoint {tmp_path / 'kept'} --checkpoint-every 4"
+    kept = f"--checkpoint {tmp_path / 'kept'} --stop-after 4"
     common = f"--env CartPole-v1 --rounds {ROUNDS} --collect processes --workers 3 {SLOW}"
     train(tmp_path, common, kept)
     resumed = train(tmp_path, common, f"--resume {tmp_path / 'kept'}")

@@ -6,7 +6,7 @@ import math
 from pathlib import Path
 
 import pytest
-from program import ENVIRONMENTS, ROUND_STEPS, counted, missing_gpu, train
+from program import ENVIRONMENTS, ROUND_STEPS, counted, missing_gpu, train, skip_unless_it_spawns
 
 HEADER_BYTES = 16
 CACHE_LINE_BYTES = 64
@@ -115,6 +115,7 @@ def test_bytes_of_trajectories_with_action_values(
 @pytest.mark.parametrize(("collect", "workers"), [("threads", 2), ("processes", 4), ("mpi", 2), ("mpi --spawn-actors true", 2)])
 def test_bytes_of_actors_that_run_freely(tmp_path: Path, collect: str, workers: int) -> None:
     """Each segment crosses, and a version once to an actor that begins with it."""
+    skip_unless_it_spawns(collect)
     rounds = 4
     record = train(
         tmp_path,

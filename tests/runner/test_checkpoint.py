@@ -70,7 +70,7 @@ def serial(tmp_path_factory: pytest.TempPathFactory) -> Kept:
     """Serial runs by their lag: the checkpoint after a round, and what they learned."""
     kept = {}
     for lag in ("", "--lag 1"):
-        for rounds in (11, 15):
+        for rounds in (11, 20):
             folder = tmp_path_factory.mktemp("serial")
             kept[lag, rounds] = kept_after(folder, rounds, f"--env CartPole-v1 --shards 2 {ROUNDS} {lag}")
     return kept
@@ -86,7 +86,7 @@ def test_another_mode_goes_on_and_keeps_the_same(tmp_path: Path, serial: Kept, l
         whole = {**whole, "staleness": []}
         again["staleness"] = []
     assert again == whole
-    assert checkpoint_file.read(file).items == checkpoint_file.read(serial[lag, 15][0]).items
+    assert checkpoint_file.read(file).items == checkpoint_file.read(serial[lag, 20][0]).items
 
 
 OWN = [
@@ -238,10 +238,9 @@ def test_other_files_are_refused(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("options", "named"), [
-    ("--checkpoint-every 2", "give both or none"),
-    ("--checkpoint kept", "give both or none"),
+    ("--checkpoint-every 2", "give --checkpoint"),
     ("--checkpoint kept --checkpoint-every -1", "--checkpoint-every is negative"),
-    ("--checkpoint kept --checkpoint-every 1 --record kept", "--checkpoint and another output are both kept"),
+    ("--checkpoint kept --checkpoint-every 1 --record kept", "--checkpoint and --record are both kept"),
 ])  # fmt: skip
 def test_options_that_do_not_fit_are_refused(tmp_path: Path, options: str, named: str) -> None:
     assert named in refusal(tmp_path, options)

@@ -107,7 +107,7 @@ def test_the_policy_is_the_same_from_every_mode(tmp_path: Path, trained: tuple[P
     ("options", "named"),
     [
         (["--env", "Pendulum-v1"], "was trained on CartPole-v1 and does not fit Pendulum-v1"),
-        (["--env", "Hopper-v4"], "'Hopper-v4' is unknown: give one of CartPole-v1, Acrobot-v1"),
+        (["--env", "Hopper-v4"], "'Hopper-v4' is unknown: did you mean Hopper-v5?"),
         (["--episodes", "0"], "--episodes must be at least 1"),
         (["--episodes", "many"], "--episodes cannot be 'many': give a whole number"),
         (["--seed", "-1"], "'-1' is no seed"),
@@ -165,7 +165,7 @@ def test_an_evaluation_that_cannot_be_written(tmp_path: Path, trained: tuple[Pat
 def test_untrained_and_trained_policies_differ(tmp_path: Path, trained: tuple[Path, dict[str, Any]]) -> None:
     """The bytes of the parameters matter: zeros choose the first action for ever."""
     header, _, parameters = trained[0].read_bytes().partition(b"\n")
-    (tmp_path / "zeros").write_bytes(header + b"\n" + bytes(len(parameters)))
+    (tmp_path / "zeros").write_bytes(header.replace(b"checksum", b"unchecked") + b"\n" + bytes(len(parameters)))
     zeros = evaluate(tmp_path, tmp_path / "zeros", "--episodes", "20")["returns"]
     # A pole whose cart is always pushed to one side falls within 8 to 11 steps.
     assert all(8 <= value <= 11 for value in zeros)

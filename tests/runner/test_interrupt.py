@@ -186,14 +186,13 @@ def test_prl_evaluate(tmp_path: Path) -> None:
     assert not (tmp_path / "evaluation.json").exists()
 
 
-def test_an_evaluation_that_is_cut_short_leaves_the_checkpoint_before(tmp_path: Path) -> None:
-    """From a later one the run would go on without that point of its curve."""
+def test_an_evaluation_that_is_cut_short_costs_no_round(tmp_path: Path) -> None:
     options = "--steps 2560 --evaluate-every 2 --evaluation-episodes 1000000"
     program = start(tmp_path, "serial", options, KEEPING)
     program.await_condition((tmp_path / "kept").exists, "finish a round")
     program.await_work(0.2)  # a round takes far less, an evaluation more
     assert interrupted_record(program, "serial")["counts"]["rounds"] == 2
-    assert b'"round 1"' in (tmp_path / "kept").read_bytes()
+    assert b'"round 2"' in (tmp_path / "kept").read_bytes()
 
 
 def rounds_before_an_interrupt(folder: Path, mode: str, options: str) -> int:

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from program import LONG_WAIT, SHORTER_WAIT, PRL, ROOT, SMALL, SMALL_ROUND, Program, command_of, read_json
+from program import LONG_WAIT, SHORTER_WAIT, PRL, ROOT, SMALL, SMALL_ROUND, Program, command_of, read_json, skip_unless_it_spawns
 from record_schema import faults_of
 
 MODES = ["actors", "mpi-actors", "server", "pairs", "table-agents", "table-server", "table-pairs"]
@@ -71,6 +71,7 @@ def actors(program: Program) -> list[int]:
 
 
 def start_spawned(folder: Path) -> tuple[Program, list[int]]:
+    skip_unless_it_spawns()
     program = Program(["train", *SMALL_ROUND, *SPAWNED, *SHORTER_WAIT, "--record", "record.json"], folder)
     program.await_condition(lambda: len(actors(program)) == 2, "start its actors")
     return program, actors(program)

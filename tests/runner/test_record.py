@@ -166,7 +166,7 @@ def test_steps_are_rounded_up_to_whole_rounds(tmp_path: Path) -> None:
 
 
 def test_oversubscription_is_recorded(tmp_path: Path) -> None:
-    cores = train(tmp_path, "--steps 256")["machine"]["usable_cores"]
+    cores = train(tmp_path, "--steps 256")["machine"]["physical_cores"]
     many = cores + 1
     crowd = f"--steps-per-round {32 * many} --envs {many} --steps 1 --collect threads --workers {many}"
     busy, waiting = train(tmp_path, crowd), train(tmp_path, crowd, "--step-cost wait:1us")

@@ -13,7 +13,7 @@ import pytest
 import checkpoint_file
 from program import Program, rank_of, read_json, run
 
-# 10 looks, of which the seventh is the only one after which the run is kept.
+# 10 looks, of which the seventh is the one after which the run is kept.
 LOOKS = "--env FrozenLake-v1 --steps 12000 --look-every 1200"
 MODEL = "--algorithm q-learning --experience model"
 
@@ -33,7 +33,8 @@ def what_is_learned(record: dict[str, Any]) -> dict[str, Any]:
 
 def kept(folder: Path, *options: str) -> tuple[Path, dict[str, Any]]:
     file = folder / "kept.checkpoint"
-    return file, learn(folder, *options, f"--checkpoint {file} --checkpoint-every 7")
+    learn(folder, *options, f"--checkpoint {file} --steps 8400")
+    return file, learn(folder, *options)
 
 
 @pytest.mark.parametrize(("options", "begun", "resumed"), [
@@ -55,7 +56,8 @@ def test_a_table_that_goes_on_has_the_bits_of_one_that_did_not_stop(
     file, whole = kept(tmp_path, options, LOOKS, begun)
     again = learn(tmp_path, options, LOOKS, resumed, f"--resume {file}")
     assert what_is_learned(again) == what_is_learned(whole)
-    assert [point["seconds"] for point in again["curve"][:7]] == [point["seconds"] for point in whole["curve"][:7]]
+    saved = checkpoint_file.read(file).header["measured"]["curve"]
+    assert [point["seconds"] for point in again["curve"][:7]] == [point[1] for point in saved]
     assert again["curve"][7]["seconds"] > again["curve"][6]["seconds"]
 
 
@@ -118,7 +120,7 @@ def test_other_files_are_refused(tmp_path: Path) -> None:
         tmp_path, MODEL, resuming, "--collect threads --workers 2 --agreement shared"
     )
     assert "goes on after 8400 steps, and --steps is 8000" in refusal(tmp_path, MODEL, resuming, "--steps 8000")
-    assert "is of another run" in refusal(tmp_path, f"--env CartPole-v1 --resume {file}")
+    assert "is of another run" in refusal(tmp_path, f"--algorithm ppo --env CartPole-v1 --resume {file}")
     file.write_bytes(file.read_bytes()[:-1])
     assert "is damaged or cut short" in refusal(tmp_path, MODEL, resuming)
     # On MPI it is said once, before any rank is started.
@@ -126,7 +128,7 @@ def test_other_files_are_refused(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("options", "named"), [
-    ("--checkpoint-every 2", "give both or none"),
+    ("--checkpoint-every 2", "give --checkpoint"),
     ("--checkpoint kept --checkpoint-every -1", "--checkpoint-every is negative"),
     ("--checkpoint record.json --checkpoint-every 1", "--checkpoint and --record are both"),
     ("--checkpoint kept --checkpoint-every 1 --collect threads --agreement gradients", "give --schedule lock-step"),

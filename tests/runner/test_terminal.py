@@ -144,9 +144,8 @@ def test_help_fits_a_terminal_of_80_columns(tmp_path: Path, command: list[str]) 
 
 
 def test_help_names_every_setting_of_a_file(tmp_path: Path) -> None:
-    """What a TOML file may set, as the error for an unknown setting lists it."""
-    (tmp_path / "run.toml").write_text("nothing = 1\n")
-    listed = run(["train", "--config", "run.toml"], tmp_path).errors.rpartition("give some of ")[2].strip().split(", ")
-    text = run(["train", "--help"], tmp_path).output
-    assert len(listed) > 30
-    assert [name for name in listed if f"--{name.replace('_', '-')} " not in text] == []
+    """A file with every option of --help gets as far as its one unknown key, which is read last."""
+    names = set(re.findall(r"^  --([a-z-]+)", run(["train", "--help"], tmp_path).output, re.MULTILINE)) - {"config"}
+    (tmp_path / "run.toml").write_text("".join(f"{name.replace('-', '_')} = 1\n" for name in [*names, "zzz"]))
+    assert len(names) > 30
+    assert "'zzz' is no setting" in run(["train", "--config", "run.toml"], tmp_path).errors

@@ -1,0 +1,84 @@
+"""Whether a run's cost grows faster than its length: time, peak memory and files for ten times the steps.
+
+    python -m benchmarks.run_length
+
+Goal: at most 11 times the time and 1.2 times the memory. Short and long runs alternate; ratios are medians.
+"""
+
+from __future__ import annotations
+
+import argparse
+import ctypes
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from plots.blocks import Row, Table
+from plots.formats import interval, number, size
+from plots.method import Method
+from plots.terminal import render_table
+
+_PR_SET_CHILD_SUBREAPER = 36
+_ROUNDS = 12_500
+_FILES = "--record record.json --checkpoint saved --checkpoint-every {rounds}"
+_WORKLOADS = {
+    "A2C": "train --algorithm a2c --env CartPole-v1 --hidden 16 --rounds {rounds} " + _FILES,
+    "Q-learning": "train --algorithm q-learning --look-every 100 --steps {rounds}00 " + _FILES,
+    "tune": "tune --study study.toml --output found --trials 1",
+}
+_STUDY = """study = {{ rounds = {rounds} }}
+train = {{ algorithm = "a2c", env = "CartPole-v1", hidden = 16, final_episodes = 10 }}
+space.gamma = {{ kind = "uniform", low = 0.9, high = 0.99 }}
+"""
+
+
+def measure(prl: Path, words: str, rounds: int) -> tuple[float, float, float]:
+    """Seconds, peak bytes of memory, and bytes written.
+
+    A child's peak memory includes that of its parent at the fork. So a small shell starts the run, and this process
+    adopts it.
+    """
+    ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "study.toml").write_text(_STUDY.format(rounds=rounds), encoding="utf-8")
+        command = [str(prl), *words.format(rounds=rounds).split(), "--progress", "none"]
+        started = time.monotonic()
+        pid = subprocess.check_output(["sh", "-c", '"$@" >/dev/null & echo $!', "sh", *command], cwd=folder)
+        _, status, usage = os.wait4(int(pid), 0)
+        seconds = time.monotonic() - started
+        if status:
+            raise ChildProcessError(f"{' '.join(command)} failed")
+        return seconds, 1024.0 * usage.ru_maxrss, sum(path.stat().st_size for path in Path(folder).rglob("*"))
+
+
+def _row(prl: Path, name: str, launches: int) -> Row:
+    pairs = [[measure(prl, _WORKLOADS[name], n) for n in (_ROUNDS, 10 * _ROUNDS)] for _ in range(launches)]
+    seconds, memory, files = (
+        Method().ratio([long[i] for _, long in pairs], [short[i] for short, _ in pairs]) for i in range(3)
+    )
+    ratios = (number(seconds.value), interval(seconds), number(memory.value), number(files.value))
+    return Row((name, *ratios, *map(size, pairs[-1][1][1:])))
+
+
+def main(arguments: list[str] | None = None) -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--prl", type=Path, default=Path("build/prl"))
+    parser.add_argument("--launches", type=int, default=5)
+    options = parser.parse_args(arguments)
+    if options.launches < 1 or not options.prl.is_file():
+        parser.error("give at least one launch, and a --prl that is built")
+    try:
+        rows = tuple(_row(options.prl.resolve(), name, options.launches) for name in _WORKLOADS)
+    except OSError as error:
+        print(f"run_length: {error}", file=sys.stderr)
+        return 1
+    columns = ("run", "time", "95 % interval", "memory", "files", "long run's memory", "its files")
+    print(render_table(Table("run_length", "Ten times the steps", columns, rows, frozenset(range(1, 7)))))
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

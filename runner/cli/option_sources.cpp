@@ -1,0 +1,103 @@
+#include "runner/cli/option_sources.hpp"
+
+#include <algorithm>
+#include <map>
+#include <span>
+
+#include "runner/checkpoint_file.hpp"
+#include "runner/cli/option_spellings.hpp"
+#include "runner/cli/resumed_options.hpp"
+#include "runner/cli/spelling.hpp"
+#include "runner/config_file.hpp"
+#include "runner/tabular/tabular_cells.hpp"
+
+namespace prl {
+namespace {
+
+using Words = std::vector<std::string>;
+
+std::string name_in(const std::string& word) { return word.substr(0, word.find('=')); }
+
+Words with_known_names(Words words, const Words& known) {
+  for (std::string& word : words) {
+    if (word == "--") break;
+    const std::string name = name_in(word);
+    if (name.starts_with("--")) word = known_spelling(name, known) + word.substr(name.size());
+  }
+  return words;
+}
+
+// Each option with what follows it.
+std::vector<std::pair<std::string, std::string>> options_in(const Words& words) {
+  std::vector<std::pair<std::string, std::string>> options;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string name = name_in(words[i]);
+    const std::string next = i + 1 < words.size() ? words[i + 1] : "";
+    if (name.starts_with("--")) options.emplace_back(name, name == words[i] ? next : words[i].substr(name.size() + 1));
+  }
+  return options;
+}
+
+// --steps and --rounds are one setting, so either overrides the other of an earlier source.
+void append_source(Words& words, std::span<const std::string> later) {
+  const auto is_length = [](const std::string& word) {
+    return name_in(word) == "--steps" || name_in(word) == "--rounds";
+  };
+  if (std::any_of(later.begin(), later.end(), is_length)) std::erase_if(words, is_length);
+  words.insert(words.end(), later.begin(), later.end());
+}
+
+// --record= as the two words that it means: CLI11 would take the next option for its value.
+Words with_empty_values(const Words& words) {
+  Words split;
+  for (const std::string& word : words) {
+    const bool without_value = word.starts_with("--") && word.find('=') == word.size() - 1;
+    split.push_back(without_value ? name_in(word) : word);
+    if (without_value) split.emplace_back();
+  }
+  return split;
+}
+
+// One setting from the command line or a --config file, before it is known which others there are.
+std::string early_value(const Words& arguments, const std::string& setting) {
+  std::string typed;
+  std::string of_file;
+  for (const auto& [name, value] : options_in(with_known_names(arguments, {"--config", "--" + setting}))) {
+    if (name == "--" + setting) typed = value;
+    if (name != "--config" || value.empty()) continue;
+    if (const std::string text = text_from_toml(value, setting); !text.empty()) of_file = text;
+  }
+  return typed.empty() ? of_file : typed;
+}
+
+void read_resumed(const Words& arguments, const std::function<void(const Json&)>& read) {
+  const std::string file = arguments.front() == "train" ? early_value(arguments, "resume") : "";
+  if (!file.empty()) CheckpointFile("--resume", file).read_header(read);
+}
+
+}  // namespace
+
+bool asks_for_table(const Words& arguments) {
+  if (arguments.empty() || arguments.front() != "train") return false;
+  std::string algorithm = early_value(arguments, "algorithm");
+  if (algorithm.empty()) read_resumed(arguments, [&](const Json& header) { algorithm = resumed_algorithm(header); });
+  const auto names = tabular_rule_names();
+  return std::find(names.begin(), names.end(), known_spelling(algorithm, algorithm_names())) != names.end();
+}
+
+Words from_all_sources(const Words& arguments, const Words& known) {
+  const Words typed = with_known_names(arguments, known);
+  Words words = {typed.front()};
+  for (const auto& [name, value] : options_in(typed)) {
+    if (name == "--config" && !value.empty()) append_source(words, options_from_toml(value, known));
+  }
+  append_source(words, std::span(typed).subspan(1));
+  read_resumed(typed, [&words](const Json& header) {
+    const auto given = options_in(words);
+    const Words resumed = resumed_options(header, {given.rbegin(), given.rend()});
+    words.insert(words.begin() + 1, resumed.begin(), resumed.end());
+  });
+  return with_empty_values(words);
+}
+
+}  // namespace prl

@@ -1,0 +1,16 @@
+// Joins the sources of a command's options. The command line overrides --config files, which override a checkpoint.
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace prl {
+
+// Whether `arguments` ask `prl train` for a tabular algorithm, which has options of its own. Throws UsageError.
+bool asks_for_table(const std::vector<std::string>& arguments);
+
+// The command's name and the options of all sources, spelt as in `known`. Throws UsageError.
+std::vector<std::string> from_all_sources(const std::vector<std::string>& arguments,
+                                          const std::vector<std::string>& known);
+
+}  // namespace prl

@@ -1,0 +1,98 @@
+#include "runner/cli/option_spellings.hpp"
+
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+#include <array>
+
+#include "envs/mujoco/tasks.hpp"
+#include "envs/tabular/registry.hpp"
+#include "runner/cli/spelling.hpp"
+#include "runner/tabular/tabular_cells.hpp"
+
+namespace prl {
+namespace {
+
+struct Shorthand {
+  const char* name;
+  const char* algorithm;
+  const char* preset;
+  Agreement agreement;
+};
+
+constexpr std::array kShorthands = {Shorthand{"a3c", "a2c", "stable", Agreement::kHogwild},
+                                    Shorthand{"impala", "vtrace", "stable", Agreement::kNone},
+                                    Shorthand{"ape-x", "dqn", "apex-stable", Agreement::kNone}};
+
+std::string environment_spelling(const std::string& text) {
+  const std::string_view random = "RandomMdp-S";
+  std::string table = plain_words(text);
+  const std::size_t actions = table.find("-a");
+  if (!table.starts_with("randommdp-s") || actions == std::string::npos)
+    return known_spelling(text, environment_names());
+  table[actions + 1] = 'A';
+  std::copy(random.begin(), random.end(), table.begin());
+  return table;
+}
+
+std::string usual_spelling(const std::string& option, const std::string& type, const std::string& text) {
+  if (option == "--algorithm") return known_spelling(text, algorithm_names());
+  if (option == "--env") return environment_spelling(text);
+  if (type == "N") return plain_count(text);
+  if (type == "WIDTHS" || type == "ROUNDS") return plain_list(text);
+  if (option == "--preset" || type == "COST" || type == "CODEC" || type == "SCHEDULE") return plain_words(text);
+  return type.find('|') == std::string::npos ? text : known_spelling(text, CLI::detail::split(type, '|'));
+}
+
+}  // namespace
+
+void accept_usual_spellings(CLI::App& command) {
+  for (CLI::Option* option : command.get_options()) {
+    const auto respell = [name = option->get_name(), type = option->get_type_name()](std::string& text) {
+      text = usual_spelling(name, type, text);
+      return std::string();
+    };
+    option->transform(CLI::Validator(respell, ""));
+  }
+}
+
+std::vector<std::string> algorithm_names() {
+  std::vector<std::string> names;
+  for (const auto& name : rule_names()) names.emplace_back(name);
+  for (const auto& name : tabular_rule_names()) names.emplace_back(name);
+  for (const Shorthand& shorthand : kShorthands) names.emplace_back(shorthand.name);
+  return names;
+}
+
+std::vector<std::string> environment_names() {
+  std::vector<std::string> names;
+  for (const EnvironmentEntry* known : environments()) names.emplace_back(known->info().name);
+  for (const MujocoTask& task : mujoco_tasks()) names.emplace_back(task.name);
+  for (const TableInfo& table : tables()) names.push_back(table.name);
+  return names;
+}
+
+TrainOptions without_shorthand(TrainOptions options) {
+  RunConfiguration& c = options.base;
+  const auto unless_given = [&options](const char* option, auto& field, const auto& value) {
+    if (!options.given.contains(option)) field = value;
+  };
+  for (const Shorthand& shorthand : kShorthands) {
+    if (options.algorithm != shorthand.name) continue;
+    options.algorithm = shorthand.algorithm;
+    unless_given("--env", c.environment, "CartPole-v1");
+    unless_given("--preset", c.preset, shorthand.preset);
+    unless_given("--collect", c.collect, CollectMode::kThreads);
+    unless_given("--workers", c.workers, 2);
+    unless_given("--schedule", c.schedule, Schedule::kFreeRunning);
+    unless_given("--agreement", c.agreement, shorthand.agreement);
+    if (!c.free_running() || c.agreement != shorthand.agreement) {
+      throw UsageError(fmt::format(
+          "--algorithm {} means --schedule free-running --agreement {}: for another mode give --algorithm {}",
+          shorthand.name, name_of(shorthand.agreement), shorthand.algorithm));
+    }
+  }
+  return options;
+}
+
+}  // namespace prl

@@ -1,0 +1,22 @@
+// Lets the values of a command's options be typed in the forms of spelling.hpp.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "runner/train_options.hpp"
+
+namespace prl {
+
+// Call it once all options are added. The form follows from the type that --help shows.
+void accept_usual_spellings(CLI::App& command);
+
+// What --algorithm takes, and the native environments and tables of --env.
+std::vector<std::string> algorithm_names();
+std::vector<std::string> environment_names();
+
+// With --algorithm a3c, impala or ape-x replaced by its algorithm and parallel mode. Throws UsageError where another
+// option contradicts the name.
+TrainOptions without_shorthand(TrainOptions options);
+
+}  // namespace prl

@@ -1,0 +1,133 @@
+#include "runner/cli/resumed_options.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+
+#include "runner/cli/option_spellings.hpp"
+#include "runner/cli/spelling.hpp"
+#include "runner/tabular/tabular_record.hpp"
+
+namespace prl {
+namespace {
+
+using Options = std::map<std::string, std::string>;
+
+constexpr std::array kDefining = {
+    "algorithm",     "publish_weights",   "shards", "steps_per_round", "warmup_rounds", "seed",
+    "solved_return", "max_episode_steps", "lag",    "experience",      "agents",        "pool"};
+
+constexpr std::array kMode = {"preset",          "collect",
+                              "workers",         "inference",
+                              "agreement",       "all_reduce",
+                              "broadcast",       "agree_every",
+                              "server_shards",   "server_takes",
+                              "merge_rate",      "refresh_after_merge",
+                              "codec",           "graph",
+                              "schedule",        "spawn_actors",
+                              "queue_depth",     "lag",
+                              "averages",        "threads_per_worker",
+                              "learner_threads", "evaluation_threads",
+                              "step_cost",       "reset_cost",
+                              "slow_worker",     "grain",
+                              "balance",         "cut_stragglers",
+                              "cost_rounds",     "local_updates",
+                              "batch",           "steps",
+                              "look_every",      "stop_at_error",
+                              "record_points"};
+
+std::string option_of(std::string key) {
+  std::replace(key.begin(), key.end(), '_', '-');
+  return "--" + key;
+}
+
+void take(const Json& from, const std::string& key, const std::string& option, Options& options) {
+  if (!from.contains(key) || from.at(key).empty()) return;
+  const Json& value = from.at(key);
+  options[option] = value.is_string() ? value.get<std::string>() : value.dump();
+}
+
+Options hyperparameters_of(const Json& settings) {
+  const auto algorithm = settings.at("/algorithm").get<std::string>();
+  const auto names = rule_names();
+  const bool tabular = std::find(names.begin(), names.end(), algorithm) == names.end();
+  Json known =
+      tabular ? tabular_configuration_json({}).at("hyperparameters") : settings_json(default_setting(algorithm), {});
+  known.erase("robbins_monro");
+  Options options;
+  for (const auto& field : known.items()) {
+    const std::string key = "/hyperparameters/" + field.key();
+    take(settings, key, option_of(field.key()), options);
+    for (int i = 0; settings.contains(fmt::format("{}/{}", key, i)); ++i) {
+      options[option_of(field.key())] +=
+          fmt::format("{}{}", i > 0 ? "," : "", settings.at(fmt::format("{}/{}", key, i)).dump());
+    }
+  }
+  return options;
+}
+
+Options defining_options(const Json& settings, const Options& typed) {
+  Options options = typed.contains("--preset") ? Options() : hyperparameters_of(settings);
+  for (const std::string key : kDefining) take(settings, "/" + key, option_of(key), options);
+  take(settings, "/environments", "--envs", options);
+  take(settings, "/evaluation/every_rounds", "--evaluate-every", options);
+  take(settings, "/evaluation/episodes", "--evaluation-episodes", options);
+  take(settings, "/evaluation/final_episodes", "--final-episodes", options);
+  take(settings, "/evaluation/action", "--evaluation-action", options);
+  if (settings.contains("/hyperparameters/episodes")) options.erase("--steps-per-round");
+  // A pipeline is saved as the lag of one round that it equals.
+  if (typed.contains("--schedule") && plain_words(typed.at("--schedule")) == "pipelined") options.erase("--lag");
+  return options;
+}
+
+// Files of the first release hold only the part of the mode that the result depends on, as "server --workers 2".
+Json released_mode(const Json& settings) {
+  std::istringstream words("--agreement " + settings.at("/agreement").get<std::string>());
+  Json mode = {{"collect", "processes"}, {"workers", settings.value("/shards", 1)}};
+  for (std::string option, value; words >> option >> value && option.starts_with("--");) {
+    std::replace(option.begin(), option.end(), '-', '_');
+    mode[option.substr(2)] = value;
+  }
+  if (mode.contains("all_reduce")) mode["collect"] = "mpi";
+  return settings.at("/agreement") == "none" ? Json::object() : mode;
+}
+
+}  // namespace
+
+std::string resumed_algorithm(const Json& header) { return header.at("settings").at("/algorithm").get<std::string>(); }
+
+std::vector<std::string> resumed_options(const Json& header, const Options& typed) {
+  const bool other_algorithm = typed.contains("--algorithm") &&
+                               known_spelling(typed.at("--algorithm"), algorithm_names()) != resumed_algorithm(header);
+  if (other_algorithm || typed.contains("--learner-from")) return {};
+  const Json& settings = header.at("settings");
+  const Json mode = header.contains("options") ? header.at("options") : released_mode(settings);
+  Options options = defining_options(settings, typed);
+  const auto describes_the_run = [&options](const auto& given) {
+    return given.first == "--collect" || given.first == "--preset" || options.contains(given.first);
+  };
+  if (std::none_of(typed.begin(), typed.end(), describes_the_run)) {
+    for (const char* key : kMode) take(mode, key, option_of(key), options);
+  }
+  if (typed.contains("--checkpoint")) take(mode, "checkpoint_every", "--checkpoint-every", options);
+  take(settings, "/steps", "--steps", options);
+  if (typed.contains("--rounds")) options.erase("--steps");
+  options["--env"] = settings.at("/environment").get<std::string>();
+  if (!typed.contains("--env") && is_python_environment(options["--env"])) {
+    throw UsageError(
+        fmt::format("the checkpoint is of a Python environment, which runs only when you name it: give --env {}",
+                    settings.at("/environment").dump()));
+  }
+  std::vector<std::string> words;
+  for (const auto& [option, value] : options) {
+    if (!typed.contains(option)) words.push_back(fmt::format("{}={}", option, value));
+  }
+  for (const std::string& argument : mode.value("environment_arguments", std::vector<std::string>())) {
+    if (!typed.contains("--env-arg")) words.push_back("--env-arg=" + argument);
+  }
+  return words;
+}
+
+}  // namespace prl

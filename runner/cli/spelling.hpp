@@ -1,0 +1,27 @@
+// Names, counts and lists as people type them. Text that has none of the accepted forms comes back unchanged, so the
+// option's own parser reports it.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace prl {
+
+// The one of `known` that `word` spells: in any letter case, with or without - and _, with -ize for -ise, or as a
+// usual short form such as lr or async.
+std::string known_spelling(std::string_view word, const std::vector<std::string>& known);
+
+// "did you mean X?" for the nearest of `known`, or `otherwise` if none is near.
+std::string suggestion(std::string_view word, const std::vector<std::string>& known, const std::string& otherwise);
+
+// 1e6, 100k, 2.5M and 10_000 in plain digits. The arithmetic is exact, and fractions are not rounded.
+std::string plain_count(const std::string& text);
+
+// 64x64, [64, 64], (64,) and "64 64" with commas alone.
+std::string plain_list(const std::string& text);
+
+// "Wait: 1 ms" as wait:1ms.
+std::string plain_words(const std::string& text);
+
+}  // namespace prl

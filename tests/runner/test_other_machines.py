@@ -1,0 +1,102 @@
+"""Launchers, schedulers, kernels and CPUs that differ from the one that runs the tests."""
+
+import ctypes
+import errno
+import os
+import resource
+import struct
+
+import pytest
+from program import LONG_WAIT, PRL, ROOT, SMALL, Program, open_mpi_version, read_json, run, train
+
+MPI = ["--collect", "mpi", "--workers", "2", "--rounds", "1"]
+
+
+def test_ranks_that_mpirun_binds_count_all_their_cores(tmp_path):
+    if train(tmp_path, "--rounds 1")["machine"]["physical_cores"] < 2:
+        pytest.skip("needs two cores")
+    record = train(tmp_path, *MPI, launcher=["mpirun", "--allow-run-as-root", "-n", "2"])
+    assert record["machine"]["physical_cores"] == 2 and not record["oversubscribed"]
+
+
+def test_two_workers_on_the_hardware_threads_of_one_core_are_oversubscribed(tmp_path):
+    one_core = {"HWLOC_SYNTHETIC": f"core:1 pu:{max(os.sched_getaffinity(0)) + 1}"}
+    record = train(tmp_path, "--collect threads --workers 2 --rounds 1", environment=one_core)
+    assert record["machine"]["physical_cores"] == 1 and record["oversubscribed"]
+
+
+@pytest.mark.parametrize("task", ["0", "1"])
+def test_srun_without_pmi_is_refused(tmp_path, task):
+    step = {"SLURM_NTASKS": "2", "SLURM_STEP_ID": "0", "SLURM_PROCID": task}
+    outcome = run(["train", *MPI], tmp_path, environment=step)
+    assert outcome.status == 2 and "--mpi=pmix" in outcome.errors
+
+
+@pytest.mark.skipif(open_mpi_version() == 4, reason="this library can spawn actors")
+def test_spawned_actors_are_refused_where_the_library_cannot_recover(tmp_path):
+    outcome = run(["train", *MPI, "--schedule", "async", "--spawn-actors", "true"], tmp_path)
+    assert outcome.status == 2 and "Open MPI 4" in outcome.errors
+
+
+def test_the_slurm_script_saves_requeues_and_resumes(tmp_path):
+    for name, text in {"scontrol": 'echo "$@" >requeued', "trainer": f'unset SLURM_JOB_ID; exec "{PRL}" "$@"'}.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
+        (tmp_path / name).chmod(0o755)
+    job = {
+        "launcher": ["sh", "-c", 'shift; exec "$0" "$@"', str(ROOT / "examples/slurm.sh")],
+        "environment": {
+            "SLURM_JOB_ID": "7",
+            "SLURM_NTASKS": "2",
+            "SLURM_PROCID": "0",
+            "PRL": "trainer",
+            "PATH": f"{tmp_path}:{os.environ['PATH']}",
+        },
+    }
+    program = Program([*SMALL, *LONG_WAIT, "--rounds", "4", "--cost-rounds", "3"], tmp_path, **job)
+    program.await_condition(lambda: len(program.workers()) == 3, "start its ranks")
+    program.await_rest()
+    program.process.terminate()
+    program.finish()
+    before = read_json(tmp_path / "run-7.json")["curve"]
+    assert (tmp_path / "requeued").read_text().split() == ["requeue", "7"]
+    assert run([], tmp_path, **job).status == 0
+    record = read_json(tmp_path / "run-7.json")
+    assert record["curve"][: len(before)] == before
+    assert record["parameters_digest"] == train(tmp_path, "--rounds 4")["parameters_digest"]
+
+
+def without_pidfd_open():
+    """A seccomp filter for the child: system call 434 does not exist."""
+    rules = [(0x20, 0, 0, 0), (0x15, 0, 1, 434), (0x06, 0, 0, 0x50000 | errno.ENOSYS), (0x06, 0, 0, 0x7FFF0000)]
+    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *rule) for rule in rules))
+    prctl, no_new_privileges, seccomp = ctypes.CDLL(None).prctl, 38, 22
+    assert prctl(no_new_privileges, 1, 0, 0, 0) == 0
+    assert prctl(seccomp, 2, struct.pack("HP", len(rules), ctypes.addressof(code))) == 0
+
+
+def test_processes_work_on_a_kernel_without_pidfd_open(tmp_path):
+    for schedule in ("sync", "async"):
+        record = train(
+            tmp_path, f"--collect processes --workers 2 --rounds 2 --schedule {schedule}", prepare=without_pidfd_open
+        )
+        assert record["counts"]["rounds"] == 2
+    study = ["--study", str(ROOT / "tests/released/f21396c9/study.toml"), "--trials", "2", "--output", "found"]
+    assert run(["tune", *study], tmp_path, prepare=without_pidfd_open).status == 0
+
+
+@pytest.mark.skipif("san" in PRL.parent.name, reason="sanitizers need the address space")
+@pytest.mark.parametrize(
+    "words",
+    [
+        "--algorithm dqn --env CartPole-v1 --replay-capacity 100M",
+        "--algorithm dqn --env CartPole-v1 --collect processes --workers 2 --agreement server --replay-capacity 100M",
+        "--lag 1M",
+        "--steps-per-round 80M",
+        "--algorithm q-learning --experience pool --pool 100M",
+    ],
+)
+def test_out_of_memory_names_the_option(tmp_path, words):
+    outcome = run(
+        ["train", *words.split()], tmp_path, prepare=lambda: resource.setrlimit(resource.RLIMIT_AS, (2**29, 2**29))
+    )
+    assert outcome.status == 1 and words.split()[-2] in outcome.errors and "--hidden" not in outcome.errors
