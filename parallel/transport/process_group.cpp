@@ -127,14 +127,20 @@ void ProcessGroup::start_member(int member) {
     }
     run_member(member, member_main_);
   }
-  if (pid > 0) {
-    processes_[static_cast<std::size_t>(member) - 1] = {pid, watch_process(pid)};
+  const int descriptor = pid > 0 ? watch_process(pid) : -1;
+  const int error = errno;
+  // A kernel without pidfd_open is no reason to give up. Having no descriptor left is: the run could not write its files.
+  if (pid > 0 && (descriptor >= 0 || (error != EMFILE && error != ENFILE))) {
+    processes_[static_cast<std::size_t>(member) - 1] = {pid, descriptor};
     return;
   }
-  const int error = errno;
-
-  throw std::runtime_error("worker process " + std::to_string(member) + " could not be started: " +
-                           std::strerror(error) + "; use fewer workers, or raise the limit on processes (ulimit -u)");
+  if (pid > 0) {
+    kill(pid, SIGKILL);
+    waitpid(pid, nullptr, 0);
+  }
+  throw std::runtime_error("worker process " + std::to_string(member) +
+                           " could not be started: " + std::strerror(error) +
+                           "; use fewer workers, or raise the limit on processes or open files (ulimit -u, ulimit -n)");
 }
 
 std::optional<ProcessGroup::End> ProcessGroup::reap_one() {

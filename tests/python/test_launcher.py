@@ -5,6 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 
+from experiments.launcher import Child
 from experiments.study import ROOT
 
 PROGRAM = """
