@@ -31,6 +31,7 @@ endif()
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(CompileSettings)
+include(ReleasedHeaders)
 include(ProcessorLevels)
 include(Cuda)
 if(PRL_ONLY_KERNELS)

@@ -18,7 +18,7 @@ from experiments.launcher import Child
 
 _LIST_TIMEOUT_SECONDS = 60
 _POLL_SECONDS = 0.05
-# Of MPI ranks, as benchmarks/mpi_harness.hpp names them; these are listed here and run under mpirun.
+# Of MPI ranks, as benchmarks/micro/support/mpi_harness.hpp names them; these are listed here and run under mpirun.
 _MPI_NAME = re.compile(r"/mpi[^/]*/.*\b(?:ranks|workers|members):(\d+)")
 
 

@@ -1,5 +1,5 @@
 # In a portable build of x86-64, prl once more for each level of the processor that has vector instructions of its own:
-# lib/LEVEL/prl, which prl starts where the processor has that level (runner/processor_level.hpp).
+# lib/LEVEL/prl, which prl starts where the processor has that level (runner/launch/processor_level.hpp).
 include_guard(GLOBAL)
 
 set(PRL_LEVEL "" CACHE STRING "Level of x86-64 to compile for, e.g. x86-64-v3; empty: as PRL_NATIVE says")

@@ -7,7 +7,7 @@
 //
 // Source: S. Moshier, Cephes mathematical library (expf, logf, sinf); the tanh fit is the one that Eigen uses.
 // Deviation: no subnormal results, no signalling; sin and cos are meant for |x| <= 8192.
-// Errors against double precision are asserted in tests/float_math_test.cpp.
+// Errors against double precision are asserted in tests/core/float_math_test.cpp.
 #pragma once
 
 #include <bit>

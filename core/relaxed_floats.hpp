@@ -3,7 +3,7 @@
 // Cells are relaxed atomics: an access never tears and orders nothing, so a reader may see any mixture of old and new
 // cells, and of two writers that change a cell at the same time one loses. Compilers do not vectorise atomics, so whole
 // blocks are copied out, worked on and copied back. A cell holds two floats: half as many accesses, half the time
-// (benchmarks/shared_steps.cpp). Neighbours are then lost together.
+// (benchmarks/micro/shared_steps.cpp). Neighbours are then lost together.
 #pragma once
 
 #include <array>

@@ -24,7 +24,7 @@ class ResidentRollouts {
   virtual const TimeMajorSegment& resident_segment() const = 0;
 
   // Write [T][N] advantages and targets of `segment`, which lies there, too: by generalised advantage estimation
-  // (algorithms/generalised_advantage.hpp), where targets are the returns, or V-trace (algorithms/vtrace.hpp), where the
+  // (algorithms/returns/generalised_advantage.hpp), where targets are the returns, or V-trace (algorithms/returns/vtrace.hpp), where the
   // segment's values are to be the learner's. `log_ratios`: [T][N].
   virtual void write_advantages(const TimeMajorSegment& segment, float gamma, float lambda, float* advantages,
                                 float* targets) = 0;

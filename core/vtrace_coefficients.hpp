@@ -1,4 +1,4 @@
-// What can be chosen of V-trace (algorithms/vtrace.hpp has the equations), for the processor and a GPU.
+// What can be chosen of V-trace (algorithms/returns/vtrace.hpp has the equations), for the processor and a GPU.
 #pragma once
 
 namespace prl {

@@ -2,7 +2,7 @@
 //
 //   g = sum over blocks of g_b, in their order;   g <- g min(1, c / (|g| + 1e-6));   theta <- Adam(theta, g)
 //
-// Source: algorithms/adam.hpp and gradient_step.hpp, operation by operation but for the order of the sum under |g|, which
+// Source: algorithms/optimisers/adam.hpp and gradient_step.hpp, operation by operation but for the order of the sum under |g|, which
 // every block makes for itself, in the same order: no second launch, no atomics.
 #pragma once
 
@@ -10,7 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "algorithms/decaying_average.hpp"
+#include "algorithms/optimisers/decaying_average.hpp"
 #include "core/float_math.hpp"
 #include "core/loop_hints.hpp"
 #include "device/thread_index.hpp"

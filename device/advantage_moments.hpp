@@ -2,7 +2,7 @@
 //
 //   A <- (A - mean A) / (std A + 1e-8),  std without bias, as torch.std
 //
-// Source: algorithms/ppo.hpp. Sums in double, each thread's own rows first, then the threads in order.
+// Source: algorithms/ppo/ppo.hpp. Sums in double, each thread's own rows first, then the threads in order.
 #pragma once
 
 #include <cmath>

@@ -1,10 +1,10 @@
 // PPO's gradient of a minibatch, by blocks of 128 threads that take tiles of 128 rows. Of a tile:
 //
 //   forward    h_l = act(h_{l-1} W_l + b_l),  head = h_L W_p + b_p,  value = h'_L W_v + b_v
-//   loss       dL/dhead and dL/dvalue of each row by algorithms/ppo_row.hpp and policy_derivative.hpp
+//   loss       dL/dhead and dL/dvalue of each row by algorithms/ppo/ppo_row.hpp and policy_derivative.hpp
 //   backward   dW_l = h_{l-1}^T delta_l,  db_l = sum over rows of delta_l,  delta_{l-1} = (delta_l W_l^T) act'(h_{l-1})
 //
-// Source: algorithms/flat_network.hpp and ppo_loss.hpp, which tests hold it against. Deviation: other orders of the sums, so
+// Source: algorithms/networks/flat_network.hpp and ppo_loss.hpp, which tests hold it against. Deviation: other orders of the sums, so
 // other bits by rounding. A block adds the gradients of its tiles up in a slice of memory of its own, an element always in
 // the same thread and in the same order, and slices are added up in the order of the blocks (device/adam_step.hpp): no
 // atomics, the same bits in every launch.
@@ -14,8 +14,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "algorithms/policy_derivative.hpp"
-#include "algorithms/ppo_row.hpp"
+#include "algorithms/networks/policy_derivative.hpp"
+#include "algorithms/ppo/ppo_row.hpp"
 #include "core/environment.hpp"
 #include "core/float_math.hpp"
 #include "core/loop_hints.hpp"

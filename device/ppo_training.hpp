@@ -3,7 +3,7 @@
 //   rollout of T steps of N environments -> advantages and returns -> for every epoch: moments of its minibatches' advantages
 //   -> for every minibatch: partial gradients of the blocks -> their sum -> clipped Adam step
 //
-// Source: algorithms/ppo.hpp. Deviations: rows are shuffled by a keyed bijection (device/row_shuffle.hpp) and gradients are
+// Source: algorithms/ppo/ppo.hpp. Deviations: rows are shuffled by a keyed bijection (device/row_shuffle.hpp) and gradients are
 // summed in another order, so parameters differ from the processor's by the order of minibatches and by rounding.
 //
 // Nothing is copied between the launches, and the host waits for none of them. Three launches an update, of some

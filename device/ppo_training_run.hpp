@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "algorithms/ppo_row.hpp"
+#include "algorithms/ppo/ppo_row.hpp"
 #include "core/network_layout.hpp"
 #include "device/episode_tally.hpp"
 #include "device/thread_index.hpp"

@@ -1,5 +1,5 @@
 // Generalised advantages and V-trace on a device, one thread an environment, backwards over a time-major segment: the
-// recursions of algorithms/generalised_advantage.hpp and algorithms/vtrace.hpp, operation by operation.
+// recursions of algorithms/returns/generalised_advantage.hpp and algorithms/returns/vtrace.hpp, operation by operation.
 #pragma once
 
 #include <cstddef>

@@ -4,7 +4,7 @@
 //
 // Source: Black and Rogaway, "Ciphers with arbitrary finite domains" (CT-RSA 2002), the generalised Feistel cipher with
 // cycle walking, on average less than four walks. Keys are Philox words (core/random.hpp); F is the finaliser of
-// MurmurHash3. Deviation from algorithms/minibatch_plan.hpp, which shuffles with Fisher and Yates: another order, because
+// MurmurHash3. Deviation from algorithms/ppo/minibatch_plan.hpp, which shuffles with Fisher and Yates: another order, because
 // theirs is made one row after the other.
 #pragma once
 

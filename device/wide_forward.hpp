@@ -12,7 +12,7 @@
 // Who sees what: actions, log-probabilities and values of a segment all come from this forward pass, so the behaviour
 // policy is the one that acted. A learner in single precision computes another log-probability of the same action: its
 // importance ratio before the first update is exp(difference), not exactly 1, in PPO's clip as in V-trace's rho.
-// tests/device_wide_rollout_test.cpp bounds the differences (kWideTolerance, kWideLogProbTolerance).
+// tests/device/device_wide_rollout_test.cpp bounds the differences (kWideTolerance, kWideLogProbTolerance).
 //
 // Where things are: 256 threads, eight warps, each of which computes all 64 rows of 32 columns, 16 products of tiles
 // for four loads of activations and two of weights. A block reads each weight once, from the second-level cache, in the

@@ -1,10 +1,10 @@
 # Programs that experiments need beside prl.
-add_executable(pendulum_optimum pendulum_optimum.cpp)
+add_executable(pendulum_optimum programs/pendulum_optimum.cpp)
 target_link_libraries(pendulum_optimum
   PRIVATE prl_atomic_file prl_envs TBB::tbb nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt)
 set_target_properties(pendulum_optimum PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
-add_executable(gossip_mixing gossip_mixing.cpp)
+add_executable(gossip_mixing programs/gossip_mixing.cpp)
 target_link_libraries(gossip_mixing PRIVATE prl_atomic_file prl_parallel nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt)
 set_target_properties(gossip_mixing PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
@@ -17,7 +17,7 @@ target_link_libraries(exchange_seconds PRIVATE prl_atomic_file prl_mpi nlohmann_
 set_target_properties(exchange_seconds PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 find_package(Threads REQUIRED)
-add_executable(core_distance core_distance.cpp)
+add_executable(core_distance programs/core_distance.cpp)
 target_link_libraries(core_distance PRIVATE fmt::fmt Threads::Threads)
 set_target_properties(core_distance PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 

@@ -14,7 +14,7 @@ from experiments.profile import Profile
 
 ROOT = Path(__file__).resolve().parent.parent
 PROGRAM = "pendulum_optimum"
-SOURCES = ("experiments/pendulum_*.?pp",)  # beside those that the build's digest covers
+SOURCES = ("experiments/programs/pendulum_*.?pp",)  # beside those that the build's digest covers
 TITLE = "best possible return"
 ESTIMATE_SECONDS = 20.0
 TIMEOUT_SECONDS = 3600.0

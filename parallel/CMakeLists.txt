@@ -1,6 +1,5 @@
 # Threads, processes and agreement: no LibTorch, no losses. MPI is a library of its own.
-file(GLOB prl_parallel_sources CONFIGURE_DEPENDS agree/*.cpp agree/gossip/*.cpp collect/*.cpp schedule/*.cpp
-  host/*.cpp tabular/*.cpp transport/*.cpp transport/codec/*.cpp)
+file(GLOB_RECURSE prl_parallel_sources CONFIGURE_DEPENDS *.cpp)
 set(prl_mpi_sources ${prl_parallel_sources})
 list(FILTER prl_mpi_sources INCLUDE REGEX "/mpi_[^/]*$")
 list(FILTER prl_parallel_sources EXCLUDE REGEX "/mpi_[^/]*$")

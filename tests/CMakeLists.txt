@@ -1,5 +1,5 @@
 # Catch2 programs, one a subject; MPI programs under mpirun; Python tests through pytest.
-add_library(prl_test_main STATIC catch2_main.cpp)
+add_library(prl_test_main STATIC support/catch2_main.cpp)
 target_link_libraries(prl_test_main PUBLIC prl_settings Catch2::Catch2)
 # g++ 12 sees an uninitialised value in Catch2 2's header when a sanitizer is on.
 target_compile_options(prl_test_main PRIVATE -Wno-maybe-uninitialized)
@@ -10,7 +10,7 @@ add_library(prl_test_headers OBJECT headers.cpp)
 target_link_libraries(prl_test_headers PRIVATE prl_settings Catch2::Catch2)
 target_precompile_headers(prl_test_headers PRIVATE
   <algorithm> <atomic> <chrono> <cmath> <filesystem> <functional> <memory> <random> <span> <string> <thread> <vector>
-  ${CMAKE_CURRENT_SOURCE_DIR}/catch2.hpp)
+  ${CMAKE_CURRENT_SOURCE_DIR}/support/catch2.hpp)
 
 # prl_add_program(NAME LIBRARY...): the program of tests/NAME.cpp, with LibTorch where that includes it.
 function(prl_add_program path)
@@ -34,76 +34,58 @@ function(prl_add_test path)
   set_tests_properties(${name} PROPERTIES TIMEOUT 300)
 endfunction()
 
-# core and envs
-foreach(name float_math_test random_test step_cost_test vector_env_test)
-  prl_add_test(${name} prl_envs)
-endforeach()
+# prl_add_tests(FOLDER LIBRARY...): every test below tests/FOLDER but those for MPI.
+function(prl_add_tests folder)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${folder}/*_test.cpp)
+  list(FILTER sources EXCLUDE REGEX "/mpi_")
+  list(TRANSFORM sources REPLACE "\\.cpp$" "")
+  foreach(source ${sources})
+    prl_add_test(${source} ${ARGN})
+  endforeach()
+endfunction()
+
+prl_add_tests(core prl_envs prl_algorithms)
+prl_add_tests(envs prl_simulators prl_tabular)
+prl_add_tests(algorithms prl_envs prl_algorithms prl_tabular prl_parallel)
+prl_add_tests(device prl_device prl_algorithms)
+target_link_libraries(device_tensor_learner_test PRIVATE prl_torch_library)
+prl_add_tests(parallel prl_parallel prl_envs prl_tabular)
+prl_add_tests(runner prl_runner)
+prl_add_tests(experiments prl_gpu_rows)
+prl_add_tests(benchmarks prl_benchmark nlohmann_json::nlohmann_json)
 
 # The real Gymnasium's steps are recorded first, by the Python that runs the tests.
 set(prl_gymnasium_records ${CMAKE_CURRENT_BINARY_DIR}/gymnasium_records)
 add_test(NAME gymnasium_records
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/gymnasium/record_trajectories.py ${prl_gymnasium_records})
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_trajectories.py ${prl_gymnasium_records})
 set_tests_properties(gymnasium_records PROPERTIES FIXTURES_SETUP gymnasium TIMEOUT 300)
-prl_add_test(gymnasium_test prl_envs)
 target_compile_definitions(gymnasium_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 set_tests_properties(gymnasium_test PROPERTIES FIXTURES_REQUIRED gymnasium)
 add_test(NAME gymnasium_tables
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/gymnasium/record_tables.py ${prl_gymnasium_records})
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_tables.py ${prl_gymnasium_records})
 set_tests_properties(gymnasium_tables PROPERTIES FIXTURES_SETUP gymnasium_tables TIMEOUT 300)
 
 add_test(NAME mujoco_records
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_mujoco.py ${prl_gymnasium_records})
 set_tests_properties(mujoco_records PROPERTIES FIXTURES_SETUP mujoco TIMEOUT 300)
-prl_add_test(envs/mujoco_test prl_simulators)
 target_compile_definitions(mujoco_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 set_tests_properties(mujoco_test PROPERTIES FIXTURES_REQUIRED mujoco)
 
-# tables and tabular rules
-file(GLOB prl_tabular_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} tabular_*_test.cpp)
-foreach(source ${prl_tabular_tests})
-  get_filename_component(name ${source} NAME_WE)
-  prl_add_test(${name} prl_envs prl_tabular prl_parallel)
-endforeach()
 target_compile_definitions(tabular_gymnasium_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 set_tests_properties(tabular_gymnasium_test PROPERTIES FIXTURES_REQUIRED gymnasium_tables)
 
-# algorithms
-prl_add_test(algorithms/multi_categorical_test prl_algorithms)
-prl_add_test(algorithms/normalisation_test prl_envs prl_algorithms)
-file(GLOB prl_rule_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.cpp)
-list(FILTER prl_rule_tests EXCLUDE REGEX "^(parallel_|mpi_|runner_|tabular_|float_math|random|step_cost|vector_env|gymnasium|device_)")
-foreach(source ${prl_rule_tests})
-  get_filename_component(name ${source} NAME_WE)
-  prl_add_test(${name} prl_envs prl_algorithms)
-endforeach()
-
-# Kernels' bodies, on the host.
-file(GLOB prl_device_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} device_*_test.cpp)
-foreach(source ${prl_device_tests})
-  get_filename_component(name ${source} NAME_WE)
-  prl_add_test(${name} prl_device prl_algorithms)
-endforeach()
-target_link_libraries(device_tensor_learner_test PRIVATE prl_torch_library)
-
 # The check of kernels itself, the processor in the device's place.
 add_test(NAME gpu_kernels_on_the_host COMMAND gpu_kernels host)
-
-# parallel
-file(GLOB prl_parallel_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} parallel_*_test.cpp)
-foreach(source ${prl_parallel_tests})
-  get_filename_component(name ${source} NAME_WE)
-  prl_add_test(${name} prl_parallel prl_envs)
-endforeach()
 
 # The hot kernels for this machine and for each level of x86-64, as a portable build has them. The level is linked behind
 # prl_settings, since of two -march the last one counts.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
   set(prl_kernel_sources core/learner.cpp core/matrix_product.cpp core/network_layout.cpp core/output_head.cpp
-    core/policy_kernel.cpp core/transpose.cpp algorithms/adam.cpp algorithms/flat_network.cpp
+    core/policy_kernel.cpp core/transpose.cpp algorithms/optimisers/adam.cpp algorithms/networks/flat_network.cpp
     parallel/transport/codec/half_codec.cpp)
   list(TRANSFORM prl_kernel_sources PREPEND ${CMAKE_SOURCE_DIR}/)
   foreach(level native x86-64 x86-64-v3 x86-64-v4)
-    add_executable(kernel_results_${level} processor_levels/kernel_results.cpp ${prl_kernel_sources})
+    add_executable(kernel_results_${level} core/kernel_results.cpp ${prl_kernel_sources})
     add_library(prl_kernel_level_${level} INTERFACE)
     target_compile_options(prl_kernel_level_${level} INTERFACE -march=${level})
     target_link_libraries(kernel_results_${level} PRIVATE prl_settings prl_kernel_level_${level})
@@ -113,25 +95,17 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
   endforeach()
 endif()
 
-prl_add_test(gpu/gpu_report_test prl_gpu_rows)
-prl_add_test(benchmarks/thread_timing_test prl_benchmark nlohmann_json::nlohmann_json)
-prl_add_test(parallel/topology_test prl_parallel)
-
-# The runner's own parts.
-foreach(name runner_free_rounds_test runner_search_test)
-  prl_add_test(${name} prl_runner)
-endforeach()
-
 # MPI programs, each with 1 to 4 ranks; mpirun refuses root and more ranks than cores unless told otherwise.
 set(prl_mpirun ${MPIEXEC_EXECUTABLE} --oversubscribe --bind-to none)
 execute_process(COMMAND id -u OUTPUT_VARIABLE prl_user OUTPUT_STRIP_TRAILING_WHITESPACE)
 if(prl_user EQUAL 0)
   list(APPEND prl_mpirun --allow-run-as-root)
 endif()
-file(GLOB prl_mpi_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} mpi_*_test.cpp)
+file(GLOB_RECURSE prl_mpi_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} mpi_*_test.cpp)
+list(TRANSFORM prl_mpi_tests REPLACE "\\.cpp$" "")
 foreach(source ${prl_mpi_tests})
-  get_filename_component(name ${source} NAME_WE)
-  prl_add_program(${name} prl_mpi prl_envs)
+  get_filename_component(name ${source} NAME)
+  prl_add_program(${source} prl_mpi prl_envs)
   foreach(ranks 1 2 3 4)
     add_test(NAME ${name}_${ranks} COMMAND ${prl_mpirun} -n ${ranks} $<TARGET_FILE:${name}>)
     set_tests_properties(${name}_${ranks} PROPERTIES TIMEOUT 120 PROCESSORS 2)

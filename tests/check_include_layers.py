@@ -14,7 +14,7 @@ ALLOWED = {
 }
 # Scalar formulas that a rule and a kernel share: headers without a library behind them.
 SHARED = {
-    "device": ("algorithms/decaying_average.hpp", "algorithms/policy_derivative.hpp", "algorithms/ppo_row.hpp")
+    "device": ("algorithms/optimisers/decaying_average.hpp", "algorithms/networks/policy_derivative.hpp", "algorithms/ppo/ppo_row.hpp")
 }
 RESTRICTED = ("torch/", "ATen/", "tbb/", "oneapi/", "mpi.h", "thread", "nlohmann/", "CLI/")
 SUFFIXES = (".hpp", ".cpp", ".cuh", ".cu")

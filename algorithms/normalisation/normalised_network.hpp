@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "algorithms/differentiable_network.hpp"
+#include "algorithms/networks/differentiable_network.hpp"
 #include "core/observation_normaliser.hpp"
 
 namespace prl {

@@ -7,7 +7,7 @@
 
 #include <optional>
 
-#include "algorithms/rules.hpp"
+#include "algorithms/registry.hpp"
 
 namespace prl {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "algorithms/rules.hpp"
+#include "algorithms/registry.hpp"
 
 namespace prl {
 

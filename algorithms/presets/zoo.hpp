@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-#include "algorithms/rules.hpp"
+#include "algorithms/registry.hpp"
 
 namespace prl {
 

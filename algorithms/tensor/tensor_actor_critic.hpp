@@ -1,8 +1,8 @@
-// A2C and V-trace on tensors: the equations of algorithms/actor_critic.hpp and actor_critic_loss.hpp, derived by autograd.
+// A2C and V-trace on tensors: the equations of algorithms/actor_critic/actor_critic.hpp and actor_critic_loss.hpp, derived by autograd.
 // One update a round, on all of its rows.
 #pragma once
 
-#include "algorithms/actor_critic_setting.hpp"
+#include "algorithms/actor_critic/actor_critic_setting.hpp"
 #include "algorithms/tensor/tensor_rule.hpp"
 
 namespace prl {

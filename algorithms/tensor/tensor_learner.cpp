@@ -4,7 +4,7 @@
 #include <string>
 #include <variant>
 
-#include "algorithms/torch_library.hpp"
+#include "algorithms/tensor/torch_library.hpp"
 
 namespace prl {
 

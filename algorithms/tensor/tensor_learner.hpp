@@ -2,7 +2,7 @@
 // memory, or the host's where that runs the kernels. No segment is copied, and the parameters are one flat array that the
 // optimiser steps and the kernels read.
 //
-// The rules are those of algorithms/ppo.hpp and actor_critic.hpp, with their minibatches; gradients come from autograd and
+// The rules are those of algorithms/ppo/ppo.hpp and actor_critic.hpp, with their minibatches; gradients come from autograd and
 // sums go in the device's order, so parameters differ by rounding. Not here: several shards, threads or learners.
 //
 // LibTorch's types stay out of this header, so that few files compile them.
@@ -12,7 +12,7 @@
 #include <memory>
 #include <span>
 
-#include "algorithms/rules.hpp"
+#include "algorithms/registry.hpp"
 #include "core/learner.hpp"
 #include "core/network_layout.hpp"
 #include "core/resident_rollouts.hpp"

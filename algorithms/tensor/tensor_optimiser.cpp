@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "algorithms/gradient_step.hpp"
+#include "algorithms/optimisers/gradient_step.hpp"
 
 namespace prl {
 

@@ -1,12 +1,12 @@
 // Clipping by the global norm, then Adam or RMSProp, on flat tensors of whatever device: the steps of
-// algorithms/gradient_step.hpp, adam.hpp and rmsprop.hpp, which have the equations.
+// algorithms/optimisers/gradient_step.hpp, adam.hpp and rmsprop.hpp, which have the equations.
 //
 // The norm stays on the device, so that the host never waits for it.
 #pragma once
 
 #include <torch/torch.h>
 
-#include "algorithms/optimiser.hpp"
+#include "algorithms/optimisers/optimiser.hpp"
 
 namespace prl {
 

@@ -1,13 +1,13 @@
-// PPO on tensors: the equations of algorithms/ppo.hpp and ppo_loss.hpp, derived by autograd.
+// PPO on tensors: the equations of algorithms/ppo/ppo.hpp and ppo_loss.hpp, derived by autograd.
 //
-// Minibatches are those of the processor's learner, drawn on the host (algorithms/minibatch_plan.hpp): four bytes a row and
+// Minibatches are those of the processor's learner, drawn on the host (algorithms/ppo/minibatch_plan.hpp): four bytes a row and
 // epoch cross to the device.
 #pragma once
 
 #include <vector>
 
-#include "algorithms/minibatch_plan.hpp"
-#include "algorithms/ppo_setting.hpp"
+#include "algorithms/ppo/minibatch_plan.hpp"
+#include "algorithms/ppo/ppo_setting.hpp"
 #include "algorithms/tensor/tensor_rule.hpp"
 
 namespace prl {

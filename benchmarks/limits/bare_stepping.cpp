@@ -8,8 +8,8 @@
 #include <cmath>
 #include <string>
 
-#include "benchmarks/harness.hpp"
 #include "benchmarks/limits/bare_dynamics.hpp"
+#include "benchmarks/micro/support/harness.hpp"
 #include "core/aligned_buffer.hpp"
 #include "core/loop_hints.hpp"
 #include "core/random.hpp"

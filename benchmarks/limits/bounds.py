@@ -1,6 +1,6 @@
 """The least time that an iteration of a benchmark can take on this machine: its work divided by measured rates.
 
-The programs say what work their subject cannot do without (benchmarks/required_work.hpp), from the presets' own shapes.
+The programs say what work their subject cannot do without (benchmarks/micro/support/required_work.hpp), from the presets' own shapes.
 What a core may do at the same time overlaps at best, so the longest of it counts; what has to wait for something is
 added:
 

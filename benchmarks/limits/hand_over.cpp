@@ -7,8 +7,8 @@
 #include <string>
 #include <thread>
 
-#include "benchmarks/harness.hpp"
 #include "benchmarks/limits/neighbours.hpp"
+#include "benchmarks/micro/support/harness.hpp"
 #include "parallel/transport/process_group.hpp"
 #include "parallel/transport/shared_region.hpp"
 #include "parallel/transport/waiting.hpp"

@@ -10,8 +10,8 @@
 #include <utility>
 #include <variant>
 
-#include "benchmarks/harness.hpp"
-#include "benchmarks/preset_network.hpp"
+#include "benchmarks/micro/support/harness.hpp"
+#include "benchmarks/micro/support/preset_network.hpp"
 #include "parallel/transport/usable_cores.hpp"
 
 namespace prl {

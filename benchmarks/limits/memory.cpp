@@ -13,8 +13,8 @@
 #include <string>
 #include <thread>
 
-#include "benchmarks/harness.hpp"
 #include "benchmarks/limits/neighbours.hpp"
+#include "benchmarks/micro/support/harness.hpp"
 #include "core/aligned_buffer.hpp"
 #include "core/lanes.hpp"
 #include "parallel/transport/usable_cores.hpp"

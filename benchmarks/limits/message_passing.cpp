@@ -9,10 +9,10 @@
 #include <optional>
 #include <string>
 
-#include "benchmarks/harness.hpp"
-#include "benchmarks/mpi_harness.hpp"
+#include "benchmarks/micro/support/harness.hpp"
+#include "benchmarks/micro/support/mpi_harness.hpp"
 #include "core/aligned_buffer.hpp"
-#include "parallel/transport/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_error.hpp"
 
 namespace prl {
 namespace {

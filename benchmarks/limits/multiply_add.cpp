@@ -2,7 +2,7 @@
 // counts as two.
 //
 //   limit/multiply_add/threads:1|N     N is the number of usable cores
-#include "benchmarks/harness.hpp"
+#include "benchmarks/micro/support/harness.hpp"
 #include "core/lanes.hpp"
 #include "parallel/transport/usable_cores.hpp"
 

@@ -9,7 +9,7 @@
 #include <thread>
 #include <vector>
 
-#include "benchmarks/harness.hpp"
+#include "benchmarks/micro/support/harness.hpp"
 #include "core/random.hpp"
 #include "envs/external/python_backend.hpp"
 #include "envs/mujoco/library.hpp"

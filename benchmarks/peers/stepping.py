@@ -1,4 +1,4 @@
-"""Times a peer's environments: as benchmarks/environment_stepping.cpp does ours, under random actions drawn beforehand,
+"""Times a peer's environments: as benchmarks/micro/environment_stepping.cpp does ours, under random actions drawn beforehand,
 finished episodes reset on the way."""
 
 from __future__ import annotations

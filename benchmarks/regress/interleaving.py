@@ -25,7 +25,7 @@ _TIMEOUT_SECONDS = 600.0
 # Google Benchmark's names say so where wall time decides: of several threads, or where the benchmark times itself.
 _WALL_TIME = re.compile(r"/(real_time|manual_time)(/|$)")
 # Which of those are the work of the measuring thread alone all the same, by the suite's own names. Whole rounds are not,
-# serial ones neither: a child process has them (benchmarks/isolated_rounds.hpp), whose CPU time nobody here sees.
+# serial ones neither: a child process has them (benchmarks/micro/support/isolated_rounds.hpp), whose CPU time nobody here sees.
 _ONE_THREAD = re.compile(r"/threads:1(/|$)|^tabular/\w+/serial/")
 
 Times = Mapping[str, float]  # seconds of an iteration, by short name

@@ -26,14 +26,14 @@ class Plant:
 
 PLANTS = {
     "gae": Plant(
-        "algorithms/generalised_advantage.cpp",
+        "algorithms/returns/generalised_advantage.cpp",
         "                           std::span<float> advantages, std::span<float> returns) {\n",
         "generalised_advantage(trajectory, steps * PERCENT / 100, gamma, lambda, advantages, returns);",
         "returns",
         "returns/gae/1024",
     ),
     "adam": Plant(
-        "algorithms/adam.cpp",
+        "algorithms/optimisers/adam.cpp",
         "                float learning_rate) {\n",
         "step({range.begin, range.begin + range.size() * PERCENT / 100}, parameters, gradient, scale, learning_rate);",
         "shared_steps",

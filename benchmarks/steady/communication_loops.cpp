@@ -7,7 +7,7 @@
 #include <thread>
 #include <vector>
 
-#include "benchmarks/flat_learner.hpp"
+#include "benchmarks/micro/support/flat_learner.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
 #include "core/random.hpp"
 #include "parallel/agree/thread_update.hpp"

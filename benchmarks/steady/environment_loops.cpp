@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "benchmarks/preset_network.hpp"
+#include "benchmarks/micro/support/preset_network.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
 #include "core/policy_kernel.hpp"
 #include "core/random.hpp"

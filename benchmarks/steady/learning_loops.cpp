@@ -7,12 +7,12 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/discounted_returns.hpp"
-#include "algorithms/generalised_advantage.hpp"
-#include "algorithms/optimiser.hpp"
-#include "algorithms/vtrace.hpp"
-#include "benchmarks/collected_round.hpp"
-#include "benchmarks/made_up_trajectory.hpp"
+#include "algorithms/optimisers/optimiser.hpp"
+#include "algorithms/returns/discounted_returns.hpp"
+#include "algorithms/returns/generalised_advantage.hpp"
+#include "algorithms/returns/vtrace.hpp"
+#include "benchmarks/micro/support/collected_round.hpp"
+#include "benchmarks/micro/support/made_up_trajectory.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
 
 namespace prl {

@@ -6,17 +6,17 @@
 #include <utility>
 #include <vector>
 
-#include "algorithms/optimiser.hpp"
-#include "benchmarks/flat_learner.hpp"
+#include "algorithms/optimisers/optimiser.hpp"
+#include "benchmarks/micro/support/flat_learner.hpp"
 #include "benchmarks/steady/loop_team.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
-#include "parallel/agree/compressed_gradients.hpp"
+#include "parallel/agree/all_reduce/compressed_gradients.hpp"
 #include "parallel/agree/gossip/pair_averaging.hpp"
 #include "parallel/agree/gossip/parameter_gossip.hpp"
 #include "parallel/agree/hogwild_parameters.hpp"
-#include "parallel/agree/merging_server.hpp"
-#include "parallel/agree/server_average.hpp"
-#include "parallel/agree/shared_average.hpp"
+#include "parallel/agree/server/merging_server.hpp"
+#include "parallel/agree/server/server_average.hpp"
+#include "parallel/agree/server/shared_average.hpp"
 #include "parallel/schedule/parameter_versions.hpp"
 #include "parallel/schedule/trajectory_queues.hpp"
 #include "parallel/transport/codec/codec_setting.hpp"

@@ -5,9 +5,9 @@
 #include <memory>
 #include <utility>
 
-#include "benchmarks/preset_network.hpp"
+#include "benchmarks/micro/support/preset_network.hpp"
 #include "benchmarks/steady/allocation_count.hpp"
-#include "parallel/collect/mpi_collector.hpp"
+#include "parallel/collect/mpi/mpi_collector.hpp"
 
 namespace prl {
 namespace {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "parallel/collect/collection_plan.hpp"
-#include "parallel/transport/mpi_session.hpp"
+#include "parallel/transport/mpi/mpi_session.hpp"
 
 namespace prl {
 

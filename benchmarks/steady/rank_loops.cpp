@@ -6,14 +6,14 @@
 #include <utility>
 #include <vector>
 
-#include "benchmarks/flat_learner.hpp"
+#include "benchmarks/micro/support/flat_learner.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
+#include "parallel/agree/all_reduce/mpi_gradient_board.hpp"
+#include "parallel/agree/all_reduce/transport_gradients.hpp"
 #include "parallel/agree/gossip/parameter_gossip.hpp"
-#include "parallel/agree/mpi_gradient_board.hpp"
-#include "parallel/agree/mpi_gradient_server.hpp"
-#include "parallel/agree/server_average.hpp"
-#include "parallel/agree/transport_gradients.hpp"
-#include "parallel/transport/mpi_transport.hpp"
+#include "parallel/agree/server/mpi_gradient_server.hpp"
+#include "parallel/agree/server/server_average.hpp"
+#include "parallel/transport/mpi/mpi_transport.hpp"
 
 namespace prl {
 namespace {

@@ -25,8 +25,8 @@
 #include "benchmarks/steady/rank_collecting.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
 #include "build_info.hpp"
-#include "parallel/transport/mpi_error.hpp"
-#include "parallel/transport/mpi_session.hpp"
+#include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_session.hpp"
 
 namespace prl {
 namespace {

@@ -223,8 +223,8 @@ def test_a_side_that_does_not_build_is_a_failure_to_run(tmp_path: Path, monkeypa
     for status in (4, 5):
         build_side(side, BuildSetting([f"-DCMAKE_CXX_FLAGS=-DSTATUS={status}"]), ["prl"])
         assert subprocess.run([side.prl]).returncode == status
-    with pytest.raises(BenchmarkError, match="has none of the programs benchmarks/returns"):
-        build_side(side, BuildSetting(), ["benchmarks/returns"])
+    with pytest.raises(BenchmarkError, match="has none of the programs benchmarks/micro/returns"):
+        build_side(side, BuildSetting(), ["benchmarks/micro/returns"])
 
 
 def test_programs_of_another_commit_are_removed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -3,13 +3,13 @@ file(GLOB prl_gpu_rows CONFIGURE_DEPENDS *.cpp)
 add_library(prl_gpu_rows STATIC ${prl_gpu_rows})
 target_link_libraries(prl_gpu_rows PUBLIC prl_device)
 
-add_executable(gpu_kernels ../gpu_kernels.cpp)
+add_executable(gpu_kernels ../programs/gpu_kernels.cpp)
 target_link_libraries(gpu_kernels PRIVATE prl_gpu_rows)
 set_target_properties(gpu_kernels PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 # Where there is a LibTorch, its learner on the kernels' memory.
 if(TARGET prl_algorithms)
-  add_executable(gpu_learning ../gpu_learning.cpp)
+  add_executable(gpu_learning ../programs/gpu_learning.cpp)
   target_link_libraries(gpu_learning PRIVATE prl_gpu_rows prl_algorithms)
   set_target_properties(gpu_learning PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endif()

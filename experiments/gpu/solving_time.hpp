@@ -37,7 +37,7 @@ struct Training {
 void time_to_threshold(Report& report, const std::string& name, const SolvingCase& wanted, const NetworkLayout& layout,
                        const Training& training);
 
-// Normal, of the deviations that the orthogonal matrices of algorithms/initialisation.hpp have, which is no part of a build
+// Normal, of the deviations that the orthogonal matrices of algorithms/networks/initialisation.hpp have, which is no part of a build
 // of the kernels alone: gain sqrt(2) in hidden layers, 0.01 and 1 in the heads of policy and value; biases 0.
 std::vector<float> first_parameters(const NetworkLayout& layout, float log_std = 0.7F);
 

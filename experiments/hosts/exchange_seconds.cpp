@@ -22,15 +22,15 @@
 #include <nlohmann/json.hpp>
 
 #include "core/aligned_buffer.hpp"
-#include "parallel/agree/compressed_gradients.hpp"
+#include "parallel/agree/all_reduce/compressed_gradients.hpp"
+#include "parallel/agree/all_reduce/transport_gradients.hpp"
 #include "parallel/agree/gossip/parameter_gossip.hpp"
 #include "parallel/agree/ordered_sum.hpp"
-#include "parallel/agree/server_average.hpp"
-#include "parallel/agree/transport_gradients.hpp"
+#include "parallel/agree/server/server_average.hpp"
 #include "parallel/transport/codec/codec_setting.hpp"
-#include "parallel/transport/mpi_error.hpp"
-#include "parallel/transport/mpi_transport.hpp"
-#include "runner/atomic_file.hpp"
+#include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_transport.hpp"
+#include "runner/io/atomic_file.hpp"
 
 namespace {
 

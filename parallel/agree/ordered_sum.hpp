@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-#include "parallel/agree/piece_exchange.hpp"
+#include "parallel/agree/all_reduce/piece_exchange.hpp"
 
 namespace prl {
 

@@ -10,7 +10,7 @@
 
 #include <optional>
 
-#include "parallel/agree/gradient_server.hpp"
+#include "parallel/agree/server/gradient_server.hpp"
 #include "parallel/schedule/free_worker.hpp"
 
 namespace prl {

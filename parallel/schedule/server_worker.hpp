@@ -2,7 +2,7 @@
 //
 //   repeat   collect a segment with theta_i, from own environments
 //            take all of its updates on theta_i
-//            after every K-th segment:  meet the server with theta_i (parallel/agree/merging_server.hpp)
+//            after every K-th segment:  meet the server with theta_i (parallel/agree/server/merging_server.hpp)
 //
 // Source: document D2, section 4.2. The optimiser's moments are the worker's own, as in lock-step.
 #pragma once

@@ -1,6 +1,6 @@
 #include "parallel/tabular/mpi_free_member.hpp"
 
-#include "parallel/transport/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_error.hpp"
 
 namespace prl {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <atomic>
 
-#include "parallel/transport/mpi_session.hpp"
+#include "parallel/transport/mpi/mpi_session.hpp"
 
 namespace prl {
 

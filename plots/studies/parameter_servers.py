@@ -184,7 +184,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         Paragraph(
             "A worker that merges its whole table brings the cells that it has not touched as they were when it received them, "
             "and so takes back what others have learned of them since. Updates of single cells keep it "
-            "(`tests/tabular_merges_test.cpp` has both by hand)."
+            "(`tests/parallel/tabular/tabular_merges_test.cpp` has both by hand)."
         ),
         undone_table(tabular),
         Heading(3, "D2.c5: the synchronous forms"),
@@ -196,7 +196,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         Paragraph(
             "In theory the noise of 1/n^w falls as updates^(-w/2), and for w = 1 the bias as updates^-(1 - gamma), here "
             "updates^-0.1. A merge that lags by l others pulls back what they have merged, which slows all by 1 + eta l "
-            "(`parallel/agree/merging_server.hpp`)."
+            "(`parallel/agree/server/merging_server.hpp`)."
         ),
         steps_table(tabular),
         *([sizes] if sizes else []),

@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "runner/run_configuration.hpp"
+#include "runner/config/run_configuration.hpp"
 
 namespace prl {
 namespace {

@@ -4,11 +4,11 @@
 #include <map>
 #include <span>
 
-#include "runner/checkpoint_file.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/resumed_options.hpp"
 #include "runner/cli/spelling.hpp"
-#include "runner/config_file.hpp"
+#include "runner/config/config_file.hpp"
+#include "runner/io/checkpoint_file.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {

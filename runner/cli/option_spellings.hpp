@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "runner/train_options.hpp"
+#include "runner/cli/train_options.hpp"
 
 namespace prl {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "runner/run_record.hpp"
+#include "runner/io/run_record.hpp"
 
 namespace prl {
 

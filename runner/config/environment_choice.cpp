@@ -9,9 +9,9 @@
 #include "envs/external/python_backend.hpp"
 #include "envs/mujoco/mujoco_backend.hpp"
 #include "envs/runtime/simulator_entry.hpp"
-#include "runner/interrupt.hpp"
-#include "runner/train_options.hpp"
-#include "runner/validation_parts.hpp"
+#include "runner/cli/train_options.hpp"
+#include "runner/config/validation_parts.hpp"
+#include "runner/launch/interrupt.hpp"
 
 namespace prl {
 namespace {

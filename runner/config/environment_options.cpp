@@ -1,6 +1,6 @@
 #include "runner/config/environment_options.hpp"
 
-#include "runner/add_option.hpp"
+#include "runner/cli/add_option.hpp"
 
 namespace prl {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "runner/validation_parts.hpp"
+#include "runner/config/validation_parts.hpp"
 
 namespace prl {
 

@@ -8,7 +8,7 @@
 
 #include "core/error_text.hpp"
 #include "core/tabular_transition.hpp"
-#include "runner/run_record.hpp"
+#include "runner/io/run_record.hpp"
 
 namespace prl {
 namespace {

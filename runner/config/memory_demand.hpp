@@ -1,7 +1,7 @@
 // Which option is responsible for most of a run's memory.
 #pragma once
 
-#include "runner/run_configuration.hpp"
+#include "runner/config/run_configuration.hpp"
 #include "runner/tabular/tabular_configuration.hpp"
 
 namespace prl {

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "runner/tabular/tabular_run.hpp"
-#include "runner/training_run.hpp"
+#include "runner/trainers/training_run.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-// Checkpoints of runs on tables (runner/checkpoint_file.hpp), written after looks and at the end.
+// Checkpoints of runs on tables (runner/io/checkpoint_file.hpp), written after looks and at the end.
 //
 // A run in lock-step that goes on from one ends in the bits of a run that was never interrupted: where rows are divided or
 // one learns for all, with any number of workers, else with as many. It may go on for more steps than it was begun with,
@@ -10,7 +10,7 @@
 #include <functional>
 
 #include "core/run_state.hpp"
-#include "runner/checkpoint_file.hpp"
+#include "runner/io/checkpoint_file.hpp"
 #include "runner/tabular/tabular_parts.hpp"
 
 namespace prl {

@@ -7,11 +7,11 @@
 
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/worker_died.hpp"
-#include "runner/atomic_file.hpp"
-#include "runner/commands.hpp"
+#include "runner/cli/commands.hpp"
 #include "runner/config/memory_demand.hpp"
-#include "runner/interrupt.hpp"
-#include "runner/mpi_launch.hpp"
+#include "runner/io/atomic_file.hpp"
+#include "runner/launch/interrupt.hpp"
+#include "runner/launch/mpi_launch.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
 #include "runner/tabular/tabular_record.hpp"
 

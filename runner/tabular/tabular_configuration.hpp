@@ -8,7 +8,7 @@
 
 #include "algorithms/tabular/tabular_agent.hpp"
 #include "core/step_cost.hpp"
-#include "runner/run_configuration.hpp"
+#include "runner/config/run_configuration.hpp"
 
 namespace prl {
 

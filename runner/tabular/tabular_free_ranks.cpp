@@ -7,10 +7,10 @@
 
 #include "algorithms/tabular/cell_access.hpp"
 #include "parallel/agree/gossip/mpi_pair_averaging.hpp"
-#include "parallel/agree/mpi_cell_server.hpp"
+#include "parallel/agree/server/mpi_cell_server.hpp"
 #include "parallel/tabular/mpi_free_member.hpp"
 #include "parallel/tabular/rank_member.hpp"
-#include "parallel/transport/mpi_transport.hpp"
+#include "parallel/transport/mpi/mpi_transport.hpp"
 #include "runner/tabular/meeting_worker.hpp"
 
 namespace prl {

@@ -5,9 +5,9 @@
 #include <CLI/CLI.hpp>
 
 #include "envs/tabular/registry.hpp"
-#include "runner/add_option.hpp"
+#include "runner/cli/add_option.hpp"
 #include "runner/cli/option_spellings.hpp"
-#include "runner/option_values.hpp"
+#include "runner/cli/option_values.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "runner/progress.hpp"
+#include "runner/cli/progress.hpp"
 #include "runner/tabular/tabular_configuration.hpp"
 
 namespace CLI {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "runner/run_record.hpp"
+#include "runner/io/run_record.hpp"
 #include "runner/tabular/tabular_run.hpp"
 
 namespace prl {

@@ -10,15 +10,15 @@
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/agree/gossip/parameter_gossip.hpp"
 #include "parallel/agree/ordered_sum.hpp"
-#include "parallel/agree/server_average.hpp"
-#include "parallel/agree/shared_average.hpp"
+#include "parallel/agree/server/server_average.hpp"
+#include "parallel/agree/server/shared_average.hpp"
 #include "parallel/tabular/rank_member.hpp"
 #include "parallel/tabular/server_rounds.hpp"
-#include "parallel/transport/mpi_transport.hpp"
+#include "parallel/transport/mpi/mpi_transport.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"
-#include "runner/gathered_state.hpp"
 #include "runner/tabular/local_tables.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
+#include "runner/trainers/gathered_state.hpp"
 
 namespace prl {
 namespace {

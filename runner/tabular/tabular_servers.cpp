@@ -4,10 +4,10 @@
 #include <vector>
 
 #include "algorithms/tabular/table_learners.hpp"
-#include "parallel/agree/merging_server.hpp"
+#include "parallel/agree/server/merging_server.hpp"
 #include "parallel/tabular/experience_rounds.hpp"
 #include "parallel/tabular/rank_member.hpp"
-#include "parallel/transport/mpi_transport.hpp"
+#include "parallel/transport/mpi/mpi_transport.hpp"
 #include "runner/tabular/free_tables.hpp"
 #include "runner/tabular/local_tables.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"

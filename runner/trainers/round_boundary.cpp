@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "runner/checkpoint.hpp"
+#include "runner/io/checkpoint.hpp"
 
 namespace prl {
 

@@ -8,7 +8,7 @@
 #include "core/episode_returns.hpp"
 #include "core/run_state.hpp"
 #include "parallel/collect/collector.hpp"
-#include "runner/run_configuration.hpp"
+#include "runner/config/run_configuration.hpp"
 
 namespace prl {
 

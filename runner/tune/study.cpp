@@ -11,9 +11,9 @@
 #include <set>
 
 #include "runner/cli/spelling.hpp"
-#include "runner/config_file.hpp"
-#include "runner/toml_file.hpp"
-#include "runner/train_options.hpp"
+#include "runner/cli/train_options.hpp"
+#include "runner/config/config_file.hpp"
+#include "runner/config/toml_file.hpp"
 
 namespace prl {
 namespace {

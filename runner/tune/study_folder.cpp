@@ -7,8 +7,8 @@
 #include <system_error>
 #include <tuple>
 
-#include "runner/atomic_file.hpp"
-#include "runner/run_configuration.hpp"
+#include "runner/config/run_configuration.hpp"
+#include "runner/io/atomic_file.hpp"
 
 namespace prl {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "runner/run_record.hpp"
+#include "runner/io/run_record.hpp"
 #include "runner/tune/search.hpp"
 
 namespace prl {

@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "parallel/transport/communication.hpp"
-#include "parallel/transport/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_error.hpp"
 
 namespace prl {
 namespace {

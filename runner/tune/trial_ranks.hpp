@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "parallel/transport/mpi_session.hpp"
+#include "parallel/transport/mpi/mpi_session.hpp"
 #include "runner/tune/trial_processes.hpp"
 
 namespace prl {

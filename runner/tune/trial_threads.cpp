@@ -12,9 +12,9 @@
 
 #include "core/error_text.hpp"
 #include "parallel/transport/core_share.hpp"
+#include "runner/cli/commands.hpp"
 #include "runner/cli/option_spellings.hpp"
-#include "runner/commands.hpp"
-#include "runner/interrupt.hpp"
+#include "runner/launch/interrupt.hpp"
 
 namespace prl {
 namespace {

@@ -7,8 +7,8 @@
 #include <set>
 
 #include "runner/cli/spelling.hpp"
-#include "runner/free_learner_plan.hpp"
-#include "runner/train_options.hpp"
+#include "runner/cli/train_options.hpp"
+#include "runner/trainers/free_learner_plan.hpp"
 #include "runner/tune/successive_halving.hpp"
 
 namespace prl {

@@ -3,7 +3,7 @@
 // Every stage of a trial is a part of the one run that its setting says, cut after the stage's rounds: it goes on from the
 // checkpoint of the stage before and ends in the bits of a run that was never cut. A member of a population that takes over
 // from another goes on with its own rounds and episodes, but the other's parameters and optimiser. Where a run cannot be
-// kept (runner/run_validation.cpp), a promoted trial is trained anew, and a member starts a run of the stage's rounds with
+// kept (runner/config/run_validation.cpp), a promoted trial is trained anew, and a member starts a run of the stage's rounds with
 // the parent's policy and other random numbers than the stage before.
 #pragma once
 

@@ -7,14 +7,14 @@
 #include <cstdio>
 #include <string_view>
 
-#include "parallel/transport/mpi_session.hpp"
-#include "runner/add_option.hpp"
+#include "parallel/transport/mpi/mpi_session.hpp"
+#include "runner/cli/add_option.hpp"
+#include "runner/cli/commands.hpp"
+#include "runner/cli/option_values.hpp"
 #include "runner/cli/spelling.hpp"
-#include "runner/commands.hpp"
-#include "runner/interrupt.hpp"
-#include "runner/mpi_launch.hpp"
-#include "runner/option_values.hpp"
-#include "runner/rank_errors.hpp"
+#include "runner/launch/interrupt.hpp"
+#include "runner/launch/mpi_launch.hpp"
+#include "runner/launch/rank_errors.hpp"
 #include "runner/tune/grid_search.hpp"
 #include "runner/tune/study_record.hpp"
 #include "runner/tune/trial_processes.hpp"

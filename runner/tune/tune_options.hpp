@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "runner/progress.hpp"
+#include "runner/cli/progress.hpp"
 #include "runner/tune/search.hpp"
 
 namespace CLI {

@@ -4,9 +4,9 @@
 #include <numeric>
 #include <vector>
 
-#include "algorithms/policy_derivative.hpp"
-#include "algorithms/policy_rows.hpp"
-#include "tests/catch2.hpp"
+#include "algorithms/networks/policy_derivative.hpp"
+#include "algorithms/networks/policy_rows.hpp"
+#include "tests/support/catch2.hpp"
 
 TEST_CASE("Frequencies, log-probabilities, entropies and gradients are those of the joint distribution") {
   const prl::NetworkSpec spec{.head_size = 5, .action_kind = prl::ActionKind::kMultiDiscrete, .action_counts = {2, 3}};

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "algorithms/returns/explained_variance.hpp"
-#include "tests/catch2.hpp"
-#include "tests/owned_learner.hpp"
+#include "tests/support/catch2.hpp"
+#include "tests/support/owned_learner.hpp"
 
 namespace {
 

@@ -5,8 +5,8 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
-#include "benchmarks/harness.hpp"
-#include "tests/catch2.hpp"
+#include "benchmarks/micro/support/harness.hpp"
+#include "tests/support/catch2.hpp"
 
 namespace {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "envs/mujoco/mujoco_backend.hpp"
-#include "tests/catch2.hpp"
+#include "tests/support/catch2.hpp"
 
 namespace {
 

@@ -104,7 +104,7 @@ def test_torn_answer_of_the_optimum_is_named_and_replaced(tmp_path: Path, capsys
 
 def test_changed_source_of_the_optimum_makes_its_answer_stale(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     task = small_task(tmp_path / "results", FEW_CELLS)
-    source = tmp_path / "experiments" / "pendulum_rollouts.hpp"
+    source = tmp_path / "experiments" / "programs" / "pendulum_rollouts.hpp"
     source.parent.mkdir()
     monkeypatch.setattr("experiments.optimum.ROOT", tmp_path)
     names = set()

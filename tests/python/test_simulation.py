@@ -61,7 +61,7 @@ def latency_seconds(message_bytes: float) -> float:
 
 
 def test_seconds_are_those_of_the_closed_forms(skeleton: Path) -> None:
-    """parallel/agree/gradient_collective.hpp: steps x latency + bytes x time of a byte."""
+    """parallel/agree/all_reduce/gradient_collective.hpp: steps x latency + bytes x time of a byte."""
     beta, whole = 8 / NETWORK.bits_per_second, 4 * PARAMETERS
     workers = 8
     norm = NETWORK.one_way_seconds + 2 * (workers - 1) * MESSAGE_SECONDS

@@ -158,8 +158,8 @@ def test_another_program_makes_the_records_stale(example: Study) -> None:
 @pytest.mark.parametrize(
     ("name", "source"),
     [
-        ("communication", "benchmarks/codecs.cpp"),
-        ("gossip", "experiments/gossip_mixing.cpp"),
+        ("communication", "benchmarks/micro/codecs.cpp"),
+        ("gossip", "experiments/programs/gossip_mixing.cpp"),
         ("hosts", "experiments/hosts/delay_relay.cpp"),
         ("hosts", "experiments/hosts/exchange_seconds.cpp"),
         ("simulated_scaling", "experiments/simulation/skeleton.cpp"),

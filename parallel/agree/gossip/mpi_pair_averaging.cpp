@@ -6,7 +6,7 @@
 
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/transport/core_share.hpp"
-#include "parallel/transport/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_error.hpp"
 
 namespace prl {
 namespace {

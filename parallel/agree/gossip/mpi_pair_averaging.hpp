@@ -24,7 +24,7 @@
 
 #include "core/aligned_buffer.hpp"
 #include "parallel/agree/gossip/pair_member.hpp"
-#include "parallel/transport/mpi_session.hpp"
+#include "parallel/transport/mpi/mpi_session.hpp"
 
 namespace prl {
 

@@ -36,7 +36,7 @@ struct MatrixBlock {
 // The weight matrices of a network, by offset.
 std::vector<MatrixBlock> weight_matrices(const NetworkLayout& layout);
 
-// One member's part of the arithmetic; the messages are the caller's (parallel/agree/power_sgd_gradients.hpp).
+// One member's part of the arithmetic; the messages are the caller's (parallel/agree/all_reduce/power_sgd_gradients.hpp).
 class PowerSgd {
  public:
   // `matrices` by offset, disjoint, within `count` parameters. Throws std::invalid_argument for a rank below 1.

@@ -1,0 +1,40 @@
+#include "algorithms/actor_critic/actor_critic_loss.hpp"
+
+#include <algorithm>
+#include <array>
+#include <span>
+
+#include "algorithms/networks/policy_rows.hpp"
+
+namespace prl {
+
+ActorCriticTerms actor_critic_loss(const NetworkSpec& spec, const ActorCriticLossSetting& setting,
+                                   const ActorCriticRows& batch, const float* log_std, float* d_heads, float* d_values,
+                                   float* d_log_std) {
+  const auto weight = static_cast<float>(1.0 / batch.divisor);
+  const float d_entropy = -setting.entropy_coefficient * weight;
+  PolicyRows policy(spec, log_std);
+  std::array<float, PolicyRows::kMost> d_log_probs;
+  ActorCriticTerms terms;
+  for (int first = 0; first < batch.rows; first += PolicyRows::kMost) {
+    const int rows = std::min(PolicyRows::kMost, batch.rows - first);
+    const float* advantages = batch.advantages + first;
+    const std::span<const float> log_probs =
+        policy.log_probs(batch.heads + first * spec.head_size, batch.actions + first * spec.action_size(), rows);
+    for (std::size_t r = 0; r < log_probs.size(); ++r) d_log_probs[r] = -advantages[r] * weight;
+    const std::span<const float> entropies =
+        policy.backward(d_log_probs.data(), d_entropy, d_heads + first * spec.head_size, d_log_std);
+    for (std::size_t r = 0; r < log_probs.size(); ++r) {
+      terms.policy -= static_cast<double>(advantages[r] * log_probs[r] * weight);
+      terms.entropy += static_cast<double>(entropies[r] * weight);
+    }
+  }
+  for (int r = 0; r < batch.rows; ++r) {
+    const float error = batch.values[r] - batch.returns[r];
+    d_values[r] = setting.value_coefficient * weight * 2.0F * error;
+    terms.value += static_cast<double>(error * error * weight);
+  }
+  return terms;
+}
+
+}  // namespace prl

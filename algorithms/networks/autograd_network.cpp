@@ -1,0 +1,46 @@
+#include "algorithms/networks/autograd_network.hpp"
+
+#include <torch/torch.h>
+
+#include <optional>
+
+#include "algorithms/tensor/tensor_network.hpp"
+
+namespace prl {
+namespace {
+
+void copy_out(const torch::Tensor& tensor, float* target) { view_of(target, tensor.sizes()).copy_(tensor.detach()); }
+
+}  // namespace
+
+struct AutogradNetwork::Graph {
+  explicit Graph(const NetworkLayout& network_layout) : layout(network_layout) {}
+
+  NetworkLayout layout;
+  std::optional<TensorNetwork> network;  // on the parameters of the last forward pass
+  TensorNetwork::Outputs outputs;
+};
+
+AutogradNetwork::AutogradNetwork(const NetworkLayout& layout) : graph_(std::make_unique<Graph>(layout)) {}
+AutogradNetwork::~AutogradNetwork() = default;
+
+void AutogradNetwork::forward_part(int /*part*/, const float* parameters, const float* observations, int rows,
+                                   float* heads, float* values) {
+  Graph& graph = *graph_;
+  graph.network.emplace(graph.layout, parameters);
+  graph.outputs = graph.network->forward(view_of(observations, {rows, graph.layout.spec.observation_size}));
+  copy_out(graph.outputs.heads, heads);
+  copy_out(graph.outputs.values, values);
+}
+
+void AutogradNetwork::backward_part(int /*part*/, const float* /*parameters*/, const float* d_heads,
+                                    const float* d_values, std::span<float> gradient) {
+  const auto& [heads, values] = graph_->outputs;
+  torch::autograd::backward({heads, values}, {view_of(d_heads, heads.sizes()), view_of(d_values, values.sizes())});
+  for (const TensorNetwork::Layer& layer : graph_->network->layers()) {
+    copy_out(layer.weight.grad(), gradient.data() + layer.place.weight_offset);
+    copy_out(layer.bias.grad(), gradient.data() + layer.place.bias_offset);
+  }
+}
+
+}  // namespace prl

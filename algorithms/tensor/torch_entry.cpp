@@ -1,0 +1,75 @@
+// The one symbol by which the rest of the suite reaches this library (algorithms/tensor/torch_library.hpp).
+#include <dlfcn.h>
+#include <torch/torch.h>
+
+#include <cstdio>
+#include <string>
+#include <variant>
+
+#include "algorithms/networks/autograd_network.hpp"
+#include "algorithms/tensor/tensor_actor_critic.hpp"
+#include "algorithms/tensor/tensor_ppo.hpp"
+#include "algorithms/tensor/torch_library.hpp"
+
+namespace prl {
+namespace {
+
+// LibTorch has the number for each thread that computes.
+void use_this_thread_alone() { at::set_num_threads(1); }
+
+std::unique_ptr<DifferentiableNetwork> make_autograd(const NetworkLayout& layout) {
+  use_this_thread_alone();
+  return std::make_unique<AutogradNetwork>(layout);
+}
+
+bool find_gpu() {
+  // Found where LibTorch's other libraries are; a LibTorch for processors has none.
+  constexpr const char* kLibrary = "libtorch_cuda.so";
+  if (dlopen(kLibrary, RTLD_NOW | RTLD_GLOBAL) != nullptr) return torch::cuda::is_available();
+  const std::string reason = dlerror();
+  const bool absent = reason.rfind(std::string(kLibrary) + ": cannot open", 0) == 0;
+  if (!absent)
+    std::fprintf(stderr, "LibTorch does without the GPU, as a library of its own is missing: %s\n", reason.c_str());
+  return false;
+}
+
+bool has_gpu() {
+  static const bool has = find_gpu();
+  return has;
+}
+
+using Made = std::unique_ptr<TensorLearner>;
+
+struct Maker {
+  const NetworkLayout& layout;
+  const LearnerPlan& plan;
+  ResidentRollouts& rollouts;
+
+  Made operator()(const PpoSetting& setting) const {
+    return std::make_unique<TensorPpo>(layout, setting, plan, rollouts);
+  }
+  Made operator()(const A2cSetting& setting) const {
+    return std::make_unique<TensorActorCritic>(layout, setting.learner, setting.targets, plan, rollouts);
+  }
+  Made operator()(const VtraceSetting& setting) const {
+    return std::make_unique<TensorActorCritic>(layout, setting.learner, setting.targets, plan, rollouts);
+  }
+  template <typename Other>
+  Made operator()(const Other& /*setting*/) const {
+    throw std::invalid_argument("this rule has no learner on tensors");
+  }
+};
+
+Made make_learner_on_tensors(const RuleSetting& setting, const NetworkLayout& layout, const LearnerPlan& plan,
+                             ResidentRollouts& rollouts) {
+  use_this_thread_alone();
+  return in_one_line([&] { return std::visit(Maker{layout, plan, rollouts}, setting); });
+}
+
+}  // namespace
+}  // namespace prl
+
+extern "C" const prl::TorchLibrary* prl_torch_library() {
+  static const prl::TorchLibrary library{prl::make_autograd, prl::has_gpu, prl::make_learner_on_tensors};
+  return &library;
+}

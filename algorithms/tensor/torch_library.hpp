@@ -1,0 +1,27 @@
+// What the rules have LibTorch for, in a library of its own that is loaded when it is first asked for: LibTorch takes a
+// third of a second to load, in every process, and most runs compute nothing with it.
+#pragma once
+
+#include <memory>
+
+#include "algorithms/networks/differentiable_network.hpp"
+#include "algorithms/registry.hpp"
+#include "algorithms/tensor/tensor_learner.hpp"
+#include "core/network_layout.hpp"
+
+namespace prl {
+
+// What is made here computes in the thread that made it, and in no others.
+struct TorchLibrary {
+  // AutogradNetwork.
+  std::unique_ptr<DifferentiableNetwork> (*make_autograd_network)(const NetworkLayout& layout);
+  // As torch_has_gpu() and make_tensor_learner().
+  bool (*has_gpu)();
+  std::unique_ptr<TensorLearner> (*make_tensor_learner)(const RuleSetting& setting, const NetworkLayout& layout,
+                                                        const LearnerPlan& plan, ResidentRollouts& rollouts);
+};
+
+// Loads the library, at the first call. Throws std::runtime_error, one line, where that fails.
+const TorchLibrary& torch_library();
+
+}  // namespace prl

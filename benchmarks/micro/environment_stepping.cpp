@@ -1,0 +1,222 @@
+// Environment stepping: vector environments under a policy of random actions, finished episodes reset in the same step.
+//
+//   environment/step/ENVIRONMENT/SCALAR/environments:N     one call steps N environments; steps/s counts all of them
+//   environment/observed/ENVIRONMENT/double/environments:N     the same, and the observations written, as other
+//                                                          libraries' step() does: for the comparison with them
+//   environment/segment/ENVIRONMENT/steps:T/environments:N/threads:W     one call steps N environments T times, which W
+//                                                          threads share, each with its own: they meet once a segment
+//   environment/in_turns/ENVIRONMENT/steps:T/environments:N/threads:2    the same, in turns of milliseconds with one thread
+//                                                          on either core: counters have the median speedup over each
+//
+// Actions are drawn beforehand. With random actions a CartPole episode lasts some 22 steps, so that resets, with their
+// random numbers, are part of the figure, as they are of other libraries'.
+#include <algorithm>
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "benchmarks/limits/neighbours.hpp"
+#include "benchmarks/micro/support/harness.hpp"
+#include "core/actor.hpp"
+#include "core/vector_env.hpp"
+#include "envs/acrobot.hpp"
+#include "envs/cartpole.hpp"
+#include "envs/mountain_car.hpp"
+#include "envs/mountain_car_continuous.hpp"
+#include "envs/pendulum.hpp"
+#include "parallel/collect/threaded_actor.hpp"
+#include "parallel/transport/usable_cores.hpp"
+
+namespace prl {
+namespace {
+
+constexpr std::uint64_t kSeed = 1;
+constexpr int kActionSets = 16;
+
+template <Environment E>
+AlignedBuffer<float> random_actions(int environments) {
+  static_assert(E::kActionSize == 1);
+  AlignedBuffer<float> actions(static_cast<std::size_t>(environments) * kActionSets);
+  Rng rng(kSeed, RandomPurpose::kAction, 0, 0);
+  for (float& action : actions.span()) {
+    action = E::kDiscrete ? static_cast<float>(rng.below(E::kActionCount)) : rng.uniform(-2.0F, 2.0F);
+  }
+  return actions;
+}
+
+template <Environment E, bool kObserved>
+void step_environments(benchmark::State& state, int environments) {
+  VectorEnv<E> batch(kSeed, 0, environments);
+  const AlignedBuffer<float> actions = random_actions<E>(environments);
+  AlignedBuffer<float> observations(static_cast<std::size_t>(environments) * E::kObservationSize);
+  std::size_t set = 0;
+  for (auto _ : state) {
+    batch.step(actions.data() + set * static_cast<std::size_t>(environments));
+    if constexpr (kObserved) {
+      batch.observe(observations.data());
+      benchmark::DoNotOptimize(observations.data());
+    }
+    benchmark::DoNotOptimize(batch.rewards());
+    benchmark::ClobberMemory();
+    set = (set + 1) % kActionSets;
+  }
+  set_rate(state, "steps/s", static_cast<double>(state.iterations()) * environments);
+}
+
+// Steps environments by random actions and writes no trajectories. On cache lines of its own: each thread has one.
+template <Environment E>
+class alignas(kCacheLineBytes) RandomActor final : public Actor {
+ public:
+  RandomActor(int first, int count)
+      : environments_(kSeed, static_cast<std::uint32_t>(first), count), actions_(random_actions<E>(count)) {}
+
+  bool collect(const float* /*parameters*/, const SegmentView& out, const std::atomic<bool>& /*stop*/) override {
+    for (int t = 0; t < out.layout().steps; ++t) {
+      environments_.step(actions_.data() + static_cast<std::size_t>(t % kActionSets * environments_.count()));
+    }
+    return true;
+  }
+  void charge_step_cost(bool /*charge*/) override {}
+  void start_anew(std::uint64_t step) override { environments_.restart(step); }
+
+ private:
+  VectorEnv<E> environments_;
+  AlignedBuffer<float> actions_;
+};
+
+constexpr int kSegmentSteps = 32;
+constexpr int kSegmentEnvironments = 1024;
+
+// Threads that share the environments of a segment. The others run where the one that makes it may, at that moment.
+template <Environment E>
+class SegmentTeam {
+ public:
+  explicit SegmentTeam(int threads)
+      : actor_([](int first, int count) { return std::make_unique<RandomActor<E>>(first, count); }, 0,
+               kSegmentEnvironments, threads, threads) {}
+
+  void step() { actor_.collect(nullptr, segment_, stop_); }
+
+ private:
+  ThreadedActor actor_;
+  SegmentLayout layout_{kSegmentSteps, E::kObservationSize, E::kActionSize};
+  AlignedBuffer<std::byte> blocks_{kSegmentEnvironments * layout_.block_bytes()};
+  SegmentView segment_{layout_, blocks_.data(), 0, kSegmentEnvironments};
+  std::atomic<bool> stop_{false};
+};
+
+void count_segments(benchmark::State& state) {
+  set_rate(state, "steps/s", static_cast<double>(state.iterations()) * kSegmentSteps * kSegmentEnvironments);
+}
+
+template <Environment E>
+void step_segments(benchmark::State& state, int threads) {
+  SegmentTeam<E> team(threads);
+  for (auto _ : state) team.step();
+  count_segments(state);
+  label_oversubscribed(state, threads);
+}
+
+constexpr int kSegmentsOfTurn = 50;
+
+// With the calling thread on `core`, 0 or 1, and a second one on the other. A team a turn: one that waited would spin.
+template <Environment E>
+double seconds_of_turn(int threads, int core) {
+  constexpr int kWarmUpSegments = 10;
+  std::optional<NeighbouringCores> place(1 - core);
+  SegmentTeam<E> team(threads);
+  place.emplace(core);
+  for (int i = 0; i < kWarmUpSegments; ++i) team.step();
+  const double start_seconds = monotonic_seconds();
+  for (int i = 0; i < kSegmentsOfTurn; ++i) team.step();
+  return monotonic_seconds() - start_seconds;
+}
+
+double lower_median(std::vector<double> values) {
+  std::sort(values.begin(), values.end());
+  return values[(values.size() - 1) / 2];
+}
+
+template <Environment E>
+void step_in_turns(benchmark::State& state) {
+  std::vector<double> over_slower;
+  std::vector<double> over_faster;
+  for (int core = 0; state.KeepRunningBatch(kSegmentsOfTurn); core = 1 - core) {
+    const double first_seconds = seconds_of_turn<E>(1, core);
+    const double both_seconds = seconds_of_turn<E>(2, core);
+    const double second_seconds = seconds_of_turn<E>(1, 1 - core);
+    state.SetIterationTime(both_seconds);
+    over_slower.push_back(std::max(first_seconds, second_seconds) / both_seconds);
+    over_faster.push_back(std::min(first_seconds, second_seconds) / both_seconds);
+  }
+  count_segments(state);
+  state.counters["over_slower_core"] = lower_median(over_slower);
+  state.counters["over_faster_core"] = lower_median(over_faster);
+}
+
+template <Environment E>
+std::string segment_name(const std::string& subject, int threads) {
+  return "environment/" + subject + "/" + std::string(E::kName) + "/steps:" + std::to_string(kSegmentSteps) +
+         "/environments:" + std::to_string(kSegmentEnvironments) + "/threads:" + std::to_string(threads);
+}
+
+template <Environment E>
+void register_segments() {
+  for (int threads = 1; threads <= usable_cores(); threads *= 2) {
+    benchmark::RegisterBenchmark(segment_name<E>("segment", threads).c_str(), step_segments<E>, threads)->UseRealTime();
+  }
+}
+
+template <Environment E>
+void register_turns() {
+  if (usable_cores() < 2) return;
+  benchmark::RegisterBenchmark(segment_name<E>("in_turns", 2).c_str(), step_in_turns<E>)->UseManualTime();
+}
+
+template <Environment E>
+void register_scalar(const std::string& scalar) {
+  for (int environments = 1; environments <= 4096; environments *= 4) {
+    const std::string name =
+        "environment/step/" + std::string(E::kName) + "/" + scalar + "/environments:" + std::to_string(environments);
+    benchmark::RegisterBenchmark(name.c_str(), step_environments<E, false>, environments);
+  }
+}
+
+// By the wall clock, as others are timed.
+template <Environment E>
+void register_observed() {
+  for (const int environments : {16, 256, 4096}) {
+    const std::string name =
+        "environment/observed/" + std::string(E::kName) + "/double/environments:" + std::to_string(environments);
+    benchmark::RegisterBenchmark(name.c_str(), step_environments<E, true>, environments)->UseRealTime();
+  }
+}
+
+template <template <typename> typename E>
+void register_environment() {
+  register_scalar<E<float>>("float");
+  register_scalar<E<double>>("double");
+}
+
+}  // namespace
+}  // namespace prl
+
+int main(int argc, char** argv) {
+  prl::register_environment<prl::CartPole>();
+  prl::register_environment<prl::Acrobot>();
+  prl::register_environment<prl::MountainCar>();
+  prl::register_environment<prl::MountainCarContinuous>();
+  prl::register_environment<prl::Pendulum>();
+  prl::register_observed<prl::CartPole<double>>();
+  prl::register_observed<prl::Pendulum<double>>();
+  prl::register_segments<prl::CartPole<float>>();
+  prl::register_segments<prl::Acrobot<float>>();
+  prl::register_segments<prl::MountainCar<float>>();
+  prl::register_segments<prl::MountainCarContinuous<float>>();
+  prl::register_segments<prl::Pendulum<float>>();
+  prl::register_turns<prl::CartPole<float>>();
+  prl::register_turns<prl::Pendulum<float>>();
+  return prl::run_benchmarks(argc, argv);
+}

@@ -1,0 +1,148 @@
+// Members that learn by themselves meet on their parameters, those of two separate 256x256 networks (135,000 floats):
+//
+//   meeting/server/threads|mpi/members:2…4   theta <- theta + mean(theta_i - theta) at a synchronous server
+//   meeting/GRAPH/threads|mpi/members:4      a round of gossip: a mean with those that a graph connects
+//   meeting/pairs/threads/members:2…4        gossip without rounds: a mean with one that is not asked
+//
+// GRAPH: ring, hypercube, exponential, one-peer, random-pairs, random-peer. Threads send their messages through shared
+// memory, as processes do. An iteration is a meeting of every member; without rounds it is one of member 0, while the
+// others meet as well. `bytes` are those that member 0, who also serves, sends for it. The asynchronous server is
+// parameter_server's subject.
+#include <atomic>
+#include <deque>
+#include <functional>
+#include <latch>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "benchmarks/micro/support/harness.hpp"
+#include "benchmarks/micro/support/mpi_harness.hpp"
+#include "benchmarks/micro/support/required_work.hpp"
+#include "core/aligned_buffer.hpp"
+#include "parallel/agree/gossip/pair_averaging.hpp"
+#include "parallel/agree/gossip/parameter_gossip.hpp"
+#include "parallel/agree/server/server_average.hpp"
+#include "parallel/transport/mpi/mpi_transport.hpp"
+#include "parallel/transport/shared_memory_transport.hpp"
+
+namespace prl {
+namespace {
+
+constexpr std::size_t kParameters = 135000;
+constexpr int kPieces = 17;  // of a copy that pairs average: as many as the runner makes
+constexpr std::uint64_t kSeed = 1;
+constexpr benchmark::IterationCount kBatch = 32;
+
+using Agreement = std::unique_ptr<ParameterAgreement<float>>;
+using AgreementFactory = std::function<Agreement(Transport&, std::span<const float> initial)>;
+
+Agreement at_a_server(Transport& transport, std::span<const float> initial) {
+  return std::make_unique<ServerAverage<float>>(transport, initial);
+}
+
+AgreementFactory over(GossipTopology graph) {
+  return [graph](Transport& transport, std::span<const float> initial) {
+    return make_gossip<float>(transport, graph, kSeed, initial.size());
+  };
+}
+
+AlignedBuffer<float> parameters_of(int member) {
+  AlignedBuffer<float> parameters(kParameters);
+  for (std::size_t i = 0; i < kParameters; ++i) {
+    parameters[i] = 1e-3F * static_cast<float>((i + static_cast<std::size_t>(member)) % 17);
+  }
+  return parameters;
+}
+
+// Members take as much as they send; in rounds nobody goes on before another's parameters are there.
+void count_meetings(benchmark::State& state, int members, ParameterAgreement<float>& agreement, bool in_rounds) {
+  set_rate(state, "meetings/s", static_cast<double>(state.iterations()));
+  const auto sent = static_cast<double>(agreement.ledger().of(Purpose::kWeights).bytes);
+  const double bytes = sent / static_cast<double>(state.iterations());
+  state.counters["bytes"] = bytes;
+  label_oversubscribed(state, members);
+  require(state, {.crossing_bytes = bytes, .hand_overs = in_rounds ? 1.0 : 0.0, .cores = cores_at_work(members)});
+}
+
+using MemberFactory = std::function<Agreement(int member, std::span<const float> initial)>;
+
+// Every member is a thread, member 0 the one that is timed. Google Benchmark's own threads would share the iterations:
+// of a meeting of four it would show a quarter of the time.
+void meet_in_threads(benchmark::State& state, int members, bool in_rounds, const MemberFactory& make) {
+  std::latch ready(members);
+  std::atomic<bool> ended{false};
+  const auto take_part = [&](int member) {
+    AlignedBuffer<float> own = parameters_of(member);
+    const Agreement agreement = make(member, own.span());
+    ready.arrive_and_wait();
+    if (member == 0) {
+      while (state.KeepRunning()) agreement->meet(own.span());
+      ended.store(true);
+      count_meetings(state, members, *agreement, in_rounds);
+    } else if (in_rounds) {
+      for (benchmark::IterationCount i = 0; i < state.max_iterations; ++i) agreement->meet(own.span());
+    } else {
+      while (!ended.load()) agreement->meet(own.span());
+    }
+  };
+  std::vector<std::jthread> others;
+  for (int member = 1; member < members; ++member) others.emplace_back(take_part, member);
+  take_part(0);
+}
+
+void meet_in_rounds(benchmark::State& state, int members, const AgreementFactory& make) {
+  SharedMailboxes mailboxes(members);
+  std::deque<SharedMemoryTransport> transports;
+  for (int member = 0; member < members; ++member) transports.emplace_back(mailboxes, member);
+  meet_in_threads(state, members, true, [&](int member, std::span<const float> initial) {
+    return make(transports[static_cast<std::size_t>(member)], initial);
+  });
+}
+
+void meet_in_pairs(benchmark::State& state, int members) {
+  SharedRegion region("copies", GossipBoard<float>::bytes(members, kParameters, kPieces));
+  GossipBoard<float> copies(region, members, kParameters, kPieces);
+  meet_in_threads(state, members, false, [&](int member, std::span<const float> initial) {
+    return std::make_unique<PairAveraging<float>>(copies, GossipTopology::kRandomPairs, member, initial, kSeed,
+                                                  waiter_for(members));
+  });
+}
+
+void meet_as_rank(benchmark::State& state, MpiSession& session, const AgreementFactory& make) {
+  AlignedBuffer<float> own = parameters_of(session.rank());
+  MpiTransport transport(session);
+  const Agreement agreement = make(transport, own.span());
+  measure_ranks(state, session, kBatch, [&](benchmark::IterationCount meetings) {
+    for (benchmark::IterationCount i = 0; i < meetings; ++i) agreement->meet(own.span());
+  });
+  count_meetings(state, session.size(), *agreement, true);
+}
+
+void register_meeting(const std::string& kind, int members, const AgreementFactory& make,
+                      std::optional<MpiSession>& session) {
+  const std::string name = "meeting/" + kind;
+  const std::string count = "/members:" + std::to_string(members);
+  register_local(name + "/threads" + count, [=](benchmark::State& state) { meet_in_rounds(state, members, make); });
+  register_mpi(name + "/mpi" + count, members, 20 * kBatch,
+               [=, &session](benchmark::State& state) { meet_as_rank(state, *session, make); });
+}
+
+}  // namespace
+}  // namespace prl
+
+int main(int argc, char** argv) {
+  std::optional<prl::MpiSession> session;
+  if (prl::launched_by_mpi()) session.emplace();
+  for (const int members : {2, 4}) prl::register_meeting("server", members, prl::at_a_server, session);
+  for (const prl::GossipTopology graph : prl::kGossipTopologies) {
+    prl::register_meeting(std::string(name_of(graph)), 4, prl::over(graph), session);
+  }
+  for (const int members : {2, 4}) {
+    prl::register_local("meeting/pairs/threads/members:" + std::to_string(members),
+                        [=](benchmark::State& state) { prl::meet_in_pairs(state, members); });
+  }
+  return prl::run_benchmarks_of_ranks(argc, argv);
+}

@@ -1,0 +1,238 @@
+// Checks the GPU kernels against the processor and times them: gpu_kernels [host]. With `host` the processor takes the
+// device's place, at sizes for it: what of this program can be tried without a GPU.
+//
+// Prints JSON in the form of Google Benchmark's documents ("context", "benchmarks"), times by the device's own events
+// (copies by the host's clock), the median of the launches that follow a first one. Exit status 1 where a check fails,
+// 3 where there is no device.
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <cstdio>
+#include <exception>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/network_layout.hpp"
+#include "core/random.hpp"
+#include "device/cuda_device.hpp"
+#include "device/policy_rollout_run.hpp"
+#include "device/q_learning_run.hpp"
+#include "device/random_step_run.hpp"
+#include "envs/registry.hpp"
+#include "envs/tabular/optimal_values.hpp"
+#include "envs/tabular/random_mdp.hpp"
+#include "experiments/gpu/place.hpp"
+#include "experiments/gpu/policy_place_rows.hpp"
+#include "experiments/gpu/refusal_rows.hpp"
+#include "experiments/gpu/report.hpp"
+#include "experiments/gpu/training_rows.hpp"
+#include "experiments/gpu/transfer_rows.hpp"
+#include "experiments/gpu/wide_rollout_rows.hpp"
+
+namespace {
+
+using prl::gpu::kSeed;
+using prl::gpu::largest_difference;
+using prl::gpu::median_of;
+using prl::gpu::network_of;
+using prl::gpu::parameters_of;
+using prl::gpu::Place;
+using prl::gpu::Report;
+
+// More take the processor longer than the rest of the program takes the device.
+constexpr std::size_t kPairsSweptByTheProcessor = 1 << 14;
+
+void check_random_steps(const Place& place, Report& report, const prl::EnvironmentInfo& info) {
+  constexpr int kCount = 1000;
+  const auto expected = prl::random_steps_on_host(info.name, kSeed, kCount);
+  const auto seen = place.random_steps(info.name, kCount);
+  for (const int steps : {3, 700}) {
+    expected->take(steps);
+    seen->take(steps);
+  }
+  const prl::RandomStepOutcome a = expected->outcome(), b = seen->outcome();
+  report.check("random_steps/" + std::string(info.name), a == b, largest_difference(a.states, b.states));
+}
+
+void check_rollouts(const Place& place, Report& report, const prl::EnvironmentInfo& info) {
+  const prl::NetworkLayout layout = network_of(info, 64);
+  const std::vector<float> parameters = parameters_of(layout);
+  const prl::PolicyRolloutSetting setting{info.name, kSeed, 300, 110};
+  const auto expected = prl::policy_rollouts_on_host(setting, layout);
+  const auto seen = place.rollouts(setting, layout);
+  for (int segment = 0; segment < 2; ++segment) {
+    expected->collect(parameters.data());
+    seen->collect(parameters.data());
+  }
+  const prl::TimeMajorSegment &a = expected->segment(), &b = seen->segment();
+  const std::size_t floats =
+      prl::segment_floats({setting.steps, setting.environments, a.observation_size, a.action_size});
+  const std::vector<float> all(a.observations, a.observations + floats),
+      others(b.observations, b.observations + floats);
+  const bool same_ends = std::equal(a.ends, a.ends + a.rows(), b.ends);
+  report.check("rollout_64x64/" + std::string(info.name), all == others && same_ends, largest_difference(all, others));
+}
+
+void check_returns(const Place& place, Report& report) {
+  const prl::EnvironmentInfo info = prl::find_environment("CartPole-v1")->info();
+  const prl::NetworkLayout layout = network_of(info, 64);
+  const std::vector<float> parameters = parameters_of(layout);
+  const prl::PolicyRolloutSetting setting{info.name, kSeed, 300, 110};
+  const auto expected = prl::policy_rollouts_on_host(setting, layout);
+  const auto seen = place.rollouts(setting, layout);
+  expected->collect(parameters.data());
+  seen->collect(parameters.data());
+  std::vector<float> log_ratios(expected->segment().rows());
+  prl::Rng rng(kSeed, prl::RandomPurpose::kInitialisation, 1, 0);
+  for (float& x : log_ratios) x = 0.3F * rng.normal();
+  const auto compare = [&](const char* name, const prl::SegmentReturns& a, const prl::SegmentReturns& b) {
+    report.check(name, a.advantages == b.advantages && a.targets == b.targets,
+                 std::max(largest_difference(a.advantages, b.advantages), largest_difference(a.targets, b.targets)));
+  };
+  compare("generalised_advantage", expected->generalised_advantage(0.99F, 0.95F),
+          seen->generalised_advantage(0.99F, 0.95F));
+  compare("vtrace", expected->vtrace(log_ratios.data(), {}), seen->vtrace(log_ratios.data(), {}));
+}
+
+// Against Q*, and for sweeps against the processor's bits, on a table of so many states; every pair gets 3,000 updates.
+void check_q_learning(const Place& place, Report& report, int states, int actions, int subsets) {
+  const prl::TransitionTable table = prl::random_mdp({states, actions, 4, 3});
+  const prl::FlatTable flat(table);
+  const prl::QLearningSetting setting{{0.8F, subsets}, kSeed, 0.8F};
+  const std::string of = "/states:" + std::to_string(states) + "/subsets:" + std::to_string(subsets);
+  const std::vector<double> solution = prl::optimal_values(table, 0.8, subsets).q;
+  const std::vector<float> solved(solution.begin(), solution.end());
+  if (static_cast<std::size_t>(table.pairs()) <= kPairsSweptByTheProcessor) {
+    const auto expected = prl::q_learning_on_host(flat, setting), swept = place.q_learning(flat, setting);
+    expected->sweep(1000);
+    swept->sweep(1000);
+    report.check("q_learning_swept" + of, expected->values() == swept->values(),
+                 largest_difference(expected->values(), swept->values()));
+  }
+  for (const prl::CellMeeting meeting : {prl::CellMeeting::kLaterWins, prl::CellMeeting::kAtomic}) {
+    const auto drawn = place.q_learning(flat, setting);
+    for (int batch = 0; batch < 1000; ++batch) drawn->draw(3 * static_cast<std::int64_t>(table.pairs()), meeting);
+    const double apart = largest_difference(drawn->values(), solved);
+    // The bound is that of tests/device/device_q_learning_test.cpp. Where updates are lost on purpose, the distance is a
+    // finding and no check.
+    const bool judged = meeting == prl::CellMeeting::kAtomic;
+    report.check(std::string("q_learning_") + (judged ? "atomic" : "later_wins") + of, !judged || apart < 0.2, apart);
+  }
+}
+
+void check_tables(const Place& place, Report& report) {
+  for (const int subsets : {1, 4}) {
+    check_q_learning(place, report, 16, 16, subsets);
+    check_q_learning(place, report, 64, 16, subsets);
+  }
+  if (place.host) return;
+  for (const int states : {4096, 65536, 1000000}) check_q_learning(place, report, states, 4, 1);
+}
+
+void time_environments(const Place& place, Report& report, const prl::EnvironmentInfo& info) {
+  const int steps = place.host ? 20 : 1000;
+  for (const int count : place.host ? std::vector{1 << 10} : std::vector{1 << 14, 1 << 17, 1 << 20, 1 << 22}) {
+    const auto run = place.random_steps(info.name, count);
+    const double seconds = median_of(5, [&] { return run->take(steps); });
+    report.time("random_steps/" + std::string(info.name) + "/environments:" + std::to_string(count), seconds, "steps/s",
+                static_cast<double>(count) * steps);
+  }
+  const prl::NetworkLayout layout = network_of(info, 64);
+  const std::vector<float> parameters = parameters_of(layout);
+  for (const int count : place.host ? std::vector{128} : std::vector{1 << 12, 1 << 15, 1 << 17}) {
+    const prl::PolicyRolloutSetting setting{info.name, kSeed, count, place.host ? 4 : 128};
+    const auto run = place.rollouts(setting, layout);
+    const double seconds = median_of(5, [&] { return run->collect(parameters.data()); });
+    const std::string of = std::string(info.name) + "/environments:" + std::to_string(count);
+    report.time("rollout_64x64/" + of, seconds, "steps/s", static_cast<double>(count) * setting.steps,
+                std::string(run->arithmetic()));
+    report.time("generalised_advantage/" + of,
+                median_of(5, [&] { return run->generalised_advantage(0.99F, 0.95F).seconds; }), "steps/s",
+                static_cast<double>(count) * setting.steps);
+    const double copying = median_of(3, [&] {
+      const auto begin = std::chrono::steady_clock::now();
+      (void)run->segment();
+      return std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
+    });
+    report.time("copy_to_host/" + of, copying, "steps/s", static_cast<double>(count) * setting.steps);
+  }
+}
+
+void time_q_learning(const Place& place, Report& report) {
+  for (const int states : place.host ? std::vector{16} : std::vector{16, 4096, 1000000}) {
+    const prl::TransitionTable table = prl::random_mdp({states, 4, 4, 3});
+    const auto run = place.q_learning(prl::FlatTable(table), {{0.9F, 1}, kSeed, 0.8F});
+    const auto pairs = static_cast<double>(table.pairs());
+    const std::string of = "/states:" + std::to_string(states);
+    const int sweeps = 20;
+    report.time("q_learning_swept" + of, median_of(5, [&] { return run->sweep(sweeps); }), "updates/s", pairs * sweeps);
+    const std::int64_t updates = place.host ? 1 << 12 : 1 << 22;
+    for (const prl::CellMeeting meeting : {prl::CellMeeting::kLaterWins, prl::CellMeeting::kAtomic}) {
+      report.time(std::string("q_learning_") + (meeting == prl::CellMeeting::kAtomic ? "atomic" : "later_wins") + of,
+                  median_of(5, [&] { return run->draw(updates, meeting); }), "updates/s", static_cast<double>(updates));
+    }
+  }
+}
+
+// Networks keep a tile's activations in shared memory, of which some devices have less.
+void if_it_fits(const std::function<void()>& rows) {
+  try {
+    rows();
+  } catch (const prl::SharedMemoryError& error) {
+    std::fprintf(stderr, "left out: %s\n", error.what());
+  }
+}
+
+void check_and_time(const Place& place, Report& report) {
+  for (const prl::EnvironmentEntry* entry : prl::environments()) {
+    check_random_steps(place, report, entry->info());
+    if_it_fits([&] { check_rollouts(place, report, entry->info()); });
+  }
+  check_returns(place, report);
+  check_tables(place, report);
+  if_it_fits([&] { prl::gpu::check_wide_rollouts(place, report); });
+  if_it_fits([&] { prl::gpu::check_training(place, report); });
+  if_it_fits([&] { prl::gpu::check_refusals(place, report); });
+  for (const prl::EnvironmentEntry* entry : prl::environments())
+    if_it_fits([&] { time_environments(place, report, entry->info()); });
+  time_q_learning(place, report);
+  if_it_fits([&] { prl::gpu::time_wide_rollouts(place, report); });
+  if_it_fits([&] { prl::gpu::compare_policy_places(place, report); });
+  if_it_fits([&] { prl::gpu::time_training(place, report); });
+  prl::gpu::time_transfers(place, report);
+}
+
+// What was measured before an error is kept.
+int make_document(const Place& place, const std::string& context) {
+  Report report;
+  try {
+    check_and_time(place, report);
+  } catch (const std::exception& error) {
+    std::fprintf(stderr, "gpu_kernels: %s\n", error.what());
+    report.check("runs_to_its_end", false, 0.0);
+  }
+  return report.print(context) ? 0 : 1;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  const Place place{argc == 2 && std::string(argv[1]) == "host"};
+  if (argc > 1 && !place.host) {
+    std::fprintf(stderr, "gpu_kernels: '%s' is no argument: give none, or host\n", argv[1]);
+    return 2;
+  }
+  const prl::CudaDeviceAnswer answer = prl::find_cuda_device();
+  if (!place.host && !answer.device) {
+    std::fprintf(stderr, "not run: %s\n", answer.reason.c_str());
+    return 3;
+  }
+  const std::string toolkit(prl::cuda_toolkit_version());
+  return make_document(
+      place, place.host
+                 ? "{\"device\": \"the processor in the device's place\", \"cuda\": \"" + toolkit + "\"}"
+                 : "{\"device\": \"" + answer.device->name + "\", \"driver\": \"" + answer.device->driver +
+                       "\", \"capability\": \"" + answer.device->capability + "\", \"cuda\": \"" + toolkit + "\"}");
+}

@@ -1,0 +1,156 @@
+#include "parallel/agree/server/mpi_parameter_server.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+
+#include "parallel/transport/mpi/mpi_error.hpp"
+
+namespace prl {
+
+template <typename Scalar>
+MpiParameterServer<Scalar>::MpiParameterServer(const MpiSession& session, const MpiServerRanks& ranks,
+                                               std::span<Scalar> parameters, double merge_rate)
+    : session_(session),
+      ranks_(ranks),
+      range_(ranks.range_of_server(session.rank() - ranks.workers)),
+      parameters_(parameters),
+      merge_rate_(merge_rate),
+      received_(std::min(range_.size(), kValuesOfPiece)),
+      sends_(pieces_of(range_), MPI_REQUEST_NULL),
+      versions_(static_cast<std::size_t>(ranks.workers), 0) {}
+
+template <typename Scalar>
+bool MpiParameterServer<Scalar>::poll() {
+  int arrived = 0;
+  MPI_Status status;
+  check_mpi(MPI_Iprobe(MPI_ANY_SOURCE, kServerCallTag, session_.communicator(), &arrived, &status), "look for a call");
+  if (arrived == 0) return false;
+  const int worker = status.MPI_SOURCE;
+  ServerCall call;
+  check_mpi(MPI_Recv(&call, static_cast<int>(sizeof(call)), MPI_BYTE, worker, kServerCallTag, session_.communicator(),
+                     MPI_STATUS_IGNORE),
+            "receive a call");
+  switch (call.request) {
+    case ServerRequest::kMerge:
+      take_merge(worker);
+      break;
+    case ServerRequest::kPush:
+      take_push(worker, call);
+      break;
+    case ServerRequest::kPull:
+      answer(worker, 0);
+      send_parameters(worker);
+      break;
+    case ServerRequest::kLook: {
+      const std::int64_t learned_from = version(worker);
+      answer(worker, changes_);
+      send_parameters(worker);
+      version(worker) = learned_from;
+      break;
+    }
+    case ServerRequest::kLeave:
+      ++left_;
+  }
+  if (all_left()) await_arrivals();
+  return true;
+}
+
+template <typename Scalar>
+void MpiParameterServer<Scalar>::answer(int worker, std::int64_t changes) const {
+  const ServerAnswer answer{changes};
+  check_mpi(
+      MPI_Send(&answer, static_cast<int>(sizeof(answer)), MPI_BYTE, worker, kServerAnswerTag, session_.communicator()),
+      "answer a worker");
+  session_.ring(worker);
+}
+
+template <typename Scalar>
+void MpiParameterServer<Scalar>::answer_change(int worker) {
+  answer(worker, changes_ - version(worker));
+  ++changes_;
+}
+
+template <typename Scalar>
+void MpiParameterServer<Scalar>::take_merge(int worker) {
+  answer_change(worker);
+  version(worker) = changes_;
+  for (std::size_t piece = 0; piece < sends_.size(); ++piece) {
+    const ParameterRange range = piece_of(range_, piece);
+    const std::span<Scalar> theta = parameters_.subspan(range.begin, range.size());
+    const std::span<Scalar> received = merge_rate_ == 1.0 ? theta : received_.span().first(range.size());
+    await_arrival(piece);
+    receive_piece(worker, received);
+    if (merge_rate_ != 1.0) merge(theta, received);
+    send_piece(worker, piece);
+  }
+}
+
+template <typename Scalar>
+void MpiParameterServer<Scalar>::merge(std::span<Scalar> theta, std::span<const Scalar> received) const {
+  const auto rate = static_cast<Scalar>(merge_rate_);
+  for (std::size_t i = 0; i < theta.size(); ++i) theta[i] += rate * (received[i] - theta[i]);
+}
+
+template <typename Scalar>
+void MpiParameterServer<Scalar>::take_push(int /*worker*/, const ServerCall& /*call*/) {
+  throw std::logic_error("a server that merges parameters was sent something to step by");
+}
+
+template <typename Scalar>
+void MpiParameterServer<Scalar>::send_parameters(int worker) {
+  version(worker) = changes_;
+  for (std::size_t piece = 0; piece < sends_.size(); ++piece) {
+    await_arrival(piece);
+    send_piece(worker, piece);
+  }
+}
+
+template <typename Scalar>
+void MpiParameterServer<Scalar>::receive_values(int worker, std::span<Scalar> to) const {
+  for (std::size_t piece = 0; piece < sends_.size(); ++piece) {
+    const ParameterRange range = piece_of(range_, piece);
+    receive_piece(worker, to.subspan(range.begin, range.size()));
+  }
+}
+
+template <typename Scalar>
+void MpiParameterServer<Scalar>::receive_piece(int worker, std::span<Scalar> to) const {
+  MPI_Request request = MPI_REQUEST_NULL;
+  check_mpi(MPI_Irecv(to.data(), static_cast<int>(to.size_bytes()), MPI_BYTE, worker, kServerPieceTag,
+                      session_.communicator(), &request),
+            "receive from a worker");
+  session_.waiting().until([&] {
+    int finished = 0;
+    check_mpi(MPI_Test(&request, &finished, MPI_STATUS_IGNORE), "receive from a worker");
+    return finished != 0;
+  });
+}
+
+template <typename Scalar>
+void MpiParameterServer<Scalar>::send_piece(int worker, std::size_t piece) {
+  const ParameterRange range = piece_of(range_, piece);
+  const std::span<const Scalar> theta = parameters_.subspan(range.begin, range.size());
+  check_mpi(MPI_Isend(theta.data(), static_cast<int>(theta.size_bytes()), MPI_BYTE, worker, kServerPieceTag,
+                      session_.communicator(), &sends_[piece]),
+            "send parameters");
+  session_.ring(worker);
+}
+
+template <typename Scalar>
+void MpiParameterServer<Scalar>::await_arrivals() {
+  for (std::size_t piece = 0; piece < sends_.size(); ++piece) await_arrival(piece);
+}
+
+template <typename Scalar>
+void MpiParameterServer<Scalar>::await_arrival(std::size_t piece) {
+  session_.waiting().until([&] {
+    int finished = 0;
+    check_mpi(MPI_Test(&sends_[piece], &finished, MPI_STATUS_IGNORE), "send parameters");
+    return finished != 0;
+  });
+}
+
+template class MpiParameterServer<float>;
+template class MpiParameterServer<double>;
+
+}  // namespace prl

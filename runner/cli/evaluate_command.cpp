@@ -1,0 +1,134 @@
+#include <fmt/format.h>
+
+#include <map>
+#include <nlohmann/json.hpp>
+
+#include "core/error_text.hpp"
+#include "envs/registry.hpp"
+#include "parallel/transport/communication.hpp"
+#include "runner/cli/commands.hpp"
+#include "runner/io/atomic_file.hpp"
+#include "runner/io/run_record.hpp"
+#include "runner/launch/interrupt.hpp"
+#include "runner/trainers/policy_comparison.hpp"
+
+namespace prl {
+namespace {
+
+constexpr int kMostWorkers = 4096;
+
+// By name and time limit: policies of the same environment share its interpreters.
+using OpenEnvironments = std::map<std::pair<std::string, int>, std::shared_ptr<const EnvironmentEntry>>;
+
+// Escaped as in JSON, since what a file says may hold any character.
+std::string trained_on(const Policy& policy) {
+  const std::string quoted = Json(policy.environment).dump();
+  const std::string name = quoted.substr(1, quoted.size() - 2);
+  return policy.environment_arguments.empty() ? name : name + " with " + Json(policy.environment_arguments).dump();
+}
+
+const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOptions& options, OpenEnvironments& open) {
+  if (options.environment.empty() && is_python_environment(policy.environment)) {
+    throw UsageError(fmt::format(
+        "the policy was trained on {}, and prl imports no code that a file names: give the environment as --env",
+        trained_on(policy)));
+  }
+  const std::string name = options.environment.empty() ? policy.environment : options.environment;
+  EnvironmentOptions given = options.environment_options;
+  if (given.max_episode_steps == 0 && name == policy.environment) given.max_episode_steps = policy.max_episode_steps;
+  std::shared_ptr<const EnvironmentEntry>& entry = open[{name, given.max_episode_steps}];
+  if (entry == nullptr) entry = open_environment(name, given);
+  if (!entry->info().fits(policy.network)) {
+    throw UsageError(fmt::format(
+        "the policy was trained on {} and does not fit {}: {}", trained_on(policy), name,
+        is_python_environment(policy.environment) ? "give the same --env and --env-arg" : "leave --env away"));
+  }
+  if (given.keyword_arguments() != policy.environment_arguments) {
+    fmt::print(stderr, "prl: warning: the policy was trained on {}, and is evaluated with other --env-arg\n",
+               trained_on(policy));
+  }
+  return *entry;
+}
+
+EvaluationTask task_of(const std::filesystem::path& path, const EvaluateOptions& options, OpenEnvironments& open) {
+  EvaluationTask task{nullptr, load_policy(path)};
+  task.environment = &environment_for(task.policy, options, open);
+  if (task.policy.action_values && options.action == EvaluationAction::kSampled) {
+    throw UsageError(
+        "--sampled: the policy's action values are no distribution to sample from; leave it away, and the greatest is "
+        "taken");
+  }
+  return task;
+}
+
+std::string action_name(const EvaluateOptions& options) {
+  return options.action == EvaluationAction::kMean ? "mean" : "sampled";
+}
+
+Json evaluation_json(const EvaluateOptions& options, const EvaluationTask& task, const Evaluation& evaluation) {
+  return {{"schema_version", kSchemaVersion},
+          {"kind", "evaluate"},
+          {"environment", std::string(task.environment->info().name)},
+          {"episodes", evaluation.returns.size()},
+          {"seed", options.seed},
+          {"action", action_name(options)},
+          {"mean", evaluation.mean()},
+          {"standard_error", evaluation.standard_error()},
+          {"returns", evaluation.returns},
+          {"provenance", build_json()}};
+}
+
+Json comparison_json(const EvaluateOptions& options, const std::vector<EvaluationTask>& tasks,
+                     const std::vector<Evaluation>& evaluations, double seconds) {
+  Json json = {{"schema_version", kSchemaVersion},
+               {"kind", "evaluate several"},
+               {"episodes", options.episodes},
+               {"seed", options.seed},
+               {"action", action_name(options)},
+               {"workers", options.workers},
+               {"seconds", seconds}};
+  json["policies"] = Json::array();
+  for (std::size_t i = 0; i < tasks.size(); ++i) {
+    json["policies"].push_back({{"file", options.policies[i].string()},
+                                {"environment", std::string(tasks[i].environment->info().name)},
+                                {"mean", evaluations[i].mean()},
+                                {"standard_error", evaluations[i].standard_error()},
+                                {"returns", evaluations[i].returns}});
+  }
+  json["provenance"] = build_json();
+  return json;
+}
+
+}  // namespace
+
+int run_evaluate(const EvaluateOptions& options) {
+  memory_advice() = "give fewer --episodes or --workers";
+  if (options.episodes < 1) throw UsageError("--episodes must be at least 1: give a positive number");
+  if (options.workers < 1 || options.workers > kMostWorkers) {
+    throw UsageError(fmt::format("--workers is {}: give a whole number from 1 to {}", options.workers, kMostWorkers));
+  }
+  OpenEnvironments open;
+  std::vector<EvaluationTask> tasks;
+  for (const std::filesystem::path& path : options.policies) tasks.push_back(task_of(path, options, open));
+  if (!options.record.empty()) check_writable(options.record);
+  const bool several = tasks.size() > 1;
+  const double begin = monotonic_seconds();
+  const std::vector<Evaluation> evaluations =
+      evaluate_policies(tasks, options.episodes, options.seed, options.action, options.workers, stop_requested());
+  const double seconds = monotonic_seconds() - begin;
+  // An environment that fails has printed why.
+  if (evaluations.empty()) return stop_requested().load() ? kExitInterrupted : kExitFailed;
+  for (std::size_t i = 0; i < tasks.size(); ++i) {
+    fmt::print("{}{}: mean return {:.2f} over {} episodes, standard error {:.2f}\n",
+               several ? options.policies[i].string() + " " : "", tasks[i].environment->info().name,
+               evaluations[i].mean(), evaluations[i].returns.size(), evaluations[i].standard_error());
+  }
+  if (!options.record.empty()) {
+    const Json record = several ? comparison_json(options, tasks, evaluations, seconds)
+                                : evaluation_json(options, tasks.front(), evaluations.front());
+    write_file_atomically(options.record, text_of(record));
+  }
+  return 0;
+}
+
+}  // namespace prl

@@ -1,0 +1,55 @@
+#include "runner/config/run_configuration.hpp"
+
+#include <algorithm>
+
+#include "envs/registry.hpp"
+#include "runner/io/machine.hpp"
+
+namespace prl {
+
+bool RunConfiguration::oversubscribed(const Machine& machine) const {
+  const bool workers_wait = step_cost.kind == StepCost::Kind::kWait && reset_cost.kind != StepCost::Kind::kBusy;
+  const int beside = learner_beside_workers() ? 1 : 0;
+  const int threads = workers_wait ? workers : workers * threads_per_worker;
+  const int busy_workers = workers_wait && agreement == Agreement::kNone ? 1 : threads + beside;
+  return busy_workers > machine.cores_of_job || learner_threads > machine.cores_of_process;
+}
+
+bool RunConfiguration::pays_step_cost(long round) const {
+  const long counted = round - warmup_rounds + 1;
+  if (counted < 1) return false;
+  return cost_rounds.empty() || std::binary_search(cost_rounds.begin(), cost_rounds.end(), counted);
+}
+
+bool RunConfiguration::evaluates_after(long round) const {
+  const long counted = round - warmup_rounds + 1;
+  if (evaluation.every_rounds <= 0 || counted < 1) return false;
+  return counted % evaluation.every_rounds == 0 || counted == rounds_to_run();
+}
+
+const EnvironmentEntry& environment_of(const RunConfiguration& c) {
+  return c.opened_environment != nullptr ? *c.opened_environment : *find_environment(c.environment);
+}
+
+SegmentLayout segment_layout(const RunConfiguration& c) {
+  SegmentLayout layout{c.steps_per_environment(), c.network.observation_size, c.network.action_size()};
+  const EnvironmentInfo info = environment_of(c).info();
+  if (needs_of(c.rule).cut_observations) {
+    layout.cut_rows = most_cuts(layout.steps, info.truncates_anywhere ? 0 : info.time_limit);
+  }
+  layout.action_values = needs_of(c.rule).action_values;
+  layout.whole_episodes = c.episodes_per_round() > 0;
+  const bool moves = c.balance == Balance::kSpeed;
+  const bool keeps = !c.checkpoint.file.empty() && !c.free_running();
+  if ((moves || keeps) && !layout.whole_episodes) {
+    layout.state_bytes = info.state_bytes;
+  }
+  layout.notes_restarts = c.free_running() && is_python_environment(c.environment);
+  return layout;
+}
+
+bool samples_actions(const RunConfiguration& c) {
+  return exploration_of(c.rule, c.environments).kind == Exploration::kSampled;
+}
+
+}  // namespace prl

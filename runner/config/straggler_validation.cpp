@@ -1,0 +1,111 @@
+#include <fmt/format.h>
+
+#include "core/early_cut.hpp"
+#include "runner/config/validation_parts.hpp"
+
+namespace prl {
+namespace {
+
+void validate_costs(const RunConfiguration& c) {
+  require(c.reset_cost.spread == StepCost::Spread::kNone,
+          "--reset-cost has no spread: leave :pareto or :lognormal to --step-cost");
+  require(c.episodes_per_round() == 0 ||
+              (c.reset_cost.kind == StepCost::Kind::kNone && c.step_cost.spread == StepCost::Spread::kNone),
+          fmt::format("{} starts all episodes anew every round, and steps environments that idle: give --step-cost "
+                      "without a spread, and no --reset-cost",
+                      c.algorithm()));
+  if (c.slow_worker < 0) return;
+  require(c.slow_worker < c.workers && c.workers > 1,
+          fmt::format("--slow-worker {} of {} workers: give one of two workers or more, counted from 0", c.slow_worker,
+                      c.workers));
+  require(c.threads_per_worker == 1, "--slow-worker is of workers with one thread: leave --threads-per-worker away");
+  require(costs_something(c), "--slow-worker multiplies a step cost, and there is none: give --step-cost");
+}
+
+void validate_grain(const RunConfiguration& c) {
+  if (c.grain == 0) return;
+  require(c.grain >= 1 && c.grain <= c.environments,
+          fmt::format("--grain {} of {} environments: give a number from 1 to that", c.grain, c.environments));
+  require(
+      c.collect == CollectMode::kThreads && !c.free_running(),
+      "--grain divides the environments among threads that wait for each other at the end of a round: give --collect "
+      "threads with it, and no --schedule free-running");
+}
+
+void validate_balance(const RunConfiguration& c) {
+  if (c.balance == Balance::kNone) return;
+  require(!c.has_one_worker(),
+          "--balance moves environments between workers, and there is one: give --collect threads, processes or mpi");
+  require(
+      c.schedule == Schedule::kLockStep && c.agreement == Agreement::kNone,
+      "--balance divides the environments of a central learner between two rounds in lock-step: leave --schedule and "
+      "--agreement away");
+  require(c.inference == InferencePlace::kWorkers && c.threads_per_worker == 1 && c.grain == 0,
+          "--balance is of workers that act with a range of environments each: leave --inference, --threads-per-worker "
+          "and --grain away");
+  require(
+      c.episodes_per_round() == 0,
+      fmt::format("--balance divides rounds of a fixed number of steps, and those of {} are whole episodes, which end "
+                  "when they end: leave it away",
+                  c.algorithm()));
+}
+
+void validate_early_cut(const RunConfiguration& c) {
+  if (!c.cut_stragglers) return;
+  require(*c.cut_stragglers > 0.0 && *c.cut_stragglers <= 1.0,
+          fmt::format("--cut-stragglers is {}: give a share of the workers above 0, at most 1", *c.cut_stragglers));
+  require(
+      !c.has_one_worker(),
+      "--cut-stragglers ends the rounds of slow workers, and there is one: give --collect threads, processes or mpi");
+  require(
+      c.schedule == Schedule::kLockStep && (c.agreement == Agreement::kNone || c.agreement == Agreement::kAllReduce),
+      "--cut-stragglers is for workers that wait for each other and learn from one batch: leave --schedule away, and "
+      "give --agreement none or all-reduce");
+  require(c.inference == InferencePlace::kWorkers && c.grain == 0 && c.balance == Balance::kNone,
+          "--cut-stragglers is of workers that act with a range of environments each, and keep it: leave --inference, "
+          "--grain and --balance away");
+  const CollectionNeeds needs = needs_of(c.rule);
+  require(
+      needs.episodes == 0 && !needs.continued_segments,
+      fmt::format("--cut-stragglers is for rules that learn from rollouts of any length, ppo, a2c and vtrace: leave it "
+                  "away with {}",
+                  c.algorithm()));
+  require(
+      c.environments % c.shards == 0,
+      fmt::format("--cut-stragglers needs shards of whole trajectories, and {} does not divide {} environments: give "
+                  "other --shards or --envs",
+                  c.shards, c.environments));
+  const auto* ppo = std::get_if<PpoSetting>(&c.rule);
+  const int least = c.environments / c.shards * least_steps(c.steps_per_environment());
+  require(
+      ppo == nullptr || (c.steps_per_round - 1) / ppo->minibatch + 1 <= least,
+      fmt::format("--cut-stragglers may leave {} steps of a shard, fewer than a round has minibatches: give a larger "
+                  "--minibatch",
+                  least));
+}
+
+void validate_cost_rounds(const RunConfiguration& c) {
+  if (c.cost_rounds.empty()) return;
+  require(costs_something(c), "--cost-rounds says which rounds pay a step cost, and there is none: give --step-cost");
+  require(!c.free_running(),
+          "--cost-rounds is for --schedule lock-step: workers that run freely have no common rounds");
+  const int last = c.cost_rounds.back();
+  require(last <= c.rounds,
+          fmt::format("--cost-rounds names round {} of {}: give rounds that there are", last, c.rounds));
+}
+
+}  // namespace
+
+bool costs_something(const RunConfiguration& c) {
+  return c.step_cost.kind != StepCost::Kind::kNone || c.reset_cost.kind != StepCost::Kind::kNone;
+}
+
+void validate_stragglers(const RunConfiguration& c) {
+  validate_costs(c);
+  validate_grain(c);
+  validate_balance(c);
+  validate_early_cut(c);
+  validate_cost_rounds(c);
+}
+
+}  // namespace prl

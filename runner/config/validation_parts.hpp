@@ -1,0 +1,24 @@
+// The parts that the check of a configuration (runner/config/run_validation.cpp) is divided into.
+#pragma once
+
+#include <string>
+
+#include "runner/config/run_configuration.hpp"
+
+namespace prl {
+
+// Throws UsageError(message) unless `holds`.
+inline void require(bool holds, const std::string& message) {
+  if (!holds) throw UsageError(message);
+}
+
+// Whether a step or a reset costs something beside its own time.
+bool costs_something(const RunConfiguration& configuration);
+
+// What steps cost, and what is done about workers that they slow down. Throws UsageError.
+void validate_stragglers(const RunConfiguration& configuration);
+
+// What the environment and the network's inputs rule out (runner/config/environment_validation.cpp).
+void validate_environment(const RunConfiguration& configuration);
+
+}  // namespace prl

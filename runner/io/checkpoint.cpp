@@ -1,0 +1,196 @@
+#include "runner/io/checkpoint.hpp"
+
+#include <fmt/format.h>
+
+#include <fmt/ranges.h>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "parallel/schedule/delayed_parameters.hpp"
+#include "runner/io/measured_progress.hpp"
+#include "runner/io/run_record.hpp"
+#include "runner/trainers/free_learner_plan.hpp"
+
+namespace prl {
+namespace {
+
+// What population based training copies; the rest is the run's own progress.
+const std::set<std::string> kOfLearner = {kKeptParameters, "target parameters", "first moment",
+                                          "second moment", "mean square",       "updates"};
+
+const std::filesystem::path& path_for(CheckpointUse use, const RunConfiguration& c) {
+  return use == CheckpointUse::kResume ? c.checkpoint.resume : c.checkpoint.learner_from;
+}
+
+const char* option_of(CheckpointUse use) { return use == CheckpointUse::kResume ? "--resume" : "--learner-from"; }
+
+// What the bits of workers that learn by themselves, or of gradients that are not added up in the order of the shards,
+// depend on; of all others "none". As the options that choose it.
+std::string agreement_of_bits(const RunConfiguration& c) {
+  if (c.free_running()) {
+    std::string options = fmt::format("{} --schedule free-running --workers {}", name_of(c.agreement), c.workers);
+    if (c.agreement == Agreement::kServer) {
+      options += " --server-takes " + name_of(c.server_takes);
+      if (!learns_on_own(c) && loses_averages(c)) options += " --collect mpi";
+    }
+    if (c.agreement == Agreement::kHogwild) options += " --averages " + name_of(c.averages);
+    return options;
+  }
+  if (c.meets_on_parameters()) {
+    std::string options =
+        fmt::format("{} --workers {} --agree-every {}", name_of(c.agreement), c.workers, c.agree_every);
+    if (c.gossips()) options += fmt::format(" --graph {}", name_of(c.graph));
+    return options;
+  }
+  if (c.codec.kind != CodecKind::kNone) return "all-reduce --codec " + to_string(c.codec);
+  const bool in_rank_order = c.all_reduce == AllReduce::kDirect || c.all_reduce == AllReduce::kSharedMemory;
+  if (!in_rank_order) return "all-reduce --all-reduce " + name_of(c.all_reduce);
+  return "none";
+}
+
+// What a run's bits depend on: not who collects or learns, and not what its steps cost.
+Json defining_settings(const RunConfiguration& c) {
+  const Json all = configuration_json(c);
+  Json defining;
+  for (const char* name :
+       {"algorithm", "environment", "publish_weights", "shards", "environments", "steps", "steps_per_round",
+        "warmup_rounds", "seed", "solved_return", "hyperparameters", "evaluation"}) {
+    defining[name] = all.at(name);
+  }
+  // Null where they are not given, as they are in files from before there were such options.
+  const Json& arguments = all.at("environment_arguments");
+  defining["env_arg"] = arguments.empty()
+                            ? Json(nullptr)
+                            : Json(fmt::format("{}", fmt::join(arguments.get<std::vector<std::string>>(), " ")));
+  defining["max_episode_steps"] = all.at("max_episode_steps");
+  defining["lag"] = c.pipelined() ? 1 : c.lag;
+  defining["agreement"] = agreement_of_bits(c);
+  return defining.flatten();
+}
+
+// What --resume needs beside those settings (cli/resumed_options.hpp).
+Json options_json(const RunConfiguration& c) {
+  Json options = configuration_json(c);
+  options.erase("hyperparameters");
+  options.erase("initial_policy");
+  if (!c.merge_rate) options.erase("merge_rate");
+  if (c.slow_worker >= 0) options["slow_worker"] = fmt::format("{}:{}", c.slow_worker, c.slow_factor);
+  options["checkpoint_every"] = c.checkpoint.every_rounds;
+  options["record_points"] = c.record_points;
+  return options;
+}
+
+// Whether a run may go on although the setting is another than the file's.
+bool may_differ(const std::string& name, CheckpointUse use, const RunConfiguration& c) {
+  if (use == CheckpointUse::kLearnerFrom) return name != "/algorithm" && name != "/environment";
+  return !c.checkpoint.learner_from.empty() && (name == "/seed" || name.rfind("/hyperparameters/", 0) == 0);
+}
+
+}  // namespace
+
+void add_environments(const SegmentView& segment, int environments, RunState& state) {
+  const auto bytes = static_cast<std::size_t>(segment.layout().state_bytes);
+  if (bytes == 0) return;
+  for (int i = 0; i < segment.count(); ++i) {
+    state.add_piece(kKeptEnvironments, std::span(segment.trajectory(i).kept_state, bytes),
+                    static_cast<std::size_t>(segment.first() + i) * bytes,
+                    static_cast<std::size_t>(environments) * bytes);
+  }
+}
+
+void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& c, const RunStart& reached,
+                     RoundRunner& rounds) {
+  RunState state;
+  rounds.add_state(state);
+  write_checkpoint(path,
+                   {{"settings", defining_settings(c)},
+                    {"options", options_json(c)},
+                    {"reached", fmt::format("round {}", reached.rounds_done)},
+                    {"rounds_done", reached.rounds_done},
+                    {"measured", progress_json(reached.so_far)}},
+                   state);
+}
+
+Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(option_of(use), path_for(use, c)) {
+  bool extended = false;
+  file_.read_header([&](const Json& header) { extended = header.at("settings").value("/steps", 0L) < c.steps(); });
+  file_.check_settings(defining_settings(c), [&](const std::string& name) {
+    return (extended && name == "/steps") || may_differ(name, use, c);
+  });
+  file_.read_header([this](const Json& header) {
+    reached_ = {header.at("rounds_done").get<long>(), progress_from(header.at("measured"))};
+  });
+  environments_ = std::make_shared<EnvironmentStates>();
+  if (use == CheckpointUse::kLearnerFrom) return;
+  if (reached_.rounds_done < 0 || reached_.rounds_done > c.warmup_rounds + c.rounds)
+    file_.refuse("contradicts itself about its rounds");
+  auto environments = std::make_shared<EnvironmentStates>();
+  environments->steps = static_cast<std::uint64_t>(reached_.rounds_done * c.steps_per_environment());
+  if (const std::size_t bytes = file_.size_of(kKeptEnvironments); bytes > 0) {
+    if (bytes != area(c.environments, environment_of(c).info().state_bytes)) {
+      throw UsageError(fmt::format("{} holds states of another version of {}: resume it with the build that wrote it",
+                                   file_.source(), c.environment));
+    }
+    environments->bytes.resize(bytes);
+    environments->bytes_each = bytes / static_cast<std::size_t>(c.environments);
+    file_.restore({kKeptEnvironments, 0, bytes, environments->bytes});
+  }
+  environments_ = std::move(environments);
+}
+
+void Checkpoint::hand_over_learner(RoundRunner& rounds) const {
+  RunState state;
+  rounds.add_state(state);
+  for (const RunState::Piece& piece : state.pieces()) {
+    // Actors that lag behind begin with the other's policy as well.
+    RunState::Piece taken = piece;
+    if (taken.name.starts_with(kDelayedParameters)) taken.name = kKeptParameters;
+    if (!kOfLearner.contains(taken.name)) continue;
+    if (file_.size_of(taken.name) != taken.whole) {
+      throw UsageError(
+          fmt::format("{} has another {} than this run: give a checkpoint of the same network and optimiser",
+                      file_.source(), taken.name));
+    }
+    file_.restore(taken);
+  }
+}
+
+RunConfiguration going_on(RunConfiguration c) {
+  if (!c.checkpoint.resume.empty()) c.checkpoint.resumed = std::make_shared<Checkpoint>(CheckpointUse::kResume, c);
+  if (resumes_with_new_episodes(c) && environment_of(c).info().state_bytes == 0) {
+    c.warnings.push_back(
+        fmt::format("the state of {} cannot be saved, so the resumed run starts new episodes", c.environment));
+  }
+  return c;
+}
+
+RunStart reached_before(const RunConfiguration& c) {
+  if (!c.checkpoint.resumed) return {};
+  RunStart reached = c.checkpoint.resumed->reached();
+  if (loses_averages(c)) reached.so_far.learners_begun_anew += learns_on_own(c) ? c.workers : c.server_shards;
+  return reached;
+}
+
+long rounds_done_before(const RunConfiguration& c) {
+  return c.checkpoint.resumed ? c.checkpoint.resumed->reached().rounds_done : 0;
+}
+
+bool resumes_with_new_episodes(const RunConfiguration& c) {
+  return c.checkpoint.resumed && states_before(c)->bytes_each == 0 && c.episodes_per_round() == 0;
+}
+
+std::uint64_t weight_bytes_before(const RunConfiguration& c) {
+  return c.checkpoint.resumed ? c.checkpoint.resumed->reached().so_far.communication.of(Purpose::kWeights).bytes : 0;
+}
+
+std::shared_ptr<const EnvironmentStates> states_before(const RunConfiguration& c) {
+  return c.checkpoint.resumed ? c.checkpoint.resumed->environments() : nullptr;
+}
+
+void restore_state(const RunConfiguration& c, const RunState& state) {
+  if (c.checkpoint.resumed) c.checkpoint.resumed->restore(state);
+}
+
+}  // namespace prl

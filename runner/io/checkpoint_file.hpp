@@ -1,0 +1,77 @@
+// The file that keeps a run, whatever it learns: a header, and named items of bytes (core/run_state.hpp).
+//
+// It is one line "prl-checkpoint-3 HEADER_BYTES DIGEST", a header of JSON, then the items' bytes, in order, each without the
+// zeros that it ends with: a replay takes the room of what is in it. DIGEST is of all bytes after the line. Numbers are
+// little-endian. Of the header this file knows "settings", what defines the run's bits, "reached", after what the run goes
+// on, in words, and "items", names and sizes.
+#pragma once
+
+#include <cstddef>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "core/run_state.hpp"
+#include "runner/io/run_record.hpp"
+
+namespace prl {
+
+// Replaces `path`; adds "items" to the header. Of what several pieces hold alike, the first is taken. Throws
+// std::runtime_error, and std::logic_error where an item lacks a part.
+void write_checkpoint(const std::filesystem::path& path, Json header, const RunState& state);
+
+// For a run that may end early: whether it has kept itself in `path`, which may be empty, since this was made.
+class CheckpointWatch {
+ public:
+  explicit CheckpointWatch(std::filesystem::path path);
+
+  // What a message about the run's end is to close with: "; --resume FILE goes on after .."; empty if nothing was kept.
+  std::string way_to_go_on() const;
+
+ private:
+  std::filesystem::file_time_type written() const;
+
+  std::filesystem::path path_;
+  std::filesystem::file_time_type written_before_;
+};
+
+class CheckpointFile {
+ public:
+  // `option` has named the file. Throws UsageError where it cannot be read, is damaged or of another format.
+  CheckpointFile(const std::string& option, const std::filesystem::path& path);
+  CheckpointFile(const CheckpointFile&) = delete;
+  CheckpointFile& operator=(const CheckpointFile&) = delete;
+
+  // Calls read(header). Throws UsageError where that throws nlohmann::json::exception.
+  void read_header(const std::function<void(const Json& header)>& read) const;
+  // Throws UsageError where one of `settings`, which are flat, is another in the file, unless may_differ(name).
+  void check_settings(const Json& settings, const std::function<bool(const std::string& name)>& may_differ) const;
+
+  // The bytes of an item; 0 if there is none.
+  std::size_t size_of(const std::string& item) const;
+  // Overwrites what the pieces are of. Throws UsageError if the file has no such items.
+  void restore(const RunState& state) const;
+  void restore(const RunState::Piece& piece) const;
+
+  // The option and the file, for messages.
+  const std::string& source() const { return source_; }
+  [[noreturn]] void refuse(const std::string& why) const;
+  void copy_to(const std::filesystem::path& path) const;
+
+ private:
+  struct Item {
+    std::size_t whole = 0;
+    std::string_view stored;  // in content_; zeros follow
+  };
+
+  std::size_t read_first_line(std::size_t& end) const;
+
+  std::string source_;
+  std::string content_;
+  Json header_;
+  std::map<std::string, Item> items_;
+};
+
+}  // namespace prl

@@ -1,0 +1,158 @@
+#include "runner/launch/mpirun_process.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <stdexcept>
+#include <string_view>
+#include <utility>
+
+#include "runner/launch/mpirun_output.hpp"
+
+namespace prl {
+namespace {
+
+struct Pipe {
+  Pipe() {
+    if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
+      throw std::runtime_error(fmt::format("no pipe to mpirun can be had: {}", std::strerror(errno)));
+    }
+  }
+  ~Pipe() {
+    ::close(ends[0]);
+    close_writing();
+  }
+  Pipe(const Pipe&) = delete;
+  Pipe& operator=(const Pipe&) = delete;
+  void close_writing() {
+    if (ends[1] >= 0) ::close(ends[1]);
+    ends[1] = -1;
+  }
+
+  std::array<int, 2> ends{-1, -1};  // to read from, to write to
+};
+
+// A process group of its own keeps a terminal's Ctrl-C away, which mpirun would get twice: the second time it ends the
+// ranks before they can keep anything.
+[[noreturn]] void become_mpirun(const std::vector<char*>& words, pid_t parent, const sigset_t& mask, const Pipe& errors,
+                                const Pipe& failure) {
+  ::setpgid(0, 0);
+  ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+  if (::getppid() != parent) ::_exit(1);
+  ::sigprocmask(SIG_SETMASK, &mask, nullptr);
+  ::dup2(errors.ends[1], STDERR_FILENO);
+  ::execvp(words[0], words.data());
+  const int error = errno;
+  if (::write(failure.ends[1], &error, sizeof error) < 0) ::_exit(2);
+  ::_exit(1);
+}
+
+void write_whole(std::string_view text) {
+  while (!text.empty()) {
+    const ssize_t written = ::write(STDERR_FILENO, text.data(), text.size());
+    if (written < 0 && errno != EINTR && errno != EAGAIN) return;  // nobody reads it any more
+    if (written > 0) text.remove_prefix(static_cast<std::size_t>(written));
+  }
+}
+
+// Rank 0, if it is a child of mpirun and handles the signal by now; otherwise 0.
+pid_t rank_to_signal(pid_t mpirun, unsigned signal) {
+  std::error_code error;
+  for (const auto& process : std::filesystem::directory_iterator("/proc", error)) {
+    const pid_t pid = std::atoi(process.path().filename().c_str());
+    if (pid <= 0) continue;
+    pid_t parent = 0;
+    std::uint64_t caught = 0;
+    std::ifstream status(process.path() / "status");
+    for (std::string word; status >> word;) {
+      if (word == "PPid:") status >> parent;
+      if (word == "SigCgt:") status >> std::hex >> caught;
+    }
+    if (parent != mpirun || (caught >> (signal - 1) & 1) == 0) continue;
+    std::ifstream variables(process.path() / "environ");
+    for (std::string variable; std::getline(variables, variable, '\0');) {
+      if (variable == "OMPI_COMM_WORLD_RANK=0") return pid;
+    }
+  }
+  return 0;
+}
+
+// Returns false once there is nothing more.
+bool pass_on(int from, MpirunOutput& notice) {
+  std::array<char, 4096> buffer;
+  const ssize_t count = ::read(from, buffer.data(), buffer.size());
+  if (count <= 0) return count < 0 && errno == EINTR;
+  const std::string_view text(buffer.data(), static_cast<std::size_t>(count));
+  write_whole(notice.read(text));
+  return true;
+}
+
+int exit_status_of(int status) { return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status); }
+
+// Until mpirun has ended.
+MpirunEnd attend(pid_t mpirun, int signals, int errors) {
+  MpirunOutput notice;
+  std::array<pollfd, 2> sources{{{signals, POLLIN, 0}, {errors, POLLIN, 0}}};
+  int status = 0;
+  bool stopping = false;
+  while (::waitpid(mpirun, &status, WNOHANG) == 0) {
+    ::poll(sources.data(), sources.size(), -1);
+    if (sources[1].revents != 0 && !pass_on(errors, notice)) sources[1].fd = -1;
+    signalfd_siginfo signal;
+    if ((sources[0].revents & POLLIN) != 0 && ::read(signals, &signal, sizeof signal) > 0 &&
+        signal.ssi_signo != SIGCHLD) {
+      // A signalled mpirun gives its ranks a second to save the run, and none after another signal. So rank 0 is told
+      // directly, and only a second Ctrl-C is passed on.
+      if (std::exchange(stopping, true) && signal.ssi_signo != SIGINT) continue;
+      const pid_t rank = rank_to_signal(mpirun, signal.ssi_signo);
+      ::kill(rank > 0 ? rank : mpirun, static_cast<int>(signal.ssi_signo));
+      notice.hide_notices();
+    }
+  }
+  // What it has said last; a process that it has left behind may hold the pipe open.
+  ::fcntl(errors, F_SETFL, O_NONBLOCK);
+  while (sources[1].fd >= 0 && pass_on(errors, notice)) {
+  }
+  // A stopped MPI run has the status of a signalled mpirun.
+  return {stopping && status != 0 ? 1 : exit_status_of(status), notice.killed_by()};
+}
+
+}  // namespace
+
+MpirunEnd run_mpirun(const std::vector<std::string>& words) {
+  std::vector<char*> argv;
+  for (const std::string& word : words) argv.push_back(const_cast<char*>(word.c_str()));
+  argv.push_back(nullptr);
+  sigset_t passed_on;
+  ::sigemptyset(&passed_on);
+  for (const int signal : {SIGINT, SIGTERM, SIGCHLD}) ::sigaddset(&passed_on, signal);
+  sigset_t mask;
+  ::sigprocmask(SIG_BLOCK, &passed_on, &mask);
+  const int signals = ::signalfd(-1, &passed_on, SFD_CLOEXEC);
+  Pipe errors;
+  Pipe failure;
+  const pid_t parent = ::getpid();
+  const pid_t mpirun = ::fork();
+  if (mpirun == 0) become_mpirun(argv, parent, mask, errors, failure);
+  errors.close_writing();
+  failure.close_writing();
+  int error = mpirun < 0 ? errno : 0;
+  if (mpirun > 0 && ::read(failure.ends[0], &error, sizeof error) > 0) ::waitpid(mpirun, nullptr, 0);
+  if (error != 0) throw std::runtime_error(std::strerror(error));
+  MpirunEnd end = attend(mpirun, signals, errors.ends[0]);
+  ::close(signals);
+  return end;
+}
+
+}  // namespace prl

@@ -1,0 +1,53 @@
+// Rounds on a GPU that never leave it: one launch collects, a learner on tensors that view the segment's memory
+// (algorithms/tensor/) learns from it and writes the parameters that the next launch reads.
+//
+// What is counted, for P parameters and N environments, where the kernels are on the device:
+//   weights   4 P                                a message from it: parameters are looked at after every round
+//   control   12 N, and 4 a row and epoch of PPO  a message from it and one to it: returns of episodes, the order of rows
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "algorithms/tensor/tensor_learner.hpp"
+#include "core/aligned_buffer.hpp"
+#include "core/network_layout.hpp"
+#include "device/policy_rollout_run.hpp"
+#include "runner/config/run_configuration.hpp"
+#include "runner/trainers/round_runner.hpp"
+
+namespace prl {
+
+// Why such rounds cannot be the run's; empty if they can, given a device.
+std::string why_not_resident(const RunConfiguration& configuration);
+
+// Whether the run of --collect gpu learns in that way: as --gpu-learner says, and if that leaves it open, where kernels and
+// LibTorch share a GPU. LibTorch must not have been used before. Throws DeviceError where it is asked for and they do not.
+bool learns_in_place(const RunConfiguration& configuration);
+
+class ResidentRounds final : public RoundRunner {
+ public:
+  // Initialises the parameters from the run's seed. `layout` must outlive this.
+  ResidentRounds(const RunConfiguration& configuration, const NetworkLayout& layout,
+                 std::unique_ptr<PolicyRolloutRun> rollouts);
+
+  std::span<float> parameters() override { return parameters_.span(); }
+  // `stop` is seen between rounds: a launch runs to its end. Throws DeviceError and std::runtime_error.
+  bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) override;
+  void charge_step_cost(bool /*charge*/) override {}
+  int updates_of_round() const override { return learner_->updates_due(); }
+  std::optional<ReplayCounts> replay_counts() const override { return std::nullopt; }
+  CommunicationLedger communication() override { return ledger_; }
+  void reset_communication() override { ledger_.reset(); }
+
+ private:
+  EndedEpisodes take_episodes();
+
+  std::unique_ptr<PolicyRolloutRun> rollouts_;
+  std::unique_ptr<TensorLearner> learner_;
+  AlignedBuffer<float> parameters_;  // on the host, as of the last round
+  CommunicationLedger ledger_;
+};
+
+}  // namespace prl
