@@ -1,0 +1,1 @@
+import experiments  # noqa: F401  (finds the package `prl`)

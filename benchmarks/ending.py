@@ -1,6 +1,6 @@
 """How the benchmarks' command lines end: in one line that says what was wrong, and with an exit status.
 
-Whatever stops them, what they have started ends first (experiments/launcher.py).
+Whatever stops them, what they have started ends first (python/prl/launcher.py).
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ import sys
 from collections.abc import Callable
 from typing import NoReturn
 
-from experiments.launcher import stop_by_signals
+from prl.launcher import stop_by_signals
 
 
 def end_with(name: str, main: Callable[[], int], refusals: tuple[type[Exception], ...], kept: str) -> NoReturn:

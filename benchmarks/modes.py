@@ -26,15 +26,15 @@ from benchmarks.programs import BenchmarkError
 from benchmarks.regress.machine_load import LoadWatch
 from benchmarks.targets.interleave import launch_with_cores_in_place, order_of_pass
 from benchmarks.targets.rows import OUTPUT, Row, Sample
-from experiments import core_distance
 from experiments.build import Build, BuildError, describe_build
-from experiments.core_distance import CoreDistance
 from experiments.freshness import write_json
-from plots.blocks import Row as TableRow
-from plots.blocks import Table
-from plots.formats import NOTHING, interval, number, percent, whole
-from plots.statistics import Estimate, paired_ratio
-from plots.terminal import render_table
+from plots.render.blocks import Row as TableRow
+from plots.render.blocks import Table
+from plots.render.formats import NOTHING, interval, number, percent, whole
+from plots.render.terminal import render_table
+from prl import core_distance
+from prl.core_distance import CoreDistance
+from prl.statistics import Estimate, paired_ratio
 
 ROOT = Path(__file__).resolve().parent.parent
 SCHEMA_VERSION = 1

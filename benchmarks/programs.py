@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks.table import short_name
-from experiments.launcher import Child
+from prl.launcher import Child
 
 _LIST_TIMEOUT_SECONDS = 60
 _POLL_SECONDS = 0.05

@@ -82,7 +82,7 @@ def run_program(
 def report(programs: dict[str, list[dict[str, Any]]], shares: Shares, load: Load, folder: Path) -> None:
     """Tables and the figure of the programs' results, and what speaks against them."""
     # Takes a second to load, which --list and other scripts that choose benchmarks do not need.
-    from plots.benchmark_shares import benchmark_figure
+    from benchmarks.limits.share_figure import benchmark_figure
 
     for results in programs.values():
         print(f"\n{render(results)}")

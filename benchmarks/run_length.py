@@ -16,10 +16,10 @@ import tempfile
 import time
 from pathlib import Path
 
-from plots.blocks import Row, Table
-from plots.formats import interval, number, size
 from plots.method import Method
-from plots.terminal import render_table
+from plots.render.blocks import Row, Table
+from plots.render.formats import interval, number, size
+from plots.render.terminal import render_table
 
 _PR_SET_CHILD_SUBREAPER = 36
 _ROUNDS = 12_500

@@ -35,10 +35,10 @@ from benchmarks.targets import (
 from benchmarks.targets.interleave import launch_interleaved
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target, render_targets
-from experiments import core_distance
 from experiments.build import Build, BuildError, describe_build
-from experiments.core_distance import CoreDistance
 from experiments.freshness import write_json
+from prl import core_distance
+from prl.core_distance import CoreDistance
 
 ROOT = Path(__file__).resolve().parent.parent
 SCHEMA_VERSION = 1

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from plots.formats import number, percent
+from plots.render.formats import number, percent
 
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
 SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}

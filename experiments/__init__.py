@@ -1,1 +1,10 @@
 """What is measured (TOML files), and what runs it."""
+
+import sys
+from pathlib import Path
+
+from experiments.moved_modules import MovedModules
+
+# In a checkout, the package `prl` lies below python/.
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "python"))
+sys.meta_path.append(MovedModules())

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from statistics import geometric_mean
 
-from experiments import core_distance
 from experiments.plan import Run, Stage
 from experiments.task import Costs
+from prl import core_distance
 
 # What the two calibrations measure on the reference machine.
 _LEARNING_SECONDS_PER_STEP = 70e-6

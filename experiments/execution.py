@@ -11,13 +11,13 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from experiments import core_distance
 from experiments.build import Build
-from experiments.core_distance import CoreDistance
 from experiments.freshness import RecordError, check_provenance, is_fresh, read_measurement, remove_stale
-from experiments.launcher import Child
 from experiments.plan import Run, Stage
 from experiments.progress import Progress
+from prl import core_distance
+from prl.core_distance import CoreDistance
+from prl.launcher import Child
 
 _POLL_SECONDS = 0.02
 _REDRAW_SECONDS = 0.2
@@ -113,7 +113,7 @@ class Execution:
                 child.__exit__()
 
     def _run_alone(self, run: Run, progress: Progress) -> None:
-        """With the machine for itself: again where its cores were displaced (experiments/core_distance.py)."""
+        """With the machine for itself: again where its cores were displaced (python/prl/core_distance.py)."""
         short = run.estimate_seconds <= _SHORT_RUN_SECONDS and run.cell.near_cores
         for repeats in range(core_distance.MOST_REPEATS + 1):
             begin = time.monotonic()

@@ -15,7 +15,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-from experiments.row_tables import read_with_tables
+from prl.row_tables import read_with_tables
 
 SCHEMA_VERSION = 1
 _HASH_LENGTH = 10

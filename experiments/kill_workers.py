@@ -27,7 +27,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from experiments.launcher import processes_of_session
+from prl.launcher import processes_of_session
 
 ROOT = Path(__file__).resolve().parents[1]
 WORKERS = 3

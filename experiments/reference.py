@@ -2,7 +2,7 @@
 
     python -m experiments.reference --records results/default/records --output results/reference/MACHINE/records
 
-The copies have the same content in fewer bytes, rounds as tables (experiments/row_tables.py). Exit status: 0, 2 on bad input.
+The copies have the same content in fewer bytes, rounds as tables (python/prl/row_tables.py). Exit status: 0, 2 on bad input.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from typing import Any
 from experiments import gpu
 from experiments.calibration import FILE_NAME
 from experiments.freshness import RecordError, read_json
-from experiments.row_tables import as_table, read_with_tables
+from prl.row_tables import as_table, read_with_tables
 
 _MOST_ROUNDS = 400
 

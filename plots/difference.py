@@ -16,10 +16,10 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
-from plots.blocks import Row, Table
 from plots.material import gather
+from plots.render.blocks import Row, Table
+from plots.render.terminal import render_table
 from plots.render.text import literal, plain
-from plots.terminal import render_table
 from plots.verdict_data import verdict_data
 
 Entry = dict[str, Any]

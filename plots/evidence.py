@@ -7,9 +7,9 @@ from dataclasses import dataclass
 
 from experiments.definitions import Experiment
 from experiments.documents import Documents
-from plots.formats import NOTHING, interval, number, percent, percent_interval
-from plots.statistics import Estimate
+from plots.render.formats import NOTHING, interval, number, percent, percent_interval
 from plots.verdicts import Verdict
+from prl.statistics import Estimate
 
 
 @dataclass(frozen=True)

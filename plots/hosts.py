@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from plots.records import Record, RecordSet
 from plots.rules import Rules, steps_per_second
-from plots.statistics import Estimate
 from plots.verdicts import Verdict, not_run
+from prl.statistics import Estimate
 
 _CENTRAL, _SPLIT = ("weights", "trajectories"), ("gradients", "control")
 

@@ -9,7 +9,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from plots.records import Record, RecordSet
-from plots.statistics import Estimate, bootstrap, interquartile_mean, median
+from prl.statistics import Estimate, bootstrap, interquartile_mean, median
 
 
 @dataclass(frozen=True)

@@ -8,11 +8,11 @@ from pathlib import Path
 from experiments.definitions import Experiment
 from experiments.documents import Documents, load_documents
 from experiments.study import Study, load_studies
-from plots.claims import not_measured
 from plots.evidence import Judged
 from plots.records import RecordSet, load_records
 from plots.render.text import literal
 from plots.studies import section_of
+from plots.studies.ppo.claims import not_measured
 from plots.verdicts import Kind, Verdict, not_judged
 
 

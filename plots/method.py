@@ -6,7 +6,7 @@ k-th smallest to the k-th largest launch. For any continuous distribution it cov
   1 - 2 P(B < k),  B ~ Binomial(n, 1/2)
 
 (Hahn & Meeker, "Statistical Intervals", 1991, chapter 5). k is the largest that gives 95 %. Five launches give 93.75 %
-with k = 1. Fewer have no such interval, and get the t interval of plots/statistics.py.
+with k = 1. Fewer have no such interval, and get the t interval of python/prl/statistics.py.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from plots.statistics import Estimate, Statistic, bootstrap, mean, median, paired_ratio
+from prl.statistics import Estimate, Statistic, bootstrap, mean, median, paired_ratio
 
 
 def median_interval(values: Sequence[float]) -> Estimate:

@@ -8,9 +8,9 @@ import sys
 from pathlib import Path
 
 from experiments.freshness import write_whole
-from plots.markdown import render_markdown
 from plots.material import gather
 from plots.pages.headline import headline_tables
+from plots.render.markdown import render_markdown
 
 ROOT = Path(__file__).resolve().parent.parent
 REFERENCE = ROOT / "results" / "reference" / "amd-epyc-avx2-2-cores"

@@ -17,17 +17,17 @@ from pathlib import Path
 
 from experiments.freshness import write_json, write_whole
 from plots.amendments import amendments_of
-from plots.blocks import Block, Details, Figure, Table
-from plots.html import render_html
-from plots.markdown import FIGURE_FOLDER, render_markdown
 from plots.material import Material, gather
 from plots.pages.headline import headline_tables
 from plots.pages.overview import TITLE, claim_tables, overview_blocks
 from plots.pages.released import *  # noqa: F403
 from plots.pages.run import run_page
 from plots.pages.study import commands_table, study_page
+from plots.render.blocks import Block, Details, Figure, Table
 from plots.render.data import render_csv
-from plots.terminal import render_table
+from plots.render.html import render_html
+from plots.render.markdown import FIGURE_FOLDER, render_markdown
+from plots.render.terminal import render_table
 from plots.verdict_data import verdict_data
 
 ROOT = Path(__file__).resolve().parent.parent

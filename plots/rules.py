@@ -12,8 +12,8 @@ from numpy.typing import NDArray
 from plots.learning import Curve, held_from, steps_to
 from plots.method import Method
 from plots.records import Record, RecordSet
-from plots.statistics import Estimate, bootstrap, interquartile_mean, mean, median
 from plots.verdicts import Kind, Verdict, not_run
+from prl.statistics import Estimate, bootstrap, interquartile_mean, mean, median
 
 Quantity = Callable[[Record], float]
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from statistics import median
 from typing import Any
 
-from plots.blocks import Block, Bullets, Paragraph, Row, Table
-from plots.formats import milliseconds, number, size, whole
 from plots.records import RecordSet
+from plots.render.blocks import Block, Bullets, Paragraph, Row, Table
+from plots.render.formats import milliseconds, number, size, whole
 from plots.render.text import literal
 from plots.timing import Timing, rate
 
@@ -89,7 +89,7 @@ def core_distance_text(records: RecordSet) -> str:
     return (
         f"cores: a cache line takes {median(trips) * 1e9:.0f} ns from one to the next and back (median over {whole(len(seen))} "
         f"timed runs, {max(trips) * 1e9:.0f} ns at most); {whole(repeated)} short runs were repeated because the cores lay "
-        f"apart {outcome} (experiments/core_distance.py)"
+        f"apart {outcome} (python/prl/core_distance.py)"
     )
 
 

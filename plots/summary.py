@@ -6,14 +6,23 @@ from functools import partial
 
 from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.documents import Documents
-from plots.blocks import Row, Table
-from plots.communication_tables import document_rows, judge_share
-from plots.convergence_tables import judge_row
-from plots.formats import NOTHING, censored, censored_interval, interval, number, percent, percent_interval, whole
 from plots.learning import Learning
 from plots.records import RecordSet
-from plots.reinforce_tables import reinforce_summary_rows
-from plots.speed_tables import decisions
+from plots.render.blocks import Row, Table
+from plots.render.formats import (
+    NOTHING,
+    censored,
+    censored_interval,
+    interval,
+    number,
+    percent,
+    percent_interval,
+    whole,
+)
+from plots.studies.ppo.communication_tables import document_rows, judge_share
+from plots.studies.ppo.convergence_tables import judge_row
+from plots.studies.ppo.speed_tables import decisions
+from plots.studies.reinforce.tables import reinforce_summary_rows
 from plots.timing import Timing, share
 from plots.verdicts import decide
 

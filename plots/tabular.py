@@ -8,8 +8,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from plots.records import Record, RecordSet
-from plots.statistics import Estimate, bootstrap, mean
 from plots.verdicts import OVERSUBSCRIBED, Verdict, not_run
+from prl.statistics import Estimate, bootstrap, mean
 
 
 def updates_per_second(record: Record) -> float:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Mapping
 
-from plots.blocks import Row, Table
-from plots.formats import NOTHING, censored, censored_interval, number, whole
 from plots.records import Record
+from plots.render.blocks import Row, Table
+from plots.render.formats import NOTHING, censored, censored_interval, number, whole
 from plots.rules import Rules, steps_per_second
 
 PASSAGE_COLUMNS = ("held", "steps", "95 % interval", "seconds", "95 % interval", "end solved", "final return")

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from plots.records import Record, RecordSet
-from plots.statistics import Estimate
+from prl.statistics import Estimate
 
 POLICY_PURPOSES = ("weights", "trajectories")
 ALL_PURPOSES = ("weights", "trajectories", "gradients", "control")

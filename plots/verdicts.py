@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum
 
-from plots.statistics import Estimate
+from prl.statistics import Estimate
 
 REPLICATES_AT_LEAST = 3
 

@@ -15,13 +15,13 @@ from typing import Any
 from matplotlib import pyplot as plt
 from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 
-from plots.blocks import Block, Figure, Heading, Paragraph, Row, Table
-from plots.drawing import BLACK, GREEN, GREY, VERMILION, style, svg_bytes
-from plots.formats import NOTHING, interval, number
 from plots.records import Record, RecordSet
+from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
+from plots.render.drawing import BLACK, GREEN, GREY, VERMILION, style, svg_bytes
+from plots.render.formats import NOTHING, interval, number
 from plots.rules import Rules
-from plots.statistics import Estimate
 from plots.verdicts import Kind, judge_above
+from prl.statistics import Estimate
 
 _FILE = Path(__file__).resolve().parent.parent / "experiments" / "what_pays.toml"
 _COLOURS = {Kind.CONFIRMED: GREEN, Kind.INCONCLUSIVE: GREY, Kind.REFUTED: VERMILION}

@@ -117,12 +117,13 @@ add_test(NAME include_layers
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_include_layers.py ${CMAKE_SOURCE_DIR})
 # Most tests of the program wait for its start-up and its messages, and hold no times against each other: two files at a
 # time, but for the one that limits how many processes its user may have.
-set(prl_alone tests/runner/test_process_limit.py)
-set(prl_pytest_options_tests_runner -n 2 --dist loadfile --ignore ${prl_alone})
-foreach(suite tests/python tests/runner ${prl_alone} benchmarks/tests)
-  string(MAKE_C_IDENTIFIER ${suite} name)
-  add_test(NAME pytest_${name}
-    COMMAND ${Python3_EXECUTABLE} -m pytest -q -p no:cacheprovider ${prl_pytest_options_${name}} ${suite}
+function(prl_add_pytest name)
+  add_test(NAME pytest_${name} COMMAND ${Python3_EXECUTABLE} -m pytest -q -p no:cacheprovider ${ARGN}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(pytest_${name} PROPERTIES TIMEOUT 1800 RUN_SERIAL ON ENVIRONMENT "PRL_BUILD_DIR=${CMAKE_BINARY_DIR}")
-endforeach()
+endfunction()
+set(prl_alone tests/cli/faults/test_process_limit.py)
+prl_add_pytest(python -n 2 --dist loadfile tests/python tests/experiments tests/plots tests/tools)
+prl_add_pytest(cli -n 2 --dist loadfile --ignore ${prl_alone} tests/cli)
+prl_add_pytest(process_limit ${prl_alone})
+prl_add_pytest(benchmarks tests/benchmarks)

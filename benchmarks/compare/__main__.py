@@ -23,8 +23,8 @@ from benchmarks.programs import BenchmarkError
 from benchmarks.targets.setting import Setting
 from experiments.build import BuildError, describe_build
 from experiments.freshness import RecordError, write_whole
-from plots.markdown import render_markdown
-from plots.terminal import render_table
+from plots.render.markdown import render_markdown
+from plots.render.terminal import render_table
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 

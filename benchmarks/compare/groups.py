@@ -15,10 +15,10 @@ from benchmarks.compare.reaching import CARTPOLE, PENDULUM
 from benchmarks.compare.report import Measured
 from benchmarks.regress.machine_load import LoadWatch
 from benchmarks.targets.setting import Setting
-from experiments import core_distance
 from experiments.build import Build
-from experiments.core_distance import CoreDistance
 from experiments.freshness import SCHEMA_VERSION, read_json, write_json
+from prl import core_distance
+from prl.core_distance import CoreDistance
 
 KIND = "comparison"
 

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 
 from benchmarks.compare.entrants import Taken
 from benchmarks.targets.rows import Sample
-from plots.blocks import Row, Table
-from plots.formats import NOTHING, interval, number, whole
-from plots.statistics import Estimate, paired_ratio
+from plots.render.blocks import Row, Table
+from plots.render.formats import NOTHING, interval, number, whole
+from prl.statistics import Estimate, paired_ratio
 
 COLUMNS = ("work", "peer", "ours", "peer's", "ours better, times", "95 % interval", "n", "variants, or why there is none")
 

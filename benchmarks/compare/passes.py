@@ -11,8 +11,8 @@ from benchmarks.compare.entrants import OURS, Entrant, Taken, why_it_failed
 from benchmarks.programs import BenchmarkError
 from benchmarks.targets.interleave import launch_with_cores_in_place, order_of_pass
 from benchmarks.targets.setting import Setting
-from experiments.core_distance import CoreDistance
 from experiments.progress import clock
+from prl.core_distance import CoreDistance
 
 
 def launch_all(

@@ -20,8 +20,8 @@ from benchmarks.peers.fast_preset import ADJUSTED, FAST
 from benchmarks.peers.training import EVALUATION_EPISODES, GOALS, PUBLISHED
 from benchmarks.targets.rows import Sample
 from benchmarks.targets.setting import Setting
-from plots.formats import number, whole
-from plots.statistics import paired_ratio
+from plots.render.formats import number, whole
+from prl.statistics import paired_ratio
 
 
 def own_options(environment: str, seed: int) -> str:

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from benchmarks.compare.entrants import OURS, Taken
 from benchmarks.compare.lines import Line, table
-from plots.blocks import Block, Bullets, Heading, Paragraph, Table
-from plots.formats import seconds
+from plots.render.blocks import Block, Bullets, Heading, Paragraph, Table
+from plots.render.formats import seconds
 
 TITLE = "Other libraries at the suite's work"
 HOW = (

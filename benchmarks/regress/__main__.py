@@ -26,7 +26,7 @@ from benchmarks.regress.building import BuildSetting
 from benchmarks.regress.check import Request, check_counts, declare_counts, run_check
 from benchmarks.regress.decision import LEAST_ROUNDS
 from benchmarks.regress.revisions import ROOT
-from experiments.launcher import stop_by_signals
+from prl.launcher import stop_by_signals
 
 GREEN, RED, FAILED, STOPPED = 0, 1, 2, 130
 _LEAST_ROUNDS_AT_ALL = 5

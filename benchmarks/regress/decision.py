@@ -6,7 +6,7 @@
 A round runs base and head once each, next to each other, in fresh processes (interleaving.py), so rounds are the
 replicates. What disturbs a round disturbs both sides of it, most of all the speed that the host leaves a virtual
 machine, which changes by half: it is divided out before medians are taken. Rounds are resampled as pairs, by the
-bootstrap of plots/statistics.py with its wider tails for few replicates. `low` is the lower end of the interval.
+bootstrap of python/prl/statistics.py with its wider tails for few replicates. `low` is the lower end of the interval.
 
 Correction for the number of benchmarks: Bonferroni. Of m benchmarks each gets the tail alpha / m, alpha = 5 %, so the
 chance that any of the m lower ends lies above its true ratio is at most alpha, however the benchmarks depend on each
@@ -40,7 +40,7 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
-from plots.statistics import Estimate, bootstrap, tail_probability
+from prl.statistics import Estimate, bootstrap, tail_probability
 
 ALPHA = 0.05
 LEAST_ROUNDS = 20

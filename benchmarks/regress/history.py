@@ -14,7 +14,7 @@ A line is a JSON object:
   base             its commit, and its medians_seconds in the same rounds: none of a record; older lines lack it
 
 Lines are compared with care: the machine drifts between runs, by more than most commits change. `make regress` measures
-both sides in one run instead; this shows the long way. plots/benchmark_history.py draws it.
+both sides in one run instead; this shows the long way. benchmarks/regress/history_figure.py draws it.
 """
 
 from __future__ import annotations

@@ -9,10 +9,10 @@ from benchmarks.regress.batches import Batches
 from benchmarks.regress.counts import CountRow
 from benchmarks.regress.decision import Comparison
 from benchmarks.table import time_text
-from plots.blocks import Paragraph, Row, Table
-from plots.formats import NOTHING, number
-from plots.markdown import render_markdown
-from plots.statistics import Estimate
+from plots.render.blocks import Paragraph, Row, Table
+from plots.render.formats import NOTHING, number
+from plots.render.markdown import render_markdown
+from prl.statistics import Estimate
 
 SLOWER = "slower"
 UNCONFIRMED = "slower once, not again"

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks.programs import BenchmarkError
-from experiments.launcher import Child
+from prl.launcher import Child
 
 _POLL_SECONDS = 0.02
 _TIMEOUT_SECONDS = 120.0

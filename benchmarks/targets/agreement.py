@@ -13,8 +13,8 @@ from __future__ import annotations
 from benchmarks.targets.rows import Row, Samples, benchmark_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from plots.formats import number
-from plots.statistics import paired_ratio
+from plots.render.formats import number
+from prl.statistics import paired_ratio
 
 TITLE = "agreement of two members"
 ALL_REDUCE_LINE = 1.1

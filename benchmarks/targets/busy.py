@@ -5,7 +5,7 @@ from __future__ import annotations
 from benchmarks.targets.rows import Row, Samples, phase_seconds, prl_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from plots.statistics import paired_ratio
+from prl.statistics import paired_ratio
 
 TITLE = "busy steps, two workers"
 LINE = 1.9

@@ -8,8 +8,8 @@ from __future__ import annotations
 from benchmarks.targets.rows import Row, Sample, Samples, phase_seconds, prl_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from plots.formats import percent
-from plots.statistics import paired_ratio
+from plots.render.formats import percent
+from prl.statistics import paired_ratio
 
 TITLE = "weights and trajectories, four ranks"
 LINE = 0.02

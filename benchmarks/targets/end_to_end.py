@@ -11,8 +11,8 @@ from typing import Any
 from benchmarks.targets.rows import OUTPUT, Row, Sample, Samples, phase_seconds, prl_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from plots.formats import whole
-from plots.statistics import paired_ratio
+from plots.render.formats import whole
+from prl.statistics import paired_ratio
 
 TITLE = "end to end, one core"
 LINE = 5.0

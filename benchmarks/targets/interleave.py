@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from typing import TypeVar
 
 from benchmarks.targets.rows import Row, Sample
-from experiments.core_distance import MOST_REPEATS, CoreDistance
 from experiments.progress import clock
+from prl.core_distance import MOST_REPEATS, CoreDistance
 
 _Launched = TypeVar("_Launched")
 
@@ -19,7 +19,7 @@ def order_of_pass(rows: Sequence[_Launched], index: int) -> list[_Launched]:
 
 
 def launch_with_cores_in_place(row: Row, cores: CoreDistance) -> Sample:
-    """Again, at most twice, where the cores were displaced before or after (experiments/core_distance.py), whatever the
+    """Again, at most twice, where the cores were displaced before or after (python/prl/core_distance.py), whatever the
     figure. Raises BenchmarkError."""
     for repeats in range(MOST_REPEATS + 1):
         before = cores.settle()

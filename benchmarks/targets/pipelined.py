@@ -10,8 +10,8 @@ from __future__ import annotations
 from benchmarks.targets.rows import Row, Samples, phase_seconds, prl_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from plots.formats import number
-from plots.statistics import paired_ratio
+from plots.render.formats import number
+from prl.statistics import paired_ratio
 
 TITLE = "pipelined rounds"
 LINE = 1.05

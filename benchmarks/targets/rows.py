@@ -15,7 +15,7 @@ from benchmarks.programs import Benchmark, BenchmarkError, mpirun
 from benchmarks.repetitions import REPETITIONS, fastest, repeated
 from benchmarks.table import SECONDS, short_name
 from benchmarks.targets.setting import Setting
-from experiments.launcher import Child
+from prl.launcher import Child
 
 _POLL_SECONDS = 0.02
 _TIMEOUT_SECONDS = 900.0

@@ -19,7 +19,7 @@ from benchmarks.table import time_text
 from benchmarks.targets.rows import Row, Samples, by_benchmark, repeated_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from plots.statistics import paired_ratio
+from prl.statistics import paired_ratio
 
 TITLE = "speeds at equal rates of the machine"
 LINE = 1.0

@@ -13,8 +13,8 @@ from __future__ import annotations
 from benchmarks.targets.rows import Row, Samples, benchmark_row, phase_seconds, prl_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from plots.formats import number
-from plots.statistics import paired_ratio
+from plots.render.formats import number
+from prl.statistics import paired_ratio
 
 TITLE = "split gradients, two workers"
 THREADS_LINE = 1.8

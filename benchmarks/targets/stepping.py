@@ -18,7 +18,7 @@ from statistics import fmean
 from benchmarks.targets.rows import Row, Samples, by_benchmark, repeated_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from plots.statistics import paired_ratio
+from prl.statistics import paired_ratio
 
 TITLE = "stepping against its limits"
 LOOP_LINE = 0.5

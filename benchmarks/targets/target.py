@@ -6,8 +6,8 @@ import math
 from dataclasses import dataclass
 from typing import Any
 
-from plots.formats import interval, number
-from plots.statistics import Estimate
+from plots.render.formats import interval, number
+from prl.statistics import Estimate
 
 
 @dataclass(frozen=True)

@@ -18,7 +18,7 @@ from benchmarks.targets.rows import Row, Sample, Samples, by_benchmark, prl_row,
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.speed import FLOPS, LINE
 from benchmarks.targets.target import Target
-from plots.statistics import Estimate, paired_ratio
+from prl.statistics import Estimate, paired_ratio
 
 TITLE = "seconds to learn at equal rates of the machine"
 ASKED_SECONDS = 0.2

@@ -6,10 +6,10 @@ from pathlib import Path
 
 from experiments.build import Build
 from experiments.calibration import StepCosts
-from experiments.cell import Cell
 from experiments.plan import Run, Stage
 from experiments.profile import Profile, ppo_amounts
 from experiments.released import built_in
+from experiments.released.cell import Cell
 
 
 def left_out(cell: Cell, usable_cores: int) -> str:

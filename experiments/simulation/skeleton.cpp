@@ -17,7 +17,7 @@
 // Updates by direct, ring and halving-doubling also exchange 8 bytes between all ranks (the gradient's norm). From
 // kAllPairs ranks on, those P (P - 1) messages are too many to simulate at a time; their time is then that of one of them
 // and of handing over and taking in P - 1, which is what the simulation says of fewer ranks
-// (tests/python/test_simulation.py).
+// (tests/experiments/test_simulation.py).
 //
 // How a message crosses, over TCP or in shared memory, is in rank_messages.hpp.
 //

@@ -5,13 +5,22 @@ from __future__ import annotations
 from functools import partial
 
 from experiments.definitions import REGIME_NAMES
-from plots.blocks import Row, Table
-from plots.communication_tables import document_rows, judge_share
-from plots.convergence_tables import judge_row
-from plots.formats import NOTHING, censored, censored_interval, interval, number, percent, percent_interval, whole
 from plots.learning import Learning
 from plots.material import Material
-from plots.speed_tables import decisions
+from plots.render.blocks import Row, Table
+from plots.render.formats import (
+    NOTHING,
+    censored,
+    censored_interval,
+    interval,
+    number,
+    percent,
+    percent_interval,
+    whole,
+)
+from plots.studies.ppo.communication_tables import document_rows, judge_share
+from plots.studies.ppo.convergence_tables import judge_row
+from plots.studies.ppo.speed_tables import decisions
 from plots.timing import Timing, rate, round_seconds, share
 from plots.verdicts import Kind, Verdict, decide
 

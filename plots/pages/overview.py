@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from plots.amendments import Amendments
-from plots.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
-from plots.formats import NOTHING, interval, milliseconds, number
 from plots.material import Material
 from plots.pages.headline import brief, headline_tables
+from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
+from plots.render.formats import NOTHING, interval, milliseconds, number
 from plots.render.text import Link, literal
 from plots.rules import Rules, steps_per_second
 from plots.timing import Timing

@@ -5,12 +5,12 @@ from __future__ import annotations
 from functools import partial
 
 from plots.amendments import amendments_of
-from plots.blocks import Block, Heading, Row, Table
 from plots.evidence import Judged
 from plots.material import Material
 from plots.pages.overview import overview_blocks
 from plots.pages.run import closing_blocks
 from plots.pages.study import claim_section, study_section
+from plots.render.blocks import Block, Heading, Row, Table
 
 
 def claims_table(claims: list[Judged]) -> Table:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from plots import settings
-from plots.blocks import Block, Bullets, Heading, Paragraph
 from plots.material import Material
+from plots.render.blocks import Block, Bullets, Heading, Paragraph
 from plots.render.text import Link, literal
 from plots.summary import summary_table
 

@@ -8,11 +8,11 @@ from functools import partial
 from experiments.definitions import Experiment
 from experiments.study import Study
 from plots.amendments import Amendments
-from plots.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table
 from plots.evidence import Judged
-from plots.formats import NOTHING
 from plots.material import Material
 from plots.pages.overview import earlier_release
+from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table
+from plots.render.formats import NOTHING
 from plots.render.text import Link, literal
 from plots.studies import section_of
 

@@ -6,8 +6,8 @@ import csv
 import io
 import re
 
-from plots.blocks import Table
-from plots.formats import NOTHING
+from plots.render.blocks import Table
+from plots.render.formats import NOTHING
 from plots.render.text import plain
 from plots.verdicts import Verdict
 

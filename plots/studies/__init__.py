@@ -17,9 +17,9 @@ from typing import Protocol, cast
 from experiments.definitions import Experiment
 from experiments.documents import Documents
 from experiments.study import Study
-from plots.blocks import Block
 from plots.evidence import Judged
 from plots.records import RecordSet
+from plots.render.blocks import Block
 
 Stated = Callable[[Experiment], Block]
 

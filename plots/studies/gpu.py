@@ -11,10 +11,10 @@ from benchmarks.table import rate_text, time_text
 from experiments.definitions import Experiment
 from experiments.documents import Documents
 from experiments.study import Study
-from plots.blocks import Block, Heading, Paragraph, Row, Table
 from plots.evidence import Evidence, Judged, conclude
-from plots.formats import NOTHING, censored, interval, number, percent
 from plots.records import Record, RecordSet
+from plots.render.blocks import Block, Heading, Paragraph, Row, Table
+from plots.render.formats import NOTHING, censored, interval, number, percent
 from plots.render.text import literal
 from plots.rules import Rules, steps_per_second
 from plots.studies import Stated

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from experiments.documents import Documents
 from experiments.study import Study
-from plots.blocks import Block, Paragraph, Row, Table
 from plots.evidence import Judged
-from plots.formats import censored, number
 from plots.records import RecordSet
+from plots.render.blocks import Block, Paragraph, Row, Table
+from plots.render.formats import censored, number
 from plots.rules import Rules, mean_over_run
 from plots.studies import Stated
 

@@ -6,15 +6,15 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from experiments.definitions import Experiment
-from plots.blocks import Row, Table
 from plots.exchanges import crowded, measured_seconds
-from plots.formats import NOTHING, interval, milliseconds
 from plots.hosts import communication_seconds, crossing_of
 from plots.method import median_interval
 from plots.records import Record, RecordSet
+from plots.render.blocks import Row, Table
+from plots.render.formats import NOTHING, interval, milliseconds
 from plots.simulation import exchange_seconds, form_points, round_seconds, work_of
-from plots.statistics import Estimate
 from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, judge_within
+from prl.statistics import Estimate
 
 _STEPS = 2048
 

@@ -11,11 +11,11 @@ from matplotlib.ticker import FuncFormatter
 from experiments.definitions import Experiment
 from experiments.documents import Documents
 from experiments.study import Study
-from plots.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
 from plots.evidence import Judged
-from plots.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
-from plots.formats import NOTHING, milliseconds, number, percent
 from plots.records import RecordSet
+from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
+from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
+from plots.render.formats import NOTHING, milliseconds, number, percent
 from plots.simulation import (
     SPLIT,
     document_speedups,

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from experiments.documents import Documents
 from experiments.study import Study
-from plots.blocks import Block, Heading, Row, Table
 from plots.evidence import Judged
-from plots.formats import NOTHING, interval, number, whole
 from plots.records import RecordSet
+from plots.render.blocks import Block, Heading, Row, Table
+from plots.render.formats import NOTHING, interval, number, whole
 from plots.rules import Rules, steps_per_second
 from plots.studies import Stated
 from plots.what_pays import what_pays_blocks

@@ -1,5 +1,5 @@
 // What the hot kernels compute, as JSON: {"kernels": {NAME: {"digest": "...", "values": [...]}}}. Compiled once for each
-// level of the processor (tests/CMakeLists.txt); tests/runner/test_processor_levels.py holds the results against each
+// level of the processor (tests/CMakeLists.txt); tests/cli/modes/test_processor_levels.py holds the results against each
 // other. Exit status: 0, 3 where the processor is not of the level.
 #include <algorithm>
 #include <array>

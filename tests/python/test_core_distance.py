@@ -9,15 +9,15 @@ from pathlib import Path
 import pytest
 from small_task import FAKE_RUNNER, small_task
 
-from experiments import core_distance
 from experiments.build import describe_build
-from experiments.core_distance import CoreDistance, Look
 from experiments.execution import Execution
 from experiments.plan import Run
 from experiments.progress import Progress
 from experiments.reproduce import Costs
 from plots.records import RecordSet
 from plots.settings import core_distance_text
+from prl import core_distance
+from prl.core_distance import CoreDistance, Look
 
 NEAR, APART, ONE = Look((100e-9,), (1.0,)), Look((500e-9,), (1.0,)), Look((20e-9,), (0.5,))
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import subprocess
 import sys
 
-from experiments.launcher import Child
 from experiments.study import ROOT
+from prl.launcher import Child
 
 PROGRAM = """
 import os, signal
-from experiments.launcher import stop_by_signals
+from prl.launcher import stop_by_signals
 signal.signal(signal.SIGHUP, signal.SIG_IGN)  # as nohup does
 stop_by_signals()
 os.kill(os.getpid(), signal.SIGHUP)

@@ -8,8 +8,8 @@ import numpy as np
 import pytest
 from scipy.special import stdtrit
 
-from plots import statistics
-from plots.statistics import bootstrap, interquartile_mean, mean, median, paired_ratio, tail_probability
+from prl import statistics
+from prl.statistics import bootstrap, interquartile_mean, mean, median, paired_ratio, tail_probability
 
 
 def test_interquartile_mean_by_hand() -> None:

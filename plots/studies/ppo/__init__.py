@@ -1,0 +1,61 @@
+"""The PPO report (D4): its four tables, its claims, and what its own figures imply."""
+
+from __future__ import annotations
+
+from experiments.documents import Documents
+from experiments.study import Study
+from plots import settings
+from plots.evidence import Judged
+from plots.records import RecordSet
+from plots.render.blocks import Block, Bullets, Heading, Paragraph
+from plots.studies import Stated
+from plots.studies.ppo import bits, learning_figures, timing_figures
+from plots.studies.ppo.audit import audit_blocks
+from plots.studies.ppo.claims import judge_claims
+from plots.studies.ppo.communication_tables import communication_tables
+from plots.studies.ppo.convergence_tables import convergence_tables
+from plots.studies.ppo.speed_tables import speed_tables
+
+
+def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
+    if not records.calibration:
+        return [Paragraph("Not run: there is no record yet.")]
+    speed, convergence, scaling, communication = (
+        study.experiment(f"D4.{name}") for name in ("speed", "convergence", "scaling", "communication")
+    )
+    found: list[Block | None] = [
+        Heading(3, "Training speed"),
+        stated(speed),
+        *speed_tables(speed, documents, records),
+        Paragraph(
+            "`W` workers collect; rank 0 collects and learns, except with central inference, where workers only step "
+            "environments and rank 0 computes every action. Split gradients: every worker learns from its own "
+            "environments."
+        ),
+        timing_figures.phase_figure(speed, records),
+        Heading(3, "Convergence"),
+        stated(convergence),
+        *convergence_tables(convergence, documents, records),
+        learning_figures.curves_over_steps(convergence, records),
+        learning_figures.curves_over_seconds(convergence, records),
+        Heading(3, "Do all modes learn the same?"),
+        Bullets(tuple(bits.sentence(agreement) for agreement in bits.agreements(records))),
+        Heading(3, "Scaling"),
+        stated(scaling),
+        *speed_tables(scaling, documents, records),
+        timing_figures.speedup_figure(documents, records),
+        Heading(3, "Communication"),
+        stated(communication),
+        *communication_tables(communication, documents, records),
+        timing_figures.communication_figure(communication, documents, records),
+        *audit_blocks(study.experiment("D4.audit"), documents, records),
+        Heading(3, "Settings that the PPO report leaves open"),
+        *settings.settings_blocks(records),
+        Heading(3, "Calibration of the step cost"),
+        *settings.calibration_blocks(records),
+    ]
+    return [block for block in found if block is not None]
+
+
+def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
+    return judge_claims(study.by_id, documents, records)

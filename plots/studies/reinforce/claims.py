@@ -1,0 +1,128 @@
+"""The claims of document D0 on REINFORCE, each judged by the line in experiments/studies/reinforce.toml."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
+from experiments.documents import Documents
+from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
+from plots.records import Record, RecordSet
+from plots.rules import final_return
+from plots.studies.reinforce.runs import Reinforce, Trainings, training_returns
+from plots.studies.reinforce.tables import short_of, trainings, why_not_judged
+from plots.verdicts import Kind, Verdict, all_of, decide, judge_above, judge_below, judge_between, not_judged, not_run
+from prl.statistics import bootstrap, mean
+
+_BESIDE = not_judged("beside it")
+
+
+def bits_evidence(records: RecordSet) -> Evidence:
+    """Whether all rows with equal environments and shards ended with the same parameters, whatever they cost."""
+    digests: dict[int, set[str]] = {}
+    compared = 0
+    for name, runs in records.runs.items():
+        cell = records.cell(name)
+        if cell is not None and name.startswith("reinforce.") and cell["kind"] == "timing":
+            compared += len(runs)
+            digests.setdefault(cell["shards"], set()).update(record["parameters_digest"] for record in runs.values())
+    what = "different final parameters in the timed rows of equal shards"
+    if not compared:
+        return no_evidence("all modes", what, not_run("no record yet"))
+    most = max(len(found) for found in digests.values())
+    return Evidence("all modes", what, str(most - 1), "–", compared, Verdict(Kind.CONFIRMED if most == 1 else Kind.REFUTED))
+
+
+def judge_d0_c1(experiment: Experiment, table: Experiment, documents: Documents, records: RecordSet) -> Judged:
+    parameters, by_regime, evidence = experiment.parameters, {}, []
+    for regime in REGIMES:
+        rows = trainings(table, records, regime)
+        why = why_not_judged(table, documents, rows, [parameters["parallel"], parameters["serial"]])
+        speedup = rows.speedup(parameters["parallel"], parameters["serial"])
+        verdict = why or (
+            judge_between(speedup, parameters["low"], parameters["high"]) if speedup else not_run("no launches to compare")
+        )
+        by_regime[regime] = verdict
+        what = "serial / 4 processes that sample, training seconds"
+        evidence.append(evidence_of(REGIME_NAMES[regime], what, speedup, verdict))
+    regime, verdict = decide(by_regime, parameters["decides"])
+    evidence.append(bits_evidence(records))
+    return conclude(experiment, documents, verdict, evidence, REGIME_NAMES[regime])
+
+
+def _half(
+    half: dict[str, Any], line: float, table: Experiment, documents: Documents, records: RecordSet
+) -> tuple[Verdict, str, list[Evidence]]:
+    """The deciding verdict, where, and the ratio in every setting."""
+    settings = [("busy", "", 4), ("wait", "", 4), ("as_is", "", 4), ("as_is", "_2", 2)]
+    verdicts, evidence = {}, []
+    for regime, suffix, workers in settings:
+        rows: Trainings = trainings(table, records, regime)
+        faster, slower = half[f"faster{suffix}"], half[f"slower{suffix}"]
+        why = why_not_judged(table, documents, rows, [faster, slower])
+        ratio = rows.speedup(faster, slower)
+        where = f"{REGIME_NAMES[regime]}, W = {workers}"
+        verdicts[where] = why or (judge_above(ratio, line) if ratio else not_run("no launches to compare"))
+        evidence.append(evidence_of(where, f"{half['what']}: training seconds without / with it", ratio, verdicts[where]))
+    where, verdict = decide(verdicts, verdicts)
+    return verdict, where, evidence
+
+
+def judge_d0_c2(experiment: Experiment, table: Experiment, documents: Documents, records: RecordSet) -> Judged:
+    line = experiment.parameters["line"]
+    halves = [_half(half, line, table, documents, records) for half in experiment.parameters["halves"]]
+    names = [half["what"] for half in experiment.parameters["halves"]]
+    decided = "; ".join(f"{name}: {where}" for name, (_, where, _) in zip(names, halves, strict=True))
+    evidence = [one for _, _, found in halves for one in found]
+    return conclude(experiment, documents, all_of(verdict for verdict, _, _ in halves), evidence, decided)
+
+
+def spread(record: Record, last_share: float) -> float:
+    """Standard deviation of the epochs' mean returns over the last part of the training."""
+    returns = training_returns(record)
+    return float(np.std(returns[-max(2, round(last_share * len(returns))) :], ddof=1))
+
+
+def _difference(ours: NDArray[np.float64], theirs: NDArray[np.float64]) -> NDArray[np.float64]:
+    return mean(ours) - mean(theirs)
+
+
+def _ratio(ours: NDArray[np.float64], theirs: NDArray[np.float64]) -> NDArray[np.float64]:
+    return mean(ours) / mean(theirs)
+
+
+def judge_d0_c7(experiment: Experiment, table: Experiment, documents: Documents, records: RecordSet) -> Judged:
+    parameters, reinforce = experiment.parameters, Reinforce(records)
+    few, last = parameters["few"], parameters["last_share"]
+    verdicts, evidence = [], [bits_evidence(records)]
+    for cell in (parameters["many"], *parameters["beside"]):
+        missing = [name for name in (cell, few) if not reinforce.runs(name)]
+        where = f"{cell.rpartition('-n')[2]} environments"
+        if missing:
+            verdict = not_run(reinforce.why_missing(missing[0]))
+            evidence.append(evidence_of(where, "final return and spread against 1 environment", None, verdict))
+            verdicts += [verdict] if cell == parameters["many"] else []
+            continue
+        short = short_of(reinforce, cell, documents)
+        finals = [reinforce.values(name, final_return) for name in (cell, few)]
+        spreads = [reinforce.values(name, lambda record: spread(record, last)) for name in (cell, few)]
+        gain, ratio = bootstrap(finals, _difference), bootstrap(spreads, _ratio, positive=True)
+        parts = [short or judge_above(gain, parameters["line"]), short or judge_below(ratio, parameters["ratio_line"])]
+        decides = cell == parameters["many"]
+        verdicts += parts if decides else []
+        shown = parts if decides else [_BESIDE, _BESIDE]
+        evidence.append(evidence_of(where, "final return, less that of 1 environment", gain, shown[0]))
+        evidence.append(evidence_of(where, "spread over the last epochs / that of 1 environment", ratio, shown[1]))
+    where = f"{parameters['many'].rpartition('-n')[2]} environments"
+    return conclude(experiment, documents, all_of(verdicts), evidence, where)
+
+
+_JUDGES = {"D0.c1": judge_d0_c1, "D0.c2": judge_d0_c2, "D0.c7": judge_d0_c7}
+
+
+def judge_reinforce_claims(experiments: dict[str, Experiment], documents: Documents, records: RecordSet) -> list[Judged]:
+    table = experiments["D0.reinforce"]
+    return [judge(experiments[name], table, documents, records) for name, judge in _JUDGES.items()]

@@ -1,0 +1,277 @@
+"""Schedules: what a pipeline saves (D0.c5), who waits for a slow worker (D2.c4, D3.c6), nobody (D4.f1), and work taken from
+one (D4.f3)."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+
+from experiments.definitions import Experiment
+from experiments.documents import Documents
+from experiments.study import Study
+from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
+from plots.records import Record, RecordSet
+from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
+from plots.render.formats import NOTHING, censored, censored_interval, interval, milliseconds, number
+from plots.rules import Rules, steps_per_second, steps_taken
+from plots.studies import Stated
+from plots.studies.schedules.figures import phase_seconds, phases_figure, stragglers_figure
+from plots.time_to_target import passage_table
+from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, judge_above, judge_below, not_judged, not_run
+from prl.statistics import Estimate, bootstrap, mean
+
+_BESIDE = not_judged("beside it")
+
+
+def longer_phase(record: Record, with_last_round: bool = False) -> float:
+    return max(phase_seconds(record, phase, with_last_round) for phase in ("collect", "learn"))
+
+
+class Pair:
+    """The same cell in lock-step and pipelined, launches side by side."""
+
+    def __init__(self, rules: Rules, cells: str, with_last_round: bool = False):
+        self._method, self._last = rules.method, with_last_round
+        self.names = [f"{cells}-lock-step", f"{cells}-pipelined"]
+        self.why = rules.why_not(self.names)
+        self.oversubscribed = any(rules.oversubscribed(name) for name in self.names)
+        lock_step, pipelined = (rules.runs(name) for name in self.names)
+        both = sorted(lock_step.keys() & pipelined.keys())
+        self.lock_step = [lock_step[i] for i in both]
+        self.pipelined = [pipelined[i] for i in both]
+
+    def over_longer_phase(self) -> Estimate:
+        rounds = [phase_seconds(r, "total", self._last) for r in self.pipelined]
+        return self._method.ratio(rounds, [longer_phase(r, self._last) for r in self.lock_step])
+
+    def over_lock_step(self) -> Estimate:
+        return self._method.ratio(*([phase_seconds(r, "total") for r in side] for side in (self.lock_step, self.pipelined)))
+
+    def allowed(self) -> float:
+        """What lock-step's round is over its longer phase: the speedup of a pipeline that costs nothing."""
+        whole, longer = (
+            np.median([of(r) for r in self.lock_step]) for of in (lambda r: phase_seconds(r, "total"), longer_phase)
+        )
+        return float(whole / longer)
+
+    def verdict(self, line: float) -> Verdict:
+        if self.why or not self.lock_step:
+            return self.why or not_run("no launches to compare")
+        return OVERSUBSCRIBED if self.oversubscribed else judge_below(self.over_longer_phase(), line)
+
+
+def _table(identity: str, title: str, columns: tuple[str, ...], rows: list[Row]) -> Table:
+    """Figures are flush right, verdicts are not."""
+    figures = len(columns) - (columns[-1] == "verdict")
+    return Table(identity, title, columns, tuple(rows), frozenset(range(1, figures)))
+
+
+def pipeline_table(experiment: Experiment, rules: Rules) -> Table:
+    rows = []
+    for row in experiment.parameters["rows"]:
+        pair = Pair(rules, row["cells"], experiment.parameters.get("with_last_round", False))
+        verdict = pair.verdict(experiment.parameters["line"])
+        if pair.why or not pair.lock_step:
+            rows.append(Row((row["label"], *[NOTHING] * 8, verdict), measured=False))
+            continue
+        phases = [np.median([phase_seconds(r, phase) for r in pair.lock_step]) for phase in ("collect", "learn")]
+        own = [np.median([phase_seconds(r, phase) for r in pair.pipelined]) for phase in ("total", "overlap")]
+        ratio, saved = pair.over_longer_phase(), pair.over_lock_step()
+        shown = (number(ratio.value), interval(ratio), number(saved.value), number(pair.allowed()))
+        rows.append(Row((row["label"], *map(milliseconds, (*phases, *own)), *shown, verdict)))
+    times = ("collect", "learn", "pipelined round", "overlap")
+    columns = ("workers", *times, "over longer phase", "95 % interval", "speedup", "phases allow", "verdict")
+    title = "A round in lock-step and pipelined, milliseconds; the speedup, and what lock-step's phases allow"
+    return _table("D0.pipeline", title, columns, rows)
+
+
+def burdens_of(schedule: dict[str, Any], burdens: list[dict[str, str]]) -> list[dict[str, str]]:
+    """Those that the schedule is measured with: all, or the ones that it names."""
+    return [burden for burden in burdens if burden["name"] in schedule.get("burdens", [burden["name"]])]
+
+
+def stragglers_table(experiment: Experiment, rules: Rules) -> Table:
+    rows, parameters = [], experiment.parameters
+    base = parameters["base"]
+    for schedule in parameters["schedules"]:
+        for burden in burdens_of(schedule, parameters["burdens"]):
+            cell, label = f"stragglers-{schedule['name']}-{burden['name']}", f"{schedule['label']}: {burden['label']}"
+            if why := rules.why_not([cell, base]):
+                rows.append(Row((label, *[NOTHING] * 5, str(why)), measured=False))
+                continue
+            speed, lags = rules.estimate(cell, steps_per_second), rules.staleness(cell)
+            ratio = rules.paired(cell, base, steps_per_second) if cell != base else None
+            over = (number(ratio.value), interval(ratio)) if ratio is not None else (NOTHING, NOTHING)
+            figures = (number(speed.value), interval(speed), *over, number(lags.mean), str(lags.largest))
+            rows.append(Row((label, *figures)))
+    speeds = ("steps/s", "95 % interval", "over the first", "95 % interval")
+    columns = ("schedule", *speeds, "mean lag", "largest lag")
+    return _table("D3.stragglers", "Four workers and what slows them, steps that block for 250 us", columns, rows)
+
+
+def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
+    rules = Rules(records, study.name)
+    pipeline, held_back, slowest = (study.experiment(name) for name in ("D0.c5", "D2.c4", "D3.c6"))
+    figures: list[Figure | None] = [phases_figure(pipeline, rules), stragglers_figure(slowest, rules)]
+    return [
+        Heading(3, "D0.c5: a pipeline of sampling and learning"),
+        stated(pipeline),
+        pipeline_table(pipeline, rules),
+        *[figure for figure in figures[:1] if figure is not None],
+        Heading(3, "D4.f1: what PPO learns in each schedule"),
+        stated(study.experiment("D4.f1")),
+        Paragraph(
+            "A pipeline acts with parameters that are one round old. An asynchronous learner also takes each worker's segment "
+            "as a batch, which is a quarter of the round here. The rows separate the two effects: a synchronous run with the "
+            "small batch, and an asynchronous one with the large batch. Preset `stable` adds normalisation."
+        ),
+        passage_table("D0.pipeline_learning", "PPO on Pendulum-v1 until -200 is held, medians over seeds", rules,
+                      pipeline.parameters["learning"], pipeline.parameters["threshold_return"]),
+        Heading(3, "D2.c4, D3.c6, D4.f3: stragglers"),
+        stated(held_back),
+        stated(slowest),
+        Paragraph(
+            "The adaptive load balancing that D4 leaves to future work, in two forms that keep lock-step's bits. With stealing, "
+            "threads take one environment at a time from those that nobody has begun, so a slow worker takes fewer of them. "
+            "Balanced, environments move between rounds to workers that were measured to be faster, in processes and ranks as "
+            "well. A worker has one at least, which bounds both: 8 times slower, it needs for it as long as others for eight. "
+            "DD-PPO's early cut stops the slowest once 60 % of the workers are done, after a quarter of its steps at least (2 "
+            "of 5 here); what it did not take is not counted. A mean with Pareto's tail is not that of a short run: most launches draw less than the mean, and "
+            "a few far more; what counts is how far the schedules are apart at the same draws."
+        ),
+        stragglers_table(slowest, rules),
+        *[figure for figure in figures[1:] if figure is not None],
+        passage_table("D3.stragglers_learning", "Until 475 is held on CartPole-v1, medians over seeds", rules,
+                      slowest.parameters["learning"], slowest.parameters["threshold_return"]),
+    ]  # fmt: skip
+
+
+def judge_pipeline(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
+    evidence, verdicts, what = [], [], "pipelined round over the longer phase"
+    for row in experiment.parameters["rows"]:
+        pair = Pair(rules, row["cells"], experiment.parameters.get("with_last_round", False))
+        verdict = pair.verdict(experiment.parameters["line"])
+        verdicts.append(verdict)
+        if pair.why or not pair.lock_step:
+            evidence.append(no_evidence(row["label"], what, verdict))
+        else:
+            evidence.append(evidence_of(row["label"], what, pair.over_longer_phase(), verdict))
+    return conclude(experiment, documents, all_of(verdicts), evidence)
+
+
+def _slowed(rules: Rules, cells: dict[str, Any]) -> tuple[Estimate | None, Verdict]:
+    """Speed with a burden over the speed without, and why there is none."""
+    ratio = rules.paired(cells["slow"], cells["even"], steps_per_second)
+    return ratio, rules.why_not([cells["slow"], cells["even"]]) or not_run("no launches to compare")
+
+
+def judge_held_back(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
+    parameters, evidence = experiment.parameters, []
+    where, what = experiment.decides, "steps/s over those without a slow worker"
+    ratio, why = _slowed(rules, parameters)
+    if ratio is None:
+        return conclude(experiment, documents, why, [no_evidence(where, what, why)])
+    held_back = judge_below(ratio, parameters["line"])
+    evidence.append(evidence_of(where, what, ratio, held_back))
+    lags = rules.staleness(parameters["slow"])
+    newest = Verdict(Kind.CONFIRMED if lags.largest == 0 else Kind.REFUTED)
+    evidence.append(Evidence(where, "largest lag of what was learned from", str(lags.largest), NOTHING, ratio.n, newest))
+    for entry in parameters["beside"]:
+        own, reason = _slowed(rules, entry)
+        if own is None:
+            evidence.append(no_evidence(entry["label"], what, reason))
+        else:
+            evidence.append(evidence_of(entry["label"], what, own, _BESIDE))
+    return conclude(experiment, documents, all_of([held_back, newest]), evidence)
+
+
+def _convergence(rules: Rules, cells: dict[str, str], threshold: float, comparisons: int) -> Estimate:
+    """Mean steps to the threshold, asynchronous over synchronous; the whole run where a seed does not get there."""
+    groups = [
+        [min(rules.steps_to(run, threshold), steps_taken(run)) for run in rules.seeds(cells[form])]
+        for form in ("asynchronous", "synchronous")
+    ]
+    return bootstrap(groups, lambda ours, theirs: mean(ours) / mean(theirs), 0.025 / comparisons, positive=True)
+
+
+def judge_slowest(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
+    parameters = experiment.parameters
+    verdicts, evidence = [], []
+    share = (parameters["workers"] - 1 + 1 / parameters["slowness"]) / parameters["workers"]
+    what = f"steps/s with a worker {parameters['slowness']} times slower"
+    forms = (("synchronous", 1.0, f"{what}, over those without"), ("asynchronous", share, f"{what}, over what all can take"))
+    for form, scale, name in forms:
+        ratio, why = _slowed(rules, parameters[form])
+        if ratio is None:
+            verdicts.append(why)
+            evidence.append(no_evidence(form, name, why))
+            continue
+        ratio = ratio.scaled(1 / scale)
+        if form == "synchronous":
+            judged = judge_below(ratio, parameters["slowed_line"])
+        else:
+            judged = judge_above(ratio, parameters["kept_line"])
+        verdicts.append(judged)
+        evidence.append(evidence_of(form, name, ratio, judged))
+    settings, what, effects = parameters["convergence"], "steps to 475, asynchronous over synchronous", []
+    for cells in settings:
+        why = rules.why_not([cells["synchronous"], cells["asynchronous"]])
+        cost = None if why else _convergence(rules, cells, parameters["threshold_return"], len(settings))
+        effect = why or judge_above(cost, parameters["cost_line"])
+        if parameters["either_direction"] and effect.kind in (Kind.CONFIRMED, Kind.REFUTED):
+            effect = Verdict(Kind.CONFIRMED, "more steps" if effect.kind is Kind.CONFIRMED else "fewer steps")
+        effects.append(effect)
+        evidence.append(evidence_of(cells["label"], what, cost, effect))
+    verdicts.append((any_of if parameters["either_direction"] else all_of)(effects))
+    return conclude(experiment, documents, all_of(verdicts), evidence)
+
+
+def judge_asynchronous(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
+    parameters, evidence = experiment.parameters, []
+    cells = {form: parameters[form] for form in ("synchronous", "asynchronous")}
+    measured = not_judged("measured; no claim")
+    verdict = rules.why_not(list(cells.values())) or measured
+    what = "PPO, free-running over lock-step"
+    ratio = rules.paired(cells["asynchronous"], cells["synchronous"], steps_per_second)
+    if verdict is not measured or ratio is None:
+        return conclude(experiment, documents, verdict, [no_evidence(what, "steps/s", verdict)])
+    evidence.append(evidence_of(what, "steps/s", ratio, measured))
+    for form, cell in cells.items():
+        passage, lags = rules.passage(cell, parameters["threshold_return"]), rules.staleness(cell)
+        reached = f"{passage.reached}/{passage.n}"
+        evidence.append(Evidence(form, "seeds that hold -200", reached, NOTHING, passage.n, measured))
+        steps = censored(passage.steps.value, passage.steps_budget)
+        spread = censored_interval(passage.steps, passage.steps_budget)
+        evidence.append(Evidence(form, "steps to -200", steps, spread, passage.n, measured))
+        evidence.append(Evidence(form, "mean lag, versions", number(lags.mean), NOTHING, passage.n, measured))
+    return conclude(experiment, documents, verdict, evidence)
+
+
+def judge_balancing(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
+    evidence, what = [], "steps/s over fixed ranges, one of 4 workers 8 times slower"
+    fixed = experiment.parameters["fixed"]
+    measured = not_judged("measured; no claim")
+    verdict = rules.why_not([fixed]) or measured
+    for entry in experiment.parameters["adaptive"]:
+        ratio = rules.paired(entry["cell"], fixed, steps_per_second)
+        if ratio is None:
+            why = rules.why_not([entry["cell"], fixed]) or not_run("no launches to compare")
+            evidence.append(no_evidence(entry["label"], what, why))
+        else:
+            evidence.append(evidence_of(entry["label"], what, ratio, measured))
+    return conclude(experiment, documents, verdict, evidence)
+
+
+_JUDGES = {
+    "D0.c5": judge_pipeline,
+    "D2.c4": judge_held_back,
+    "D3.c6": judge_slowest,
+    "D4.f1": judge_asynchronous,
+    "D4.f3": judge_balancing,
+}
+
+
+def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
+    rules = Rules(records, study.name)
+    return [own(study.experiment(name), documents, rules) for name, own in _JUDGES.items()]

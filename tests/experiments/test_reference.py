@@ -1,0 +1,38 @@
+"""Copies of a profile's records, which are kept as a reference."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+from experiments import reference
+from experiments.freshness import read_json
+from prl.row_tables import read_with_tables
+
+
+def test_a_copy_has_the_same_content_a_round_a_line() -> None:
+    rounds = [{"total": 0.25, "name": 'x"'}, {"name": "y", "return": 1, "total": 1e-9}, {"total": 3, "name": "z"}]
+    # What one has alone can't be left out at a row's end.
+    unlike = [{"a": 1}, {"b": 2}]
+    record = {"a": {"b": [1.5, None], "c": {}}, "rounds": rounds, "unlike": unlike, "one": [{"a": 1}], "none": []}
+    text = reference.compact(record)
+    assert read_with_tables(text) == record
+    assert '"rounds": {"columns": ["total", "name", "return"], "rows": [\n  [0.25,"x\\""],\n  [1e-09,"y",1],\n' in text
+
+
+def test_records_are_read_with_their_tables(tmp_path: Path) -> None:
+    document = {"kind": "x", "schema_version": 1, "rounds": [{"total": 0.25}, {"total": 1.0}]}
+    (tmp_path / "x.json").write_text(reference.compact(document))
+    assert read_json(tmp_path / "x.json", "x") == document
+
+
+def test_only_what_the_plan_names_is_copied(tmp_path: Path) -> None:
+    records, kept = tmp_path / "records", tmp_path / "kept"
+    records.mkdir()
+    plan = {"kind": "plan", "schema_version": 1, "runs": [{"record": "a.1.json"}], "optimum": "o.json", "reinforce": {}}
+    for name in ("a.1.json", "a.1-of-another-plan.json", "o.json", "calibration.json"):
+        (records / name).write_text("{}")
+    (records / "plan.json").write_text(json.dumps(plan))
+    assert reference.main(["--records", str(records), "--output", str(kept)]) == 0
+    assert sorted(path.name for path in kept.iterdir()) == ["a.1.json", "calibration.json", "o.json", "plan.json"]
+    assert reference.main(["--records", str(records), "--output", str(kept)]) == 2

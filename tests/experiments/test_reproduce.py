@@ -1,0 +1,318 @@
+"""reproduce with a stand-in for the runner: resume, replacement, failures, Ctrl-C."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from conftest import ROOT
+from small_task import FAKE_RUNNER, FEW_CELLS, FinishedChild, small_task
+
+from experiments import reproduce
+from experiments.execution import Execution
+from experiments.progress import Progress
+from experiments.reproduce import Costs, estimates, execute, failed_cells, main, report
+from experiments.study import load_studies
+from plots.records import load_records
+from prl.launcher import processes_of_session
+
+OPTIMUM_MISSING = "pendulum_optimum is not built"
+
+
+@pytest.fixture
+def log(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The command lines that the runner was called with."""
+    path = tmp_path / "calls.log"
+    path.touch()
+    monkeypatch.setenv("FAKE_PRL_LOG", str(path))
+    return path
+
+
+def calls(log: Path) -> list[str]:
+    lines = log.read_text(encoding="utf-8").splitlines()
+    log.write_text("", encoding="utf-8")
+    return lines
+
+
+def run(output: Path, **profile: object) -> dict[str, str]:
+    """Failures of a small task, that of the program which the stand-in lacks left out."""
+    failures = execute(small_task(output, FEW_CELLS, **profile))
+    return {record: reason for record, reason in failures.items() if reason != OPTIMUM_MISSING}
+
+
+def test_second_call_repeats_nothing_and_a_lost_record_is_made_again(tmp_path: Path, log: Path) -> None:
+    output = tmp_path / "results"
+    assert run(output) == {}
+    first = calls(log)
+    records = sorted((output / "records").glob("*.*.[0-9]*-*.json"))
+    assert len(first) == len(records)
+    assert run(output) == {}
+    assert calls(log) == []
+    lost = next(path for path in records if path.name.startswith("wait.mpi-4.2-"))
+    lost.unlink()
+    assert run(output) == {}
+    again = calls(log)
+    assert len(again) == 1 and "--collect mpi --workers 4" in again[0] and "--seed 2" in again[0]
+    assert lost.is_file()
+
+
+def test_changed_profile_repeats_only_what_it_changes(tmp_path: Path, log: Path) -> None:
+    output = tmp_path / "results"
+    run(output)
+    before = {path.name for path in (output / "records").glob("learning.*.json")}
+    calls(log)
+    run(output, learning_steps=20_480)
+    repeated = calls(log)
+    assert repeated and all("--steps 20480" in line for line in repeated)
+    after = {path.name for path in (output / "records").glob("learning.*.json")}
+    assert len(after) == len(before) and not after & before  # stale ones are replaced
+
+
+def test_torn_record_is_named_and_made_again(tmp_path: Path, log: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    output = tmp_path / "results"
+    run(output)
+    torn = next((output / "records").glob("busy.serial.1-*.json"))
+    torn.write_text(torn.read_text(encoding="utf-8")[:200], encoding="utf-8")
+    calls(log)
+    run(output)
+    assert len(calls(log)) == 1
+    assert torn.name in capsys.readouterr().err
+    assert json.loads(torn.read_text(encoding="utf-8"))["kind"] == "train"
+
+
+def test_torn_answer_of_the_optimum_is_named_and_replaced(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    program = tmp_path / "pendulum_optimum"
+    answer = '{"kind": "pendulum_optimum", "schema_version": 1}'
+    program.write_text(f"#!/bin/sh\nfor last; do :; done\necho '{answer}' > \"$last\"\n", encoding="utf-8")
+    program.chmod(0o755)
+    task = replace(small_task(tmp_path / "results", FEW_CELLS), optimum_program=program)
+    assert execute(task) == {}
+    task.optimum_record().write_text(answer[:20], encoding="utf-8")
+    assert execute(task) == {}
+    assert task.optimum_record().name in capsys.readouterr().err
+    assert load_records(task.records).optimum is not None
+
+
+def test_changed_source_of_the_optimum_makes_its_answer_stale(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    task = small_task(tmp_path / "results", FEW_CELLS)
+    source = tmp_path / "experiments" / "programs" / "pendulum_rollouts.hpp"
+    source.parent.mkdir(parents=True)
+    monkeypatch.setattr("experiments.optimum.ROOT", tmp_path)
+    names = set()
+    for text in ("1", "2"):
+        source.write_text(text, encoding="utf-8")
+        names.add(task.optimum_record().name)
+    assert len(names) == 2
+
+
+def test_failed_run_is_reported_once_and_its_rows_say_why(tmp_path: Path, log: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    output = tmp_path / "results"
+    monkeypatch.setenv("FAKE_PRL_FAIL", "mpi")
+    task = small_task(output, (*FEW_CELLS, "learning."), launches=2)
+    failures = execute(task)
+    report(task)
+    tried = [line for line in calls(log) if "--collect mpi" in line]
+    cells = {re.sub(r"--seed \d+|--record \S+", "", line) for line in tried}
+    assert len(tried) == len(cells)  # one launch a cell, not all
+    assert failed_cells(failures)["wait.mpi-4"] == "mpirun is not on PATH: install openmpi-bin (exit status 1)"
+    assert any("mpirun is not on PATH: install openmpi-bin (exit status 1)" in reason for reason in failures.values())
+    text = (output / "studies" / "ppo.md").read_text(encoding="utf-8")
+    assert "not run, mpirun is not on PATH: install openmpi-bin" in text
+    assert "wait.mpi-4" in load_records(output / "records").missing
+
+
+def test_what_failed_is_tried_again(tmp_path: Path, log: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    output = tmp_path / "results"
+    monkeypatch.setenv("FAKE_PRL_FAIL", "mpi")
+    assert run(output)
+    calls(log)
+    monkeypatch.delenv("FAKE_PRL_FAIL")
+    assert run(output) == {}
+    assert {line.partition(" --workers")[0].rpartition(" ")[2] for line in calls(log)} == {"mpi"}
+    plan = load_records(output / "records").plan
+    assert plan["failures"].keys() <= {plan["optimum"]}
+
+
+def test_a_failure_is_named_and_is_the_exit_status(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    task = small_task(tmp_path / "results", FEW_CELLS[:3], launches=1)
+    monkeypatch.setattr("experiments.reproduce.load_task", lambda _: task)
+    monkeypatch.setattr("experiments.reproduce.report", lambda _: None)
+    assert main([]) == 1
+    assert capsys.readouterr().err == f"reproduce: pendulum_optimum failed: {OPTIMUM_MISSING}\n"
+
+
+def test_a_record_of_a_runner_that_was_rebuilt_meanwhile_is_refused(tmp_path: Path) -> None:
+    task = small_task(tmp_path / "results", FEW_CELLS)
+    before = replace(task.build, build={**task.build.build, "source_digest": "6" * 16})
+    with pytest.raises(ValueError, match="comes from another build"):
+        execute(replace(task, build=before))
+
+
+def test_seconds_left_are_of_due_runs_which_share_the_cores(tmp_path: Path) -> None:
+    task = small_task(tmp_path / "results", FEW_CELLS)
+    curves = next(stage for stage in task.stages(Costs()) if stage.title == "learning curves")
+    first, second = curves.runs[:2]
+    left = estimates(task, [curves], {second.record})
+    assert left.pop(task.optimum_record().name)
+    assert left == {second.record: ("learning curves", second.estimate_seconds / 2)} and first.record != second.record
+
+
+def test_a_run_has_twenty_times_its_estimate_and_three_minutes_at_least(tmp_path: Path) -> None:
+    run = small_task(tmp_path, FEW_CELLS).calibration_run()
+    assert [Execution._timeout(replace(run, estimate_seconds=seconds)) for seconds in (1.0, 60.0)] == [180.0, 1200.0]
+
+
+def test_runs_side_by_side_are_as_many_as_slots_and_share_the_machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    under_way: set[FinishedChild] = set()
+    at_once = []
+
+    class Child(FinishedChild):
+        seconds = 4.0
+
+        def __enter__(self) -> FinishedChild:
+            under_way.discard(self)
+            return self
+
+        def __init__(self, command: list[str], timeout_seconds: float):
+            super().__init__(command, timeout_seconds)
+            under_way.add(self)
+            at_once.append(len(under_way))
+
+    monkeypatch.setattr("experiments.execution.Child", Child)
+    task = small_task(tmp_path / "results", FEW_CELLS, learning_seeds=5)
+    curves = next(stage for stage in task.stages(Costs()) if stage.title == "learning curves")
+    execution, due = Execution(task.build, task.records), {run.record for run in curves.runs}
+    execution.prepare()
+    progress = Progress({record: ("curves", 1.0) for record in (*due, "later")})
+    execution.run_stage(curves, due, progress)
+    assert max(at_once) == curves.slots == 2
+    assert progress.seconds_left() == 4.0 / 2
+
+
+def test_interleaving_is_what_runs(tmp_path: Path, log: Path) -> None:
+    run(tmp_path / "results")
+    wait = [line for line in calls(log) if "--step-cost wait:" in line]
+    first = [line.partition("--seed")[0] for line in wait if "--seed 1 " in line]
+    second = [line.partition("--seed")[0] for line in wait if "--seed 2 " in line]
+    assert second == first[::-1]
+
+
+def command(output: Path) -> list[str]:
+    return [
+        sys.executable,
+        "-m",
+        "experiments.reproduce",
+        "--profile",
+        "smoke",
+        "--prl",
+        str(FAKE_RUNNER),
+        "--output",
+        str(output),
+    ]
+
+
+@pytest.fixture
+def hanging(tmp_path: Path) -> Iterator[subprocess.Popen[str]]:
+    """A reproduce whose runs take a minute each, in a session that the test can look into."""
+    environment = {**os.environ, "FAKE_PRL_SECONDS": "60"}
+    process = subprocess.Popen(
+        command(tmp_path / "results"), cwd=ROOT, env=environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE
+    )
+    yield process
+    process.send_signal(signal.SIGINT)
+    process.communicate(timeout=20)
+
+
+def children(parent: int) -> list[int]:
+    return [int(p) for p in Path(f"/proc/{parent}/task/{parent}/children").read_text(encoding="utf-8").split()]
+
+
+def session_of_runner(parent: int) -> int:
+    """The session of the run that reproduce has under way, once that has started the child that it waits for."""
+    deadline = time.monotonic() + 30
+    while time.monotonic() < deadline:
+        for process in children(parent):
+            if len(processes_of_session(process)) >= 2:
+                return process
+        time.sleep(0.02)
+    raise AssertionError("no run was started")
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_ctrl_c_ends_it_and_all_that_it_started(hanging: subprocess.Popen[str], number: signal.Signals, tmp_path: Path) -> None:
+    session = session_of_runner(hanging.pid)
+    hanging.send_signal(number)
+    _, errors = hanging.communicate(timeout=60)
+    assert hanging.returncode == 130
+    assert "stopped" in errors
+    assert processes_of_session(session) == []
+    assert list((tmp_path / "results" / "records").glob("*.json")) == []
+
+
+def test_two_at_once_are_refused(hanging: subprocess.Popen[str], tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    session_of_runner(hanging.pid)
+    assert main(["--profile", "smoke", "--prl", str(FAKE_RUNNER), "--output", str(tmp_path / "results")]) == 2
+    assert "another reproduce works on" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("arguments", "says"),
+    [
+        (["--profile", "quick"], "smoke, default, full"),
+        (["--prl", "/nowhere/prl"], "make build"),
+        (["--prl", "/bin/true"], "no description of its build"),
+    ],
+)
+def test_bad_input_is_one_line(arguments: list[str], says: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(arguments) == 2
+    errors = capsys.readouterr().err
+    assert says in errors and errors.count("\n") == 1
+
+
+def test_a_study_without_a_section_is_refused_before_the_runs(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+    unwritten = replace(load_studies()[0], name="unwritten")
+    monkeypatch.setattr(reproduce, "load_studies", lambda: (unwritten,))
+    assert main(["--profile", "smoke", "--prl", str(FAKE_RUNNER), "--dry-run"]) == 2
+    assert "plots/studies/unwritten.py" in capsys.readouterr().err
+
+
+def test_dry_run_starts_nothing(tmp_path: Path, log: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    output = tmp_path / "results"
+    assert main(["--profile", "default", "--prl", str(FAKE_RUNNER), "--output", str(output), "--dry-run"]) == 0
+    assert calls(log) == [] and not output.exists()
+    output_text = capsys.readouterr().out
+    assert "up to date" in output_text
+    # Commands that anyone may call: the runner's, and of other programs their own.
+    assert f"{FAKE_RUNNER} train --algorithm ppo" in output_text and "-m experiments.programs.model_search" in output_text
+
+
+def test_dry_run_knows_what_is_up_to_date(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    task = small_task(tmp_path / "results", FEW_CELLS[:3], launches=1)
+    monkeypatch.setattr("experiments.reproduce.load_task", lambda _: task)
+    execute(task)
+    capsys.readouterr()
+    assert main(["--dry-run"]) == 0
+    said = capsys.readouterr().out
+    assert "3 runs, 3 up to date" in said and " train " not in said
+
+
+def test_only_the_named_studies_are_run(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    words = ["--profile", "smoke", "--prl", str(FAKE_RUNNER), "--output", str(tmp_path), "--dry-run", "--only"]
+    assert main([*words, "real_workloads.pendulum"]) == 0
+    commands = [line for line in capsys.readouterr().out.splitlines() if "--seed" in line]
+    assert commands and all("InvertedPendulum-v5" in command for command in commands)
+    assert main([*words, "real"]) == 2
+    assert "real_workloads" in capsys.readouterr().err

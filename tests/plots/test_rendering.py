@@ -1,0 +1,66 @@
+"""Text from records stays text, as a Markdown parser, an HTML parser and a CSV reader see it."""
+
+import csv
+import io
+import random
+from html.parser import HTMLParser
+
+import pytest
+from markdown_it import MarkdownIt
+
+from plots.render.blocks import Bullets, Listing, Paragraph, Row, Table
+from plots.render.data import render_csv
+from plots.render.html import render_html
+from plots.render.markdown import render_markdown
+from plots.render.text import literal
+from plots.verdicts import not_run
+
+MARKS = [*"\\`*_<>[]()|#-+~!&:\n a", "**", "```", "<b>", "&amp;", "1. ", "](x)", "\r\n", "<!--"]
+TEXTS = ["".join(random.Random(seed).choices(MARKS, k=6)) + "z" for seed in range(400)]
+
+
+class Page(HTMLParser):
+    def __init__(self, html):
+        super().__init__()
+        self.tags, self.text = [], ""
+        self.feed(html)
+
+    def handle_starttag(self, tag, attrs):
+        self.tags.append(tag)
+
+    def handle_data(self, data):
+        self.text += "".join(data.split())
+
+
+def from_markdown(blocks):
+    return Page(MarkdownIt().enable(["table", "strikethrough"]).render(render_markdown(blocks)))
+
+
+def from_html(blocks):
+    return Page(render_html("", blocks))
+
+
+@pytest.mark.parametrize("page", [from_markdown, from_html])
+def test_no_text_changes_a_page(page):
+    def blocks(text):
+        table = Table("t", "t", ("a", "b"), (Row((text, not_run("a reason that is not short " + text))),))
+        return [Paragraph(text), table, Bullets((text,)), Listing((text,)), Paragraph(f"It is **so {text}**.")]
+
+    harmless = page(blocks("TEXT"))
+    for text in TEXTS:
+        shown = page(blocks(literal(text)))
+        assert (shown.tags, shown.text) == (harmless.tags, harmless.text.replace("TEXT", "".join(text.split()))), text
+
+
+def test_a_studys_own_markup_is_kept():
+    assert from_markdown([Paragraph("`a_b` and **c**")]).tags == ["p", "code", "strong"]
+
+
+def test_csv_has_numbers_and_no_formulas():
+    rows = (Row(("=1+1", "-1,234.5", "[1,000, > 2,000]")), Row((literal('a,"b"\n**c**'), "4 %", "[3, 5] %")))
+    text = render_csv(Table("t", "t", ("name", "steps", "95 % interval"), rows))
+    assert list(csv.reader(io.StringIO(text))) == [
+        ["name", "steps", "steps low", "steps high"],
+        ["'=1+1", "-1234.5", "1000", "> 2000"],
+        ['a,"b" **c**', "4 %", "3 %", "5 %"],
+    ]
