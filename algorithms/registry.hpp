@@ -1,5 +1,5 @@
-// The learning rules by name: what can be set of each, its presets, and how a learner is made. A rule is added by an
-// alternative of RuleSetting, its case in each function of rules.cpp, and its files.
+// The algorithms by name. To add one, list its setting in RuleSetting: the rest comes from its descriptor
+// (algorithms/descriptor.hpp).
 #pragma once
 
 #include <memory>

@@ -11,6 +11,8 @@
 
 namespace prl {
 
+struct Descriptor;  // algorithms/descriptor.hpp
+
 // One of several names, for an enumeration or a bool whose values count from 0 in the order of the names.
 struct ChoiceField {
   std::vector<std::string_view> names;

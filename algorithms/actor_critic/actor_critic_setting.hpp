@@ -44,7 +44,9 @@ struct VtraceSetting {
 };
 
 std::vector<SettingField> fields_of(A2cSetting& setting);
+Descriptor describe(const A2cSetting& setting);
 std::vector<SettingField> fields_of(VtraceSetting& setting);
+Descriptor describe(const VtraceSetting& setting);
 
 // Throws std::invalid_argument for rounds that are too large to be learned from at once.
 void check_round(const A2cSetting& setting, int steps_per_round, int shards);

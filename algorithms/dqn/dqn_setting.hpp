@@ -39,6 +39,7 @@ struct DqnSetting {
 };
 
 std::vector<SettingField> fields_of(DqnSetting& setting);
+Descriptor describe(const DqnSetting& setting);
 
 // Whether first priorities come from the actors' action values.
 inline bool wants_action_values(const DqnSetting& setting) {

@@ -26,6 +26,7 @@ struct PpoSetting {
 };
 
 std::vector<SettingField> fields_of(PpoSetting& setting);
+Descriptor describe(const PpoSetting& setting);
 
 // Throws std::invalid_argument unless rounds of that many steps can be divided into minibatches of that many shards.
 void check_round(const PpoSetting& setting, int steps_per_round, int shards);

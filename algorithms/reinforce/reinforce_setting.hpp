@@ -28,6 +28,7 @@ struct ReinforceSetting {
 };
 
 std::vector<SettingField> fields_of(ReinforceSetting& setting);
+Descriptor describe(const ReinforceSetting& setting);
 
 // Every round that whole episodes make can be learned from.
 inline void check_round(const ReinforceSetting& /*setting*/, int /*steps_per_round*/, int /*shards*/) {}

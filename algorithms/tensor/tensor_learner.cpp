@@ -2,8 +2,8 @@
 
 #include <stdexcept>
 #include <string>
-#include <variant>
 
+#include "algorithms/descriptor.hpp"
 #include "algorithms/tensor/torch_library.hpp"
 
 namespace prl {
@@ -11,12 +11,7 @@ namespace prl {
 bool torch_has_gpu() { return torch_library().has_gpu(); }
 
 std::string_view why_not_on_tensors(const RuleSetting& setting) {
-  if (const auto* ppo = std::get_if<PpoSetting>(&setting); ppo != nullptr && ppo->anneal_clip) {
-    return "its clip range is constant: omit --anneal-clip";
-  }
-  const bool known = std::holds_alternative<PpoSetting>(setting) || std::holds_alternative<A2cSetting>(setting) ||
-                     std::holds_alternative<VtraceSetting>(setting);
-  return known ? "" : "only ppo, a2c and vtrace learn where the rollouts lie";
+  return descriptor_of(setting).capabilities.why_not_on_tensors;
 }
 
 std::unique_ptr<TensorLearner> make_tensor_learner(const RuleSetting& setting, const NetworkLayout& layout,

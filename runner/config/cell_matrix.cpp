@@ -1,5 +1,7 @@
 #include "runner/config/cell_matrix.hpp"
 
+#include "algorithms/descriptor.hpp"
+
 namespace prl {
 namespace {
 
@@ -111,10 +113,11 @@ std::string why_not(const ParallelMode& mode) {
 
 Cell find_cell(const std::string& algorithm, const ParallelMode& mode) {
   Cell cell{algorithm, mode, true, why_not(mode)};
-  if (cell.reason.empty() && mode.agreement == Agreement::kHogwild && algorithm == "dqn") {
-    cell.reason = "every worker would learn from a replay and a target network of its own; use --agreement none";
-  }
   const RuleSetting rule = default_setting(algorithm);
+  const Capabilities can = descriptor_of(rule).capabilities;
+  if (cell.reason.empty() && mode.agreement == Agreement::kHogwild && !can.why_not_shared_parameters.empty()) {
+    cell.reason = std::string(can.why_not_shared_parameters) + "; use --agreement none";
+  }
   if (cell.reason.empty() && mode.collect == CollectMode::kGpu) cell.reason = why_not_gpu(rule);
   if (cell.reason.empty() && needs_of(rule).episodes > 0) cell.reason = why_not_whole_episodes(mode);
   cell.available = cell.reason.empty();

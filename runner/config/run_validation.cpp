@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "algorithms/descriptor.hpp"
 #include "algorithms/networks/network_setting.hpp"
 #include "device/rollout_network.hpp"
 #include "envs/registry.hpp"
@@ -182,17 +183,15 @@ void validate_agreement(const RunConfiguration& c) {
           "give --agreement server --schedule free-running with them, and leave --server-takes away");
   require(c.server_takes == ServerTakes::kParameters || c.agree_every == 1,
           "--agree-every is for workers that meet on parameters: leave it or --server-takes gradients away");
-  require(
-      c.server_takes == ServerTakes::kParameters || c.algorithm() != "dqn",
-      "--server-takes gradients: every worker of dqn would learn from a replay and a target network of its own; leave "
-      "it away");
+  const Capabilities can = descriptor_of(c.rule).capabilities;
+  require(c.server_takes == ServerTakes::kParameters || can.why_not_shared_parameters.empty(),
+          fmt::format("--server-takes gradients with {}: {}; omit it", c.algorithm(), can.why_not_shared_parameters));
   require(c.server_shards == 1 || !c.free_running() || c.collect == CollectMode::kMpi,
           "--server-shards: free-running threads and processes find the server's parameters in memory that they share, "
           "in one place; leave it away, or give --collect mpi");
-  const auto* const dqn = std::get_if<DqnSetting>(&c.rule);
-  require(dqn == nullptr || dqn->target_interval > 0 || (c.meets_on_parameters() && c.refresh_after_merge),
-          "--target-interval 0 takes the target network from meetings of workers: give --agreement server with it, and "
-          "leave --refresh-after-merge away");
+  require(
+      can.needs_synchronisation.empty() || (c.meets_on_parameters() && c.refresh_after_merge),
+      fmt::format("{}: give --agreement server with it, and omit --refresh-after-merge", can.needs_synchronisation));
   require(c.server_shards <= c.workers || c.free_running(),
           fmt::format("--server-shards {} are served by workers, and there are {}: give at most as many",
                       c.server_shards, c.workers));

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "algorithms/descriptor.hpp"
 #include "core/early_cut.hpp"
 #include "runner/config/validation_parts.hpp"
 
@@ -75,10 +76,10 @@ void validate_early_cut(const RunConfiguration& c) {
       fmt::format("--cut-stragglers needs shards of whole trajectories, and {} does not divide {} environments: give "
                   "other --shards or --envs",
                   c.shards, c.environments));
-  const auto* ppo = std::get_if<PpoSetting>(&c.rule);
+  const int minibatch = descriptor_of(c.rule).capabilities.minibatch;
   const int least = c.environments / c.shards * least_steps(c.steps_per_environment());
   require(
-      ppo == nullptr || (c.steps_per_round - 1) / ppo->minibatch + 1 <= least,
+      minibatch == 0 || (c.steps_per_round - 1) / minibatch + 1 <= least,
       fmt::format("--cut-stragglers may leave {} steps of a shard, fewer than a round has minibatches: give a larger "
                   "--minibatch",
                   least));

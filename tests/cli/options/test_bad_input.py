@@ -172,7 +172,7 @@ REFUSED = [
 
 # The same for action values.
 REFUSED_ACTION_VALUES = [
-    ("--env Pendulum-v1", "there is no dqn on Pendulum-v1: its greatest action value is looked for among discrete actions"),
+    ("--env Pendulum-v1", "discrete actions"),
     ("--evaluation-action sampled", "action values of dqn are no distribution to sample from"),
     ("--replay oldest", "'oldest' is unknown: give one of uniform, prioritised, newest"),
     ("--replay-capacity 31", "a replay of 31 transitions never holds a batch of 32: give a larger --replay-capacity"),

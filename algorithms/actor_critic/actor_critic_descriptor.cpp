@@ -1,0 +1,34 @@
+#include "algorithms/actor_critic/actor_critic.hpp"
+#include "algorithms/actor_critic/actor_critic_presets.hpp"
+#include "algorithms/descriptor.hpp"
+
+namespace prl {
+namespace {
+
+template <typename Setting>
+std::unique_ptr<Learner> construct(const RuleSetting& setting, const NetworkLayout& layout, const LearnerPlan& plan,
+                                   LearnerStorage storage) {
+  const auto& own = std::get<Setting>(setting);
+  return std::make_unique<ActorCriticLearner>(layout, own.learner, own.targets, plan, std::move(storage));
+}
+
+}  // namespace
+
+Descriptor describe(const A2cSetting& /*setting*/) {
+  return {.name = "a2c",
+          .presets = [](std::string_view environment, ActionKind) { return a2c_presets(environment); },
+          .make_learner = construct<A2cSetting>,
+          .check_round = check_steps_of<A2cSetting>,
+          .capabilities = {.why_not_on_tensors = ""}};
+}
+
+Descriptor describe(const VtraceSetting& /*setting*/) {
+  return {.name = "vtrace",
+          .presets = [](std::string_view environment, ActionKind) { return vtrace_presets(environment); },
+          .make_learner = construct<VtraceSetting>,
+          .check_round = check_steps_of<VtraceSetting>,
+          .needs = {.cut_observations = true},
+          .capabilities = {.why_not_on_tensors = ""}};
+}
+
+}  // namespace prl

@@ -1,0 +1,68 @@
+// All that the runner knows of an algorithm. Each has a function `Descriptor describe(const ItsSetting&)` in its folder.
+//
+// A descriptor is of one setting, because needs and capabilities may depend on it. Making one allocates nothing.
+#pragma once
+
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "algorithms/registry.hpp"
+
+namespace prl {
+
+// Each reason is empty where the algorithm can. Otherwise it says why not, and the runner adds the options to change.
+struct Capabilities {
+  std::string_view why_not_discrete = {};
+  std::string_view why_not_multi_discrete = {};
+  std::string_view why_not_continuous = {};
+  // Several learners step the same parameters: Hogwild, or a parameter server that takes gradients.
+  std::string_view why_not_shared_parameters = {};
+  // The setting needs learners that synchronise their parameters, for this reason.
+  std::string_view needs_synchronisation = {};
+  std::string_view why_not_on_tensors = "only ppo, a2c and vtrace have a learner on GPU tensors";
+  bool splits_networks = false;  // threads can compute the gradients of separate networks at the same time
+  int minibatch = 0;             // samples; 0 if an update does not depend on the length of a round
+};
+
+// What one learner gets in a round.
+struct RoundShape {
+  int steps = 0;  // of all its environments together
+  int environments = 0;
+  int shards = 0;
+};
+
+// The functions get the RuleSetting that the descriptor was made from.
+struct Descriptor {
+  std::string_view name;
+  // The default first.
+  std::vector<RulePreset> (*presets)(std::string_view environment, ActionKind actions) = nullptr;
+  std::unique_ptr<Learner> (*make_learner)(const RuleSetting&, const NetworkLayout&, const LearnerPlan&,
+                                           LearnerStorage) = nullptr;
+  // Throws std::invalid_argument for rounds that it cannot learn from. Optional.
+  void (*check_round)(const RuleSetting&, const RoundShape&) = nullptr;
+  // Divides what counts the steps or episodes of all workers, for one of several independent learners. Optional.
+  void (*divide)(RuleSetting&, int workers) = nullptr;
+  CollectionNeeds needs = {};
+  ExplorationSetting exploration = {};
+  Capabilities capabilities = {};
+};
+
+Descriptor descriptor_of(const RuleSetting& setting);
+
+// Descriptor::make_learner for a learner that is constructed from its setting.
+template <typename ItsLearner, typename Setting>
+std::unique_ptr<Learner> construct_learner(const RuleSetting& setting, const NetworkLayout& layout,
+                                           const LearnerPlan& plan, LearnerStorage storage) {
+  return std::make_unique<ItsLearner>(layout, std::get<Setting>(setting), plan, std::move(storage));
+}
+
+// Descriptor::check_round for a setting with check_round(setting, steps, shards).
+template <typename Setting>
+void check_steps_of(const RuleSetting& setting, const RoundShape& round) {
+  check_round(std::get<Setting>(setting), round.steps, round.shards);
+}
+
+}  // namespace prl

@@ -1,0 +1,18 @@
+#include "algorithms/descriptor.hpp"
+#include "algorithms/ppo/ppo.hpp"
+#include "algorithms/ppo/ppo_presets.hpp"
+
+namespace prl {
+
+Descriptor describe(const PpoSetting& setting) {
+  return {.name = "ppo",
+          .presets = [](std::string_view environment, ActionKind) { return ppo_presets(environment); },
+          .make_learner = construct_learner<PpoLearner, PpoSetting>,
+          .check_round = check_steps_of<PpoSetting>,
+          .capabilities = {
+              .why_not_on_tensors = setting.anneal_clip ? "its clip range is constant: omit --anneal-clip" : "",
+              .splits_networks = setting.backpropagation == Backpropagation::kFlat,
+              .minibatch = setting.minibatch}};
+}
+
+}  // namespace prl
