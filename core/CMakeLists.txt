@@ -4,6 +4,7 @@ add_library(prl_core STATIC
   installed_file.cpp
   learner.cpp
   matrix_product.cpp
+  mlp_policy.cpp
   network_layout.cpp
   output_head.cpp
   policy_kernel.cpp

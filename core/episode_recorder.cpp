@@ -4,8 +4,6 @@
 #include <cstddef>
 #include <numeric>
 
-#include "core/action_rows.hpp"
-
 namespace prl {
 namespace {
 
@@ -15,16 +13,14 @@ std::size_t product(int a, int b) { return static_cast<std::size_t>(a) * static_
 
 EpisodeRecorder::EpisodeRecorder(const NetworkLayout& layout, std::uint64_t seed, int first, int count, int quota)
     : layout_(layout),
-      seed_(seed),
       first_(first),
       count_(count),
       quota_(quota),
       live_(product(count, 1)),
       episodes_(product(count, 1)),
-      kernel_(layout, count),
+      policy_(make_policy(layout, seed, count)),
       numbers_(product(count, 1)),
       live_observations_(product(count, layout.spec.observation_size)),
-      heads_(product(count, layout.spec.head_size)),
       values_(product(count, 1)),
       live_actions_(product(count, layout.spec.action_size())),
       log_probs_(product(count, 1)),
@@ -47,10 +43,10 @@ const float* EpisodeRecorder::act(const float* parameters, const float* observat
     std::copy_n(observations + i * observation_size, observation_size,
                 live_observations_.data() + l * observation_size);
   }
-  kernel_.forward(parameters, live_observations_.data(), live_count_, heads_.data(), values_.data());
-  ActionRows(spec, parameters + layout_.log_std_offset)
-      .sample(heads_.data(), seed_, first_step_ + static_cast<std::uint64_t>(t),
-              numbers_.span().first(static_cast<std::size_t>(live_count_)), live_actions_.data(), log_probs_.data());
+  policy_->act(parameters,
+               {live_observations_.data(), numbers_.span().first(static_cast<std::size_t>(live_count_)),
+                first_step_ + static_cast<std::uint64_t>(t)},
+               {live_actions_.data(), log_probs_.data(), values_.data()});
   for (int l = 0; l < live_count_; ++l) {
     const int i = live_[static_cast<std::size_t>(l)];
     const TrajectoryView trajectory = out.trajectory(i);

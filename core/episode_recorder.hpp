@@ -9,8 +9,7 @@
 #include <cstdint>
 
 #include "core/aligned_buffer.hpp"
-#include "core/network_layout.hpp"
-#include "core/policy_kernel.hpp"
+#include "core/mlp_policy.hpp"
 #include "core/segment.hpp"
 
 namespace prl {
@@ -36,7 +35,6 @@ class EpisodeRecorder {
 
  private:
   NetworkLayout layout_;
-  std::uint64_t seed_;
   int first_;
   int count_;
   int quota_;
@@ -44,11 +42,10 @@ class EpisodeRecorder {
   int live_count_ = 0;
   AlignedBuffer<int> live_;      // the live environments, in order
   AlignedBuffer<int> episodes_;  // that each has played
-  PolicyKernel kernel_;
+  std::unique_ptr<ActingPolicy> policy_;
   // Of the live environments, in order.
   AlignedBuffer<std::uint32_t> numbers_;  // in the run
   AlignedBuffer<float> live_observations_;
-  AlignedBuffer<float> heads_;
   AlignedBuffer<float> values_;
   AlignedBuffer<float> live_actions_;
   AlignedBuffer<float> log_probs_;

@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <numeric>
 #include <vector>
 
 #include "core/environment.hpp"
@@ -27,11 +28,11 @@ std::vector<double> play_episodes(Environments& environments, const NetworkLayou
                                   const std::atomic<bool>& stop) {
   const NetworkSpec& spec = layout.spec;
   const int episodes = range.count;
-  PolicyKernel kernel(layout, episodes);
+  const std::unique_ptr<ActingPolicy> policy = make_policy(layout, seed, episodes);
   const auto rows = static_cast<std::size_t>(episodes);
   AlignedBuffer<float> observations(area(episodes, spec.observation_size));
-  AlignedBuffer<float> heads(rows * static_cast<std::size_t>(spec.head_size));
-  AlignedBuffer<float> values(rows);
+  std::vector<std::uint32_t> numbers(rows);
+  std::iota(numbers.begin(), numbers.end(), static_cast<std::uint32_t>(range.first));
   AlignedBuffer<float> actions(rows * static_cast<std::size_t>(spec.action_size()));
   std::vector<double> returns(rows, 0.0);
   std::vector<bool> finished(rows, false);
@@ -39,12 +40,7 @@ std::vector<double> play_episodes(Environments& environments, const NetworkLayou
   for (std::uint64_t step = 0; running > 0; ++step) {
     if (stop.load(std::memory_order_relaxed)) return {};
     environments.observe(observations.data());
-    kernel.forward(parameters, observations.data(), episodes, heads.data(), values.data());
-    for (int i = 0; i < episodes; ++i) {
-      Rng rng(seed, RandomPurpose::kEvaluationAction, static_cast<std::uint32_t>(range.first + i), step);
-      choose_action(spec, heads.data() + i * spec.head_size, parameters + layout.log_std_offset,
-                    mode == EvaluationAction::kSampled ? &rng : nullptr, actions.data() + i * spec.action_size());
-    }
+    policy->evaluate(parameters, {observations.data(), numbers, step}, mode, actions.data());
     environments.step(actions.data());
     for (std::size_t i = 0; i < rows; ++i) {
       if (finished[i]) continue;

@@ -4,12 +4,7 @@
 #include <numeric>
 #include <stdexcept>
 
-#include "core/action_distribution.hpp"
-#include "core/action_rows.hpp"
-#include "core/action_values.hpp"
 #include "core/episode_end.hpp"
-#include "core/multi_categorical.hpp"
-#include "core/random.hpp"
 
 namespace prl {
 namespace {
@@ -18,35 +13,13 @@ std::size_t product(int a, int b) { return static_cast<std::size_t>(a) * static_
 
 }  // namespace
 
-float choose_action(const NetworkSpec& spec, const float* head, const float* log_std, Rng* rng, float* action) {
-  if (spec.action_kind == ActionKind::kContinuous) {
-    if (rng != nullptr) {
-      sample_gaussian(head, log_std, spec.head_size, *rng, action);
-    } else {
-      std::copy_n(head, spec.head_size, action);
-    }
-    return gaussian_log_prob(head, log_std, action, spec.head_size);
-  }
-  if (spec.action_kind == ActionKind::kMultiDiscrete) {
-    choose_multi_categorical(head, spec.action_counts, rng, action);
-    return multi_categorical_log_prob(head, spec.action_counts, action);
-  }
-  const int index =
-      rng != nullptr ? sample_categorical(head, spec.head_size, *rng) : greedy_categorical(head, spec.head_size);
-  action[0] = static_cast<float>(index);
-  return categorical_log_prob(head, spec.head_size, index);
-}
-
 RolloutRecorder::RolloutRecorder(const NetworkLayout& layout, std::uint64_t seed, int first, int count,
                                  const ExplorationSetting& exploration)
     : layout_(layout),
-      seed_(seed),
-      first_(first),
       count_(count),
-      exploration_(exploration),
       numbers_(product(count, 1)),
-      kernel_(layout, count),
-      heads_(product(count, layout.spec.head_size)),
+      policy_(make_policy(layout, seed, count, exploration)),
+      chosen_values_(product(count, 1)),
       values_(product(count, 1)),
       actions_(product(count, layout.spec.action_size())),
       log_probs_(product(count, 1)),
@@ -56,45 +29,19 @@ RolloutRecorder::RolloutRecorder(const NetworkLayout& layout, std::uint64_t seed
   std::iota(numbers_.span().begin(), numbers_.span().end(), static_cast<std::uint32_t>(first));
 }
 
-void RolloutRecorder::choose_actions(const float* parameters) {
-  const NetworkSpec& spec = layout_.spec;
-  if (exploration_.kind == Exploration::kSampled) {
-    ActionRows(spec, parameters + layout_.log_std_offset)
-        .sample(heads_.data(), seed_, step_, numbers_.span(), actions_.data(), log_probs_.data());
-    return;
-  }
-  for (int i = 0; i < count_; ++i) {
-    const auto n = static_cast<std::size_t>(i);
-    Rng rng(seed_, RandomPurpose::kAction, numbers_[n], step_);
-    const float epsilon = epsilon_of(exploration_, first_ + i, step_);
-    actions_[n] = static_cast<float>(
-        epsilon_greedy(heads_.data() + i * spec.head_size, spec.head_size, epsilon, rng, log_probs_[n]));
-  }
-}
-
-float RolloutRecorder::state_value(int row, const SegmentLayout& segment) const {
-  const float value = values_[static_cast<std::size_t>(row)];
-  if (!segment.action_values) return value;
-  const int actions = layout_.spec.head_size;
-  return greatest_action_value(heads_.data() + row * actions, value, actions, exploration_.dueling);
-}
-
 const float* RolloutRecorder::act(const float* parameters, const float* observations, int t, const SegmentView& out) {
   const int observation_size = layout_.spec.observation_size;
   const int action_size = layout_.spec.action_size();
-  kernel_.forward(parameters, observations, count_, heads_.data(), values_.data());
-  choose_actions(parameters);
+  float* const chosen_values = out.layout().action_values ? chosen_values_.data() : nullptr;
+  policy_->act(parameters, {observations, numbers_.span(), step_},
+               {actions_.data(), log_probs_.data(), values_.data(), chosen_values});
   for (int i = 0; i < count_; ++i) {
     const TrajectoryView trajectory = out.trajectory(i);
     const float* action = actions_.data() + i * action_size;
     std::copy_n(action, action_size, trajectory.actions + area(t, action_size));
     trajectory.log_probs[t] = log_probs_[static_cast<std::size_t>(i)];
-    trajectory.values[t] = state_value(i, out.layout());
-    if (out.layout().action_values) {
-      trajectory.chosen_values[t] =
-          action_value(heads_.data() + i * layout_.spec.head_size, values_[static_cast<std::size_t>(i)],
-                       layout_.spec.head_size, static_cast<int>(action[0]), exploration_.dueling);
-    }
+    trajectory.values[t] = values_[static_cast<std::size_t>(i)];
+    if (chosen_values != nullptr) trajectory.chosen_values[t] = chosen_values[i];
     std::copy_n(observations + i * observation_size, observation_size,
                 trajectory.observations + area(t, observation_size));
   }
@@ -143,13 +90,9 @@ void RolloutRecorder::write_bootstrap(const float* parameters, const std::uint8_
     std::copy_n(observation, observation_size, out.trajectory(i).cut_observations + row * observation_size);
   }
   if (cuts == 0) return;
-  if (out.layout().action_values) {
-    kernel_.forward(parameters, cut_observations_.data(), cuts, heads_.data(), values_.data());
-  } else {
-    kernel_.forward_value(parameters, cut_observations_.data(), cuts, values_.data());
-  }
+  policy_->values(parameters, cut_observations_.data(), cuts, out.layout().action_values, values_.data());
   for (int c = 0; c < cuts; ++c) {
-    out.trajectory(cut_rows_[static_cast<std::size_t>(c)]).bootstrap[t] = state_value(c, out.layout());
+    out.trajectory(cut_rows_[static_cast<std::size_t>(c)]).bootstrap[t] = values_[static_cast<std::size_t>(c)];
   }
 }
 

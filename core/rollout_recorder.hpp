@@ -9,10 +9,7 @@
 #include <cstdint>
 
 #include "core/aligned_buffer.hpp"
-#include "core/exploration.hpp"
-#include "core/network_layout.hpp"
-#include "core/policy_kernel.hpp"
-#include "core/random.hpp"
+#include "core/mlp_policy.hpp"
 #include "core/segment.hpp"
 
 namespace prl {
@@ -44,22 +41,15 @@ class RolloutRecorder {
   std::uint64_t step() const { return step_; }
 
  private:
-  // Chooses every environment's action from its row of heads_, with its log-probability.
-  void choose_actions(const float* parameters);
-  // V of row `row` of the outputs, or the greatest action value where the segment keeps those.
-  float state_value(int row, const SegmentLayout& segment) const;
   void write_bootstrap(const float* parameters, const std::uint8_t* ends, const float* final_observations,
                        const float* next_observations, int t, bool last, const SegmentView& out);
 
   NetworkLayout layout_;
-  std::uint64_t seed_;
-  int first_;
   int count_;
-  ExplorationSetting exploration_;
   std::uint64_t step_ = 0;
   AlignedBuffer<std::uint32_t> numbers_;  // of the environments in the run
-  PolicyKernel kernel_;
-  AlignedBuffer<float> heads_;
+  std::unique_ptr<ActingPolicy> policy_;
+  AlignedBuffer<float> chosen_values_;
   AlignedBuffer<float> values_;
   AlignedBuffer<float> actions_;
   AlignedBuffer<float> log_probs_;
@@ -67,9 +57,5 @@ class RolloutRecorder {
   AlignedBuffer<int> cut_rows_;
   AlignedBuffer<int> cuts_so_far_;  // of each environment in this segment
 };
-
-// One action from the policy head's outputs: sampled with `rng`, or the mode of the distribution where `rng` is null.
-// Writes spec.action_size() floats; returns the action's log-probability.
-float choose_action(const NetworkSpec& spec, const float* head, const float* log_std, Rng* rng, float* action);
 
 }  // namespace prl

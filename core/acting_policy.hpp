@@ -1,0 +1,54 @@
+// The policy as actors and evaluations see it: observations in, actions out, one call a batch.
+//
+// A row's results depend on its observation, its environment's number and the step, and not on the batch around it. That
+// is what makes synchronous modes bitwise identical.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <span>
+
+#include "core/evaluation_plan.hpp"
+#include "core/exploration.hpp"
+#include "core/network_layout.hpp"
+
+namespace prl {
+
+struct ObservationBatch {
+  const float* observations = nullptr;          // [rows][observation_size]
+  std::span<const std::uint32_t> environments;  // the number of each row's environment in the run
+  std::uint64_t step = 0;                       // with that number, it selects the random numbers
+
+  int rows() const { return static_cast<int>(environments.size()); }
+};
+
+// One row an environment.
+struct Decisions {
+  float* actions = nullptr;
+  float* log_probs = nullptr;
+  float* values = nullptr;         // V(s), or max_a Q(s, a) if chosen_values are wanted
+  float* chosen_values = nullptr;  // Q(s, a) of the action taken; null if not wanted
+};
+
+// No call allocates. `parameters` are flat, as the NetworkLayout says.
+class ActingPolicy {
+ public:
+  virtual ~ActingPolicy() = default;
+
+  // Actions for training, with exploration.
+  virtual void act(const float* parameters, const ObservationBatch& batch, const Decisions& out) = 0;
+
+  // What act() would write as values, for bootstrapping.
+  virtual void values(const float* parameters, const float* observations, int rows, bool action_values,
+                      float* values) = 0;
+
+  // Actions for evaluation, which has random numbers of its own.
+  virtual void evaluate(const float* parameters, const ObservationBatch& batch, EvaluationAction mode,
+                        float* actions) = 0;
+};
+
+// The policy of that kind of network, for batches of up to `max_rows`.
+std::unique_ptr<ActingPolicy> make_policy(const NetworkLayout& layout, std::uint64_t seed, int max_rows,
+                                          const ExplorationSetting& exploration = {});
+
+}  // namespace prl

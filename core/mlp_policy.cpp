@@ -1,0 +1,82 @@
+#include "core/mlp_policy.hpp"
+
+#include <algorithm>
+
+#include "core/action_rows.hpp"
+#include "core/action_values.hpp"
+#include "core/multi_categorical.hpp"
+
+namespace prl {
+
+float choose_action(const NetworkSpec& spec, const float* head, const float* log_std, Rng* rng, float* action) {
+  if (spec.action_kind == ActionKind::kContinuous) {
+    if (rng != nullptr) {
+      sample_gaussian(head, log_std, spec.head_size, *rng, action);
+    } else {
+      std::copy_n(head, spec.head_size, action);
+    }
+    return gaussian_log_prob(head, log_std, action, spec.head_size);
+  }
+  if (spec.action_kind == ActionKind::kMultiDiscrete) {
+    choose_multi_categorical(head, spec.action_counts, rng, action);
+    return multi_categorical_log_prob(head, spec.action_counts, action);
+  }
+  const int index =
+      rng != nullptr ? sample_categorical(head, spec.head_size, *rng) : greedy_categorical(head, spec.head_size);
+  action[0] = static_cast<float>(index);
+  return categorical_log_prob(head, spec.head_size, index);
+}
+
+MlpPolicy::MlpPolicy(const NetworkLayout& layout, std::uint64_t seed, int max_rows,
+                     const ExplorationSetting& exploration)
+    : seed_(seed),
+      exploration_(exploration),
+      kernel_(layout, max_rows),
+      heads_(area(max_rows, layout.spec.head_size)),
+      unused_values_(area(max_rows, 1)) {}
+
+void MlpPolicy::act(const float* parameters, const ObservationBatch& batch, const Decisions& out) {
+  kernel_.forward(parameters, batch.observations, batch.rows(), heads_.data(), out.values);
+  if (exploration_.kind == Exploration::kSampled) {
+    ActionRows(spec(), parameters + kernel_.layout().log_std_offset)
+        .sample(heads_.data(), seed_, batch.step, batch.environments, out.actions, out.log_probs);
+    return;
+  }
+  const int count = spec().head_size;
+  for (int i = 0; i < batch.rows(); ++i) {
+    const std::uint32_t environment = batch.environments[static_cast<std::size_t>(i)];
+    Rng rng(seed_, RandomPurpose::kAction, environment, batch.step);
+    const float epsilon = epsilon_of(exploration_, static_cast<int>(environment), batch.step);
+    const int action = epsilon_greedy(head(i), count, epsilon, rng, out.log_probs[i]);
+    out.actions[i] = static_cast<float>(action);
+    if (out.chosen_values == nullptr) continue;
+    out.chosen_values[i] = action_value(head(i), out.values[i], count, action, exploration_.dueling);
+    out.values[i] = greatest_action_value(head(i), out.values[i], count, exploration_.dueling);
+  }
+}
+
+void MlpPolicy::values(const float* parameters, const float* observations, int rows, bool action_values,
+                       float* values) {
+  if (!action_values) return kernel_.forward_value(parameters, observations, rows, values);
+  kernel_.forward(parameters, observations, rows, heads_.data(), values);
+  for (int i = 0; i < rows; ++i) {
+    values[i] = greatest_action_value(head(i), values[i], spec().head_size, exploration_.dueling);
+  }
+}
+
+void MlpPolicy::evaluate(const float* parameters, const ObservationBatch& batch, EvaluationAction mode,
+                         float* actions) {
+  kernel_.forward(parameters, batch.observations, batch.rows(), heads_.data(), unused_values_.data());
+  for (int i = 0; i < batch.rows(); ++i) {
+    Rng rng(seed_, RandomPurpose::kEvaluationAction, batch.environments[static_cast<std::size_t>(i)], batch.step);
+    choose_action(spec(), head(i), parameters + kernel_.layout().log_std_offset,
+                  mode == EvaluationAction::kSampled ? &rng : nullptr, actions + area(i, spec().action_size()));
+  }
+}
+
+std::unique_ptr<ActingPolicy> make_policy(const NetworkLayout& layout, std::uint64_t seed, int max_rows,
+                                          const ExplorationSetting& exploration) {
+  return std::make_unique<MlpPolicy>(layout, seed, max_rows, exploration);
+}
+
+}  // namespace prl
