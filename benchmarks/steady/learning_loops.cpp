@@ -14,6 +14,7 @@
 #include "benchmarks/micro/support/collected_round.hpp"
 #include "benchmarks/micro/support/made_up_trajectory.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
+#include "parallel/schedule/own_updates.hpp"
 
 namespace prl {
 namespace {
@@ -22,14 +23,9 @@ constexpr std::uint64_t kSeed = 1;
 constexpr int kEnvironments = 16;
 
 // The updates of a round as the central learner makes them.
-void learn(Learner& learner, const SegmentView& segment, std::span<float> gradient) {
+void learn(Learner& learner, const SegmentView& segment) {
   learner.ingest(segment);
-  for (int update = 0; update < learner.updates_due(); ++update) {
-    learner.compute_gradient(update, 0);
-    learner.apply_gradient({0, gradient.size()}, gradient, square_sum(gradient));
-    learner.finish_update();
-  }
-  learner.finish_round();
+  take_own_updates(learner);
 }
 
 // A round that was collected once and is learned from again and again, from the parameters that it was collected with.
@@ -49,7 +45,7 @@ struct Learned {
 
   void once() {
     std::copy(network.parameters.span().begin(), network.parameters.span().end(), parameters.data());
-    learn(*learner, round.segment(), gradient.span());
+    learn(*learner, round.segment());
   }
 
   PresetNetwork network;
@@ -92,7 +88,7 @@ SteadyLoop replayed(const std::string& preset) {
   actor->collect(r->network.parameters.data(), segment, std::atomic<bool>(false));
   r->learner = make_learner(r->network.preset.setting, network, {{}, kEnvironments, kSteps, kSeed, 1},
                             {r->network.parameters.span(), {r->gradient.span()}});
-  return {"dqn/update/" + preset, [r, segment] { learn(*r->learner, segment, r->gradient.span()); }};
+  return {"dqn/update/" + preset, [r, segment] { learn(*r->learner, segment); }};
 }
 
 template <typename Compute>

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "parallel/schedule/own_updates.hpp"
 #include "parallel/transport/communication.hpp"
 
 namespace prl {
@@ -16,13 +17,13 @@ HogwildWorker::HogwildWorker(HogwildParameters& parameters, int worker, Actor& a
 void HogwildWorker::prepare(SegmentReport& report) { pushes_at_copy_ = pull(report); }
 
 void HogwildWorker::learn(SegmentReport& report) {
-  for (int update = 0; update < learner().updates_due(); ++update) {
+  const auto pull_again = [&](int update) {
     if (update > 0) pull(report);
-    learner().compute_gradient(update, 0);
+  };
+  take_updates(learner(), pull_again, [&](int update) {
     const std::uint64_t pushes_before = push(report);
     if (update == 0) report.lag = static_cast<long>(pushes_before - pushes_at_copy_);
-  }
-  learner().finish_round();
+  });
 }
 
 std::uint64_t HogwildWorker::pull(SegmentReport& report) {

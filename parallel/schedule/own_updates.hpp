@@ -1,18 +1,35 @@
-// All updates that an ingested segment makes due, by a learner that has parameters and a gradient to itself.
+// The update loop of a learner with one shard. parallel/agree/thread_update.hpp has that of several threads.
 #pragma once
 
 #include "core/learner.hpp"
 
 namespace prl {
 
-inline void take_own_updates(Learner& learner) {
-  const std::span<const float> gradient = learner.gradient(0);
+// All updates that an ingested segment makes due: before(update), its gradient, then apply(update), which ends with
+// finish_update().
+template <typename Before, typename Apply>
+void take_updates(Learner& learner, const Before& before, const Apply& apply) {
   for (int update = 0; update < learner.updates_due(); ++update) {
+    before(update);
     learner.compute_gradient(update, 0);
-    learner.apply_gradient({0, gradient.size()}, gradient, square_sum(gradient));
-    learner.finish_update();
+    apply(update);
   }
   learner.finish_round();
+}
+
+template <typename Apply>
+void take_updates(Learner& learner, const Apply& apply) {
+  take_updates(
+      learner, [](int) {}, apply);
+}
+
+// By a learner that has parameters and a gradient to itself.
+inline void take_own_updates(Learner& learner) {
+  const std::span<const float> gradient = learner.gradient(0);
+  take_updates(learner, [&](int) {
+    learner.apply_gradient({0, gradient.size()}, gradient, square_sum(gradient));
+    learner.finish_update();
+  });
 }
 
 }  // namespace prl

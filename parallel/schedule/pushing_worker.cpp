@@ -1,5 +1,6 @@
 #include "parallel/schedule/pushing_worker.hpp"
 
+#include "parallel/schedule/own_updates.hpp"
 #include "parallel/transport/communication.hpp"
 
 namespace prl {
@@ -9,15 +10,14 @@ PushingWorker::PushingWorker(GradientServer& server, int worker, Actor& actor, L
     : FreeWorker(worker, actor, learner, segment, solved_return), server_(server) {}
 
 void PushingWorker::learn(SegmentReport& report) {
-  const int updates = learner().updates_due();
-  for (int update = 0; update < updates; ++update) {
+  const auto pull_again = [&](int update) {
     if (update > 0) pull(report);
-    learner().compute_gradient(update, 0);
-    const long lag = push(update == updates - 1, report);
+  };
+  take_updates(learner(), pull_again, [&](int update) {
+    const long lag = push(update + 1 == learner().updates_due(), report);
     if (update == 0) report.lag = lag;
     learner().finish_update();
-  }
-  learner().finish_round();
+  });
 }
 
 void PushingWorker::pull(SegmentReport& report) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "parallel/schedule/own_updates.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/launch/starting_parameters.hpp"
 
@@ -131,21 +132,9 @@ void CentralRounds::pause() {
 
 void CentralRounds::learn() {
   learner_->ingest(collector_->segment());
-  if (threads_ != nullptr) {
-    threads_->run();
-  } else {
-    update_alone();
-  }
+  if (threads_ == nullptr) return take_own_updates(*learner_);
+  threads_->run();
   learner_->finish_round();
-}
-
-void CentralRounds::update_alone() {
-  const std::span<float> gradient = learner_->gradient(0);
-  for (int index = 0; index < learner_->updates_due(); ++index) {
-    learner_->compute_gradient(index, 0);
-    learner_->apply_gradient({0, gradient.size()}, gradient, square_sum(gradient));
-    learner_->finish_update();
-  }
 }
 
 }  // namespace prl

@@ -37,8 +37,6 @@ class CentralRounds final : public RoundRunner {
   // What the learner goes on with.
   void add_learner_state(RunState& state);
   void learn();
-  // The updates of a round from one shard's gradients, which need no summing.
-  void update_alone();
 
   int workers_;
   std::unique_ptr<Collector> collector_;

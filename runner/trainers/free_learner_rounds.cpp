@@ -8,7 +8,6 @@
 #include "parallel/schedule/pair_worker.hpp"
 #include "parallel/schedule/server_worker.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/launch/interrupt.hpp"
 #include "runner/launch/starting_parameters.hpp"
 #include "runner/trainers/free_learner_plan.hpp"
 
@@ -138,64 +137,43 @@ FreeLearnerMember::FreeLearnerMember(const RunConfiguration& c, const NetworkLay
 
 FreeLearnerRounds::FreeLearnerRounds(const RunConfiguration& c, const NetworkLayout& layout, FreeLearnerBoard& board,
                                      std::unique_ptr<Actor> actor, Companions& others)
-    : configuration_(c),
-      workers_(static_cast<std::uint64_t>(c.workers)),
+    : AsynchronousRounds(c),
       board_(board),
       others_(others),
-      check_others_([&others] { others.check(); }),
-      member_(c, layout, board, 0, std::move(actor), waiter_for(c.workers, check_others_)),
-      counts_(c.workers, board.size_bytes(), learns_on_own(c) ? Purpose::kWeights : Purpose::kGradients,
-              member_.learner().replay_counts()),
-      seen_(layout.parameter_count),
-      first_round_(static_cast<std::uint64_t>(rounds_done_before(c))),
-      round_(first_round_) {
+      member_(c, layout, board, 0, std::move(actor), waiter_for(c.workers, [&others] { others.check(); })) {
   board_.store(member_.own());
-  std::copy(member_.own().begin(), member_.own().end(), seen_.data());
+  begin_with(member_.learner(), member_.own());
 }
 
 std::span<float> FreeLearnerRounds::parameters() {
-  if (board_.copies() != nullptr) return seen_.span();
-  board_.load(seen_.span(), waiter_for(static_cast<int>(workers_), check_others_));
-  return seen_.span();
+  if (board_.copies() == nullptr) board_.load(seen(), waiter_for(configuration().workers, [this] { others_.check(); }));
+  return seen();
 }
 
-bool FreeLearnerRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
-  const double begin_seconds = running_since_seconds_ > 0.0 ? running_since_seconds_ : monotonic_seconds();
-  const Waiter waiter = waiter_for(static_cast<int>(workers_), [&] {
-    if (stop.load()) board_.tickets().end();
-    check_others_();
+Waiter FreeLearnerRounds::waiter_until(const std::atomic<bool>& stop) {
+  return waiter_for(configuration().workers, [this, &stop] {
+    if (stop.load()) end();
+    others_.check();
   });
-  counts_.begin_round(outcome);
+}
+
+double FreeLearnerRounds::work(const std::atomic<bool>& stop) {
+  others_.check();
+  const Waiter waiter = waiter_until(stop);
   SegmentTickets& tickets = board_.tickets();
-  tickets.open_until(segments_open_in(configuration_, round_, first_round_));
-  while (true) {
-    SegmentReport report;
-    while (tickets.taken() < tickets_until(round_ + 1) && tickets.take(report)) counts_.take(outcome, report);
-    if (tickets.taken() == tickets_until(round_ + 1)) break;
-    if (stop.load() || tickets.ended().load()) {
-      give_up();
-      return false;
-    }
-    check_others_();
-    if (!tickets.begin(0, waiter)) {
-      tickets.await_report(waiter);
-      continue;
-    }
-    member_.worker().pass_to_segment(tickets.ticket_of(0));
-    if (member_.worker().work(stop, report)) {
-      outcome.seconds.learn += report.learning_seconds;
-      tickets.finish(0, report, waiter);
-    } else {
-      tickets.give_up(0);
-      if (report.failed) tickets.end();
-    }
+  if (!tickets.begin(0, waiter)) {
+    tickets.await_report(waiter);
+    return 0.0;
   }
-  ++round_;
-  running_since_seconds_ = monotonic_seconds();
-  outcome.seconds.collect = running_since_seconds_ - begin_seconds + paused_seconds_ - outcome.seconds.learn;
-  paused_seconds_ = 0.0;
-  if (board_.copies() != nullptr && configuration_.looks_after(static_cast<long>(round_) - 1)) average_members(outcome);
-  return true;
+  member_.worker().pass_to_segment(tickets.ticket_of(0));
+  SegmentReport report;
+  if (member_.worker().work(stop, report)) {
+    tickets.finish(0, report, waiter);
+    return report.learning_seconds;
+  }
+  tickets.give_up(0);
+  if (report.failed) end();
+  return 0.0;
 }
 
 std::optional<FaultCounts> FreeLearnerRounds::faults() const {
@@ -207,37 +185,12 @@ std::optional<FaultCounts> FreeLearnerRounds::faults() const {
   return counts;
 }
 
-void FreeLearnerRounds::pause() {
-  board_.tickets().pause(waiter_for(static_cast<int>(workers_), [this] {
-    if (stop_requested().load()) board_.tickets().end();
-    check_others_();
-  }));
-  if (running_since_seconds_ > 0.0) paused_seconds_ += monotonic_seconds() - running_since_seconds_;
-  running_since_seconds_ = 0.0;
-}
-
-// As after all segments that the workers have finished; the bytes are those of the reports that were taken.
-void FreeLearnerRounds::average_members(RoundOutcome& outcome) {
-  pause();
-  outcome.members = {board_.average_copies(seen_.span()),
-                     weight_bytes_before(configuration_) + counts_.ledger().of(Purpose::kWeights).bytes};
-}
-
 void FreeLearnerRounds::add_state(RunState& state) {
-  pause();
-  if (board_.copies() != nullptr) board_.average_copies(seen_.span());
-  state.add(kKeptParameters, parameters());
+  AsynchronousRounds::add_state(state);
   if (board_.stepped() == nullptr) return;
   kept_ = board_.stepped()->snapshot();
   kept_.add_state(state);
   member_.learner().add_state(state);
-}
-
-// The others leave, so that the parameters stay as they are.
-void FreeLearnerRounds::give_up() {
-  board_.tickets().end();
-  pause();
-  if (board_.copies() != nullptr) board_.average_copies(seen_.span());
 }
 
 void FreeLearnerRounds::charge_step_cost(bool charge) {

@@ -1,11 +1,8 @@
 // Rounds of workers that all collect and learn by themselves and wait for nobody: they step parameters that they share
 // without locks (A3C, where the rule is A2C's), have a server step its own by their gradients, or learn on parameters of
-// their own and merge them with a server's or average them in pairs (AD-PSGD). A round is as many segments as there are
-// workers, whoever worked on them, in the order in which they were finished; workers go on into the next rounds while
-// one is counted.
+// their own and merge them with a server's or average them in pairs (AD-PSGD).
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 
@@ -17,9 +14,8 @@
 #include "parallel/agree/server/merging_server.hpp"
 #include "parallel/schedule/companions.hpp"
 #include "parallel/schedule/free_worker.hpp"
-#include "runner/config/run_configuration.hpp"
-#include "runner/trainers/round_runner.hpp"
-#include "runner/trainers/segment_counts.hpp"
+#include "runner/launch/interrupt.hpp"
+#include "runner/trainers/asynchronous_rounds.hpp"
 
 namespace prl {
 
@@ -95,8 +91,7 @@ class FreeLearnerMember {
   std::unique_ptr<FreeWorker> worker_;
 };
 
-// Worker 0: it works like the others and counts the rounds.
-class FreeLearnerRounds final : public RoundRunner {
+class FreeLearnerRounds final : public AsynchronousRounds {
  public:
   // Initialises the parameters from the run's seed.
   FreeLearnerRounds(const RunConfiguration& configuration, const NetworkLayout& layout, FreeLearnerBoard& board,
@@ -104,40 +99,26 @@ class FreeLearnerRounds final : public RoundRunner {
 
   // A copy, as it is now; of workers that average in pairs, their average when it was last looked at.
   std::span<float> parameters() override;
-  // RoundSeconds::learn is worker 0's own; collect is all the rest.
-  bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) override;
-  void pause() override;
   void charge_step_cost(bool charge) override;
   // Once nobody works: parameters, those of a server or the average of the copies, and what lies beside them in memory that
   // all share; of learners what all have in common, as worker 0 has it.
   void add_state(RunState& state) override;
-  // By all workers, those of the segments of the round.
-  int updates_of_round() const override { return counts_.updates(); }
-  Diagnostics diagnostics() const override { return member_.learner().diagnostics(); }
-  std::optional<ReplayCounts> replay_counts() const override { return counts_.replay_counts(); }
-  CommunicationLedger communication() override { return counts_.ledger(); }
-  void reset_communication() override { counts_.ledger().reset(); }
   std::optional<FaultCounts> faults() const override;
 
  private:
-  // The segments of this process before those of a round.
-  std::uint64_t tickets_until(std::uint64_t round) const { return (round - first_round_) * workers_; }
-  void average_members(RoundOutcome& outcome);
-  void give_up();
+  void open_until(std::uint64_t limit) override { board_.tickets().open_until(limit); }
+  bool take(SegmentReport& report, CommunicationLedger& /*ledger*/) override { return board_.tickets().take(report); }
+  bool failed() const override { return board_.tickets().ended().load(); }
+  double work(const std::atomic<bool>& stop) override;
+  void await_rest() override { board_.tickets().pause(waiter_until(stop_requested())); }
+  void end() override { board_.tickets().end(); }
+  double average_copies() override { return board_.average_copies(seen()); }
+  Waiter waiter_until(const std::atomic<bool>& stop);
 
-  const RunConfiguration& configuration_;
-  std::uint64_t workers_;
   FreeLearnerBoard& board_;
   Companions& others_;
-  std::function<void()> check_others_;
   FreeLearnerMember member_;
-  SegmentCounts counts_;
-  AlignedBuffer<float> seen_;  // what parameters() found
-  std::uint64_t first_round_;  // of this process
-  std::uint64_t round_;
-  HogwildState kept_;                   // as of the last checkpoint
-  double running_since_seconds_ = 0.0;  // 0: nobody works
-  double paused_seconds_ = 0.0;         // of the next round, worked before a pause
+  HogwildState kept_;  // as of the last checkpoint
 };
 
 }  // namespace prl

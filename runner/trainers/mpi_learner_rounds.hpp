@@ -1,6 +1,5 @@
 // Rounds of MPI ranks that all collect and learn by themselves, wait for nobody, and agree at ranks that serve
 // parameters or by averaging in pairs.
-// A round is what it is where workers share memory (runner/trainers/free_learner_rounds.hpp).
 #pragma once
 
 #include <memory>
@@ -13,9 +12,7 @@
 #include "parallel/schedule/free_worker.hpp"
 #include "parallel/schedule/mpi/mpi_segment_desk.hpp"
 #include "parallel/schedule/mpi/mpi_segments.hpp"
-#include "runner/config/run_configuration.hpp"
-#include "runner/trainers/round_runner.hpp"
-#include "runner/trainers/segment_counts.hpp"
+#include "runner/trainers/asynchronous_rounds.hpp"
 
 namespace prl {
 
@@ -51,8 +48,7 @@ class MpiLearnerMember {
   std::unique_ptr<FreeWorker> worker_;
 };
 
-// Worker 0: it works like the others and counts the rounds.
-class MpiLearnerRounds final : public RoundRunner {
+class MpiLearnerRounds final : public AsynchronousRounds {
  public:
   MpiLearnerRounds(const RunConfiguration& configuration, const NetworkLayout& layout, MpiSession& session,
                    const MpiServerRanks& ranks, std::unique_ptr<Actor> actor, std::span<const float> start);
@@ -63,36 +59,22 @@ class MpiLearnerRounds final : public RoundRunner {
   // A copy of the servers', as they are now, or the average of the workers' copies as of the last round that is looked
   // at.
   std::span<float> parameters() override;
-  // RoundSeconds::learn is worker 0's own; collect is all the rest.
-  bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) override;
-  void pause() override;
   void charge_step_cost(bool charge) override;
-  // The parameters, once nobody works.
-  void add_state(RunState& state) override;
-  // By all workers, those of the segments of the round.
-  int updates_of_round() const override { return counts_.updates(); }
-  Diagnostics diagnostics() const override { return member_.learner().diagnostics(); }
-  std::optional<ReplayCounts> replay_counts() const override { return counts_.replay_counts(); }
-  CommunicationLedger communication() override { return counts_.ledger(); }
-  void reset_communication() override { counts_.ledger().reset(); }
 
  private:
-  void take(RoundOutcome& outcome, const SegmentReport& report);
-  void average_members(RoundOutcome& outcome);
-  void give_up();
+  void open_until(std::uint64_t limit) override { member_.segments().open_until(limit, charged_); }
+  bool take(SegmentReport& report, CommunicationLedger& ledger) override;
+  bool failed() const override { return failed_; }
+  double work(const std::atomic<bool>& stop) override;
+  void await_rest() override { member_.segments().pause(); }
+  void end() override;
+  double average_copies() override { return member_.pairs()->average_copies(seen()).disagreement; }
 
-  const RunConfiguration& configuration_;
   MpiSession& session_;
   MpiLearnerMember member_;
-  SegmentCounts counts_;
-  AlignedBuffer<float> seen_;  // what parameters() found
   bool charged_ = true;
   bool ended_ = false;
-  bool failed_ = false;        // an environment of some worker
-  std::uint64_t first_round_;  // of this job
-  std::uint64_t round_;
-  double running_since_seconds_ = 0.0;  // 0: nobody works
-  double paused_seconds_ = 0.0;         // of the next round, worked before a pause
+  bool failed_ = false;  // an environment of some worker
 };
 
 }  // namespace prl

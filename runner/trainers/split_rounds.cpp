@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "parallel/collect/collector.hpp"
+#include "parallel/schedule/own_updates.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/trainers/central_rounds.hpp"
 #include "runner/trainers/joined_rounds.hpp"
@@ -100,11 +101,7 @@ void SplitRounds::learn() {
   member_.agreement->sum(learner_->measure(segment_));
   learner_->ingest(segment_);
   member_.agreement->sum(learner_->joint_statistics());
-  for (int update = 0; update < learner_->updates_due(); ++update) {
-    learner_->compute_gradient(update, 0);
-    member_.agreement->update(*learner_);
-  }
-  learner_->finish_round();
+  take_updates(*learner_, [this](int) { member_.agreement->update(*learner_); });
 }
 
 }  // namespace prl

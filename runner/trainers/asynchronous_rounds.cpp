@@ -1,0 +1,69 @@
+#include "runner/trainers/asynchronous_rounds.hpp"
+
+#include <algorithm>
+
+#include "runner/io/checkpoint.hpp"
+#include "runner/trainers/free_learner_plan.hpp"
+
+namespace prl {
+
+AsynchronousRounds::AsynchronousRounds(const RunConfiguration& configuration)
+    : configuration_(configuration),
+      first_round_(static_cast<std::uint64_t>(rounds_done_before(configuration))),
+      round_(first_round_) {}
+
+void AsynchronousRounds::begin_with(const Learner& learner, std::span<const float> parameters) {
+  learner_ = &learner;
+  counts_ = std::make_unique<SegmentCounts>(configuration_.workers, parameters.size_bytes(),
+                                            learns_on_own(configuration_) ? Purpose::kWeights : Purpose::kGradients,
+                                            learner.replay_counts());
+  seen_ = AlignedBuffer<float>(parameters.size());
+  std::copy(parameters.begin(), parameters.end(), seen_.data());
+}
+
+bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
+  const double begin_seconds = running_since_seconds_ > 0.0 ? running_since_seconds_ : monotonic_seconds();
+  counts_->begin_round(outcome);
+  open_until(segments_open_in(configuration_, round_, first_round_));
+  for (int taken = 0; taken < configuration_.workers;) {
+    if (SegmentReport report; take(report, counts_->ledger())) {
+      counts_->take(outcome, report);
+      ++taken;
+    } else if (stop.load() || failed()) {
+      // The others leave, so that the parameters stay as they are.
+      end();
+      rest_and_average();
+      return false;
+    } else {
+      outcome.seconds.learn += work(stop);
+    }
+  }
+  ++round_;
+  running_since_seconds_ = monotonic_seconds();
+  outcome.seconds.collect = running_since_seconds_ - begin_seconds + paused_seconds_ - outcome.seconds.learn;
+  paused_seconds_ = 0.0;
+  if (configuration_.gossips() && configuration_.looks_after(static_cast<long>(round_) - 1)) {
+    // The average is of all finished segments, and the bytes are those of the reports that were taken.
+    outcome.members = {rest_and_average(),
+                       weight_bytes_before(configuration_) + counts_->ledger().of(Purpose::kWeights).bytes};
+  }
+  return true;
+}
+
+void AsynchronousRounds::pause() {
+  await_rest();
+  if (running_since_seconds_ > 0.0) paused_seconds_ += monotonic_seconds() - running_since_seconds_;
+  running_since_seconds_ = 0.0;
+}
+
+double AsynchronousRounds::rest_and_average() {
+  pause();
+  return configuration_.gossips() ? average_copies() : 0.0;
+}
+
+void AsynchronousRounds::add_state(RunState& state) {
+  rest_and_average();
+  state.add(kKeptParameters, parameters());
+}
+
+}  // namespace prl

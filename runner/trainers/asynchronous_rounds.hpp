@@ -1,0 +1,68 @@
+// Worker 0 of asynchronous learners: it works like the others and counts the rounds.
+//
+// A round is as many segments as there are workers, whoever worked on them, in the order in which they were finished.
+// Workers go on into the next rounds while one is counted. Subclasses say how segments are handed out: in shared memory or
+// by MPI messages.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "core/aligned_buffer.hpp"
+#include "parallel/schedule/free_worker.hpp"
+#include "runner/config/run_configuration.hpp"
+#include "runner/trainers/round_runner.hpp"
+#include "runner/trainers/segment_counts.hpp"
+
+namespace prl {
+
+class AsynchronousRounds : public RoundRunner {
+ public:
+  // RoundSeconds::learn is worker 0's own; collect is all the rest.
+  bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) final;
+  void pause() final;
+  // The parameters, once nobody works.
+  void add_state(RunState& state) override;
+  int updates_of_round() const final { return counts_->updates(); }
+  Diagnostics diagnostics() const final { return learner_->diagnostics(); }
+  std::optional<ReplayCounts> replay_counts() const final { return counts_->replay_counts(); }
+  CommunicationLedger communication() final { return counts_->ledger(); }
+  void reset_communication() final { counts_->ledger().reset(); }
+
+ protected:
+  explicit AsynchronousRounds(const RunConfiguration& configuration);
+  // Once worker 0's learner exists.
+  void begin_with(const Learner& learner, std::span<const float> parameters);
+
+  const RunConfiguration& configuration() const { return configuration_; }
+  // The parameters as last read from the other workers.
+  std::span<float> seen() { return seen_.span(); }
+
+ private:
+  // Segments below `limit` may be begun.
+  virtual void open_until(std::uint64_t limit) = 0;
+  // The report of a finished segment, if there is one. Adds what handing it out has sent to `ledger`.
+  virtual bool take(SegmentReport& report, CommunicationLedger& ledger) = 0;
+  virtual bool failed() const = 0;
+  // Works on one segment, or waits for news if none may be begun. Returns the seconds spent learning.
+  virtual double work(const std::atomic<bool>& stop) = 0;
+  // Returns once nobody works.
+  virtual void await_rest() = 0;
+  // No segment is begun any more.
+  virtual void end() = 0;
+  // Of a gossip: writes the average of the workers' parameters to seen() and returns their disagreement.
+  virtual double average_copies() = 0;
+
+  double rest_and_average();
+
+  const RunConfiguration& configuration_;
+  const Learner* learner_ = nullptr;
+  std::unique_ptr<SegmentCounts> counts_;
+  AlignedBuffer<float> seen_;
+  std::uint64_t first_round_;  // of this process
+  std::uint64_t round_;
+  double running_since_seconds_ = 0.0;  // 0: nobody works
+  double paused_seconds_ = 0.0;         // of the next round, worked before a pause
+};
+
+}  // namespace prl

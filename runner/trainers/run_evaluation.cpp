@@ -1,0 +1,63 @@
+#include "runner/trainers/run_evaluation.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+#include <thread>
+
+#include "parallel/transport/core_share.hpp"
+
+namespace prl {
+
+// Evaluations draw from seeds of their own: the same start states at every point of a run's curve, others for the final
+// evaluation, so that it is not the set the curve was watched on.
+constexpr std::uint64_t kCurveEvaluationSalt = 0x5bd1e995;
+constexpr std::uint64_t kFinalEvaluationSalt = 0x9e3779b9;
+
+std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, const NetworkLayout& layout,
+                                       const EnvironmentEntry& environment, std::span<const float> parameters,
+                                       EvaluationPurpose purpose, const std::atomic<bool>& stop) {
+  const RunConfiguration& c = configuration;
+  const bool final = purpose == EvaluationPurpose::kFinal;
+  const int episodes = final ? c.evaluation.final_episodes : c.evaluation.episodes;
+  const std::uint64_t salt = final ? kFinalEvaluationSalt : kCurveEvaluationSalt;
+  const int parts = std::min(c.evaluation.threads, episodes);
+  Evaluation evaluation{std::vector<double>(static_cast<std::size_t>(episodes))};
+  std::atomic<bool> stopped{false};
+  const auto evaluate_part = [&](int part) {
+    const EnvironmentRange range = environments_of(part, parts, episodes);
+    const std::vector<double> returns = environment.evaluate(layout, parameters.data(), {range.first, range.count},
+                                                             c.seed ^ salt, c.evaluation.action, stop);
+    if (returns.empty()) stopped.store(true);
+    std::copy(returns.begin(), returns.end(), evaluation.returns.begin() + range.first);
+  };
+  {
+    // Threads of its own: those of a pool would go on looking for work beside the round that comes next.
+    std::vector<std::jthread> threads;
+    for (int part = 1; part < parts; ++part) {
+      threads.emplace_back([&evaluate_part, part] {
+        leave_core_share();  // which is this worker's, while the others wait
+        evaluate_part(part);
+      });
+    }
+    evaluate_part(0);
+  }
+  if (stopped.load()) return std::nullopt;
+  return evaluation;
+}
+
+double Evaluation::mean() const {
+  return returns.empty() ? 0.0
+                         : std::accumulate(returns.begin(), returns.end(), 0.0) / static_cast<double>(returns.size());
+}
+
+double Evaluation::standard_error() const {
+  const auto count = static_cast<double>(returns.size());
+  if (count < 2.0) return 0.0;
+  const double centre = mean();
+  double squares = 0.0;
+  for (const double value : returns) squares += (value - centre) * (value - centre);
+  return std::sqrt(squares / (count - 1.0) / count);
+}
+
+}  // namespace prl

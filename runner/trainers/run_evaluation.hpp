@@ -1,0 +1,15 @@
+// Evaluations of a run's policy, along its learning curve and at its end.
+#pragma once
+
+#include "runner/trainers/training_run.hpp"
+
+namespace prl {
+
+enum class EvaluationPurpose { kCurve, kFinal };
+
+// Empty if the run was stopped or an environment failed.
+std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, const NetworkLayout& layout,
+                                       const EnvironmentEntry& environment, std::span<const float> parameters,
+                                       EvaluationPurpose purpose, const std::atomic<bool>& stop);
+
+}  // namespace prl
