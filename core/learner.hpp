@@ -142,7 +142,7 @@ class Learner {
 
   // Adds what the next rounds depend on beside the parameters and the plan. Between rounds only. Throws std::logic_error
   // where that is not known: every rule that a run may have overrides it.
-  virtual void add_state(RunState& /*state*/) { throw std::logic_error("this learner's state cannot be kept"); }
+  virtual void add_state(RunState& /*state*/) { throw std::logic_error("this learner does not support checkpoints"); }
 
   // Of the last round's updates, over this learner's shards.
   virtual Diagnostics diagnostics() const { return {}; }

@@ -10,8 +10,7 @@ namespace prl {
 
 void check_training(const PpoTrainingSetting& setting, const NetworkLayout& layout) {
   if (rollout_network(layout).width != kRolloutWidth) {
-    throw std::invalid_argument(
-        "GPU training knows hidden layers of 64 units: give two of them, or learn on the processor");
+    throw std::invalid_argument("GPU training knows hidden layers of 64 units: give two of them, or learn on the CPU");
   }
   if (setting.environments < 1 || setting.steps < 1 || setting.epochs < 1 || setting.minibatch < 1) {
     throw std::invalid_argument("environments, steps, epochs and minibatch must be at least 1");

@@ -1,4 +1,4 @@
-// prl: runs one cell of the matrix (rule x collection x agreement), evaluates a policy, or lists what there is.
+// prl: trains a policy in one parallel mode, tunes, evaluates, or lists what there is.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -17,19 +17,18 @@
 #include "core/simulator.hpp"
 #include "runner/cli/add_option.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/distinct_files.hpp"
 #include "runner/cli/help_format.hpp"
 #include "runner/cli/option_sources.hpp"
+#include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
+#include "runner/cli/spelling.hpp"
 #include "runner/config/environment_options.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/io/run_record.hpp"
 #include "runner/launch/interrupt.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/launch/processor_level.hpp"
-
-#include "runner/cli/distinct_files.hpp"
-#include "runner/cli/option_spellings.hpp"
-#include "runner/cli/spelling.hpp"
-#include "runner/io/run_record.hpp"
 #include "runner/tabular/tabular_command.hpp"
 #include "runner/tune/tune_options.hpp"
 
@@ -38,22 +37,18 @@ namespace {
 
 constexpr const char* kTrainExamples =
     "Examples:\n"
-    "  prl train --env Pendulum-v1 --preset tuned --steps 200000 --evaluate-every 10\n"
-    "  prl train --collect processes --workers 4 --record run.json\n"
-    "  prl train --env HalfCheetah-v5 --preset cleanrl --steps 1000000\n"
-    "  prl train --env py:my_env.py:MyEnv --env-arg size=8\n"
-    "  prl train --collect mpi --workers 4 --agreement all-reduce --envs 16\n"
-    "  prl train --algorithm a2c --env CartPole-v1 --collect threads --workers 2 \\\n"
-    "            --schedule free-running --agreement hogwild   (A3C; see prl list)\n"
-    "  prl train --algorithm q-learning --help     tabular rules: other options\n"
-    "Ctrl-C ends a run after its last whole round and keeps its record.";
+    "  prl train --env Pendulum-v1 --preset tuned --steps 200k --evaluate-every 10\n"
+    "  prl train --env py:my_env.py:MyEnv --collect processes --workers 4\n"
+    "  prl train --collect mpi --workers 4 --agreement all-reduce --record run.json\n"
+    "  prl train --algorithm q-learning --help     (tables have other options)\n"
+    "A round is one training iteration. Ctrl-C saves the finished rounds.";
 
 constexpr const char* kTabularExamples =
     "Examples:\n"
     "  prl train --algorithm sarsa --env CliffWalking-v1 --epsilon constant:0.2\n"
     "  prl train --algorithm q-learning --env Taxi-v4 --collect threads --workers 2\n"
     "  prl train --algorithm q-learning --env RandomMdp-S64-A8 --experience model\n"
-    "Ctrl-C ends a run and keeps its record.";
+    "Ctrl-C stops a run and saves its record.";
 
 constexpr const char* kTuneExamples =
     "Examples:\n"
@@ -61,11 +56,11 @@ constexpr const char* kTuneExamples =
     "  prl tune --study study.toml --trials 27 --search asha --output found\n"
     "  prl tune --study study.toml --trials 8 --search pbt --place mpi --workers 4 \\\n"
     "           --output found\n"
-    "Ctrl-C ends a study and keeps its finished trials; --resume goes on.\n"
+    "Ctrl-C stops a study and saves its finished trials; --resume continues it.\n"
     "docs/tuning.md has the file's form.";
 
 struct CommandLine {
-  CLI::App app{"Parallel reinforcement learning: a learning rule in any parallel mode, measured.", "prl"};
+  CLI::App app{"Parallel reinforcement learning: any algorithm in any parallel mode, measured.", "prl"};
   TrainOptions train_options;
   TabularOptions tabular_options;
   TuneOptions tune_options;
@@ -81,10 +76,10 @@ struct CommandLine {
     app.require_subcommand(1);
     app.formatter(std::make_shared<HelpFormat>());  // inherited by the commands that are added after it
 
-    train = app.add_subcommand("train", "Train a policy in one cell of the matrix and record what it cost.");
-    tune = app.add_subcommand("tune", "Search for good settings: many training runs side by side.");
+    train = app.add_subcommand("train", "Train a policy and record its throughput and communication.");
+    tune = app.add_subcommand("tune", "Search hyperparameters with parallel training runs.");
     evaluate = app.add_subcommand("evaluate", "Mean return of saved policies.");
-    list = app.add_subcommand("list", "Environments, presets and the cells of the matrix.");
+    list = app.add_subcommand("list", "List environments, presets, algorithms and parallel modes.");
     app.footer(
         "prl COMMAND --help has each command's options; prl --version names the build.\n"
         "Exit status: 0; 1 the run failed; 2 bad input; 130 after Ctrl-C.");
@@ -93,12 +88,14 @@ struct CommandLine {
     } else {
       add_train_options(*train, train_options);
     }
+    train->set_help_all_flag("--help-all", "show all options")->group("Run");
     train->footer(tabular ? kTabularExamples : kTrainExamples);
     add_tune_options(*tune, tune_options);
     tune->footer(kTuneExamples);
     add_evaluate_options();
     accept_usual_spellings(*tune);
     accept_usual_spellings(*evaluate);
+    list->add_flag("--reasons", list_options.reasons, "every combination, and why it is unavailable");
     list->add_flag("--json", list_options.json, "as JSON, with build and machine");
   }
 
@@ -108,11 +105,11 @@ struct CommandLine {
         ->required()
         ->type_name("FILE")
         ->check(file_name());
-    add_value(*evaluate, "--workers", o.workers, "N", "threads that the episodes are shared out over");
+    add_value(*evaluate, "--workers", o.workers, "N", "threads that share the episodes");
     evaluate->add_option("--env", o.environment, "environment; a Python one must be named [the policy's own]")
         ->type_name("NAME");
     add_environment_options(*evaluate, o.environment_options);
-    add_value(*evaluate, "--episodes", o.episodes, "N", "episodes, one an environment");
+    add_value(*evaluate, "--episodes", o.episodes, "N", "episodes of each policy");
     add_value(*evaluate, "--seed", o.seed, "N", "seed of start states and samples")->check(seed_number());
     evaluate->add_flag_callback(
         "--sampled", [&o] { o.action = EvaluationAction::kSampled; },
@@ -199,7 +196,7 @@ int run(std::vector<std::string> arguments) {
   std::reverse(words.begin(), words.end());  // CLI11 takes them from the back.
   try {
     line.app.parse(words);
-  } catch (const CLI::CallForHelp& help) {
+  } catch (const CLI::Success& help) {
     return line.app.exit(help);
   } catch (const CLI::ParseError& error) {
     throw UsageError(explain(error, command));

@@ -14,7 +14,7 @@ std::vector<SettingField> common_fields(ActorCriticSetting& s) {
   fields.push_back(number_field("gamma", s.gamma, 0.0, 1.0, "discount"));
   fields.push_back(
       number_field("entropy_coefficient", s.loss.entropy_coefficient, -1e6, 1e6, "weight of the entropy bonus"));
-  fields.push_back(number_field("value_coefficient", s.loss.value_coefficient, 0.0, 1e6, "weight of the value error"));
+  fields.push_back(number_field("value_coefficient", s.loss.value_coefficient, 0.0, 1e6, "weight of the value loss"));
   fields.push_back(backpropagation_field(s.backpropagation));
   return fields;
 }

@@ -17,11 +17,11 @@ std::variant<RmsProp, Adam> make_rule(std::size_t parameter_count, const Optimis
 
 std::vector<SettingField> fields_of(OptimiserSetting& s) {
   return {choice_field("optimiser", s.kind, {"rmsprop", "adam"}, "what turns gradients into steps"),
-          number_field("learning_rate", s.learning_rate, 0.0, 10.0, "the optimiser's step size"),
+          number_field("learning_rate", s.learning_rate, 0.0, 10.0, "learning rate"),
           truth_field("anneal_learning_rate", s.anneal_learning_rate, "decrease it linearly to 0 over the run"),
           number_field("max_gradient_norm", s.max_gradient_norm, 0.0, 1e30,
-                       "scale gradients down to this norm; 0 leaves them as they are"),
-          number_field("rmsprop_decay", s.rmsprop.decay, 0.0, 1.0, "share of RMSProp's mean square that is kept"),
+                       "clip gradients to this global norm; 0 for no clipping"),
+          number_field("rmsprop_decay", s.rmsprop.decay, 0.0, 1.0, "decay of RMSProp's mean square"),
           number_field("rmsprop_epsilon", s.rmsprop.epsilon, 1e-30, 1.0, "RMSProp's epsilon, inside the root"),
           number_field("adam_epsilon", s.adam.epsilon, 1e-12, 1.0, "Adam's epsilon")};
 }

@@ -12,7 +12,7 @@ std::vector<SettingField> fields_of(ReinforceSetting& s) {
       truth_field("baseline", s.baseline, "learn the value of a state and subtract it from the return"),
       truth_field("normalise_advantages", s.normalise_advantages, "to mean 0 and deviation 1 over the round"),
       number_field("entropy_coefficient", s.loss.entropy_coefficient, -1e6, 1e6, "weight of the entropy bonus"),
-      number_field("value_coefficient", s.loss.value_coefficient, 0.0, 1e6, "weight of the value error"),
+      number_field("value_coefficient", s.loss.value_coefficient, 0.0, 1e6, "weight of the value loss"),
       backpropagation_field(s.backpropagation)};
   fields.insert(fields.end(), own.begin(), own.end());
   return fields;

@@ -56,7 +56,7 @@ struct Maker {
   }
   template <typename Other>
   Made operator()(const Other& /*setting*/) const {
-    throw std::invalid_argument("this rule has no learner on tensors");
+    throw std::invalid_argument("this algorithm has no learner on tensors");
   }
 };
 

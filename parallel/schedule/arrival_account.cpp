@@ -16,7 +16,7 @@ constexpr std::uint64_t kNoVersion = ~std::uint64_t{0};
 const CollectionPlan& checked_free_plan(const CollectionPlan& plan, int queue_depth) {
   check_plan(plan);
   if (plan.environments % plan.workers != 0) {
-    throw std::invalid_argument(std::to_string(plan.workers) + " free-running actors cannot share " +
+    throw std::invalid_argument(std::to_string(plan.workers) + " asynchronous actors cannot share " +
                                 std::to_string(plan.environments) + " environments evenly: give a multiple");
   }
   if (queue_depth < 1) throw std::invalid_argument("a queue has at least one slot");

@@ -35,7 +35,7 @@ struct Greeting {
 
 [[noreturn]] void fail(const char* action) {
   throw std::runtime_error(std::string("a connection that tells of a worker's death could not ") + action + ": " +
-                           std::strerror(errno) + "; run again, or leave --spawn-actors away");
+                           std::strerror(errno) + "; run again, or omit --spawn-actors");
 }
 
 std::string random_token() {

@@ -16,8 +16,8 @@ namespace prl {
 
 Nursery::Nursery(int members, const ProcessGroup::MemberMain& member_main, std::function<void()> tell_to_stop,
                  const Recover& recover)
-    : region_("the nursery of workers", SharedRegion::bytes_for<Words>(1) + SharedRegion::bytes_for<std::atomic<pid_t>>(
-                                                                                static_cast<std::size_t>(members))),
+    : region_("the fork server", SharedRegion::bytes_for<Words>(1) +
+                                     SharedRegion::bytes_for<std::atomic<pid_t>>(static_cast<std::size_t>(members))),
       words_(region_.make<Words>()),
       processes_(region_.carve<std::atomic<pid_t>>(static_cast<std::size_t>(members))) {
   if (members < 2) return;

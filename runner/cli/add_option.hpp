@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "runner/cli/option_values.hpp"
+#include "runner/cli/spelling.hpp"
 #include "runner/config/run_configuration.hpp"
 
 namespace prl {
@@ -29,7 +30,7 @@ CLI::Option* add_choice(CLI::App& command, const std::string& option, Target& ta
         return true;
       }
     }
-    throw UsageError(fmt::format("{} '{}' is unknown: give one of {}", option, results.back(), fmt::join(names, ", ")));
+    throw UsageError(unknown_name(option, results.back(), names));
   };
   return command.add_option(option, assign, description)->type_name(fmt::format("{}", fmt::join(names, "|")));
 }

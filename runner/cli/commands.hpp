@@ -31,6 +31,7 @@ struct EvaluateOptions {
 
 struct ListOptions {
   bool json = false;
+  bool reasons = false;
 };
 
 // `arguments`: the command line after the program's name, for the record and for starting again under mpirun.

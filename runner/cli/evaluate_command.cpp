@@ -39,9 +39,9 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
   std::shared_ptr<const EnvironmentEntry>& entry = open[{name, given.max_episode_steps}];
   if (entry == nullptr) entry = open_environment(name, given);
   if (!entry->info().fits(policy.network)) {
-    throw UsageError(fmt::format(
-        "the policy was trained on {} and does not fit {}: {}", trained_on(policy), name,
-        is_python_environment(policy.environment) ? "give the same --env and --env-arg" : "leave --env away"));
+    throw UsageError(
+        fmt::format("the policy was trained on {} and does not fit {}: {}", trained_on(policy), name,
+                    is_python_environment(policy.environment) ? "give the same --env and --env-arg" : "omit --env"));
   }
   if (given.keyword_arguments() != policy.environment_arguments) {
     fmt::print(stderr, "prl: warning: the policy was trained on {}, and is evaluated with other --env-arg\n",
@@ -55,8 +55,7 @@ EvaluationTask task_of(const std::filesystem::path& path, const EvaluateOptions&
   task.environment = &environment_for(task.policy, options, open);
   if (task.policy.action_values && options.action == EvaluationAction::kSampled) {
     throw UsageError(
-        "--sampled: the policy's action values are no distribution to sample from; leave it away, and the greatest is "
-        "taken");
+        "--sampled: the policy's action values are no distribution to sample from; omit it for the greedy action");
   }
   return task;
 }

@@ -2,13 +2,23 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <sstream>
 
 namespace prl {
 namespace {
 
-constexpr std::size_t kNameColumns = 32;
+constexpr std::size_t kNameColumns = 26;
 constexpr std::size_t kAllColumns = 80;
+
+// What --help shows of a command that also has --help-all.
+constexpr std::array kCommonOptions = {
+    "--help-all",       "--algorithm",      "--env",        "--env-arg",   "--preset",      "--steps",
+    "--seed",           "--config",         "--collect",    "--workers",   "--envs",        "--agreement",
+    "--schedule",       "--learning-rate",  "--hidden",     "--record",    "--save-policy", "--resume",
+    "--evaluate-every", "--final-episodes", "--checkpoint", "--step-size", "--epsilon",     "--experience",
+    "--gamma",          "--look-every"};
 
 // `name` on the left, `description` on the right, below it where the name is too long.
 std::string two_columns(const std::string& name, const std::string& description) {
@@ -45,7 +55,8 @@ std::string HelpFormat::make_option(const CLI::Option* option, bool is_positiona
 }
 
 // The whole page, because CLI11's own layout differs between its versions.
-std::string HelpFormat::make_help(const CLI::App* command, std::string /*name*/, CLI::AppFormatMode /*mode*/) const {
+std::string HelpFormat::make_help(const CLI::App* command, std::string /*name*/, CLI::AppFormatMode mode) const {
+  const bool all = mode == CLI::AppFormatMode::All || command->get_help_all_ptr() == nullptr;
   const bool top = command->get_parent() == nullptr;
   std::string text =
       fmt::format("{}\nUsage: prl {} [OPTIONS]", command->get_description(), top ? "COMMAND" : command->get_name());
@@ -56,7 +67,8 @@ std::string HelpFormat::make_help(const CLI::App* command, std::string /*name*/,
   for (const std::string& group : command->get_groups()) {
     text += fmt::format("\n{}:\n", group == "OPTIONS" ? "Options" : group);
     for (const CLI::Option* option : command->get_options()) {
-      if (option->get_group() == group) text += make_option(option, false);
+      const bool common = std::count(kCommonOptions.begin(), kCommonOptions.end(), option->get_name()) > 0;
+      if (option->get_group() == group && (all || common)) text += make_option(option, false);
     }
   }
   if (top) text += "\nCommands:\n";

@@ -1,6 +1,9 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <array>
+#include <map>
+#include <set>
 #include <string_view>
 
 #include "algorithms/tensor/tensor_learner.hpp"
@@ -172,8 +175,61 @@ void print_presets() {
   }
 }
 
+// Options of `prl train`, beside --collect, and the mode that they choose.
+struct ListedMode {
+  const char* options;
+  ParallelMode mode;
+};
+constexpr std::array kListedModes = {
+    ListedMode{"(central learner)", {}},
+    ListedMode{"--inference learner", {.inference = InferencePlace::kLearner}},
+    ListedMode{"--schedule pipelined", {.schedule = Schedule::kPipelined}},
+    ListedMode{"--schedule async", {.schedule = Schedule::kFreeRunning}},
+    ListedMode{"--agreement all-reduce", {.agreement = Agreement::kAllReduce}},
+    ListedMode{"--agreement server", {.agreement = Agreement::kServer}},
+    ListedMode{"  + --schedule async", {.agreement = Agreement::kServer, .schedule = Schedule::kFreeRunning}},
+    ListedMode{"--agreement gossip", {.agreement = Agreement::kGossip}},
+    ListedMode{"  + --schedule async", {.agreement = Agreement::kGossip, .schedule = Schedule::kFreeRunning}},
+    ListedMode{"--agreement hogwild, async", {.agreement = Agreement::kHogwild, .schedule = Schedule::kFreeRunning}}};
+
+// A row of the matrix: for each algorithm, the initials of the collection modes that it has.
+template <typename Available>
+void print_row(std::string_view title, const std::vector<std::string_view>& algorithms, const Available& available) {
+  fmt::print("  {:<26}", title);
+  for (const std::string_view algorithm : algorithms) {
+    std::string initials;
+    for (const CollectMode collect : kCollectModes)
+      initials += available(algorithm, collect) ? name_of(collect)[0] : '.';
+    fmt::print(" {:<{}}", initials, algorithm.size());
+  }
+  fmt::print("\n");
+}
+
+void print_matrix() {
+  fmt::print("\nParallel modes. --collect: s serial, t threads, p processes, m mpi, g gpu\n");
+  fmt::print("  {:<26} {:<5}\n", "", fmt::join(rule_names(), " "));
+  for (const ListedMode& row : kListedModes) {
+    print_row(row.options, rule_names(), [&row](std::string_view algorithm, CollectMode collect) {
+      return find_cell(std::string(algorithm), {collect, row.mode.inference, row.mode.agreement, row.mode.schedule})
+          .available;
+    });
+  }
+  fmt::print("\n  {:<26} {}\n", "", fmt::join(tabular_rule_names(), " "));
+  std::map<TableAgreement, std::set<std::pair<std::string, CollectMode>>> tabular;
+  for (const TabularCell& cell : all_tabular_cells()) {
+    if (cell.available) tabular[cell.agreement].emplace(name_of(cell.rule), cell.collect);
+  }
+  for (const auto& row : tabular) {
+    print_row("--agreement " + name_of(row.first), tabular_rule_names(),
+              [&row](std::string_view name, CollectMode collect) {
+                return row.second.contains({std::string(name), collect});
+              });
+  }
+  fmt::print("  prl list --reasons says why a combination is unavailable.\n");
+}
+
 void print_cells() {
-  fmt::print("\nCells: rule, --collect, --inference, --agreement, --schedule\n");
+  fmt::print("\nAlgorithm, --collect, --inference, --agreement, --schedule\n");
   for (const Cell& cell : all_cells()) {
     const ParallelMode& mode = cell.mode;
     fmt::print("  {} {:<9} {:<10} {:<8} {:<10} {:<12} {}\n", cell.available ? "+" : "-", cell.algorithm,
@@ -183,7 +239,7 @@ void print_cells() {
 }
 
 void print_known_names() {
-  fmt::print("\nNames of the literature\n");
+  fmt::print("\nMethods from the literature\n");
   for (const KnownName& known : kKnownNames) fmt::print("  {:<30} {}\n", known.name, known.options);
 }
 
@@ -200,7 +256,7 @@ void print_gpu() {
 }
 
 void print_tables() {
-  fmt::print("\nTables, of the tabular rules; any RandomMdp-S<states>-A<actions>[-seed<n>] of at most 100000 pairs\n");
+  fmt::print("\nTabular environments; also RandomMdp-S<n>-A<n>[-seed<n>], up to 100000 pairs\n");
   for (const TableInfo& info : tables()) {
     const TransitionTable table = transition_table(info.name);
     fmt::print("  {:<24} {} states, {} actions, {}\n", info.name, table.states(), table.actions(),
@@ -209,7 +265,7 @@ void print_tables() {
 }
 
 void print_tabular_cells() {
-  fmt::print("\nCells of the tabular rules: rule, --collect, --experience, --agreement\n");
+  fmt::print("\nTabular algorithm, --collect, --experience, --agreement\n");
   for (const TabularCell& cell : all_tabular_cells()) {
     fmt::print("  {} {:<10} {:<10} {:<8} {:<10} {}\n", cell.available ? "+" : "-", name_of(cell.rule),
                name_of(cell.collect), name_of(cell.experience), name_of(cell.agreement), cell.reason);
@@ -219,14 +275,18 @@ void print_tabular_cells() {
 }  // namespace
 
 int run_list(const ListOptions& options) {
+  if (options.reasons && !options.json) {
+    print_cells();
+    print_tabular_cells();
+    return 0;
+  }
   if (!options.json) {
     print_environments();
     print_tables();
     print_presets();
     print_known_names();
-    print_cells();
-    print_tabular_cells();
     print_gpu();
+    print_matrix();
     return 0;
   }
   const Json json = {{"schema_version", kSchemaVersion},

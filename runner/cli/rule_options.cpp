@@ -60,8 +60,7 @@ void choose(const SettingField& field, const std::string& name) {
   const auto& choice = std::get<ChoiceField>(field.value);
   const auto found = std::find(choice.names.begin(), choice.names.end(), name);
   if (found == choice.names.end()) {
-    throw UsageError(fmt::format("{} '{}' is unknown: give one of {}", option_name(field.name), name,
-                                 fmt::join(choice.names, ", ")));
+    throw UsageError(unknown_name(option_name(field.name), name, {choice.names.begin(), choice.names.end()}));
   }
   choice.choose(static_cast<std::size_t>(found - choice.names.begin()));
 }
@@ -93,7 +92,7 @@ std::string option_name(std::string_view setting) {
 }
 
 void add_rule_options(CLI::App& command, GivenSettings& given) {
-  command.option_defaults()->group("Rule and network (default: the preset's)");
+  command.option_defaults()->group("Algorithm and network (default: the preset's)");
   std::vector<RuleSetting> rules;
   for (const std::string_view name : rule_names()) rules.push_back(default_setting(name));
   for (const ListedSetting& setting : listed_settings(rules)) {
@@ -118,8 +117,8 @@ void apply_rule_options(const GivenSettings& given, RunConfiguration& c) {
     if (field == fields.end()) {
       std::vector<std::string> known;
       for (const SettingField& candidate : fields) known.push_back(option_name(candidate.name));
-      throw UsageError(fmt::format("{} is no setting of {}: give some of {}", option_name(name), c.algorithm(),
-                                   fmt::join(known, ", ")));
+      throw UsageError(fmt::format("{} is no setting of {}: {}", option_name(name), c.algorithm(),
+                                   suggestion(option_name(name), known, "see prl train --help-all")));
     }
     assign(*field, value);
   }

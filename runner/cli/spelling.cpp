@@ -1,5 +1,8 @@
 #include "runner/cli/spelling.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -69,6 +72,11 @@ std::string suggestion(std::string_view word, const std::vector<std::string>& kn
     }
   }
   return text;
+}
+
+std::string unknown_name(std::string_view option, std::string_view word, const std::vector<std::string>& known) {
+  return fmt::format("{} '{}' is unknown: {}", option, word,
+                     suggestion(word, known, fmt::format("give one of {}", fmt::join(known, ", "))));
 }
 
 std::string plain_count(const std::string& text) {

@@ -15,6 +15,9 @@ std::string known_spelling(std::string_view word, const std::vector<std::string>
 // "did you mean X?" for the nearest of `known`, or `otherwise` if none is near.
 std::string suggestion(std::string_view word, const std::vector<std::string>& known, const std::string& otherwise);
 
+// The error for an option's value that is none of `known`: the nearest one, or else all.
+std::string unknown_name(std::string_view option, std::string_view word, const std::vector<std::string>& known);
+
 // 1e6, 100k, 2.5M and 10_000 in plain digits. The arithmetic is exact, and fractions are not rounded.
 std::string plain_count(const std::string& text);
 

@@ -12,6 +12,7 @@
 #include "parallel/transport/worker_died.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/progress.hpp"
+#include "runner/cli/run_summary.hpp"
 #include "runner/config/memory_demand.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/checkpoint.hpp"
@@ -26,20 +27,6 @@
 namespace prl {
 namespace {
 
-// As a shell reads it back: an argument of an environment may hold any character.
-std::string shell_word(const std::string& word) {
-  if (!word.empty() && word.find_first_of(" \t\n\r\"'\\$`|&;<>()[]{}*?!#~") == std::string::npos) return word;
-  std::string quoted = "'";
-  for (const char character : word) quoted += character == '\'' ? "'\\''" : std::string(1, character);
-  return quoted + "'";
-}
-
-std::string command_text(const std::vector<std::string>& arguments) {
-  std::string text = "prl";
-  for (const std::string& argument : arguments) text.append(" ").append(shell_word(argument));
-  return text;
-}
-
 void check_outputs(const TrainOptions& options) {
   if (!options.record.empty()) check_writable(options.record);
   if (!options.save_policy.empty()) check_writable(options.save_policy);
@@ -50,7 +37,7 @@ void check_outputs(const TrainOptions& options) {
 // Throws DeviceError where there is none.
 void require_gpu() {
   if (const CudaDeviceAnswer answer = find_cuda_device(); !answer.device) {
-    throw DeviceError(answer.reason + "; --gpu-kernels host runs the same code on the processor");
+    throw DeviceError(answer.reason + "; --gpu-kernels host runs the same code on the CPU");
   }
 }
 
@@ -111,23 +98,6 @@ void announce(const TrainOptions& options, const RunConfiguration& c, const Netw
   if (c.checkpoint.resumed && c.checkpoint.file.empty() && options.save_policy.empty()) {
     fmt::print(stderr, "prl: warning: the resumed run saves no policy: give --checkpoint or --save-policy\n");
   }
-}
-
-void print_summary(const RunConfiguration& c, const TrainingResult& result) {
-  const RoundSeconds sum = result.sum();
-  fmt::print("{} {} {} W={}: {} rounds of {}, {:.0f} steps/s (collect {:.3f} s, learn {:.3f} s)", c.algorithm(),
-             c.environment, name_of(c.collect), c.workers, result.counted_rounds(),
-             c.episodes_per_round() > 0 ? fmt::format("{} episodes", c.episodes_per_round())
-                                        : fmt::format("{} steps", c.steps_per_round),
-             result.steps_per_second(), sum.collect, sum.learn);
-  const double wall_seconds = result.start_up_seconds + result.total_seconds;
-  fmt::print(", {:.0f} steps/s wall-clock",
-             static_cast<double>(result.warmup_steps + result.environment_steps) / wall_seconds);
-  if (result.final_evaluation) {
-    fmt::print(", mean return {:.1f} over {} episodes", result.final_evaluation->mean(),
-               result.final_evaluation->returns.size());
-  }
-  fmt::print("\n");
 }
 
 }  // namespace
@@ -202,7 +172,10 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
                                          cause.empty() ? "a worker has named the cause above" : cause,
                                          kept.way_to_go_on()));
   }
-  if (options.progress != ProgressStyle::kNone) print_summary(configuration, result);
+  if (options.progress != ProgressStyle::kNone) {
+    print_summary(configuration, result);
+    print_files({options.record, options.save_policy, configuration.checkpoint.file});
+  }
   return result.interrupted ? kExitInterrupted : 0;
 }
 

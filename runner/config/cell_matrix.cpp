@@ -11,7 +11,7 @@ std::string why_not_gpu(const ParallelMode& mode) {
     return "the kernel steps the environments with the policy inside; use --inference workers";
   }
   if (mode.agreement != Agreement::kNone) {
-    return "one learner takes what the kernel collects; use --agreement none";
+    return "GPU collection has one learner; use --agreement none";
   }
   if (mode.schedule == Schedule::kFreeRunning) {
     return "a launch collects a whole round of all environments; use --schedule lock-step or pipelined";
@@ -32,12 +32,13 @@ std::string why_not_gpu(const RuleSetting& rule) {
 
 // Empty if free-running actors make sense.
 std::string why_not_free(const ParallelMode& mode) {
-  if (mode.collect == CollectMode::kSerial) return "nobody runs beside a single worker; use threads, processes or mpi";
+  if (mode.collect == CollectMode::kSerial)
+    return "an asynchronous schedule needs rollout workers beside the learner; use threads, processes or mpi";
   if (mode.inference == InferencePlace::kLearner) {
-    return "actors that wait for the learner's actions do not run freely; use --inference workers";
+    return "central inference is synchronous; use --inference workers";
   }
   if (mode.agreement == Agreement::kAllReduce) {
-    return "workers that add their gradients up wait for each other; use --agreement none or hogwild";
+    return "all-reduce is synchronous; use --agreement none or hogwild";
   }
   return "";
 }
@@ -45,10 +46,10 @@ std::string why_not_free(const ParallelMode& mode) {
 // Empty if a learner and its workers can work on two rounds at the same time.
 std::string why_not_pipelined(const ParallelMode& mode) {
   if (mode.collect == CollectMode::kSerial) {
-    return "nobody collects beside a single worker that learns; use threads, processes or mpi";
+    return "a pipeline needs rollout workers beside the learner; use threads, processes or mpi";
   }
   if (mode.agreement != Agreement::kNone) {
-    return "workers that learn have no time to collect meanwhile; use --agreement none";
+    return "a pipeline needs a central learner; use --agreement none";
   }
   return "";
 }
@@ -56,14 +57,14 @@ std::string why_not_pipelined(const ParallelMode& mode) {
 // Empty if parameters can be shared without locks.
 std::string why_not_hogwild(const ParallelMode& mode) {
   if (mode.collect == CollectMode::kSerial) {
-    return "a single worker has nobody to share parameters with; use threads or processes";
+    return "Hogwild needs several workers; use threads or processes";
   }
-  if (mode.collect == CollectMode::kMpi) return "ranks have parameters of their own; use threads or processes";
+  if (mode.collect == CollectMode::kMpi) return "Hogwild needs shared memory; use threads or processes";
   if (mode.inference == InferencePlace::kLearner) {
-    return "workers that learn hold the parameters, so they act with them; use --inference workers";
+    return "data-parallel learners run the policy themselves; use --inference workers";
   }
   if (mode.schedule != Schedule::kFreeRunning) {
-    return "workers that wait for each other have no use for parameters without locks; use --schedule free-running";
+    return "Hogwild is asynchronous; use --schedule free-running";
   }
   return "";
 }
@@ -71,10 +72,10 @@ std::string why_not_hogwild(const ParallelMode& mode) {
 // Empty if workers can learn by themselves and meet on parameters, at a server or with neighbours in a graph.
 std::string why_not_meeting(const ParallelMode& mode) {
   if (mode.collect == CollectMode::kSerial) {
-    return "a single worker has nobody to agree with; use threads, processes or mpi";
+    return "synchronisation needs several workers; use threads, processes or mpi";
   }
   if (mode.inference == InferencePlace::kLearner) {
-    return "workers that learn hold the parameters, so they act with them; use --inference workers";
+    return "data-parallel learners run the policy themselves; use --inference workers";
   }
   return "";
 }
@@ -82,7 +83,7 @@ std::string why_not_meeting(const ParallelMode& mode) {
 // Empty if rounds of whole episodes can be collected in that way.
 std::string why_not_whole_episodes(const ParallelMode& mode) {
   if (mode.inference == InferencePlace::kLearner) {
-    return "environments that have played their episodes idle where the policy is; use --inference workers";
+    return "central inference does not collect whole episodes; use --inference workers";
   }
   if (mode.schedule == Schedule::kFreeRunning) {
     return "an update takes all episodes of a round, played by one policy; use --schedule lock-step";
@@ -95,13 +96,13 @@ std::string why_not(const ParallelMode& mode) {
   if (mode.collect == CollectMode::kGpu) return why_not_gpu(mode);
   const bool one_process = mode.collect == CollectMode::kSerial || mode.collect == CollectMode::kThreads;
   if (mode.inference == InferencePlace::kLearner && one_process) {
-    return "with one process the policy is where the environments are; use processes or mpi";
+    return "central inference needs workers in other processes; use processes or mpi";
   }
   if (mode.agreement == Agreement::kAllReduce && mode.collect == CollectMode::kSerial) {
-    return "a single worker has nobody to agree with; use threads, processes or mpi";
+    return "synchronisation needs several workers; use threads, processes or mpi";
   }
   if (mode.agreement == Agreement::kAllReduce && mode.inference == InferencePlace::kLearner) {
-    return "workers that learn hold the parameters, so they act with them; use --inference workers";
+    return "data-parallel learners run the policy themselves; use --inference workers";
   }
   if (mode.agreement == Agreement::kHogwild) return why_not_hogwild(mode);
   if (mode.schedule == Schedule::kPipelined) return why_not_pipelined(mode);

@@ -61,7 +61,8 @@ std::vector<std::string> options_from_toml(const std::filesystem::path& path, co
   std::set<std::string> seen;
   for (const auto& [key, node] : *settings) {
     const std::string option = known_spelling(fmt::format("--{}", key.str()), known);
-    if (option == "--config" || option == "--help" || std::find(known.begin(), known.end(), option) == known.end()) {
+    if (option == "--config" || option.starts_with("--help") ||
+        std::find(known.begin(), known.end(), option) == known.end()) {
       throw UsageError(fmt::format("{} line {}: '{}' is no setting: {}", path.string(), key.source().begin.line,
                                    key.str(), suggestion(key.str(), as_settings(known), "see prl train --help")));
     }

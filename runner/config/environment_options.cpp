@@ -9,10 +9,7 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
     options.arguments = given;
     return true;
   };
-  command
-      .add_option(kEnvironmentArgument, assign,
-                  "keyword argument of a Python environment; the value is a JSON or Python literal, or else text; "
-                  "repeat it for more")
+  command.add_option(kEnvironmentArgument, assign, "keyword argument of a Python environment")
       ->type_name("KEY=VALUE")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   add_value(command, "--python", options.python, "PATH",
@@ -20,7 +17,7 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
   add_value(command, "--env-timeout", options.timeout_seconds, "X",
             "seconds that one step or reset of a Python environment may take; 0 for no limit");
   add_value(command, "--max-episode-steps", options.max_episode_steps, "N",
-            "truncate episodes of a Python or MuJoCo environment after N steps; 0 keeps its own limit");
+            "truncate episodes of a Python or MuJoCo environment after N steps; 0 uses its own limit");
 }
 
 }  // namespace prl

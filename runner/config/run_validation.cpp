@@ -78,11 +78,9 @@ void validate_gpu(const RunConfiguration& c) {
   require(c.collect == CollectMode::kGpu || c.gpu_learner == GpuLearner::kAuto,
           "--gpu-learner says who learns from what --collect gpu collects: give both or none");
   if (c.collect != CollectMode::kGpu) return;
-  require(!costs_something(c),
-          "--collect gpu steps environments in a kernel, where steps cost nothing beside their own time: leave "
-          "--step-cost and --reset-cost away");
+  require(!costs_something(c), "--collect gpu cannot add a cost to steps: omit --step-cost and --reset-cost");
   require(c.checkpoint.file.empty() && c.checkpoint.resume.empty(),
-          "--collect gpu does not keep the states of its environments: omit --checkpoint and --resume");
+          "--collect gpu does not support checkpoints: omit --checkpoint and --resume");
   if (c.gpu_learner == GpuLearner::kInPlace) {
     const std::string reason = why_not_resident(c);
     require(reason.empty(), "--gpu-learner in-place: " + reason + ", or give --gpu-learner processor");
@@ -96,24 +94,20 @@ void validate_gpu(const RunConfiguration& c) {
 
 void validate_schedule(const RunConfiguration& c) {
   require(c.lag == 0 || (c.schedule == Schedule::kLockStep && c.agreement == Agreement::kNone),
-          fmt::format("--lag {} holds the actors of a central learner in lock-step back: leave --schedule and "
-                      "--agreement away",
-                      c.lag));
-  require(
-      c.publish_weights || (c.agreement == Agreement::kNone && c.inference == InferencePlace::kWorkers),
-      "--publish-weights false keeps a central learner's parameters from the workers, which act by themselves: leave "
-      "--agreement and --inference away");
+          fmt::format("--lag {} is for a synchronous central learner: omit --schedule and --agreement", c.lag));
+  require(c.publish_weights || (c.agreement == Agreement::kNone && c.inference == InferencePlace::kWorkers),
+          "--publish-weights false is for rollout workers that run the policy of a central learner: omit --agreement "
+          "and --inference");
   require(c.publish_weights || c.lag == 0,
           fmt::format("--publish-weights false and --lag {}: parameters that never come have no lag; give one of them",
                       c.lag));
   require(c.queue_depth == 1 || c.central_learner_runs_free(),
-          "--queue-depth is for --schedule free-running with --agreement none: leave it away");
-  require(
-      !c.spawn.actors || (c.collect == CollectMode::kMpi && c.central_learner_runs_free()),
-      "--spawn-actors is for MPI ranks that act beside one learner and wait for nobody: give --collect mpi --schedule "
-      "free-running with it, and no --agreement");
+          "--queue-depth is for --schedule free-running with --agreement none: omit it");
+  require(!c.spawn.actors || (c.collect == CollectMode::kMpi && c.central_learner_runs_free()),
+          "--spawn-actors is for MPI ranks that are asynchronous rollout workers: give --collect mpi --schedule "
+          "free-running with it, and no --agreement");
   require(c.averages == AverageSharing::kShared || c.agreement == Agreement::kHogwild,
-          "--averages is for --agreement hogwild: leave it away");
+          "--averages is for --agreement hogwild: omit it");
   if (!c.free_running()) return;
   require(
       c.environments % c.workers == 0,
@@ -127,8 +121,8 @@ void validate_actions(const RunConfiguration& c) {
   require(reason.empty(), fmt::format("there is no {} on {}: {}; give an --env with those (see prl list)",
                                       c.algorithm(), c.environment, reason));
   require(samples_actions(c) || c.evaluation.action == EvaluationAction::kMean,
-          fmt::format("--evaluation-action sampled: action values of {} are no distribution to sample from; leave it "
-                      "away, and the greatest is taken",
+          fmt::format("--evaluation-action sampled: action values of {} are no distribution to sample from; omit it "
+                      "for the greedy action",
                       c.algorithm()));
 }
 
@@ -148,8 +142,8 @@ void validate_broadcast(const RunConfiguration& c) {
           "--broadcast hosts is a way for MPI ranks to get weights, and others read them in place anyway: give "
           "--collect mpi with it");
   require(c.agreement == Agreement::kNone && c.inference == InferencePlace::kWorkers && !c.free_running(),
-          "--broadcast hosts is for ranks that all act with the same weights of a central learner: leave --agreement, "
-          "--inference and --schedule free-running away");
+          "--broadcast hosts is for ranks that all act with the same weights of a central learner: omit --agreement, "
+          "--inference and --schedule free-running");
 }
 
 void validate_agreement(const RunConfiguration& c) {
@@ -158,37 +152,36 @@ void validate_agreement(const RunConfiguration& c) {
       fmt::format("--all-reduce {} is a way for MPI ranks to add gradients up, and others add them in shared memory: "
                   "give --collect mpi --agreement all-reduce with it",
                   name_of(c.all_reduce)));
-  require(
-      c.agree_every == 1 || c.meets_on_parameters(),
-      fmt::format("--agree-every {} is for workers that meet on parameters: give --agreement server or gossip with it",
-                  c.agree_every));
+  require(c.agree_every == 1 || c.meets_on_parameters(),
+          fmt::format(
+              "--agree-every {} is for learners that synchronise parameters: give --agreement server or gossip with it",
+              c.agree_every));
   require(
       c.server_shards == 1 || c.agreement == Agreement::kServer,
       fmt::format("--server-shards {} is for a parameter server: give --agreement server with it", c.server_shards));
   require(c.graph == GossipTopology::kRing || c.gossips(),
-          fmt::format("--graph {} says who meets whom in a gossip: give --agreement gossip with it", name_of(c.graph)));
+          fmt::format("--graph {} is the topology of a gossip: give --agreement gossip with it", name_of(c.graph)));
   require(!c.gossips() || !c.free_running() || is_symmetric(c.graph),
-          fmt::format("--graph {} has a direction, and free-running pairs average both copies: give --graph ring, "
+          fmt::format("--graph {} is directed, and asynchronous gossip needs an undirected graph: give --graph ring, "
                       "hypercube or random-pairs, or --schedule lock-step",
                       name_of(c.graph)));
   const bool merges =
       c.agreement == Agreement::kServer && c.free_running() && c.server_takes == ServerTakes::kParameters;
   require(c.server_takes == ServerTakes::kParameters || (c.agreement == Agreement::kServer && c.free_running()),
-          "--server-takes gradients is for --agreement server --schedule free-running; in lock-step give --agreement "
-          "all-reduce in its place");
+          "--server-takes gradients is for --agreement server --schedule free-running; for synchronous gradients give "
+          "--agreement all-reduce");
   require(c.merge_rate_or_mean() > 0.0 && c.merge_rate_or_mean() <= 1.0,
           fmt::format("--merge-rate is {}: give a number above 0, at most 1", c.merge_rate_or_mean()));
   require(merges || (!c.merge_rate && c.refresh_after_merge),
-          "--merge-rate and --refresh-after-merge are for parameters that free-running workers merge with a server's: "
-          "give --agreement server --schedule free-running with them, and leave --server-takes away");
+          "--merge-rate and --refresh-after-merge are for an asynchronous parameter server: give --agreement server "
+          "--schedule free-running with them, and omit --server-takes");
   require(c.server_takes == ServerTakes::kParameters || c.agree_every == 1,
-          "--agree-every is for workers that meet on parameters: leave it or --server-takes gradients away");
+          "--agree-every is for learners that synchronise parameters: omit it or --server-takes gradients");
   const Capabilities can = descriptor_of(c.rule).capabilities;
   require(c.server_takes == ServerTakes::kParameters || can.why_not_shared_parameters.empty(),
           fmt::format("--server-takes gradients with {}: {}; omit it", c.algorithm(), can.why_not_shared_parameters));
   require(c.server_shards == 1 || !c.free_running() || c.collect == CollectMode::kMpi,
-          "--server-shards: free-running threads and processes find the server's parameters in memory that they share, "
-          "in one place; leave it away, or give --collect mpi");
+          "--server-shards: an asynchronous server in shared memory is in one place; omit it, or give --collect mpi");
   require(
       can.needs_synchronisation.empty() || (c.meets_on_parameters() && c.refresh_after_merge),
       fmt::format("{}: give --agreement server with it, and omit --refresh-after-merge", can.needs_synchronisation));
@@ -204,15 +197,15 @@ void validate_agreement(const RunConfiguration& c) {
                   to_string(c.codec)));
   require(
       c.all_reduce == AllReduce::kDirect,
-      fmt::format("--all-reduce {} adds gradients on their way, and encoded ones have to be decoded first: leave it "
-                  "or --codec away",
-                  name_of(c.all_reduce)));
+      fmt::format(
+          "--all-reduce {} adds gradients on their way, and encoded ones have to be decoded first: omit it or --codec",
+          name_of(c.all_reduce)));
 }
 
 void validate_threads_per_worker(const RunConfiguration& c) {
   if (c.threads_per_worker == 1) return;
   require(c.collect == CollectMode::kProcesses || c.collect == CollectMode::kMpi,
-          fmt::format("--threads-per-worker {} is of workers that are processes or ranks: with --collect {} give "
+          fmt::format("--threads-per-worker {} is for workers that are processes or ranks: with --collect {} give "
                       "--collect threads --workers {}",
                       c.threads_per_worker, name_of(c.collect), c.threads_per_worker * c.workers));
   require(c.inference == InferencePlace::kWorkers,
@@ -234,7 +227,7 @@ void validate_checkpoints(const RunConfiguration& c) {
   const bool one_learner =
       c.agreement == Agreement::kNone || (c.agreement == Agreement::kAllReduce && c.collect == CollectMode::kThreads);
   require(checkpoint.learner_from.empty() || (one_learner && c.schedule == Schedule::kLockStep),
-          "--learner-from gives one learner the state of another: leave --schedule and --agreement away");
+          "--learner-from gives one learner the state of another: omit --schedule and --agreement");
 }
 
 void validate_division(const RunConfiguration& c) {
@@ -251,7 +244,7 @@ void validate_division(const RunConfiguration& c) {
                         "divide {}: give a multiple of the workers as --envs",
                         c.workers, c.environments));
     require(c.shards == c.workers,
-            fmt::format("--agreement all-reduce has one shard a worker: {} shards for {} workers; leave --shards away",
+            fmt::format("--agreement all-reduce has one shard a worker: {} shards for {} workers; omit --shards",
                         c.shards, c.workers));
   } else if (c.meets_on_parameters()) {
     require(c.environments % c.workers == 0,
@@ -259,11 +252,11 @@ void validate_division(const RunConfiguration& c) {
                         "{}: give a multiple of the workers as --envs",
                         name_of(c.agreement), c.workers, c.environments));
     require(c.shards == 1 && c.learner_threads == 1,
-            fmt::format("--agreement {} has a learner in each worker: leave --shards and --learner-threads away",
+            fmt::format("--agreement {} has a learner in each worker: omit --shards and --learner-threads",
                         name_of(c.agreement)));
   } else if (c.agreement == Agreement::kHogwild) {
     require(c.shards == 1 && c.learner_threads == 1,
-            "--agreement hogwild has a gradient of each worker alone: leave --shards and --learner-threads away");
+            "--agreement hogwild has a gradient of each worker alone: omit --shards and --learner-threads");
   } else {
     const int each = threads_of_a_part(c.learner_threads, gradient_parts_of(c.rule, c.network));
     require(c.shards % each == 0,

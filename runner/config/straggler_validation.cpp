@@ -19,7 +19,7 @@ void validate_costs(const RunConfiguration& c) {
   require(c.slow_worker < c.workers && c.workers > 1,
           fmt::format("--slow-worker {} of {} workers: give one of two workers or more, counted from 0", c.slow_worker,
                       c.workers));
-  require(c.threads_per_worker == 1, "--slow-worker is of workers with one thread: leave --threads-per-worker away");
+  require(c.threads_per_worker == 1, "--slow-worker is for workers with one thread: omit --threads-per-worker");
   require(costs_something(c), "--slow-worker multiplies a step cost, and there is none: give --step-cost");
 }
 
@@ -27,27 +27,23 @@ void validate_grain(const RunConfiguration& c) {
   if (c.grain == 0) return;
   require(c.grain >= 1 && c.grain <= c.environments,
           fmt::format("--grain {} of {} environments: give a number from 1 to that", c.grain, c.environments));
-  require(
-      c.collect == CollectMode::kThreads && !c.free_running(),
-      "--grain divides the environments among threads that wait for each other at the end of a round: give --collect "
-      "threads with it, and no --schedule free-running");
+  require(c.collect == CollectMode::kThreads && !c.free_running(),
+          "--grain divides the environments among synchronous threads: give --collect threads with it, and no "
+          "--schedule free-running");
 }
 
 void validate_balance(const RunConfiguration& c) {
   if (c.balance == Balance::kNone) return;
   require(!c.has_one_worker(),
           "--balance moves environments between workers, and there is one: give --collect threads, processes or mpi");
-  require(
-      c.schedule == Schedule::kLockStep && c.agreement == Agreement::kNone,
-      "--balance divides the environments of a central learner between two rounds in lock-step: leave --schedule and "
-      "--agreement away");
+  require(c.schedule == Schedule::kLockStep && c.agreement == Agreement::kNone,
+          "--balance is for a synchronous central learner: omit --schedule and --agreement");
   require(c.inference == InferencePlace::kWorkers && c.threads_per_worker == 1 && c.grain == 0,
-          "--balance is of workers that act with a range of environments each: leave --inference, --threads-per-worker "
-          "and --grain away");
+          "--balance is for rollout workers with a range of environments each: omit --inference, --threads-per-worker "
+          "and --grain");
   require(
       c.episodes_per_round() == 0,
-      fmt::format("--balance divides rounds of a fixed number of steps, and those of {} are whole episodes, which end "
-                  "when they end: leave it away",
+      fmt::format("--balance divides rounds of a fixed number of steps, and those of {} are whole episodes: omit it",
                   c.algorithm()));
 }
 
@@ -60,17 +56,15 @@ void validate_early_cut(const RunConfiguration& c) {
       "--cut-stragglers ends the rounds of slow workers, and there is one: give --collect threads, processes or mpi");
   require(
       c.schedule == Schedule::kLockStep && (c.agreement == Agreement::kNone || c.agreement == Agreement::kAllReduce),
-      "--cut-stragglers is for workers that wait for each other and learn from one batch: leave --schedule away, and "
-      "give --agreement none or all-reduce");
+      "--cut-stragglers is for synchronous modes with one batch: omit --schedule, and give --agreement none or "
+      "all-reduce");
   require(c.inference == InferencePlace::kWorkers && c.grain == 0 && c.balance == Balance::kNone,
-          "--cut-stragglers is of workers that act with a range of environments each, and keep it: leave --inference, "
-          "--grain and --balance away");
+          "--cut-stragglers is for rollout workers with a range of environments each: omit --inference, --grain and "
+          "--balance");
   const CollectionNeeds needs = needs_of(c.rule);
-  require(
-      needs.episodes == 0 && !needs.continued_segments,
-      fmt::format("--cut-stragglers is for rules that learn from rollouts of any length, ppo, a2c and vtrace: leave it "
-                  "away with {}",
-                  c.algorithm()));
+  require(needs.episodes == 0 && !needs.continued_segments,
+          fmt::format("--cut-stragglers is for algorithms that learn from rollouts of any length: omit it with {}",
+                      c.algorithm()));
   require(
       c.environments % c.shards == 0,
       fmt::format("--cut-stragglers needs shards of whole trajectories, and {} does not divide {} environments: give "
@@ -87,9 +81,8 @@ void validate_early_cut(const RunConfiguration& c) {
 
 void validate_cost_rounds(const RunConfiguration& c) {
   if (c.cost_rounds.empty()) return;
-  require(costs_something(c), "--cost-rounds says which rounds pay a step cost, and there is none: give --step-cost");
-  require(!c.free_running(),
-          "--cost-rounds is for --schedule lock-step: workers that run freely have no common rounds");
+  require(costs_something(c), "--cost-rounds selects the rounds with a step cost, and there is none: give --step-cost");
+  require(!c.free_running(), "--cost-rounds is for --schedule lock-step: asynchronous workers have no common rounds");
   const int last = c.cost_rounds.back();
   require(last <= c.rounds,
           fmt::format("--cost-rounds names round {} of {}: give rounds that there are", last, c.rounds));

@@ -116,7 +116,7 @@ std::string CheckpointWatch::way_to_go_on() const {
   } catch (const UsageError&) {
     return "";
   }
-  return fmt::format("; --resume {} goes on after {}", path_.string(), reached);
+  return fmt::format("; --resume {} continues after {}", path_.string(), reached);
 }
 
 CheckpointFile::CheckpointFile(const std::string& option, const std::filesystem::path& path)

@@ -110,7 +110,7 @@ Policy load_policy(const std::filesystem::path& path) {
   }
   const std::uintmax_t bytes_there = std::filesystem::file_size(path) - static_cast<std::uintmax_t>(file.tellg());
   const std::size_t bytes = count * sizeof(float);
-  if (bytes_there != bytes) refuse(path, bytes_there < bytes ? "is cut short" : "goes on after the parameters");
+  if (bytes_there != bytes) refuse(path, bytes_there < bytes ? "is cut short" : "has extra bytes after the parameters");
   policy.parameters.resize(count);
   file.read(reinterpret_cast<char*>(policy.parameters.data()), static_cast<std::streamsize>(bytes));
   if (!file) refuse(path, "cannot be read");

@@ -233,13 +233,19 @@ Json warnings_json(bool oversubscribed, int workers, const Machine& machine) {
   return json;
 }
 
+Json record_header(const std::string& command, Json configuration, const Machine& machine) {
+  return {{"schema_version", kSchemaVersion},
+          {"kind", "train"},
+          {"command", command},
+          {"configuration", std::move(configuration)},
+          {"provenance", build_json()},
+          {"machine", machine_json(machine)}};
+}
+
 Json record_json(const std::string& command, const RunConfiguration& c, const Machine& machine,
                  const TrainingResult& result) {
-  Json json = {{"schema_version", kSchemaVersion}, {"kind", "train"}, {"command", command}};
-  json["configuration"] = configuration_json(c);
-  json["provenance"] = build_json();
+  Json json = record_header(command, configuration_json(c), machine);
   if (const EnvironmentInfo info = environment_of(c).info(); !info.built_in) json["simulator"] = info.software;
-  json["machine"] = machine_json(machine);
   json["counts"] = {{"rounds", result.counted_rounds()},
                     {"environment_steps", result.environment_steps},
                     {"updates", result.updates},

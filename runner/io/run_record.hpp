@@ -1,5 +1,5 @@
 // The run record: one JSON document with everything about a run, so that tables and plots are made from records alone.
-// The schema is described in docs/run-record.md; kSchemaVersion changes with its meaning.
+// The schema is docs/run-record.schema.json; kSchemaVersion changes with its meaning.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -30,6 +30,9 @@ Json settings_json(RuleSetting rule, NetworkSpec network);
 
 // What a reader of a run with that many workers should know.
 Json warnings_json(bool oversubscribed, int workers, const Machine& machine);
+
+// What every training record begins with.
+Json record_header(const std::string& command, Json configuration, const Machine& machine);
 
 // The whole record of a training run. `command` is the command line as given.
 Json record_json(const std::string& command, const RunConfiguration& configuration, const Machine& machine,

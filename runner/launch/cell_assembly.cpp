@@ -242,9 +242,7 @@ bool run_in_ranks(const CellParts& parts, const LearnerMain& learner_main) {
   tell_errors_of_rank(session.rank(), [&] {
     if (c.cut_stragglers && session.ranks_on_host() != session.size()) {
       throw std::runtime_error(
-          "--cut-stragglers: a round is cut by a word that all ranks see, and these are on several hosts; start them "
-          "on "
-          "one, or leave it away");
+          "--cut-stragglers: the ranks need shared memory and are on several hosts; start them on one, or omit it");
     }
     work_as_rank(parts, session, learner_main);
   });

@@ -25,8 +25,8 @@ Policy initial_policy(const RunConfiguration& c) {
   if (policy.environment != c.environment || policy.action_values == samples_actions(c) ||
       !same_network(policy.network, c.network)) {
     throw UsageError(fmt::format(
-        "--initial-policy {}: it is of another environment, kind of policy or network than this run; give "
-        "one with the same --env, --hidden, --activation, --trunk and normalisation, by a rule of the same kind",
+        "--initial-policy {}: it is of another environment, kind of policy or network than this run; give one with the "
+        "same --env, --hidden, --activation, --trunk and normalisation, by an algorithm of the same kind",
         c.initial_policy));
   }
   return policy;

@@ -20,11 +20,12 @@ std::string why_not(TabularRule rule, CollectMode collect, Experience experience
   }
   const bool serial = collect == CollectMode::kSerial;
   if (serial && (draws || agreement == TableAgreement::kShared)) {
-    return "a single worker shares with nobody; use none";
+    return "sharing a table needs several workers; use none";
   }
-  if (!serial && agreement == TableAgreement::kNone) return "several workers hold one table; use partition or shared";
+  if (!serial && agreement == TableAgreement::kNone)
+    return "several workers need a way to share the table; use partition or shared";
   if (draws && experience == Experience::kAgents) {
-    return "workers that meet or have a server draw transitions, agents act on one table; use model or pool";
+    return "servers and gossip learn from sampled transitions; use model or pool";
   }
   if (experience == Experience::kAgents && agreement == TableAgreement::kPartition) {
     return "agents act on the newest values, a sweep reads those before it; use shared";

@@ -108,8 +108,8 @@ TabularCheckpoint::TabularCheckpoint(const TabularConfiguration& c) : file_("--r
   file_.check_settings(defining_settings(c), [](const std::string&) { return false; });
   file_.read_header([this](const Json& header) { reached_ = measured_from(header.at("measured")); });
   if (reached_.steps > c.steps) {
-    throw UsageError(fmt::format("{} goes on after {} steps, and --steps is {}: give more", file_.source(),
-                                 reached_.steps, c.steps));
+    throw UsageError(
+        fmt::format("{} has {} steps, and --steps is {}: give more", file_.source(), reached_.steps, c.steps));
   }
 }
 

@@ -1,13 +1,13 @@
 #include "runner/tabular/tabular_command.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <cstdio>
 
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/run_summary.hpp"
 #include "runner/config/memory_demand.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/launch/interrupt.hpp"
@@ -21,10 +21,11 @@ namespace {
 constexpr double kSecondsBetweenLines = 5.0;
 
 void print_summary(const TabularConfiguration& c, const TabularResult& result) {
-  fmt::print("{} {} {} W={} {} {}: {} updates, {:.0f} updates/s, ||Q - Q*|| {:.3g} (largest |Q*| {:.3g})",
-             name_of(c.setting.rule), c.environment, name_of(c.collect), c.workers, name_of(c.experience),
-             name_of(c.agreement), result.updates, result.updates_per_second(), result.error,
-             result.goal.largest_value);
+  fmt::print(
+      "{} {} {} W={} {} {}: {} updates\n  throughput  {:.0f} updates/s\n  error       ||Q - Q*|| {:.3g} (largest |Q*| "
+      "{:.3g})",
+      name_of(c.setting.rule), c.environment, name_of(c.collect), c.workers, name_of(c.experience),
+      name_of(c.agreement), result.updates, result.updates_per_second(), result.error, result.goal.largest_value);
   if (c.setting.subsets > 1) {
     fmt::print(", own equation {:.3g} off Q*, {:.3g} from it", result.goal.own_bias, result.own_error);
   }
@@ -61,8 +62,7 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   };
   const auto keep = [&](const TabularResult& result) {
     if (options.record.empty()) return;
-    const std::string command = fmt::format("prl {}", fmt::join(arguments, " "));
-    const Json record = tabular_record_json(command, configuration, describe_machine(), result);
+    const Json record = tabular_record_json(command_text(arguments), configuration, describe_machine(), result);
     write_file_atomically(options.record, text_of(record));
   };
   const CheckpointWatch kept(configuration.checkpoint.file);
@@ -73,7 +73,10 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
     throw WorkerDied(error.what() + kept.way_to_go_on());
   }
   if (!result) return 0;
-  if (options.progress != ProgressStyle::kNone) print_summary(configuration, *result);
+  if (options.progress != ProgressStyle::kNone) {
+    print_summary(configuration, *result);
+    print_files({options.record, configuration.checkpoint.file});
+  }
   return result->interrupted ? kExitInterrupted : 0;
 }
 

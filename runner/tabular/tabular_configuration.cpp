@@ -32,9 +32,9 @@ void validate_server(const TabularConfiguration& c) {
                       "gradients",
                       agreement));
   require(c.graph == GossipTopology::kRing || c.gossips(),
-          fmt::format("--graph {} says who meets whom in a gossip: give --agreement gossip with it", name_of(c.graph)));
+          fmt::format("--graph {} is the topology of a gossip: give --agreement gossip with it", name_of(c.graph)));
   require(c.schedule == Schedule::kLockStep || is_symmetric(c.graph),
-          fmt::format("--graph {} has a direction, and free-running pairs average both tables: give --graph ring, "
+          fmt::format("--graph {} is directed, and asynchronous gossip needs an undirected graph: give --graph ring, "
                       "hypercube or random-pairs, or --schedule lock-step",
                       name_of(c.graph)));
   require_between("server-shards", c.server_shards, 1, 64);
@@ -56,7 +56,7 @@ void validate_agents(const TabularConfiguration& c) {
             "--replay belongs to agents: give --experience agents, or pool for draws from one");
     return;
   }
-  require(c.step_cost.spread == StepCost::Spread::kNone, "--step-cost of agents has no spread: leave it away");
+  require(c.step_cost.spread == StepCost::Spread::kNone, "--step-cost of agents has no spread: omit it");
   require_between("agents", c.agents, 1, 10000);
   require(c.agents % c.workers == 0,
           fmt::format("--agents {} is no multiple of --workers {}: every worker has the same number of agents; give a "
@@ -73,15 +73,14 @@ void validate_agents(const TabularConfiguration& c) {
 
 void validate_checkpoints(const TabularConfiguration& c) {
   const TabularCheckpointSetting& checkpoint = c.checkpoint;
-  require(checkpoint.every_looks >= 0, "--checkpoint-every is negative: give 0 (none) or a number of looks");
+  require(checkpoint.every_looks >= 0, "--checkpoint-every is negative: give 0 (none) or a number of evaluations");
   require(!checkpoint.file.empty() || checkpoint.every_looks == 0,
           "--checkpoint-every needs a file: give --checkpoint");
   if (checkpoint.file.empty() && checkpoint.resume.empty()) return;
-  require(
-      c.schedule == Schedule::kLockStep || c.agreement == TableAgreement::kShared,
-      fmt::format("{}: free-running workers with tables or copies of their own never come together to be kept: give "
-                  "--schedule lock-step, or --agreement shared",
-                  checkpoint.file.empty() ? "--resume" : "--checkpoint"));
+  require(c.schedule == Schedule::kLockStep || c.agreement == TableAgreement::kShared,
+          fmt::format("{}: asynchronous workers with their own tables do not support checkpoints: give --schedule "
+                      "lock-step, or --agreement shared",
+                      checkpoint.file.empty() ? "--resume" : "--checkpoint"));
 }
 
 }  // namespace

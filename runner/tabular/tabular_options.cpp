@@ -5,9 +5,9 @@
 #include <CLI/CLI.hpp>
 
 #include "envs/tabular/registry.hpp"
-#include "runner/cli/add_option.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
+#include "runner/cli/shared_options.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
@@ -18,26 +18,21 @@ constexpr const char* kReal = "X";
 constexpr long kMostSteps = 1'000'000'000'000'000;
 
 void add_run_options(CLI::App& command, TabularOptions& o) {
-  command.get_help_ptr()->group("Run");
-  command.option_defaults()->group("Run");
-  add_value(command, "--config", o.config_file, "FILE",
-            "TOML file with any of these options (step_size = \"power:0.8\"); the command line has the last word");
-  add_value(command, "--algorithm", o.algorithm, "NAME", "q-learning or sarsa; other rules have other options");
+  command.get_help_ptr()->group(kRunGroup);
+  command.option_defaults()->group(kRunGroup);
+  add_value(command, "--algorithm", o.algorithm, "NAME", "q-learning or sarsa");
   add_value(command, "--env", o.base.environment, "NAME", "table (see prl list)");
-  add_value(command, "--steps", o.steps, kWhole,
-            "agents' steps, or transitions drawn, of all workers; sweeps round up to whole batches");
-  add_value(command, "--seed", o.base.setting.seed, kWhole, "seed of all random numbers")->check(seed_number());
+  add_value(command, "--steps", o.steps, kWhole, "steps or sampled transitions of all workers");
 }
 
 void add_mode_options(CLI::App& command, TabularOptions& o) {
   TabularConfiguration& c = o.base;
-  command.option_defaults()->group("Parallel mode");
-  add_collect_option(command, c.collect, "where workers run; mpi starts itself under mpirun [serial]");
-  add_value(command, "--workers", c.workers, kWhole, "workers; worker 0 also looks at the error");
-  add_choice<Experience>(
-      command, "--experience", c.experience,
-      {{"agents", Experience::kAgents}, {"model", Experience::kModel}, {"pool", Experience::kPool}},
-      "epsilon-greedy agents; pairs drawn uniformly; draws from a pool of such, gathered before [agents]");
+  command.option_defaults()->group(kModeGroup);
+  add_collect_option(command, c.collect, "where workers run [serial]");
+  add_value(command, "--workers", c.workers, kWhole, "threads, processes or MPI ranks");
+  add_choice<Experience>(command, "--experience", c.experience,
+                         {{"agents", Experience::kAgents}, {"model", Experience::kModel}, {"pool", Experience::kPool}},
+                         "epsilon-greedy agents, uniform samples of the model, or samples of a fixed pool [agents]");
   add_choice<TableAgreement>(
       command, "--agreement", o.agreement,
       {{"none", TableAgreement::kNone},
@@ -48,35 +43,20 @@ void add_mode_options(CLI::App& command, TabularOptions& o) {
        {"server", TableAgreement::kServer},
        {"experience", TableAgreement::kExperience},
        {"gradients", TableAgreement::kGradients}},
-      "one worker; rows divided by state, in lock-step sweeps; a table that all write without agreement; gradients "
-      "summed (not for tables: prl list says why); workers' own tables, mixed with their neighbours' in a graph; a "
-      "server of workers' own tables, of their experience, of their gradients [none of serial, server of mpi, shared "
-      "of agents, partition else]");
-  add_graph_option(command, c.graph,
-                   "who meets whom with --agreement gossip; tables are mixed, or on the directed graphs exponential, "
-                   "one-peer and random-peer summed by push-sum [ring]");
+      "how workers share the table: rows divided by state (partition), lock-free (shared), gossip, or a server of "
+      "tables, experience or gradients [none if serial, server with mpi, shared with agents, else partition]");
   add_choice<Schedule>(
       command, "--schedule", o.schedule, {{"lock-step", Schedule::kLockStep}, {"free-running", Schedule::kFreeRunning}},
-      "server and gossip: workers' tables are averaged in lock-step, or each is merged at once, or averaged with one "
-      "neighbour's [free-running of shared and gradients, lock-step else]");
-  add_value(command, "--local-updates", c.local_updates, kWhole,
-            "a worker's updates between meetings with the others or the server, or until it receives the table again");
-  add_value(command, "--merge-rate", o.merge_rate, kReal, "how far a merge moves the server's table [1 / workers]");
-  add_value(command, "--refresh-after-merge", c.refresh_after_merge, "BOOL",
-            "whether a worker goes on with the server's table after a merge, or with its own");
-  add_value(command, "--server-shards", c.server_shards, kWhole,
-            "ranks that serve a range of the table each, free-running with --collect mpi");
-  add_value(command, "--agents", o.agents, kWhole, "agents, shared out over the workers [workers]");
-  add_value(command, "--batch", c.batch, kWhole, "transitions a sweep, or sent together to a server of experience");
+      "synchronous or asynchronous, with server and gossip [free-running with shared and gradients, else lock-step]");
+  add_value(command, "--local-updates", c.local_updates, kWhole, "a worker's updates between synchronisations");
+  add_value(command, "--agents", o.agents, kWhole, "agents of all workers together [workers]");
+  add_value(command, "--batch", c.batch, kWhole, "transitions per sweep or per message of experience");
   add_value(command, "--pool", c.pool, kWhole, "transitions of the pool");
-  add_value(command, "--step-cost", o.step_cost, "COST",
-            "what an agent's step costs beside its own time: none, busy:T (burns CPU time) or wait:T (blocks), with T "
-            "like 250us or 4.1ms");
 }
 
 void add_rule_options(CLI::App& command, TabularOptions& o) {
   TabularAgentSetting& setting = o.base.setting;
-  command.option_defaults()->group("Rule");
+  command.option_defaults()->group("Algorithm");
   add_value(command, "--gamma", setting.gamma, kReal, "discount, below 1");
   add_value(command, "--step-size", o.step_size, "SCHEDULE",
             "constant:A, power:W (1/n^W by visits n), vanishing (power:2) or lingering (power:0.4)");
@@ -84,7 +64,7 @@ void add_rule_options(CLI::App& command, TabularOptions& o) {
   add_value(command, "--subsets", setting.subsets, kWhole,
             "subsets of actions, each maximising over its own only; 1 is Q-learning");
   add_value(command, "--replay", setting.replay_capacity, kWhole, "transitions of each agent's replay; 0 for none");
-  add_value(command, "--replay-batch", setting.replay_batch, kWhole, "updates a step from the replay");
+  add_value(command, "--replay-batch", setting.replay_batch, kWhole, "updates per step from the replay");
   add_value(command, "--episode-limit", o.episode_limit, kWhole,
             "steps until an episode is truncated; 0 for never [the table's]");
   command
@@ -94,24 +74,12 @@ void add_rule_options(CLI::App& command, TabularOptions& o) {
 }
 
 void add_output_options(CLI::App& command, TabularOptions& o) {
-  command.option_defaults()->group("Evaluation and output");
-  add_value(command, "--look-every", o.look_every, kWhole, "steps of all workers between looks at ||Q - Q*||");
-  add_value(command, "--stop-at-error", o.base.stop_at_error, kReal,
-            "end the run once a look finds ||Q - Q*|| at most this; 0 for never");
-  add_value(command, "--record", o.record, "FILE", "write the run record (JSON) here")->check(file_name());
-  add_value(command, "--record-points", o.base.record_points, kWhole, "most points of the curve; 0 keeps every look");
+  command.option_defaults()->group(kOutputGroup);
+  add_value(command, "--look-every", o.look_every, kWhole, "steps between evaluations of ||Q - Q*||");
+  add_value(command, "--stop-at-error", o.base.stop_at_error, kReal, "stop once ||Q - Q*|| is at most X; 0 for never");
   TabularCheckpointSetting& checkpoint = o.base.checkpoint;
-  add_value(command, "--checkpoint", checkpoint.file, "FILE", "save the run here when it ends or is stopped")
-      ->check(file_name());
   add_value(command, "--checkpoint-every", checkpoint.every_looks, kWhole,
-            "looks (--look-every) between checkpoints; 0 for none");
-  add_value(command, "--resume", checkpoint.resume, "FILE",
-            "go on with the run that a checkpoint has kept, for more --steps if you like")
-      ->check(file_name());
-  add_choice<ProgressStyle>(
-      command, "--progress", o.progress,
-      {{"auto", ProgressStyle::kAuto}, {"plain", ProgressStyle::kPlain}, {"none", ProgressStyle::kNone}},
-      "a line now and then (auto, plain), or nothing, the summary included [auto]");
+            "evaluations between checkpoints; 0 for none");
 }
 
 TableAgreement usual_agreement(const TabularConfiguration& c) {
@@ -145,6 +113,7 @@ void add_tabular_options(CLI::App& command, TabularOptions& options) {
   add_mode_options(command, options);
   add_rule_options(command, options);
   add_output_options(command, options);
+  add_shared_options(command, options, options.base.setting.seed, options.merge_rate);
   accept_usual_spellings(command);
   for (CLI::Option* option : command.get_options()) {
     option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);

@@ -62,10 +62,7 @@ Json tabular_configuration_json(const TabularConfiguration& c) {
 
 Json tabular_record_json(const std::string& command, const TabularConfiguration& c, const Machine& machine,
                          const TabularResult& result) {
-  Json json = {{"schema_version", kSchemaVersion}, {"kind", "train"}, {"command", command}};
-  json["configuration"] = tabular_configuration_json(c);
-  json["provenance"] = build_json();
-  json["machine"] = machine_json(machine);
+  Json json = record_header(command, tabular_configuration_json(c), machine);
   json["counts"] = {{"environment_steps", result.steps},       {"updates", result.updates},
                     {"received_transitions", result.received}, {"merges", result.merges},
                     {"server_bytes", result.server_bytes},     {"pairs", result.goal.pair_count}};

@@ -9,13 +9,12 @@ namespace prl {
 std::string why_not_resident(const RunConfiguration& c) {
   if (const std::string_view reason = why_not_on_tensors(c.rule); !reason.empty()) return std::string(reason);
   if (c.schedule != Schedule::kLockStep || c.lag > 0 || !c.publish_weights) {
-    return "the next round is written where the learner reads: leave --schedule, --lag and --publish-weights away";
+    return "the next round is written where the learner reads: omit --schedule, --lag and --publish-weights";
   }
   if (c.shards > 1 || c.learner_threads > 1) {
-    return "one learner takes whole minibatches: leave --shards and --learner-threads away";
+    return "one learner takes whole minibatches: omit --shards and --learner-threads";
   }
-  if (!c.checkpoint.learner_from.empty())
-    return "it has no state that another run could give: leave --learner-from away";
+  if (!c.checkpoint.learner_from.empty()) return "it has no state that another run could give: omit --learner-from";
   return "";
 }
 
@@ -24,9 +23,8 @@ bool learns_in_place(const RunConfiguration& c) {
   if (c.gpu_learner == GpuLearner::kAuto) return c.needs_gpu() && why_not_resident(c).empty() && torch_has_gpu();
   if (c.needs_gpu() && !torch_has_gpu()) {
     throw DeviceError(
-        "--gpu-learner in-place: the LibTorch of this build computes on processors only, or sees no GPU; build with "
-        "one "
-        "for CUDA (requirements-torch.txt), or give --gpu-learner processor");
+        "--gpu-learner in-place: the LibTorch of this build is for CPUs only, or sees no GPU; build with one for CUDA "
+        "(requirements-torch.txt), or give --gpu-learner processor");
   }
   return true;
 }

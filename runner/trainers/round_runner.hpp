@@ -64,7 +64,9 @@ class RoundRunner {
 
   // Adds what the next rounds depend on, of all workers, after a round that CheckpointSetting::due_after() names or that
   // was given up, and until the next one. Throws std::logic_error where runs cannot go on (runner/config/run_validation.cpp refuses them).
-  virtual void add_state(RunState& /*state*/) { throw std::logic_error("this cell's state cannot be kept"); }
+  virtual void add_state(RunState& /*state*/) {
+    throw std::logic_error("this parallel mode does not support checkpoints");
+  }
 
   // Optimiser updates of the last round.
   virtual int updates_of_round() const = 0;

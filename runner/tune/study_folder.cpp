@@ -87,12 +87,10 @@ StudyFolder::StudyFolder(const fs::path& folder, const Json& plan, bool resume) 
   const fs::path plan_file = folder / "plan.json";
   const bool there = fs::exists(plan_file);
   if (there && !resume) {
-    throw UsageError(
-        fmt::format("{} has a study: give --resume to go on with it, or another --output", folder.string()));
+    throw UsageError(fmt::format("{} has a study: give --resume to continue it, or another --output", folder.string()));
   }
   if (!there && resume) {
-    throw UsageError(
-        fmt::format("--resume: {} has no study to go on with; leave --resume away to begin one", folder.string()));
+    throw UsageError(fmt::format("--resume: {} has no study to resume; omit --resume to begin one", folder.string()));
   }
   make_folder(folder / "trials");
   if (there) {

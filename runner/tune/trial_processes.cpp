@@ -117,10 +117,10 @@ void TrialProcesses::start(int worker, const TrialJob& job) {
   if (pid < 0) {
     const int error = errno;
 
-    throw std::runtime_error(fmt::format(
-        "a trial could not be started: {}; use fewer --workers, or raise the limit on processes or open files (ulimit "
-        "-u, ulimit -n), then go on with --resume",
-        std::strerror(error)));
+    throw std::runtime_error(
+        fmt::format("a trial could not be started: {}; use fewer --workers, or raise the limit on processes or open "
+                    "files (ulimit -u, ulimit -n), then give --resume",
+                    std::strerror(error)));
   }
   slots_[static_cast<std::size_t>(worker)] = {pid, watch_process(pid), job.log};
 }

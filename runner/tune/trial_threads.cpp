@@ -28,8 +28,7 @@ int train(const std::vector<std::string>& words) {
                                     words.rend() - 1);  // without "train"; CLI11 takes them from the back
   app.parse(reversed);
   if (without_shorthand(options).base.collect != CollectMode::kSerial) {
-    throw UsageError(
-        "--place threads has trials that collect serially: leave --collect away, or use --place processes");
+    throw UsageError("--place threads has trials that collect serially: omit --collect, or use --place processes");
   }
   return run_train(options, words);
 }
@@ -77,7 +76,7 @@ void TrialThreads::start(int worker, const TrialJob& job) {
   } catch (const std::system_error& error) {
     throw std::runtime_error(
         fmt::format("a trial could not be started: {}; use fewer --workers, or raise the limit on threads (ulimit -u), "
-                    "then go on with --resume",
+                    "then give --resume",
                     error.what()));
   }
 }

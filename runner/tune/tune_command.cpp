@@ -8,9 +8,9 @@
 #include <string_view>
 
 #include "parallel/transport/mpi/mpi_session.hpp"
-#include "runner/cli/add_option.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/option_values.hpp"
+#include "runner/cli/shared_options.hpp"
 #include "runner/cli/spelling.hpp"
 #include "runner/launch/interrupt.hpp"
 #include "runner/launch/mpi_launch.hpp"
@@ -113,8 +113,7 @@ void check_for_threads(const Study& study) {
     if (word.rfind("--collect=", 0) != 0 || plain_words(word) == "--collect=serial") continue;
     throw UsageError(
         fmt::format("--place threads with train.collect {}: a process with threads must not fork, and oneTBB's number "
-                    "of threads is "
-                    "the whole process's; leave collect away, or use --place processes",
+                    "of threads is the whole process's; omit collect, or use --place processes",
                     word.substr(std::string_view("--collect=").size())));
   }
 }
@@ -144,7 +143,7 @@ int run_on(TrialPlace& place, const Study& study, const TuneOptions& options,
 }  // namespace
 
 void add_tune_options(CLI::App& command, TuneOptions& o) {
-  add_value(command, "--study", o.study, "FILE", "TOML file with what is tried and how it is judged")->required();
+  add_value(command, "--study", o.study, "FILE", "TOML file with search space and objective")->required();
   add_value(command, "--output", o.output, "FOLDER", "folder of the study's results")->required();
   add_choice<SearchKind>(
       command, "--search", o.search,
@@ -154,19 +153,14 @@ void add_tune_options(CLI::App& command, TuneOptions& o) {
        {"pbt", SearchKind::kPopulation}},
       "random search, every combination of choices, asynchronous successive halving, or population based training "
       "[random]");
-  add_value(command, "--trials", o.trials, "N",
-            "settings that are tried; members of a population [8; grid: every combination]");
+  add_value(command, "--trials", o.trials, "N", "trials, or members of a population [8; grid: every combination]");
   add_value(command, "--workers", o.workers, "N", "trials that run at once");
   add_choice<TunePlace>(
       command, "--place", o.place,
       {{"processes", TunePlace::kProcesses}, {"mpi", TunePlace::kMpi}, {"threads", TunePlace::kThreads}},
-      "who runs trials: processes or threads of this program, or MPI ranks; mpi starts itself under mpirun "
-      "[processes]");
-  command.add_flag("--resume", o.resume, "go on with the study in the folder: run what is missing or failed");
-  add_choice<ProgressStyle>(
-      command, "--progress", o.progress,
-      {{"auto", ProgressStyle::kAuto}, {"plain", ProgressStyle::kPlain}, {"none", ProgressStyle::kNone}},
-      "one rewritten line on a terminal (auto), plain lines, or nothing, the table included [auto]");
+      "where trials run [processes]");
+  command.add_flag("--resume", o.resume, "resume the study in the folder: run what is missing or failed");
+  add_progress_option(command, o.progress);
 }
 
 int run_tune(const TuneOptions& options, const std::vector<std::string>& arguments) {

@@ -70,7 +70,7 @@ MpiSpawner::MpiSpawner(std::vector<std::string> command, std::string place_word)
   if (level < MPI_THREAD_MULTIPLE) {
     throw std::runtime_error(
         "this MPI library lets no two threads call it at once, which starting actors beside their learner takes: use "
-        "one built with MPI_THREAD_MULTIPLE, or leave --spawn-actors away");
+        "one built with MPI_THREAD_MULTIPLE, or omit --spawn-actors");
   }
   check_mpi(MPI_Comm_set_errhandler(MPI_COMM_SELF, MPI_ERRORS_RETURN), "set an error handler");
 }

@@ -104,11 +104,11 @@ def test_a_place_whose_actors_die_at_once_is_given_up(tmp_path: Path) -> None:
         victim = next(pid for pid in actors(program) if pid != first[1])
         os.kill(victim, signal.SIGKILL)
         program.await_condition(lambda victim=victim: victim not in actors(program), "lose the actor")
-        if "goes on with" not in program.errors():
+        if "continues with" not in program.errors():
             program.await_condition(
-                lambda: len(actors(program)) == 2 or "goes on with" in program.errors(), "replace the actor"
+                lambda: len(actors(program)) == 2 or "continues with" in program.errors(), "replace the actor"
             )
-    program.await_condition(lambda: "the run goes on with 1 of 2 workers" in program.errors(), "give the place up")
+    program.await_condition(lambda: "the run continues with 1 of 2 workers" in program.errors(), "give the place up")
     os.kill(first[1], signal.SIGKILL)
     program.await_condition(lambda: len(actors(program)) == 1 and actors(program) != [first[1]], "replace the other")
     program.interrupt()

@@ -97,7 +97,7 @@ def test_the_death_of_a_rank_names_the_checkpoint(tmp_path: Path, mode: str) -> 
     os.kill(next(pid for pid in ranks if rank_of(pid) == 1), signal.SIGKILL)
     outcome = program.finish(10.0)
     assert outcome.status == 128 + signal.SIGKILL
-    assert outcome.errors.endswith(f"prl: rank 1 was killed by signal 9 (Killed); --resume {file} goes on after round 2\n")
+    assert outcome.errors.endswith(f"prl: rank 1 was killed by signal 9 (Killed); --resume {file} continues after round 2\n")
 
 
 @pytest.mark.parametrize("mode", [*FORKED, *FREE])

@@ -208,7 +208,7 @@ def test_the_death_of_a_worker_names_the_checkpoint(tmp_path: Path, mode: str) -
     outcome = program.finish(10.0)
     assert outcome.status == 1
     assert outcome.errors.startswith(f"prl: worker 3 (process {workers[-1]}) was killed by signal 9 (Killed)")
-    assert outcome.errors.endswith(f"; --resume {file} goes on after round 2\n")
+    assert outcome.errors.endswith(f"; --resume {file} continues after round 2\n")
 
 
 def test_other_files_are_refused(tmp_path: Path) -> None:

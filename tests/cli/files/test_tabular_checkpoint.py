@@ -98,7 +98,7 @@ def test_a_killed_run_names_what_it_goes_on_from(tmp_path: Path) -> None:
         os.kill(victim, signal.SIGKILL)
         (told,) = program.finish(10.0).own_errors
         assert told.startswith(f"prl: {name.format(victim)} was killed by signal 9 (Killed)")
-        steps = int(told.rpartition(f"; --resume {file} goes on after ")[2].removesuffix(" steps"))
+        steps = int(told.rpartition(f"; --resume {file} continues after ")[2].removesuffix(" steps"))
         options = command.replace("train ", "").replace("1000000000000", str(steps + 8000))
         again = learn(tmp_path, options, f"--resume {file}")
         assert what_is_learned(again) == what_is_learned(learn(tmp_path, options))
@@ -119,7 +119,7 @@ def test_other_files_are_refused(tmp_path: Path) -> None:
     assert 'its agreement is "none", not "shared --workers 2"' in refusal(
         tmp_path, MODEL, resuming, "--collect threads --workers 2 --agreement shared"
     )
-    assert "goes on after 8400 steps, and --steps is 8000" in refusal(tmp_path, MODEL, resuming, "--steps 8000")
+    assert "8400 steps" in refusal(tmp_path, MODEL, resuming, "--steps 8000")
     assert "is of another run" in refusal(tmp_path, f"--algorithm ppo --env CartPole-v1 --resume {file}")
     file.write_bytes(file.read_bytes()[:-1])
     assert "is damaged or cut short" in refusal(tmp_path, MODEL, resuming)

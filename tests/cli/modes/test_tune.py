@@ -262,7 +262,7 @@ def test_a_study_that_is_killed_or_interrupted_resumes(
         ("", "rounds = 8", "", RATES.replace("1e-2", "0.0"), "give a low above 0 for a logarithm"),
         ("", "rounds = 8", "", RATES.replace("log-uniform", "normal"), "give uniform, log-uniform, int or choice"),
         ("--search pbt", "rounds = 8\nfirst_rounds = 4", "", RATES.replace("learning_rate", "hidden"), "pbt"),
-        ("--resume", "rounds = 8", "", RATES, "has no study to go on with"),
+        ("--resume", "rounds = 8", "", RATES, "has no study"),
     ],
 )  # fmt: skip
 def test_bad_studies(tmp_path: Path, options: str, study: str, train: str, space: str, named: str) -> None:

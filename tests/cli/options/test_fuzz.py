@@ -95,7 +95,7 @@ def test_checkpoint_headers_with_a_valid_checksum(tmp_path, algorithm):
 @pytest.mark.parametrize("algorithm", ["ppo", "dqn", "sarsa"])
 def test_option_values(tmp_path, algorithm):
     words = ["train", "--algorithm", algorithm]
-    options = re.findall(r"^  (--[a-z-]+) (?!FILE)\S", run([*words, "--help"], tmp_path).output, re.MULTILINE)
+    options = re.findall(r"^  (--[a-z-]+) (?!FILE)\S", run([*words, "--help-all"], tmp_path).output, re.MULTILINE)
     words += ["--steps", "256", *([] if algorithm == "sarsa" else [*SMALL_ROUND, "--env", "CartPole-v1"])]
     for seed in range(CASES):
         generator = random.Random(f"{algorithm} {seed}")

@@ -114,9 +114,19 @@ def test_a_gpu_is_named_or_its_absence_explained(tmp_path: Path) -> None:
 
 
 def test_people_see_the_same(tmp_path: Path) -> None:
-    text = run(["list"], tmp_path).output
+    text = run(["list", "--reasons"], tmp_path).output
     for cell in LIST["cells"]:
         words = ["+" if cell["available"] else "-", *(cell[part] for part in PARTS)]
         assert any(line.split()[:6] == words and cell["reason"] in line for line in text.splitlines())
+    text = run(["list"], tmp_path).output
     for named in (*LIST["environments"], *LIST["presets"], *LIST["known_names"]):
         assert named["name"] in text
+
+
+def test_the_compact_matrix_agrees_with_the_json(tmp_path: Path) -> None:
+    row = next(line for line in run(["list"], tmp_path).output.splitlines() if line.startswith("  --schedule async"))
+    initials: dict[str, str] = {}
+    for cell in LIST["cells"]:
+        if (cell["inference"], cell["agreement"], cell["schedule"]) == ("workers", "none", "free-running"):
+            initials[cell["algorithm"]] = initials.get(cell["algorithm"], "") + (cell["collect"][0] if cell["available"] else ".")
+    assert row.split()[2:] == list(initials.values())

@@ -13,7 +13,7 @@ import threading
 from pathlib import Path
 
 import pytest
-from program import PATIENCE_SECONDS, ROUND_STEPS, SMALL, Program, run
+from program import PATIENCE_SECONDS, ROUND_STEPS, SMALL, Program, read_json, run
 
 # Rounds of 20 ms, long enough for the line to be rewritten a few times.
 TRAIN = ["train", *SMALL, "--progress", "auto", "--step-cost", "wait:80us"]
@@ -86,7 +86,7 @@ def test_one_line_is_rewritten_on_a_terminal(tmp_path: Path, columns: int) -> No
         assert LINE.fullmatch(screen[0])
     assert screen[0].startswith(f"round 32/32  {32 * ROUND_STEPS} steps")
     # Standard output has the summary, without anything for terminals.
-    assert re.fullmatch(r"ppo CartPole-v1 serial W=1: 30 rounds of \d+ steps, [^\n]*\n", outcome.output)
+    assert "steps/s" in outcome.output and "\r" not in outcome.output and "\x1b" not in outcome.output
 
 
 def test_plain_lines_when_piped(tmp_path: Path) -> None:
@@ -145,7 +145,23 @@ def test_help_fits_a_terminal_of_80_columns(tmp_path: Path, command: list[str]) 
 
 def test_help_names_every_setting_of_a_file(tmp_path: Path) -> None:
     """A file with every option of --help gets as far as its one unknown key, which is read last."""
-    names = set(re.findall(r"^  --([a-z-]+)", run(["train", "--help"], tmp_path).output, re.MULTILINE)) - {"config"}
+    names = set(re.findall(r"^  --([a-z-]+)", run(["train", "--help-all"], tmp_path).output, re.MULTILINE))
+    names -= {"config", "help-all"}
     (tmp_path / "run.toml").write_text("".join(f"{name.replace('-', '_')} = 1\n" for name in [*names, "zzz"]))
     assert len(names) > 30
     assert "'zzz' is no setting" in run(["train", "--config", "run.toml"], tmp_path).errors
+
+
+@pytest.mark.parametrize("algorithm", ["ppo", "sarsa"])
+def test_short_help_is_a_screenful_of_the_full_help(tmp_path: Path, algorithm: str) -> None:
+    short, full = (run(["train", "--algorithm", algorithm, flag], tmp_path).output.splitlines() for flag in ("--help", "--help-all"))
+    assert len(short) <= 60 < len(full) and set(short) < set(full)
+    assert max(map(len, full)) <= 80
+
+
+def test_the_summary_has_the_figures_of_the_record_and_names_the_files(tmp_path: Path) -> None:
+    files = ["--record", "a.json", "--save-policy", "b.policy", "--checkpoint", "c.checkpoint"]
+    output = run([*TRAIN, "--steps", "512", "--final-episodes", "3", *files], tmp_path).output
+    record = read_json(tmp_path / "a.json")
+    figures = f"{record['final_evaluation']['mean']:.1f}", f"{record['steps_per_second']:.0f}", f"{record['seconds']['learn']:.3f}"
+    assert all(text in output for text in (*figures, *files[1::2]))

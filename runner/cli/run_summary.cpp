@@ -1,0 +1,65 @@
+#include "runner/cli/run_summary.hpp"
+
+#include <fmt/format.h>
+
+namespace prl {
+namespace {
+
+// As a shell reads it back: an argument of an environment may hold any character.
+std::string shell_word(const std::string& word) {
+  if (!word.empty() && word.find_first_of(" \t\n\r\"'\\$`|&;<>()[]{}*?!#~") == std::string::npos) return word;
+  std::string quoted = "'";
+  for (const char character : word) quoted += character == '\'' ? "'\\''" : std::string(1, character);
+  return quoted + "'";
+}
+
+std::string return_text(const TrainingResult& result) {
+  const auto evaluated = [](const Evaluation& evaluation, const char* which) {
+    return fmt::format("{:.1f} +- {:.1f} ({} evaluation, {} episodes)", evaluation.mean(), evaluation.standard_error(),
+                       which, evaluation.returns.size());
+  };
+  if (result.final_evaluation) return evaluated(*result.final_evaluation, "final");
+  if (!result.curve.empty()) {
+    if (const auto& last = result.curve.back().evaluation) return evaluated(*last, "last");
+  }
+  constexpr long kEnoughEpisodes = 20;
+  long episodes = 0;
+  double sum = 0.0;
+  for (auto point = result.curve.rbegin(); point != result.curve.rend() && episodes < kEnoughEpisodes; ++point) {
+    episodes += point->training_episodes;
+    sum += point->training_return_sum;
+  }
+  if (episodes == 0) return "no episode has ended";
+  return fmt::format("{:.1f} (last {} training episodes)", sum / static_cast<double>(episodes), episodes);
+}
+
+}  // namespace
+
+std::string command_text(const std::vector<std::string>& arguments) {
+  std::string text = "prl";
+  for (const std::string& argument : arguments) text.append(" ").append(shell_word(argument));
+  return text;
+}
+
+void print_summary(const RunConfiguration& configuration, const TrainingResult& result) {
+  const RunConfiguration& c = configuration;
+  const RoundSeconds sum = result.sum();
+  const auto steps = static_cast<double>(result.warmup_steps + result.environment_steps);
+  fmt::print("{} {} {} W={}: {} rounds of {} {}\n", c.algorithm(), c.environment, name_of(c.collect), c.workers,
+             result.counted_rounds(), c.episodes_per_round() > 0 ? c.episodes_per_round() : c.steps_per_round,
+             c.episodes_per_round() > 0 ? "episodes" : "steps");
+  fmt::print("  return      {}\n", return_text(result));
+  fmt::print("  throughput  {:.0f} steps/s, {:.0f} steps/s wall-clock\n", result.steps_per_second(),
+             steps / (result.start_up_seconds + result.total_seconds));
+  fmt::print("  seconds     collect {:.3f}, learn {:.3f}, evaluate {:.3f}, start-up {:.3f}\n", sum.collect, sum.learn,
+             result.evaluate_seconds, result.start_up_seconds);
+}
+
+void print_files(const std::vector<std::filesystem::path>& files) {
+  for (const std::filesystem::path& file : files) {
+    std::error_code ignored;
+    if (std::filesystem::exists(file, ignored)) fmt::print("  wrote       {}\n", shell_word(file.string()));
+  }
+}
+
+}  // namespace prl

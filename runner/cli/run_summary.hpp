@@ -1,0 +1,20 @@
+// What a finished run says of itself.
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "runner/trainers/training_run.hpp"
+
+namespace prl {
+
+// The command line, quoted so that a shell reads it back.
+std::string command_text(const std::vector<std::string>& arguments);
+
+void print_summary(const RunConfiguration& configuration, const TrainingResult& result);
+
+// Those of `files` that were named and exist.
+void print_files(const std::vector<std::filesystem::path>& files);
+
+}  // namespace prl
