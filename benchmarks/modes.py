@@ -24,7 +24,7 @@ from typing import Any
 from benchmarks.ending import end_with
 from benchmarks.programs import BenchmarkError
 from benchmarks.regress.machine_load import LoadWatch
-from benchmarks.targets.interleave import launch_with_cores_in_place, order_of_pass
+from prl.interleave import interleaved_passes
 from benchmarks.targets.rows import OUTPUT, Row, Sample
 from experiments.build import Build, BuildError, describe_build
 from experiments.freshness import write_json
@@ -60,10 +60,10 @@ class Form:
 
 
 FORMS = (
-    Form("act", "", "worker 0 learns as well, what the serial code does"),
-    Form("act ahead", "--schedule pipelined", "while worker 0 learns from the round before: parameters that act are one round old"),
-    Form("act, nobody waits", "--schedule free-running", "beside a learner that takes what comes, from parameters of any age"),
-    Form("act and learn", "--agreement all-reduce", "gradients are summed: what the serial code does with as many shards"),
+    Form("synchronous", "", "worker 0 learns as well, what the serial code does"),
+    Form("pipelined", "--schedule pipelined", "while worker 0 learns from the round before: parameters that act are one round old"),
+    Form("asynchronous", "--schedule free-running", "beside a learner that takes what comes, from parameters of any age"),
+    Form("all-reduce", "--agreement all-reduce", "gradients are summed: what the serial code does with as many shards"),
 )
 
 
@@ -113,7 +113,7 @@ def parse_arguments(words: Sequence[str] | None = None) -> tuple[argparse.Namesp
         if word.partition("=")[0] in _OWN_OPTIONS:
             raise UsageError(f"{word.partition('=')[0]} is what the modes differ in: leave it out")
     if (rule := value_of("--algorithm", problem)) in _TABULAR:
-        raise UsageError(f"--algorithm {rule} learns a table, which has other modes: give a rule with a network, like a2c")
+        raise UsageError(f"--algorithm {rule} learns a table, which has other modes: give an algorithm with a network, like a2c")
     return arguments, problem
 
 
@@ -140,7 +140,7 @@ def numbers_of_workers(given: str | None, problem: Sequence[str], cores: int) ->
 
 def modes(workers: Sequence[int]) -> list[Mode]:
     return [Mode(_SERIAL, "--collect serial")] + [
-        Mode(f"{count} {name} {form.workers}", f"--collect {place} --workers {count} {form.options}".strip())
+        Mode(f"{count} {name}, {form.workers}", f"--collect {place} --workers {count} {form.options}".strip())
         for count in workers
         for form in FORMS
         for place, name in _PLACES.items()
@@ -171,19 +171,7 @@ def launch_all(
     cores = CoreDistance(lambda: core_distance.measure(program.with_name(core_distance.PROGRAM)))
     run = [str(program), "train", *problem, *length_of_run(problem), "--progress", "none", "--record", OUTPUT]
     rows = [Row(mode.label, [*run, *mode.options.split()], _sample) for mode in chosen]
-    samples: dict[str, list[Sample]] = {row.name: [] for row in rows}
-    refused: dict[str, str] = {}
-    for index in range(passes):
-        for row in order_of_pass(rows, index):
-            if row.name in refused:
-                continue
-            try:
-                samples[row.name].append(launch_with_cores_in_place(row, cores))
-            except BenchmarkError as error:
-                if row.name == _SERIAL:
-                    raise
-                refused[row.name] = str(error).removeprefix(f"{row.name}: ")
-        print(f"modes: pass {index + 1} of {passes}: {len(rows) - len(refused)} modes", flush=True)
+    *_, (samples, refused) = interleaved_passes("modes", lambda _: rows, passes, cores, lambda name: name != _SERIAL)
     return {label: taken for label, taken in samples.items() if label not in refused}, refused
 
 
@@ -211,7 +199,7 @@ def table(measured: Sequence[Measured], passes: int) -> Table:
         speed = whole(sum(one.speeds) / len(one.speeds))
         rows.append(TableRow((one.mode.label, speed, *gain, *shares), strong=serial))
     columns = ("mode", "steps/s", "times serial", "95 % interval", "collects", "learns", "moves data")
-    title = f"Steps a second, {passes} launches each; how worker 0 spends its rounds, where collecting includes waiting for others"
+    title = f"Steps/s, {passes} launches each; how worker 0 spends its rounds, where collecting includes waiting for others"
     return Table("modes", title, columns, tuple(rows), frozenset(range(1, 7)))
 
 

@@ -2,28 +2,20 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import subprocess
-import tempfile
-import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from benchmarks.table import short_name
-from prl.launcher import Child
+from prl.launcher import OUTPUT, BenchmarkError, run_for_document
 
 _LIST_TIMEOUT_SECONDS = 60
-_POLL_SECONDS = 0.05
 # Of MPI ranks, as benchmarks/micro/support/mpi_harness.hpp names them; these are listed here and run under mpirun.
 _MPI_NAME = re.compile(r"/mpi[^/]*/.*\b(?:ranks|workers|members):(\d+)")
-
-
-class BenchmarkError(RuntimeError):
-    """One line: what went wrong and what to do."""
 
 
 @dataclass(frozen=True)
@@ -80,28 +72,15 @@ def run_launch(benchmarks: Sequence[Benchmark], options: Sequence[str], timeout_
     first = benchmarks[0]
     # Under mpirun names get what Google Benchmark adds for iterations and clock.
     names = "|".join(re.escape(b.name).replace(r"\-", "-") for b in benchmarks)
-    with tempfile.TemporaryDirectory() as folder:
-        output = Path(folder, "out.json")
-        command = [
-            *(mpirun(first.ranks) if first.ranks else []),
-            str(first.program.resolve()),
-            f"--benchmark_filter=^({names})(/iterations:[0-9]+)?(/manual_time)?$",
-            f"--benchmark_out={output}",
-            "--benchmark_out_format=json",
-            *options,
-        ]
-        try:
-            with Child(command, timeout_seconds) as child:
-                while child.poll() is None:
-                    time.sleep(_POLL_SECONDS)
-                if child.poll() != 0:
-                    raise BenchmarkError(f"{first.program.name}: {child.reason()}")
-            document = dict(json.loads(output.read_text(encoding="utf-8")))
-        except FileNotFoundError as error:
-            missing = error.filename or command[0]
-            raise BenchmarkError(f"{first.program.name}: {missing} is missing; mpirun is in Debian's openmpi-bin") from error
-        except ValueError as error:
-            raise BenchmarkError(f"{first.program.name} wrote no JSON ({error})") from error
+    command = [
+        *(mpirun(first.ranks) if first.ranks else []),
+        str(first.program.resolve()),
+        f"--benchmark_filter=^({names})(/iterations:[0-9]+)?(/manual_time)?$",
+        f"--benchmark_out={OUTPUT}",
+        "--benchmark_out_format=json",
+        *options,
+    ]
+    document = run_for_document(first.program.name, command, timeout_seconds)
     measured = {short_name(str(result["name"])) for result in document["benchmarks"]}
     if missing_names := [short_name(b.name) for b in benchmarks if short_name(b.name) not in measured]:
         raise BenchmarkError(f"{first.program.name} measured no {', '.join(missing_names)}")

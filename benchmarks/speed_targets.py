@@ -32,7 +32,7 @@ from benchmarks.targets import (
     time_to_learn,
     wait,
 )
-from benchmarks.targets.interleave import launch_interleaved
+from prl.interleave import launch_interleaved
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target, render_targets
 from experiments.build import Build, BuildError, describe_build
@@ -91,7 +91,7 @@ def check_programs(setting: Setting, groups: list[str]) -> None:
     if "agreement" in groups:
         needed.append((setting.benchmark_programs / "parameter_server", "`make build`"))
     if "speed" in groups:
-        needed += [(setting.benchmark_programs / asked.program, "`make build`") for asked in speed.ASKED]
+        needed += [(setting.benchmark_programs / name, "`make build`") for name in speed.LIMITS | speed.ON_ONE_CORE | speed.ON_TWO_CORES]
     if "end_to_end" in groups:
         needed.append((setting.peer_python, "`make peers`, or name another with --peer-python"))
     for program, remedy in needed:

@@ -6,30 +6,14 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from plots.render.formats import number, percent
+from plots.render.formats import SECONDS, percent, rate_text, time_text
 
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
-SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}
-_PREFIXES = ((1e9, "G"), (1e6, "M"), (1e3, "k"))
 
 
 def short_name(name: str) -> str:
     """Without what Google Benchmark adds to say how it measured."""
     return _ADDED_BY_THE_LIBRARY.sub("", name)
-
-
-def time_text(seconds: float) -> str:
-    for unit in ("s", "ms", "us"):
-        if seconds >= SECONDS[unit]:
-            return f"{number(seconds / SECONDS[unit])} {unit}"
-    return f"{number(seconds / SECONDS['ns'])} ns"
-
-
-def rate_text(value: float, unit: str) -> str:
-    for scale, prefix in _PREFIXES:
-        if value >= scale:
-            return f"{number(value / scale)} {prefix} {unit}"
-    return f"{number(value)} {unit}"
 
 
 def _share(result: dict[str, Any], key: str) -> str:

@@ -68,7 +68,7 @@ class Build:
         }
         for cell in self.cells:
             if all(cell.get(key, value) == value for key, value in wanted.items()) and not cell["available"]:
-                return str(cell.get("reason") or "the runner has no such cell")
+                return str(cell.get("reason") or "the runner has no such mode")
         return ""
 
     def reason_refused(self, options: dict[str, str]) -> str:
@@ -80,7 +80,7 @@ class Build:
         wanted = {"algorithm": algorithm, **{key: options.get(key, value) for key, value in _DEFAULTS.items()}}
         cells = [cell for cell in self.cells if all(cell.get(key, value) == value for key, value in wanted.items())]
         if of_rule and not cells:
-            return "the runner has no such cell"
+            return "the runner has no such mode"
         return next((str(cell["reason"]) for cell in cells if not cell["available"]), "")
 
 

@@ -120,9 +120,7 @@ class Execution:
             before = self._cores.settle(self._patience_seconds) if short else self._cores.look()
             self._patience_seconds -= time.monotonic() - begin
             with Child(self.command(run), self._timeout(run)) as child:
-                while child.poll() is None:
-                    child.wait(_REDRAW_SECONDS)
-                    progress.running([f"{run.title} ({child.seconds:.0f} s)"])
+                child.finish(lambda: progress.running([f"{run.title} ({child.seconds:.0f} s)"]))
                 after = self._cores.look()
                 displaced = self._cores.displaced(before) or self._cores.displaced(after)
                 again = displaced and short and repeats < core_distance.MOST_REPEATS and self._patience_seconds > 0.0

@@ -10,6 +10,7 @@ from importlib.machinery import ModuleSpec
 from types import CodeType, ModuleType
 
 MOVED = {
+    "benchmarks.targets.interleave": "prl.interleave",
     "experiments.cell": "experiments.released.cell",
     "experiments.codec_costs": "experiments.programs.codec_costs",
     "experiments.core_distance": "prl.core_distance",

@@ -7,13 +7,9 @@ import sys
 import time
 from typing import TextIO
 
+from prl.interleave import clock
+
 _REDRAW_SECONDS = 0.5
-
-
-def clock(seconds: float) -> str:
-    minutes, rest = divmod(max(0, round(seconds)), 60)
-    hours, minutes = divmod(minutes, 60)
-    return f"{hours}:{minutes:02}:{rest:02}" if hours else f"{minutes}:{rest:02}"
 
 
 class Progress:

@@ -9,7 +9,9 @@ from __future__ import annotations
 
 import argparse
 import fcntl
+import os
 import shlex
+import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -107,10 +109,8 @@ def run_optimum(task: Task, execution: Execution, progress: Progress) -> None:
     if task.optimum_program.is_file():
         command = [str(task.optimum_program), *task.optimum_arguments(), "--output", str(written)]
         with Child(command, optimum.TIMEOUT_SECONDS) as child:
-            while child.poll() is None:
-                time.sleep(0.05)
-                progress.running([f"{optimum.TITLE} ({child.seconds:.0f} s)"])
-            reason = child.reason() if child.poll() else ""
+            failed = child.finish(lambda: progress.running([f"{optimum.TITLE} ({child.seconds:.0f} s)"]))
+            reason = child.reason() if failed else ""
     if reason:
         execution.failures[final.name] = reason
     else:
@@ -222,9 +222,16 @@ def failed_cells(failures: dict[str, str]) -> dict[str, str]:
 
 def report(task: Task, with_claims: bool = True) -> None:
     """Writes report.md and report.html from the records and prints the tables."""
-    from plots.report import write_report  # matplotlib takes a second to load, which Ctrl-C need not wait for
-
-    print(write_report(task.records, task.output, with_claims), flush=True)
+    # A program of its own, because plots/ builds on this package.
+    words = ["--records", str(task.records), "--output", str(task.output), *([] if with_claims else ["--tables-only"])]
+    paths = os.pathsep.join(filter(None, [str(ROOT), os.environ.get("PYTHONPATH")]))
+    written = subprocess.run(
+        [sys.executable, "-m", "plots.report", *words], env={**os.environ, "PYTHONPATH": paths}, capture_output=True, text=True
+    )
+    if written.returncode != 0:
+        error = RecordError if written.returncode == 2 else OSError
+        raise error(written.stderr.strip().removeprefix("plots.report: "))
+    print(written.stdout, end="", flush=True)
 
 
 def report_headline(task: Task) -> None:

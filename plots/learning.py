@@ -64,7 +64,7 @@ class Learning:
         return list(self._records.runs.get(cell, {}).values())
 
     def why_missing(self, cell: str) -> str:
-        return self._records.missing.get(cell, "no such cell in these records")
+        return self._records.missing.get(cell, "no such configuration in these records")
 
     def crossing(self, cell: str, threshold: float, in_a_row: int = 0) -> Crossing:
         runs = self.seeds(cell)

@@ -83,10 +83,11 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument("--profile", default="default", help="the profile whose records are read (default: default)")
     parser.add_argument("--records", type=Path, help="folder of records (default: results/PROFILE/records)")
     parser.add_argument("--output", type=Path, help="folder of the report (default: results/PROFILE)")
+    parser.add_argument("--tables-only", action="store_true", help="print the three tables without the claims")
     options = parser.parse_args(arguments)
     folder = ROOT / "results" / options.profile
     try:
-        print(write_report(options.records or folder / "records", options.output or folder))
+        print(write_report(options.records or folder / "records", options.output or folder, not options.tables_only))
     except ValueError as error:
         print(f"plots.report: {error}", file=sys.stderr)
         return 2

@@ -128,7 +128,7 @@ class Rules:
         """Why these cells give no verdict, if they don't."""
         for cell in cells:
             if not self.runs(cell):
-                return not_run(self._records.missing.get(f"{self._family}.{cell}", "no such cell in these records"))
+                return not_run(self._records.missing.get(f"{self._family}.{cell}", "no such configuration in these records"))
         return None
 
     def why_not_evaluated(self, cell: str) -> Verdict | None:

@@ -67,7 +67,7 @@ def calibration_blocks(records: RecordSet) -> list[Block]:
                 f"{number(target)} that it was calibrated for; it is not judged"
             )
             if abs(measured / target - 1) > _QUIET:
-                items.append(f"{regime}: **the machine was not quiet**: speedups are held against a serial row that is off")
+                items.append(f"{regime}: **the machine was not quiet**: speedups are compared with a serial row that is off")
     return [Bullets(tuple(items))]
 
 
@@ -79,17 +79,17 @@ def core_distance_text(records: RecordSet) -> str:
     trips = [max(cores["round_trip_seconds"]["before"]) for cores in seen]
     repeated = sum(cores["repeats"] > 0 for cores in seen)
     apart = sum(cores["apart"] for cores in seen)
-    outcome = f"at their begin or end, {whole(apart)} runs are of cores that did"
+    outcome = f"at their begin or end, {whole(apart)} runs had cores that did"
     if any("sharing" in cores for cores in seen):  # not looked at for older records
         sharing = sum(cores.get("sharing", False) for cores in seen)
         outcome = (
-            f"at their begin or end, or were one core of the host; {whole(apart)} runs are of cores that lay apart, "
-            f"{whole(sharing)} of cores that were one"
+            f"at their begin or end, or were one core of the host; {whole(apart)} runs had cores that lay apart, "
+            f"{whole(sharing)} had cores that were one"
         )
     return (
         f"cores: a cache line takes {median(trips) * 1e9:.0f} ns from one to the next and back (median over {whole(len(seen))} "
         f"timed runs, {max(trips) * 1e9:.0f} ns at most); {whole(repeated)} short runs were repeated because the cores lay "
-        f"apart {outcome} (python/prl/core_distance.py)"
+        f"apart {outcome}"
     )
 
 
@@ -112,6 +112,6 @@ def profile_text(records: RecordSet) -> str:
     return (
         f"Profile {literal(profile['name'])}: {whole(runs)} of {whole(len(records.plan['runs']))} runs; {profile['launches']} process "
         f"launches a timing row ({profile['cost_launches']} with a step cost), {profile['learning_seeds']} seeds a learning row, budget "
-        f"{whole(profile['learning_steps'])} steps, rounds of {profile['timing_steps_per_round']} steps as is and "
+        f"{whole(profile['learning_steps'])} steps, rounds of {profile['timing_steps_per_round']} steps at native cost and "
         f"{profile['cost_steps_per_round']} with a step cost."
     )

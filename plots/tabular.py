@@ -64,7 +64,7 @@ class Tabular:
         """Why these cells give no verdict, if they don't."""
         for cell in cells:
             if not self.runs(cell):
-                return not_run(self._records.missing.get(f"{self._family}.{cell}", "no such cell in these records"))
+                return not_run(self._records.missing.get(f"{self._family}.{cell}", "no such configuration in these records"))
         busy = any(record["oversubscribed"] for cell in cells for record in self.runs(cell).values())
         return OVERSUBSCRIBED if busy else None
 

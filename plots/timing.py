@@ -86,7 +86,7 @@ class Timing:
         return self._records.cell(f"{self.regime}.{cell}") is not None
 
     def why_missing(self, cell: str) -> str:
-        return self._records.missing.get(f"{self.regime}.{cell}", "no such cell in these records")
+        return self._records.missing.get(f"{self.regime}.{cell}", "no such configuration in these records")
 
     def workers(self, cell: str) -> int:
         definition = self._records.cell(f"{self.regime}.{cell}")

@@ -1,5 +1,6 @@
-"""Checks that every file includes only what its layer may: CMake holds the libraries, this the headers."""
+"""Checks that every file includes and imports only what its layer may: CMake holds the libraries, this the headers."""
 
+import ast
 import pathlib
 import re
 import sys
@@ -11,7 +12,10 @@ ALLOWED = {
     "device": ({"core", "envs", "device"}, ()),
     "algorithms": ({"core", "algorithms"}, ("torch/",)),
     "parallel": ({"core", "parallel"}, ("tbb/", "mpi.h", "thread")),
+    "runner": ({"core", "envs", "device", "algorithms", "parallel", "runner", "build_info.hpp"}, ("tbb/", "thread", "nlohmann/", "CLI/")),
 }
+# Python folders; each may import those before it.
+PACKAGES = ("python/prl", "experiments", "plots", "benchmarks")
 # Scalar formulas that a rule and a kernel share: headers without a library behind them.
 SHARED = {
     "device": ("algorithms/optimisers/decaying_average.hpp", "algorithms/networks/policy_derivative.hpp", "algorithms/ppo/ppo_row.hpp")
@@ -35,6 +39,18 @@ def faults(root: pathlib.Path) -> list[str]:
                     found.append(f"{where}, but {folder} may include only {', '.join(sorted(projects))}")
                 if kind == "<" and header.startswith(RESTRICTED) and not header.startswith(systems or ("\0",)):
                     found.append(f"{where}, which {folder} may not use")
+    return found + import_faults(root)
+
+
+def import_faults(root: pathlib.Path) -> list[str]:
+    found = []
+    for index, folder in enumerate(PACKAGES):
+        for path in sorted((root / folder).rglob("*.py")):
+            for node in ast.walk(ast.parse(path.read_text())):
+                names = [alias.name for alias in node.names] if isinstance(node, ast.Import) else []
+                for name in [node.module or ""] if isinstance(node, ast.ImportFrom) else names:
+                    if name.split(".")[0] in PACKAGES[index + 1 :]:
+                        found.append(f"{path.relative_to(root)}:{node.lineno}: imports {name}, which builds on {folder}")
     return found
 
 

@@ -3,15 +3,12 @@ on, and the others go on."""
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 from benchmarks.compare.entrants import OURS, Entrant, Taken, why_it_failed
-from benchmarks.programs import BenchmarkError
-from benchmarks.targets.interleave import launch_with_cores_in_place, order_of_pass
+from prl.interleave import interleaved_passes
 from benchmarks.targets.setting import Setting
-from experiments.progress import clock
 from prl.core_distance import CoreDistance
 
 
@@ -26,18 +23,12 @@ def launch_all(
         for entrant in first
         for program, *options in [entrant.row.command]
     }
-    started = time.monotonic()
-    for index in range(passes):
-        for entrant in order_of_pass(entrants_of(index), index):
-            kept = taken[entrant.row.name]
-            if kept.failure:
-                continue
-            try:
-                kept.samples.append(launch_with_cores_in_place(entrant.row, cores))
-            except BenchmarkError as error:
-                if entrant.side == OURS:
-                    raise
-                kept.failure = why_it_failed(setting, entrant.side, str(error).removeprefix(f"{entrant.row.name}: "))
-                print(f"compare: {entrant.row.name}: {kept.failure}", flush=True)
-        print(f"compare: {title}: pass {index + 1} of {passes}; {clock(time.monotonic() - started)} gone", flush=True)
+    for samples, failures in interleaved_passes(
+        f"compare: {title}", lambda index: [e.row for e in entrants_of(index)], passes, cores, lambda name: taken[name].side != OURS
+    ):
+        for name, kept in taken.items():
+            kept.samples[:] = samples[name]
+            if name in failures and not kept.failure:
+                kept.failure = why_it_failed(setting, kept.side, failures[name])
+                print(f"compare: {name}: {kept.failure}", flush=True)
         yield list(taken.values())

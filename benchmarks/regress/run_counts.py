@@ -7,16 +7,12 @@ forms; the tests hold records against those, and this holds one commit against a
 
 from __future__ import annotations
 
-import json
-import tempfile
-import time
 from pathlib import Path
 from typing import Any
 
 from benchmarks.programs import BenchmarkError
-from prl.launcher import Child
+from prl.launcher import OUTPUT, run_for_document
 
-_POLL_SECONDS = 0.02
 _TIMEOUT_SECONDS = 120.0
 _SMALL = "--envs 8 --hidden 16,16 --progress none --seed 3"
 _PPO = f"--algorithm ppo --env Pendulum-v1 --steps-per-round 256 --steps 768 --epochs 1 {_SMALL}"
@@ -45,20 +41,12 @@ CELLS = {
 
 def count_run(prl: Path, cell: str) -> dict[str, int]:
     """Counts of one cell, by name. Raises BenchmarkError."""
-    with tempfile.TemporaryDirectory() as folder:
-        record = Path(folder, "record.json")
-        command = [str(prl), "train", *CELLS[cell].split(), "--record", str(record)]
-        try:
-            with Child(command, _TIMEOUT_SECONDS) as child:
-                while child.poll() is None:
-                    time.sleep(_POLL_SECONDS)
-                if child.poll() != 0:
-                    raise BenchmarkError(f"`prl train` of '{cell}': {child.reason()}")
-            return counts_of(cell, json.loads(record.read_text(encoding="utf-8")))
-        except FileNotFoundError as error:
-            raise BenchmarkError(f"{error.filename or prl} is missing: run `make build`") from error
-        except (KeyError, ValueError) as error:
-            raise BenchmarkError(f"`prl train` of '{cell}' wrote another record than expected ({error!r})") from error
+    name = f"`prl train` of '{cell}'"
+    record = run_for_document(name, [str(prl), "train", *CELLS[cell].split(), "--record", OUTPUT], _TIMEOUT_SECONDS)
+    try:
+        return counts_of(cell, record)
+    except KeyError as error:
+        raise BenchmarkError(f"{name} wrote another record than expected ({error!r})") from error
 
 
 def counts_of(cell: str, record: dict[str, Any]) -> dict[str, int]:

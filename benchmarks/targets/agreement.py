@@ -16,7 +16,7 @@ from benchmarks.targets.target import Target
 from plots.render.formats import number
 from prl.statistics import paired_ratio
 
-TITLE = "agreement of two members"
+TITLE = "synchronisation of two workers"
 ALL_REDUCE_LINE = 1.1
 SERVER_LINE = 0.8
 _MEMBERS = 2

@@ -12,7 +12,7 @@ from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from prl.statistics import paired_ratio
 
-TITLE = "free-running actors, waiting steps"
+TITLE = "asynchronous actors, blocking steps"
 LINE = 0.95
 _ENVIRONMENTS_EACH, _STEPS_EACH = 4, 20
 _RULES, _PLACES, _WORKERS = ("a2c", "vtrace"), ("threads", "processes", "mpi"), (1, 2, 4, 8)

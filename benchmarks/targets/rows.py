@@ -2,53 +2,18 @@
 
 from __future__ import annotations
 
-import json
 import re
-import tempfile
-import time
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
-from pathlib import Path
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from benchmarks.programs import Benchmark, BenchmarkError, mpirun
 from benchmarks.repetitions import REPETITIONS, fastest, repeated
 from benchmarks.table import SECONDS, short_name
 from benchmarks.targets.setting import Setting
-from prl.launcher import Child
+from prl.interleave import Row, Sample
+from prl.launcher import OUTPUT
 
-_POLL_SECONDS = 0.02
-_TIMEOUT_SECONDS = 900.0
-OUTPUT = "{output}"
-
-Sample = dict[str, Any]
 Samples = Mapping[str, list[Sample]]  # by row, in the order of the passes
-
-
-@dataclass(frozen=True)
-class Row:
-    """`command` writes a JSON document to OUTPUT; `keep` is what of it becomes the launch's sample."""
-
-    name: str
-    command: Sequence[str]
-    keep: Callable[[dict[str, Any]], Sample]
-
-    def launch(self) -> Sample:
-        """Raises BenchmarkError."""
-        with tempfile.TemporaryDirectory() as folder:
-            output = Path(folder, "out.json")
-            words = [word.replace(OUTPUT, str(output)) for word in self.command]
-            try:
-                with Child(words, _TIMEOUT_SECONDS) as child:
-                    while child.poll() is None:
-                        time.sleep(_POLL_SECONDS)
-                    if child.poll() != 0:
-                        raise BenchmarkError(f"{self.name}: {child.reason()}")
-                return self.keep(json.loads(output.read_text(encoding="utf-8")))
-            except FileNotFoundError as error:
-                raise BenchmarkError(f"{self.name}: {error.filename or words[0]} is missing") from error
-            except (KeyError, ValueError) as error:
-                raise BenchmarkError(f"{self.name}: the program wrote another document than expected ({error!r})") from error
 
 
 def prl_row(name: str, setting: Setting, arguments: str, prefix: Sequence[str] = ()) -> Row:

@@ -13,11 +13,11 @@ from prl.statistics import Estimate
 @dataclass(frozen=True)
 class Target:
     """`estimate` is to be at least `line`, or at most where `at_most`. None where it was not run, with the reason in
-    `remark`."""
+    `remark`. Without a line, the figure is only reported."""
 
     what: str
     estimate: Estimate | None
-    line: float
+    line: float | None
     at_most: bool = False
     remark: str = ""
 
@@ -25,6 +25,8 @@ class Target:
         """By the whole interval: what straddles the line, or has no interval, decides nothing."""
         if self.estimate is None:
             return "not run"
+        if self.line is None:
+            return "measured"
         low, high = self.estimate.low, self.estimate.high
         if math.isnan(low):
             return "inconclusive"
@@ -38,7 +40,7 @@ class Target:
 
     def cells(self) -> tuple[str, ...]:
         sign = "≤" if self.at_most else "≥"
-        wanted = f"{sign} {number(self.line)}"
+        wanted = "–" if self.line is None else f"{sign} {number(self.line)}"
         if self.estimate is None:
             return self.what, "–", "–", "0", wanted, self.verdict(), self.remark
         e = self.estimate

@@ -7,6 +7,8 @@ import math
 from prl.statistics import Estimate
 
 NOTHING = "–"
+SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}
+_PREFIXES = ((1e9, "G"), (1e6, "M"), (1e3, "k"))
 
 
 def _decimals(value: float, digits: int) -> int:
@@ -74,3 +76,17 @@ def censored_interval(estimate: Estimate, limit: float) -> str:
     if math.isnan(estimate.low) or math.isinf(estimate.low):
         return NOTHING
     return f"[{censored(estimate.low, limit)}, {censored(estimate.high, limit)}]"
+
+
+def time_text(seconds: float) -> str:
+    for unit in ("s", "ms", "us"):
+        if seconds >= SECONDS[unit]:
+            return f"{number(seconds / SECONDS[unit])} {unit}"
+    return f"{number(seconds / SECONDS['ns'])} ns"
+
+
+def rate_text(value: float, unit: str) -> str:
+    for scale, prefix in _PREFIXES:
+        if value >= scale:
+            return f"{number(value / scale)} {prefix} {unit}"
+    return f"{number(value)} {unit}"

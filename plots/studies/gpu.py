@@ -7,14 +7,13 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
-from benchmarks.table import rate_text, time_text
 from experiments.definitions import Experiment
 from experiments.documents import Documents
 from experiments.study import Study
 from plots.evidence import Evidence, Judged, conclude
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
-from plots.render.formats import NOTHING, censored, interval, number, percent
+from plots.render.formats import NOTHING, censored, interval, number, percent, rate_text, time_text
 from plots.render.text import literal
 from plots.rules import Rules, steps_per_second
 from plots.studies import Stated
@@ -76,7 +75,7 @@ def checks_text(document: dict[str, Any]) -> str:
     failing = [row["name"].removeprefix("check/") for row in checks if row["error_occurred"]]
     context = document["context"]
     device = ", ".join(f"{what} {context[what]}" for what in ("device", "capability", "driver", "cuda", "commit") if context.get(what))
-    passed = f"{len(checks) - len(failing)} of {len(checks)} checks pass, most against the processor"
+    passed = f"{len(checks) - len(failing)} of {len(checks)} checks pass, most against the CPU"
     return f"Measured on {device}; {passed}" + (f"; failing: {', '.join(failing)}." if failing else ".")
 
 

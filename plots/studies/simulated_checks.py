@@ -58,7 +58,7 @@ def _simulated(records: RecordSet, cell: str) -> Record | None:
 
 def _machine_checks(experiment: Experiment, records: RecordSet) -> Iterator[Check]:
     cells = (("central", "wait", ""), ("direct", "as_is", "-split"), ("direct", "wait", "-split"))
-    names = {"as_is": "as is", "wait": "wait"}
+    names = {"as_is": "native cost", "wait": "wait"}
     for form, regime, suffix in cells:
         simulated, work = _simulated(records, f"machine-{form}"), work_of(records, regime)
         if simulated is None or work is None:
@@ -122,5 +122,5 @@ def checks_tables(experiment: Experiment, records: RecordSet) -> list[Table]:
     alone = _exchange_checks(experiment, records)
     return [
         _table("D4.simulated_check", "The simulation beside measured training", trained, tolerance),
-        _table("D4.simulated_exchanges", "The simulation beside each agreement's exchange alone", alone, tolerance),
+        _table("D4.simulated_exchanges", "The simulation beside each strategy's exchange alone", alone, tolerance),
     ]

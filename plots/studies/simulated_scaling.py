@@ -62,7 +62,7 @@ def _exchange_table(experiment: Experiment, records: RecordSet) -> Table:
                 cells = [milliseconds(found[workers]) if workers in found else NOTHING for workers in _SHOWN]
                 rows.append(Row((row["label"], title, *cells)))
     if not rows:
-        why = records.missing.get("simulated_scaling.cluster-central-1x-10g", "no such cell in these records")
+        why = records.missing.get("simulated_scaling.cluster-central-1x-10g", "no such configuration in these records")
         rows = [Row((row["label"], _NETWORKS[0][1], *[NOTHING] * len(_SHOWN), not_run(why)), False) for row in
                 experiment.parameters["rows"]]  # fmt: skip
         return Table(experiment.id, _EXCHANGE_TITLE, (*_EXCHANGE_COLUMNS, "verdict"), tuple(rows), frozenset(range(2, 8)))
@@ -86,7 +86,7 @@ def _document_table(experiment: Experiment, documents: Documents, records: Recor
     rows = []
     figures = {row["workers"]: row["speedup"] for row in documents.rows("D4.scaling")}
     rows.append(_speedup_row("the document's figures", {int(workers): float(value) for workers, value in figures.items()}))
-    for regime, name in (("wait", "steps that wait"), ("as_is", "as is")):
+    for regime, name in (("wait", "steps that wait"), ("as_is", "native cost")):
         work = work_of(records, regime)
         for row in experiment.parameters["rows"]:
             found = simulated(records, f"{row['name']}-1x-10g")
@@ -151,7 +151,7 @@ def _figure(experiment: Experiment, documents: Documents, records: RecordSet) ->
                     panels[2].plot(list(speedups), list(speedups.values()), look, color=_COLOURS[form])
         for (network, title), look in zip(_NETWORKS, ("-", ":", "--", "-."), strict=True):
             panels[2].plot([], [], look, color=GREY, label=title)
-        titles = ("document's round, steps that wait", "own minibatches, as is", "own minibatches: network and link")
+        titles = ("document's round, steps that wait", "own minibatches, native cost", "own minibatches: network and link")
         for axes, title in zip(panels, titles, strict=True):
             _decorate(axes, title, 1024 if any(1024 in own for own in found.values()) else 256)
             axes.legend(fontsize=7.5, loc="upper left")
@@ -161,7 +161,7 @@ def _figure(experiment: Experiment, documents: Documents, records: RecordSet) ->
             svg_bytes(drawing),
             "Predicted speedup by workers on hosts with a link of 10 Gb/s each to one switch (dashed grey: as many times as "
             "workers). On the right, colours as in the middle: larger networks and a faster link.",
-            "Predicted speedup by workers, agreement, network size and bandwidth, on logarithmic axes.",
+            "Predicted speedup by workers, strategy, network size and bandwidth, on logarithmic axes.",
         )
 
 

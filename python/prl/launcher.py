@@ -2,19 +2,26 @@
 
 from __future__ import annotations
 
+import json
 import os
 import select
 import signal
 import subprocess
 import tempfile
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from types import FrameType
-from typing import IO
+from typing import IO, Any
 
 _INTERRUPT_GRACE_SECONDS = 1.5
+_TICK_SECONDS = 0.1
+OUTPUT = "{output}"  # in a command: the file that it writes
+
+
+class BenchmarkError(RuntimeError):
+    """One line: what went wrong and what to do."""
 
 
 def processes_of_session(session: int) -> list[int]:
@@ -88,6 +95,13 @@ class Child:
         with suppress(subprocess.TimeoutExpired):
             self._process.wait(seconds)
 
+    def finish(self, tick: Callable[[], None] = lambda: None) -> int:
+        """The exit status. `tick` is called a few times a second until then."""
+        while (status := self.poll()) is None:
+            self.wait(_TICK_SECONDS)
+            tick()
+        return status
+
     def poll(self) -> int | None:
         """The exit status once it has ended. A program that runs over its time is ended."""
         if self._process.poll() is None and self.seconds > self._timeout_seconds:
@@ -122,3 +136,19 @@ class Child:
         status = self._process.returncode
         ended = f"signal {-status}" if status < 0 else f"exit status {status}"
         return f"{said.removeprefix('prl:').strip()} ({ended})"
+
+
+def run_for_document(name: str, command: Sequence[str], timeout_seconds: float) -> dict[str, Any]:
+    """Runs a command that writes JSON to OUTPUT. Raises BenchmarkError, which begins with `name`."""
+    with tempfile.TemporaryDirectory() as folder:
+        output = Path(folder, "out.json")
+        try:
+            with Child([word.replace(OUTPUT, str(output)) for word in command], timeout_seconds) as child:
+                if child.finish() != 0:
+                    raise BenchmarkError(f"{name}: {child.reason()}")
+            return dict(json.loads(output.read_text(encoding="utf-8")))
+        except FileNotFoundError as error:
+            remedy = "; mpirun is in Debian's openmpi-bin" if error.filename == "mpirun" else ""
+            raise BenchmarkError(f"{name}: {error.filename or command[0]} is missing{remedy}") from error
+        except ValueError as error:
+            raise BenchmarkError(f"{name}: the program wrote no JSON ({error})") from error

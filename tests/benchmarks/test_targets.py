@@ -26,7 +26,7 @@ from benchmarks.targets import (
     split_gradients,
     wait,
 )
-from benchmarks.targets.interleave import launch_interleaved, launch_with_cores_in_place, order_of_pass
+from prl.interleave import launch_interleaved, launch_with_cores_in_place, order_of_pass
 from benchmarks.targets.rows import OUTPUT, Row, Sample, benchmark_row, prl_row, repeated_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
@@ -205,32 +205,16 @@ def test_the_better_peer_is_the_line() -> None:
     assert value_of(four) == pytest.approx(10.0)
 
 
-def test_a_speed_is_held_against_what_is_asked_of_a_machine_as_fast() -> None:
-    # Half as fast as the machine there in computing, twice as fast in moving data.
-    seconds = {asked.benchmark: asked.seconds for asked in speed.ASKED}
-    rates = {speed.FLOPS.benchmark: speed.FLOPS.there / 2, speed.CROSSING.benchmark: speed.CROSSING.there * 2}
-    segments = {f"environment/segment/{name}/steps:32/environments:1024/threads:{n}": 1 / n
-                for name in ("CartPole-v1", "Pendulum-v1") for n in (1, 2)}  # fmt: skip
-    results = {name: {"seconds": s, "rate": 1.0} for name, s in (seconds | segments).items()}
-    # A second core adds half as much as the first.
-    rates[speed.TWO_CORES_FLOPS] = 1.5 * rates[speed.FLOPS.benchmark]
-    results |= {name: {"seconds": 1.0, "rate": rate} for name, rate in rates.items()}
-    targets = speed.judge({"all": [{"benchmarks": results}] * 3}, SETTING)
-    assert len(targets) == len(speed.ASKED) + 2
-    for asked, target in zip(speed.ASKED, targets, strict=False):
-        assert value_of(target) == pytest.approx(2.0 if asked.rate is speed.FLOPS else 0.5)
-        assert target.verdict() == ("reached" if asked.rate is speed.FLOPS else "missed")
-    assert [value_of(target) for target in targets[-2:]] == [pytest.approx(2.0 / 1.5)] * 2
-    assert targets[-1].remark == "2.00 times as fast; two cores multiply and add 1.50 times as fast"
+def test_a_speed_is_a_share_of_the_limit_of_its_own_pass() -> None:
+    def of_pass(rate: float) -> list[Sample]:
+        limit = {"name": "limit/multiply_add/real_time/threads:1", "real_time": 1.0, "time_unit": "us", "flop/s": rate}
+        update = {"name": "ppo/update/sb3/flat/threads:1", "real_time": 4e9 / rate, "time_unit": "s", "work_flops": 3e9}
+        return [{"results": [limit]}, {"results": [update]}]
 
-
-def test_what_needs_more_cores_than_the_programs_may_use_was_not_run() -> None:
-    # With one core the program has no segments of two threads.
-    results = {asked.benchmark: {"seconds": asked.seconds, "rate": 1.0} for asked in speed.ASKED}
-    results |= {rate.benchmark: {"seconds": 1.0, "rate": rate.there} for rate in (speed.FLOPS, speed.CROSSING)}
-    targets = speed.judge({"all": [{"benchmarks": results}] * 3}, replace(SETTING, usable_cores=1))
-    needed = [*(asked.cores for asked in speed.ASKED), 2, 2]
-    assert [target.verdict() == "not run" for target in targets] == [cores > 1 for cores in needed]
+    limits, updates = zip(*map(of_pass, (1e9, 2e9, 5e9)), strict=True)
+    share, *others = speed.judge({"limit": list(limits), "update": list(updates)}, replace(SETTING, usable_cores=1))
+    assert (share.estimate.low, share.estimate.high) == pytest.approx((0.75, 0.75))
+    assert {target.verdict() for target in others} == {"not run"}
 
 
 def test_a_row_of_repetitions_names_benchmarks_as_google_benchmark_does() -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.targets import speed, stepping, time_to_learn
+from benchmarks.targets import stepping, time_to_learn
 from benchmarks.targets.rows import Sample
 from benchmarks.targets.setting import Setting
 
@@ -46,20 +46,20 @@ def test_stepping_is_held_against_the_loop_at_its_best_size_and_says_the_stricte
 def test_two_threads_are_not_run_on_one_core() -> None:
     one = replace(SETTING, usable_cores=1)
     assert [target.verdict() for target in stepping.judge(stepping_samples(one), one)[-2:]] == ["not run"] * 2
-    assert [target.verdict() for target in time_to_learn.judge(learning_samples(one), one)] == ["reached", "not run"]
+    assert [target.verdict() for target in time_to_learn.judge(learning_samples(one), one)] == ["measured", "not run"]
 
 
 def learning_samples(setting: Setting, failing: str = "") -> dict[str, list[Sample]]:
-    """A machine half as fast as the one that was asked, on which the goal is first reached after 0.25 s."""
-    samples = {"rate": [{"benchmarks": {speed.FLOPS.benchmark: {"rate": speed.FLOPS.there / 2}}}] * 2}
+    """A machine of 1 Gflop/s, on which the goal is first reached after 0.25 s."""
+    samples = {"rate": [{"benchmarks": {time_to_learn.RATE: {"rate": 1e9}}}] * 2}
     for row in time_to_learn.rows(setting)[1:]:
         returns = (-900, -201, -300) if row.name == failing else (-900, -199, -150)
         curve = [{"seconds": 0.125 * k, "steps": 4096 * k, "evaluation_return": value} for k, value in enumerate(returns, 1)]
-        samples[row.name] = [row.keep({"curve": curve})] * 2
+        samples[row.name] = [row.keep({"curve": curve, "counts": {"parameters": 1000}, "configuration": {"hyperparameters": {"epochs": 2}}})] * 2
     return samples
 
 
 def test_seeds_are_the_replicates_of_the_time_to_learn_and_all_have_to_get_there() -> None:
     one_core, two_cores = time_to_learn.judge(learning_samples(SETTING, failing="cores:2, seed 7"), SETTING)
-    assert (one_core.document()["value"], one_core.document()["n"]) == (pytest.approx(0.4 / 0.25), 10)
-    assert (two_cores.verdict(), two_cores.remark) == ("missed", "9/10 reached")
+    assert (one_core.document()["value"], one_core.document()["n"]) == (pytest.approx(8192 * 14_000 / 1e9 / 0.25), 10)
+    assert two_cores.document()["value"] == 0 and "9/10" in two_cores.remark

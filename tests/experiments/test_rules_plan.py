@@ -79,7 +79,7 @@ def test_cells_that_the_runner_refuses_or_does_not_know_are_left_out_with_the_re
     assert planned == {"rules.learning-a2c"}
     assert rules.plan(build)["unavailable"] == {
         "rules.learning-vtrace": "not today",
-        "rules.a3c-asynchronous-threads-2": "the runner has no such cell",
+        "rules.a3c-asynchronous-threads-2": "the runner has no such mode",
     }
 
 

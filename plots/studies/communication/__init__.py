@@ -126,7 +126,7 @@ def _table(identity: str, title: str, columns: tuple[str, ...], rows: list[Row])
 def moved_table(experiment: Experiment, records: RecordSet) -> Table:
     rules = Rules(records, _FAMILY)
     columns = (
-        *("gradients or parameters", "sent a round", "moving, ms", "95 % interval", "share of the round", "95 % interval"),
+        *("gradients or parameters", "sent per round", "moving, ms", "95 % interval", "share of the round", "95 % interval"),
         *("waiting, ms", "steps/s", "95 % interval"),
     )
     rows = []
@@ -279,7 +279,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         moved_table(less, records),
         learned_table(less, records),
         passage_table("communication.target", "Time until -200 is held", rules, learners, less.parameters["threshold_return"]),
-        Heading(3, "What rarer meetings do to learning"),
+        Heading(3, "Learning with less frequent synchronisation"),
         stated(meetings),
         meetings_table(meetings, rules),
         passage_table("communication.meetings_target", "Time until 475 is held", rules, meetings.parameters["rows"],

@@ -26,7 +26,7 @@ def _sent_a_step(record: Record) -> float:
 def meetings_table(experiment: Experiment, rules: Rules) -> Table:
     parameters, rows = experiment.parameters, []
     passed = ("held 475", "steps", "95 % interval", "sent until then")
-    columns = ("parameters meet", *passed, "final return", "end solved", "seeds")
+    columns = ("synchronisation", *passed, "final return", "end solved", "seeds")
     for row in parameters["rows"]:
         if why := rules.why_not([row["cell"]]):
             rows.append(Row((row["label"], *[NOTHING] * (len(columns) - 2), str(why)), measured=False))
@@ -83,5 +83,5 @@ def meetings_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             svg_bytes(drawing),
             "PPO on CartPole-v1 by how often two workers' parameters meet. On the left interquartile means over seeds, 475 dashed; "
             "on the right when it is first held: median (diamond), 95 % interval and each seed (dots).",
-            "Return over environment steps, and the steps to 475, for each number of rounds between meetings.",
+            "Return over environment steps, and the steps to 475, for each number of rounds between synchronisations.",
         )

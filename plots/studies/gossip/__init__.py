@@ -116,7 +116,7 @@ def _ratio_of_means(ours: np.ndarray, theirs: np.ndarray) -> np.ndarray:
 
 
 def _together(rules: Rules, claim: Experiment) -> tuple[Verdict, Evidence]:
-    parameters, what = claim.parameters, "disagreement over that of workers that do not meet"
+    parameters, what = claim.parameters, "disagreement relative to independent workers"
     cells = [parameters["gossip"], parameters["apart"]]
     if why := rules.why_not(cells):
         return why, no_evidence("gossip, ring", what, why)

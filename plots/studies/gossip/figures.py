@@ -41,7 +41,7 @@ def _mixing_panel(axes: Axes, records: list[Record], members: int) -> None:
         seeds = np.array([disagreements(record, graph, members) for record in records])
         relative = np.sqrt(((seeds / seeds[:, :1]) ** 2).mean(axis=0))[: _MEETINGS_SHOWN + 1]
         axes.plot(np.arange(len(relative)), np.maximum(relative, _LOWEST / 10), color=colour, label=LABELS[graph])
-        if (line := _expected_line(relative, graph, members)) is not None:
+        if (threshold := _expected_line(relative, graph, members)) is not None:
             axes.plot(np.arange(len(line)), line, color=colour, linewidth=1, linestyle=(0, (2, 2)))
     axes.set_yscale("log")
     axes.set_ylim(_LOWEST, 3)
@@ -69,7 +69,7 @@ def mixing_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             "through the last point; of random pairs the expectation, from the first. One-peer exponential graphs are exact after "
             "log2(n) meetings; 4 members after two different pairings, too. With 4 members ring, hypercube and static "
             "exponential graph have the same eigenvalue, 1/3, and lie on each other.",
-            "Disagreement of members by number of meetings, a panel for 4, 8 and 16 members, a line for each graph.",
+            "Disagreement of members by number of gossip rounds, a panel for 4, 8 and 16 members, a line for each graph.",
         )
 
 
@@ -121,7 +121,7 @@ def bytes_figure(claim: Experiment, rules: Rules) -> Figure | None:
             f"A2C on CartPole-v1 with 4 workers that agree after every update of 80 steps, over what they send, all together: "
             f"interquartile means over {seeds} seeds. A gossip is evaluated at the average of its copies. All runs have "
             "the same number of steps: a shorter line sends less.",
-            "Return and disagreement over megabytes, a line for each way to agree.",
+            "Return and disagreement over megabytes, a line for each synchronisation strategy.",
         )
 
 
@@ -153,5 +153,5 @@ def seconds_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             "for the slow one. Pairs that wait for nobody are done sooner, and carry a copy along whose worker seldom learns. Every "
             "worker lowers its learning rate over its own segments, as many as an even share: at the end of the run the slow "
             "one's is not yet 0, the others' has been for a fifth of theirs.",
-            "Return and disagreement over seconds for random pairs in rounds and for pairs that wait for nobody.",
+            "Return and disagreement over seconds for random pairs that are synchronous and asynchronous.",
         )

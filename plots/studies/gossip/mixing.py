@@ -94,7 +94,7 @@ def factor(experiment: Experiment, records: list[Record], graph: str, members: i
     return Factor(estimate, modulus, judge_within(estimate, modulus, parameters["tolerance"]))
 
 
-_WHAT = {"one-peer": "left after log2(n) meetings", "random-pairs": "squared factor, mean"}
+_WHAT = {"one-peer": "left after log2(n) rounds", "random-pairs": "squared factor, mean"}
 
 
 def mixing_table(experiment: Experiment, rules: Rules) -> Table:
@@ -102,7 +102,7 @@ def mixing_table(experiment: Experiment, rules: Rules) -> Table:
     why, records = rules.why_not([cell]), rules.seeds(cell)
     for graph, label in LABELS.items():
         for members in experiment.parameters["members"]:
-            known = (label, str(members), _WHAT.get(graph, "factor a meeting"))
+            known = (label, str(members), _WHAT.get(graph, "factor per round"))
             if why:
                 rows.append(Row((*known, *[NOTHING] * 4, why), measured=False))
                 continue

@@ -62,5 +62,5 @@ def pairs_table(experiment: Experiment, rules: Rules) -> Table:
             estimates = [rules.estimate(parameters[cell], quantity) for cell in ("mixing", "pairs")]
             mixing, pairs = (NOTHING if math.isnan(one.value) else number(one.value) for one in estimates)
             rows.append(Row((name, mixing, pairs, interval(estimates[1]), str(estimates[1].n), "")))
-    columns = ("quantity", "in rounds", "waiting for nobody", "95 % interval", "launches", "verdict")
+    columns = ("quantity", "in rounds", "asynchronous", "95 % interval", "launches", "verdict")
     return Table(experiment.id, "Gossip with one of 4 workers 4 times slower", columns, tuple(rows), frozenset({1, 2, 3, 4}))

@@ -50,7 +50,7 @@ def codecs_table(experiment: Experiment, records: RecordSet) -> Table:
             if runs:
                 rows.append(_row(experiment, costs, runs, codec, link))
             else:
-                why = not_run(records.missing.get(cell, "no such cell in these records"))
+                why = not_run(records.missing.get(cell, "no such configuration in these records"))
                 rows.append(Row((codec, link["label"], *[NOTHING] * 6, why), measured=False))
     title = "An update's exchange with encoded gradients and with plain ones, 2 workers"
     return Table(experiment.id, title, _COLUMNS, tuple(rows), frozenset(range(2, 8)))

@@ -179,7 +179,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
             "last received the table. Four workers on two cores are oversubscribed: their updates count, their seconds do not."
         ),
         *(stated(study.experiment(name)) for name in ("D2.c1", "D2.c2")),
-        servers_table(tabular, "servers", "D2.servers", "Servers of tables, a meeting or merge after every update"),
+        servers_table(tabular, "servers", "D2.servers", "Servers of tables, synchronised after every update"),
         *([forms] if forms else []),
         Paragraph(
             "A worker that merges its whole table brings the cells that it has not touched as they were when it received them, "
@@ -189,7 +189,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         undone_table(tabular),
         Heading(3, "D2.c5: the synchronous forms"),
         stated(study.experiment("D2.c5")),
-        servers_table(tabular, "forms", "D2.forms", "Forms of a server, 16 updates of a worker between meetings"),
+        servers_table(tabular, "forms", "D2.forms", "Forms of a server, 16 updates of a worker between synchronisations"),
         *([synchronous] if synchronous else []),
         Heading(3, "D2.c3: step sizes"),
         stated(study.experiment("D2.c3")),

@@ -105,7 +105,7 @@ def _panels(
 
 def forms_figure(tabular: Tabular) -> Figure | None:
     axes_of = (
-        (_changes, "over changes of the table", "updates, merges or meetings"),
+        (_changes, "over changes of the table", "updates or synchronisations"),
         (_transitions, "over transitions", "transitions of all workers"),
         (_seconds, "over seconds", "seconds"),
     )

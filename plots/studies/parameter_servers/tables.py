@@ -67,7 +67,7 @@ def servers_table(tabular: Tabular, group: str, identity: str, title: str) -> Ta
         rows.append(Row((*_form(tabular, cell), rate, *_learning(tabular, cell), whole(moved.value), lag_text, str(len(runs)))))
     columns = (
         *("table", "form", "W", "M updates/s", "to 5 %", "transitions to it", "changes to it"),
-        *("error at the end", "95 % interval", "oscillation", "bytes an update", "lag", "n"),
+        *("error at the end", "95 % interval", "oscillation", "bytes per update", "lag", "n"),
     )
     return Table(identity, title, columns, tuple(rows), frozenset(range(2, len(columns))))
 

@@ -92,7 +92,7 @@ def _cores_section(experiment: Experiment, documents: Documents) -> list[Block]:
     cpu = documents.tables["D4.speed"]["setting"]["cpu"]
     last = max(documents.rows("D4.scaling"), key=lambda row: row["workers"])
     text = (
-        f"The document's processor ({cpu}) has {cores} cores and no second thread on each. A speedup of "
+        f"The document's CPU ({cpu}) has {cores} cores and no second thread on each. A speedup of "
         f"{number(last['speedup'], 2)} at {last['workers']} workers is {number(last['speedup'] / cores, 3)} times its cores: "
         "work that keeps a core busy cannot do that, so a part of each step must have been waiting."
         if last["speedup"] > cores

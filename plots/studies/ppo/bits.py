@@ -37,7 +37,7 @@ def _compare(records: RecordSet, what: str, prefix: str) -> Agreement:
 def agreements(records: RecordSet) -> list[Agreement]:
     return [
         _compare(records, "4 environments, every mode with 4 workers", "bits"),
-        _compare(records, "16 environments, as is, 1 to 16 workers", "as_is"),
+        _compare(records, "16 environments, native cost, 1 to 16 workers", "as_is"),
         _compare(records, "16 environments, busy, 1 to 16 workers", "busy"),
         _compare(records, "16 environments, wait, 1 to 16 workers", "wait"),
     ]
@@ -48,4 +48,4 @@ def sentence(agreement: Agreement) -> str:
         return f"{agreement.what}: not run"
     if agreement.differing:
         return f"{agreement.what}: **different parameters** in {', '.join(agreement.differing)}"
-    return f"{agreement.what}: {agreement.compared} runs end with the bits of the serial one"
+    return f"{agreement.what}: {agreement.compared} runs are bitwise identical to the serial one"

@@ -76,8 +76,8 @@ def judge_c2(experiment: Experiment, documents: Documents, records: RecordSet) -
         line = parameters["speedup_at_8"] * (1 - parameters["tolerance"])
         parts = [missing or judge_above(speedup, line), missing or judge_below(change, 1.0)]
         where = REGIME_NAMES[timing.regime]
-        evidence.append(evidence_of(where, f"speedup at 8 workers (line {number(line, 2)})", speedup, parts[0]))
-        evidence.append(evidence_of(where, "efficiency at 16 / at 8 workers (line 1)", change, parts[1]))
+        evidence.append(evidence_of(where, f"speedup at 8 workers (threshold {number(line, 2)})", speedup, parts[0]))
+        evidence.append(evidence_of(where, "efficiency at 16 / at 8 workers (threshold 1)", change, parts[1]))
         by_regime[timing.regime] = all_of(parts)
     return _overall(experiment, documents, by_regime, evidence)
 
@@ -186,7 +186,7 @@ def judge_c7(experiment: Experiment, documents: Documents, records: RecordSet) -
         missing = _missing(timing, [setting["distributed"], *setting["parallel"]])
         ratio = timing.rate_ratio(setting["distributed"], other)
         line = parameters["line"] if key == "many" else 1 / parameters["line"]
-        what = f"MPI / {other.partition('-')[0]} at {setting['workers']} workers (line {number(line, 3)})"
+        what = f"MPI / {other.partition('-')[0]} at {setting['workers']} workers (threshold {number(line, 3)})"
         if ratio is None:
             parts.append(missing or not_run("no launches to compare"))
             evidence.append(no_evidence(REGIME_NAMES[timing.regime], what, parts[-1]))

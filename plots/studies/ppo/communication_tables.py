@@ -57,7 +57,7 @@ def _judged_row(experiment: Experiment, timing: Timing, row: tuple[str, tuple[st
 def judged_table(experiment: Experiment, documents: Documents, records: RecordSet) -> Table:
     timings = [Timing(records, regime) for regime in REGIMES]
     rows = [_judged_row(experiment, timing, row) for timing in timings for row in document_rows(documents)]
-    columns = ("regime", "communication", "doc. ms", "doc. share", "ms a round", "share", "95 % interval", "n", "verdict")
+    columns = ("regime", "communication", "doc. ms", "doc. share", "ms per round", "share", "95 % interval", "n", "verdict")
     title = f"{documents.tables[experiment.id]['title']}: MPI with 4 workers against the document"
     return Table(experiment.id, title, columns, tuple(rows), frozenset(range(2, 8)))
 

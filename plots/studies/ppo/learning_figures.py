@@ -99,5 +99,5 @@ def curves_over_seconds(experiment: Experiment, records: RecordSet) -> Figure | 
             svg_bytes(drawing),
             "The same curves over seconds, composed of the steps and the measured steps per second of each mode: as is, the "
             "learner sets the pace; with a step cost, workers do.",
-            "Return of evaluations over composed seconds, as is and with waiting steps, by collection mode.",
+            "Return of evaluations over composed seconds, at native cost and with blocking steps, by collection mode.",
         )

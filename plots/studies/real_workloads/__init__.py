@@ -103,7 +103,7 @@ def _speed_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
             rules,
             "speedup",
             "Speedup over the serial run, and time by phase",
-            "environment|parallel mode|steps/s|speedup|95 % interval|collect, ms a round|learn, ms a round",
+            "environment|parallel mode|steps/s|speedup|95 % interval|collect, ms a round|learn, ms per round",
             [(labels, [f"{group}-{mode}", f"{group}-serial"]) for labels, group, mode in rows],
             _speed,
         ),

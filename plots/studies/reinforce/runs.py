@@ -107,7 +107,7 @@ class Reinforce:
         return self._records.runs.get(f"reinforce.{cell}", {})
 
     def why_missing(self, cell: str) -> str:
-        return self._records.missing.get(f"reinforce.{cell}", "no such cell in these records")
+        return self._records.missing.get(f"reinforce.{cell}", "no such configuration in these records")
 
     def oversubscribed(self, cell: str) -> bool:
         return any(record["oversubscribed"] for record in self.runs(cell).values())

@@ -22,7 +22,7 @@ def _calibration_text(records: RecordSet) -> str:
     found = Reinforce(records).calibration
     minutes = found["target_seconds"] / 60
     return (
-        f"As is, the whole serial training of {found['epochs']} epochs and {whole(found['steps'])} steps takes "
+        f"At native cost, the whole serial training of {found['epochs']} epochs and {whole(found['steps'])} steps takes "
         f"{seconds(found['seconds_without_cost'])}, where the document's takes {number(minutes, 2)} minutes. So `busy` and "
         f"`wait` charge T = ({whole(found['target_seconds'])} s − that) / {whole(found['steps'])} = "
         f"{number(1e6 * found['step_cost_seconds'], 4)} µs a step. Totals with a step cost are **composed**: a few epochs and "
@@ -55,7 +55,7 @@ def _break_even_texts(experiment: Experiment, records: RecordSet) -> list[str]:
     figures = experiment.parameters["python"]
     texts.append(
         f"the document's program in Python (measured elsewhere, on 2 cores: {whole(figures['serial'])} steps/s serial, "
-        f"{whole(figures['pool'])} with a pool of {figures['workers']}): by the same equation a pool pays once a step waits "
+        f"{whole(figures['pool'])} with a pool of {figures['workers']}): by the same equation a pool is faster once a step waits "
         f"for {number(1e6 * python_break_even(experiment), 2)} µs or more"
     )
     return texts

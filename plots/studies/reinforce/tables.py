@@ -258,8 +258,8 @@ def reinforce_tables(experiment: Experiment, documents: Documents, records: Reco
         ),
         Table(
             experiment.id,
-            "Where processes begin to pay: the cost of a step that waits, from the seconds as is",
-            ("configuration", "W", "serial", "processes", "steps saved", "pays from", "95 % interval, µs", "n"),
+            "The blocking time per step from which processes are faster, from the seconds at native cost",
+            ("configuration", "W", "serial", "processes", "steps saved", "faster from", "95 % interval, µs", "n"),
             tuple(_break_even_cells(records, found) for found in break_evens(experiment, records)),
             frozenset(range(1, 8)),
         ),

@@ -101,7 +101,7 @@ def judge_d3_c5(experiment: Experiment, documents: Documents, rules: Rules) -> J
     ratios: list[Verdict] = []
     evidence = []
     for cell, actors in zip(more, parameters["actors"][1:], strict=True):
-        where, what = f"{actors} actors", "steps/s over those of one actor, steps that block"
+        where, what = f"{actors} actors", "speedup over one actor, blocking steps"
         ratio = rules.paired(cell, one, steps_per_second)
         if ratio is None:
             ratios.append(rules.why_not([cell, one]) or not_judged("no launches to compare"))

@@ -77,7 +77,7 @@ def passage_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
             svg_bytes(drawing),
             f"Until the target is held: median over seeds (diamond) with its 95 % "
             f"interval, and each of at most {seeds} seeds (dots). Seconds are of collecting and learning.",
-            "Steps and seconds to the threshold by learning rule, with intervals, on logarithmic axes.",
+            "Steps and seconds to the threshold by algorithm, with intervals, on logarithmic axes.",
         )
 
 
@@ -126,7 +126,7 @@ def curves_figure(experiment: Experiment, records: RecordSet, axis: str) -> Figu
             svg_bytes(drawing),
             f"Learning curves on CartPole-v1 over {unit}: interquartile mean over seeds with its 95 % band, the other rules "
             "in grey, 475 dashed. A line ends where the shortest of its seeds ends.",
-            f"Return of evaluations over {unit}, a panel for each learning rule.",
+            f"Return of evaluations over {unit}, a panel for each algorithm.",
         )
 
 
@@ -150,7 +150,7 @@ def _measured_lags(axes: Axes, cells: list[dict[str, Any]], rules: Rules) -> Non
     axes.xaxis.set_major_locator(MaxNLocator(integer=True))
     axes.set_xlabel("lag (versions)")
     axes.set_ylabel("share of segments (%)")
-    axes.set_title("free-running, measured")
+    axes.set_title("asynchronous, measured")
     axes.set_ylim(0, 120)  # room for the legend above the bars
     axes.set_yticks(range(0, 101, 20))
     axes.legend(fontsize=8.5, loc="upper left")

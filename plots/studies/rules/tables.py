@@ -127,7 +127,7 @@ def staleness_table(cells: list[dict[str, str]], records: RecordSet) -> Table:
         rows.append(Row((entry["label"], *figures, f"{100 * fresh:.0f} %", str(len(rules.seeds(cell))))))
     return _table(
         "D3.staleness",
-        "Lags of free-running workers: versions published between acting and learning, over all segments",
+        "Policy lag of asynchronous workers: versions published between acting and learning, over all segments",
         ("workers", "mean", "median", "95 % at most", "largest", "no lag", "seeds"),
         rows,
         range(1, 7),
@@ -197,7 +197,7 @@ def _actor_rates(experiment: Experiment, records: RecordSet) -> Table:
 
 
 def _actor_learning(experiment: Experiment, records: RecordSet) -> Table:
-    title = "Ape-X: actors that fill one replay, until 475 on CartPole-v1; transitions a second"
+    title = "Ape-X: actors that fill one replay, until 475 on CartPole-v1; transitions/s"
     return _side_by_side("D3.apex", title, experiment, records, _REPLAY_COLUMNS, _replay_rates)
 
 

@@ -82,7 +82,7 @@ def pipeline_table(experiment: Experiment, rules: Rules) -> Table:
         rows.append(Row((row["label"], *map(milliseconds, (*phases, *own)), *shown, verdict)))
     times = ("collect", "learn", "pipelined round", "overlap")
     columns = ("workers", *times, "over longer phase", "95 % interval", "speedup", "phases allow", "verdict")
-    title = "A round in lock-step and pipelined, milliseconds; the speedup, and what lock-step's phases allow"
+    title = "Synchronous and pipelined rounds in milliseconds; the speedup and its bound"
     return _table("D0.pipeline", title, columns, rows)
 
 
@@ -168,7 +168,7 @@ def _slowed(rules: Rules, cells: dict[str, Any]) -> tuple[Estimate | None, Verdi
 
 def judge_held_back(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     parameters, evidence = experiment.parameters, []
-    where, what = experiment.decides, "steps/s over those without a slow worker"
+    where, what = experiment.decides, "steps/s relative to no slow worker"
     ratio, why = _slowed(rules, parameters)
     if ratio is None:
         return conclude(experiment, documents, why, [no_evidence(where, what, why)])
@@ -200,7 +200,7 @@ def judge_slowest(experiment: Experiment, documents: Documents, rules: Rules) ->
     verdicts, evidence = [], []
     share = (parameters["workers"] - 1 + 1 / parameters["slowness"]) / parameters["workers"]
     what = f"steps/s with a worker {parameters['slowness']} times slower"
-    forms = (("synchronous", 1.0, f"{what}, over those without"), ("asynchronous", share, f"{what}, over what all can take"))
+    forms = (("synchronous", 1.0, f"{what}, relative to none"), ("asynchronous", share, f"{what}, over what all can take"))
     for form, scale, name in forms:
         ratio, why = _slowed(rules, parameters[form])
         if ratio is None:
@@ -232,7 +232,7 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, rules: Rule
     cells = {form: parameters[form] for form in ("synchronous", "asynchronous")}
     measured = not_judged("measured; no claim")
     verdict = rules.why_not(list(cells.values())) or measured
-    what = "PPO, free-running over lock-step"
+    what = "PPO, asynchronous over synchronous"
     ratio = rules.paired(cells["asynchronous"], cells["synchronous"], steps_per_second)
     if verdict is not measured or ratio is None:
         return conclude(experiment, documents, verdict, [no_evidence(what, "steps/s", verdict)])

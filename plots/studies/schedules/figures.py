@@ -51,7 +51,7 @@ def phases_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         axes.set_xlabel("milliseconds of a round")
         axes.barh([0], [0], color=SKY, label="collecting")
         axes.barh([0], [0], color=ORANGE, label="learning")
-        axes.plot([], [], color="black", linewidth=1.2, label="the longer phase in lock-step")
+        axes.plot([], [], color="black", linewidth=1.2, label="the longer synchronous phase")
         axes.set_ylim(0.4, len(rows) + 0.6)
         axes.legend(fontsize=8.5, loc="lower center", bbox_to_anchor=(0.45, 1.0), ncol=3)
         return Figure(
@@ -59,7 +59,7 @@ def phases_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             svg_bytes(drawing),
             "A round of PPO, above in lock-step and below pipelined, where the thinner bars run at the same time (mean over "
             "launches). The pipeline's bound is the longer of lock-step's phases.",
-            "Bars of collecting and learning in lock-step and in a pipeline, with a line at the longer phase.",
+            "Bars of collecting and learning, synchronous and pipelined, with a line at the longer phase.",
         )
 
 
@@ -92,7 +92,7 @@ def stragglers_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         axes.set_xticks(range(len(burdens)), [burden["short"] for burden in burdens])
         axes.tick_params(axis="x", labelsize=9)
         axes.grid(axis="x", visible=False)
-        axes.set_ylabel("steps/s over lock-step, all alike")
+        axes.set_ylabel("steps/s relative to synchronous without stragglers")
         axes.set_ylim(0, None)
         axes.legend(fontsize=8.5, ncol=2, loc="lower center", bbox_to_anchor=(0.5, 1.0))
         return Figure(
@@ -100,5 +100,5 @@ def stragglers_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             svg_bytes(drawing),
             "Speed of four workers whose steps block, over that of lock-step when all steps cost the same, with 95 % "
             "intervals.",
-            "Relative speed of lock-step, its forms with stealing, balancing and an early cut, and free-running workers.",
+            "Relative speed of synchronous runs, work stealing, load balancing, pre-emption and asynchronous runs.",
         )

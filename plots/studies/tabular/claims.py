@@ -22,7 +22,7 @@ def _speedups(experiment: Experiment, tabular: Tabular) -> tuple[Verdict, list[E
     parameters = experiment.parameters
     serial, decided, evidence = parameters["serial"], not_judged("no ratio"), []
     for cell in parameters["ratios"]:
-        form = "lock-step sweeps" if "partition" in cell else "one table without agreement"
+        form = "synchronous sweeps" if "partition" in cell else "one lock-free table"
         what = f"updates/s over the serial code, 2 workers, {form}"
         why = tabular.why_not([cell, serial])
         ratio = tabular.paired(cell, serial, updates_per_second)

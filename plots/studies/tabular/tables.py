@@ -28,7 +28,7 @@ def speed_table(records: RecordSet) -> Table:
         over = (number(ratio.value), interval(ratio)) if ratio and cell != serial else (NOTHING, NOTHING)
         rows.append(Row((own["experience"], label, str(own["workers"]), number(rate.value / 1e6), *over, str(rate.n))))
     columns = ("drawn from", "form", "W", "M updates/s", "over serial", "95 % interval", "n")
-    return Table("D1.tabular_speed", "Q-learning: updates a second over the serial code, by where transitions are drawn and how workers agree", columns, tuple(rows), frozenset({2, 3, 4, 5, 6}))
+    return Table("D1.tabular_speed", "Q-learning: speedup in updates/s, by source of transitions and synchronisation strategy", columns, tuple(rows), frozenset({2, 3, 4, 5, 6}))
 
 
 def error_table(records: RecordSet) -> Table:

@@ -185,7 +185,7 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             axes.set_yticks([float(len(cells) - at) for at in range(len(cells))], [_label(experiment, c) for c in cells], fontsize=8.5)
             axes.set_ylim(0.4, len(cells) + 0.5)
             axes.set_xlim(left=0)
-            axes.set_title("steps that wait" if regime == "wait" else "steps that burn processor time")
+            axes.set_title("steps that wait" if regime == "wait" else "CPU-bound steps")
             axes.grid(axis="y", visible=False)
         panels[-1].set_xlabel("thousand steps/s of the four models together")
         return Figure(

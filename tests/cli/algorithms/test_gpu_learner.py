@@ -43,7 +43,7 @@ def test_one_round_ends_where_the_processors_learner_ends(tmp_path: Path, enviro
 def test_the_record_has_the_documented_fields(tmp_path: Path) -> None:
     steps = 4 * ROUND_STEPS
     record, _ = trained(tmp_path, "in-place", f"--env CartPole-v1 --steps {steps} --solved-return 20 --evaluate-every 2")
-    assert faults_of(record, "prl train") == []
+    assert faults_of(record, "train") == []
     assert record["counts"]["environment_steps"] == steps
     # Where the processor runs the kernels, nothing crosses.
     assert all(record["communication"][what]["bytes"] == 0 for what in ("weights", "trajectories", "control"))

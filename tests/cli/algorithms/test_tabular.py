@@ -45,7 +45,7 @@ def refused(folder: Path, options: str) -> str:
     ],
 )
 def test_record_has_the_documented_fields(tmp_path: Path, options: str) -> None:
-    assert faults_of(learn(tmp_path, options), "prl train, tabular rules") == []
+    assert faults_of(learn(tmp_path, options), "tabular") == []
 
 
 @pytest.mark.parametrize("experience", ["model", "pool"])

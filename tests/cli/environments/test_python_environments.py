@@ -37,7 +37,7 @@ def test_every_algorithm_trains_alike_in_parallel_and_any_step_may_truncate(tmp_
     serial = train(tmp_path, options, environment)
     parallel = train(tmp_path, options, environment, "--collect processes --workers 3 --evaluation-threads 2")
     assert learned(serial) == learned(parallel)
-    assert faults_of(serial, "prl train") == []
+    assert faults_of(serial, "train") == []
     if "truncation" in arguments:
         assert serial["counts"]["episodes"] == serial["counts"]["environment_steps"]
 

@@ -58,7 +58,7 @@ def interrupted_record(program: Program, mode: str) -> dict[str, Any]:
     assert outcome.own_errors == []
     record = read_json(program.folder / "record.json")
     assert record["interrupted"] is True
-    assert faults_of(record, "prl train") == []
+    assert faults_of(record, "train") == []
     return record
 
 

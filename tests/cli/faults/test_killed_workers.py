@@ -40,7 +40,7 @@ def test_a_killed_worker_is_told_counted_and_replaced(tmp_path: Path, mode: str,
     told = f"prl: worker {forked} (process {workers[-1]}) was killed by signal 9 (Killed); another takes its place\n"
     assert outcome.errors == told
     record = read_json(tmp_path / "record.json")
-    assert faults_of(record, "prl train") == []
+    assert faults_of(record, "train") == []
     faults = record["faults"]
     assert (faults["ended"], faults["replaced"], faults["segments_lost"]) == (1, 1, 1)
 
@@ -54,7 +54,7 @@ def test_a_table_goes_on_where_a_killed_worker_was(tmp_path: Path) -> None:
     assert outcome.status == 0
     assert outcome.errors == f"prl: worker 1 (process {workers[0]}) was killed by signal 9 (Killed); another takes its place\n"
     record = read_json(tmp_path / "record.json")
-    assert faults_of(record, "prl train, tabular rules") == []
+    assert faults_of(record, "tabular") == []
     assert record["faults"] == {"ended": 1, "replaced": 1}
     # One that had begun anew would have made its steps twice.
     assert record["counts"]["updates"] == record["counts"]["environment_steps"] == 300
@@ -86,7 +86,7 @@ def test_a_killed_rank_that_the_learner_started_is_told_counted_and_replaced(tmp
     assert outcome.status == 130
     assert re.fullmatch(rf"prl: worker \d \(process {first[0]}\) has died; another takes its place\n", outcome.errors)
     record = read_json(tmp_path / "record.json")
-    assert faults_of(record, "prl train") == []
+    assert faults_of(record, "train") == []
     faults = record["faults"]
     assert (faults["ended"], faults["replaced"], faults["segments_lost"]) == (1, 1, 1)
 

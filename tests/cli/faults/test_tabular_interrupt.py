@@ -25,7 +25,7 @@ def test_an_interrupt_keeps_what_was_learned(tmp_path: Path, team: str) -> None:
     record = read_json(tmp_path / "record.json")
     assert record["interrupted"]
     assert 0 < record["counts"]["environment_steps"] < 1_000_000
-    assert faults_of(record, "prl train, tabular rules") == []
+    assert faults_of(record, "tabular") == []
 
 
 # However seldom the table is looked at. mpirun's own status: docs/run-record.md.

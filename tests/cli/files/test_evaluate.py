@@ -26,7 +26,7 @@ def evaluate(folder: Path, policy: Path, *options: str) -> dict[str, Any]:
     outcome = run(["evaluate", "--policy", str(policy), *options, "--record", "evaluation.json"], folder)
     assert outcome.status == 0, outcome.errors
     record = read_json(folder / "evaluation.json")
-    assert faults_of(record, "prl evaluate") == []
+    assert faults_of(record, "evaluate") == []
     assert f"mean return {record['mean']:.2f} over {record['episodes']} episodes" in outcome.output
     return record
 
@@ -189,7 +189,7 @@ def test_several_policies_have_the_returns_of_each_alone(tmp_path: Path) -> None
         outcome = run(["evaluate", *policies, *amount, "--workers", workers, "--record", "all.json"], tmp_path)
         assert outcome.status == 0, outcome.errors
         record = read_json(tmp_path / "all.json")
-        assert faults_of(record, "prl evaluate of several policies") == []
+        assert faults_of(record, "evaluate_several") == []
         assert [policy["returns"] for policy in record["policies"]] == alone
         assert [line.split()[0] for line in outcome.output.splitlines()] == policies
     expect_usage_error(run(["evaluate", *policies, "--workers", "0"], tmp_path), "--workers is 0")

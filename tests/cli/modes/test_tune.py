@@ -33,7 +33,7 @@ def tune(folder: Path, search: str, trials: int, *options: str) -> dict[str, Any
     outcome = run([*words_of(search, trials, *options), "--progress", "none"], folder)
     assert outcome.status == 0, outcome.errors
     record = read_json(folder / "found" / "study.json")
-    assert faults_of(record, "prl tune") == []
+    assert faults_of(record, "tune") == []
     return record
 
 
@@ -57,7 +57,7 @@ def test_the_results_are_the_same_whoever_runs_them(tmp_path: Path, search: str,
         outcome = run([*words_of(search, trials, options), "--progress", "plain"], folder)
         assert outcome.status == 0, outcome.errors
         records.append(read_json(folder / "found" / "study.json"))
-        assert faults_of(records[-1], "prl tune") == []
+        assert faults_of(records[-1], "tune") == []
         tables.append([line for line in outcome.output.splitlines() if "--learning-rate=" in line])
     assert all(record["results"] == records[0]["results"] for record in records)
     assert len({result["objective"] for result in records[0]["results"]}) > 1
@@ -72,7 +72,7 @@ def test_a_trial_is_the_training_run_that_its_setting_says(tmp_path: Path) -> No
     best = record["best"]
     assert best["objective"] == max(result["objective"] for result in record["results"])
     trial = read_json(tmp_path / "found" / "trials" / f"{best['trial']:04}-0.json")
-    assert faults_of(trial, "a trial of prl tune") == []
+    assert faults_of(trial, "trial") == []
     rate = best["parameters"]["learning_rate"]
     again = ["train", *"--env CartPole-v1 --algorithm a2c --hidden 16 --steps-per-round 80 --envs 8".split()]
     again += [*"--evaluate-every 4 --evaluation-episodes 16 --evaluation-action sampled --rounds 8 --progress none --record again.json".split()]

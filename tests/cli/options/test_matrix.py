@@ -36,7 +36,7 @@ def test_available_cells_run(tmp_path: Path, cell: dict[str, Any]) -> None:
     }
     assert cell["reason"] == ""
     assert record["counts"]["updates"] > 0
-    assert faults_of(record, "prl train") == []
+    assert faults_of(record, "train") == []
 
 
 # One of each rule and reason: several hundred cells are refused, by the code that fills the list.
@@ -52,7 +52,7 @@ def test_other_cells_are_refused_for_the_reason_given(tmp_path: Path, cell: dict
 
 
 def test_the_list_has_every_combination_once() -> None:
-    assert faults_of(LIST, "prl list") == []
+    assert faults_of(LIST, "list") == []
     names = [name_of(cell) for cell in LIST["cells"]]
     assert len(set(names)) == len(names)
     for part, values in (("collect", 5), ("inference", 2), ("agreement", 5), ("schedule", 3)):

@@ -26,14 +26,14 @@ CLOCK = 1e-8  # seconds: rounds are recorded to the nanosecond, sums of them bef
     ],
 )
 def test_record_has_the_documented_fields(tmp_path: Path, options: str) -> None:
-    assert faults_of(train(tmp_path, options), "prl train") == []
+    assert faults_of(train(tmp_path, options), "train") == []
 
 
 @pytest.mark.parametrize(("hidden", "arithmetic"), [("64,64", "fp32"), ("256", "fp16 operands, fp32 sums")])
 def test_rounds_of_a_gpu_kernel_say_which_arithmetic_acted(tmp_path: Path, hidden: str, arithmetic: str) -> None:
     record = train(tmp_path, f"--collect gpu --gpu-kernels host --hidden {hidden} --steps {ROUND_STEPS}")
     assert record["gpu"]["arithmetic"] == arithmetic
-    assert faults_of(record, "prl train") == []
+    assert faults_of(record, "train") == []
 
 
 @pytest.mark.parametrize("collect", ["serial", "threads --workers 2", "processes --workers 2"])

@@ -1,0 +1,55 @@
+"""The layer check finds what points the wrong way, and the released names still lead somewhere."""
+
+import importlib
+import re
+import subprocess
+import sys
+
+import pytest
+from check_include_layers import faults
+
+from experiments.moved_modules import MOVED
+from experiments.study import ROOT
+
+
+@pytest.mark.parametrize(
+    ("file", "text", "allowed"),
+    [
+        ("runner/a.cpp", "#include <torch/torch.h>", False),
+        ("runner/a.cpp", '#include "benchmarks/a.hpp"', False),
+        ("runner/a.cpp", '#include "parallel/a.hpp"', True),
+        ("python/prl/a.py", "import experiments.study", False),
+        ("experiments/a.py", "def f():\n    from plots import report", False),
+        ("plots/a.py", "from experiments import study", True),
+    ],
+)
+def test_a_layer_uses_only_those_below(tmp_path, file, text, allowed):
+    (tmp_path / file).parent.mkdir(parents=True)
+    (tmp_path / file).write_text(text)
+    assert (faults(tmp_path) == []) == allowed
+
+
+def released(pattern):
+    files = subprocess.check_output(["git", "ls-tree", "-r", "--name-only", "f21396c9"], cwd=ROOT, text=True).split()
+    return [name for name in files if re.fullmatch(pattern, name) and not re.search("tests/|peers/|__main__", name)]
+
+
+def test_every_released_module_imports():
+    for name in released(r"(experiments|plots|benchmarks)/.*\.py"):
+        module = name.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+        assert importlib.import_module(module).__name__ == MOVED.get(module, module)
+
+
+def test_a_moved_entry_point_runs():
+    ended = subprocess.run([sys.executable, "-m", "experiments.model_search", "--help"], cwd=ROOT, capture_output=True)
+    assert ended.returncode == 0 and b"--prl" in ended.stdout
+
+
+def test_every_released_header_is_there_or_forwarded(tmp_path):
+    script = tmp_path / "forward.cmake"
+    module = (ROOT / "cmake/ReleasedHeaders.cmake").read_text()
+    script.write_text(re.sub(r"target_include_directories.*", "", module))
+    subprocess.run(["cmake", "-P", script], cwd=tmp_path, check=True)
+    for name in released(r"(core|envs|device|algorithms|parallel|runner|benchmarks)/.*\.hpp"):
+        forwarded = tmp_path / "released" / name
+        assert (ROOT / (forwarded.read_text().split('"')[1] if forwarded.exists() else name)).is_file(), name
