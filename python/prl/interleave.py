@@ -48,13 +48,14 @@ def order_of_pass(rows: Sequence[_Launched], index: int) -> list[_Launched]:
 def launch_with_cores_in_place(row: Row, cores: CoreDistance) -> Sample:
     """Again, at most twice, where the cores were displaced before or after (python/prl/core_distance.py), whatever the
     figure. Raises BenchmarkError."""
-    for repeats in range(MOST_REPEATS + 1):
+    repeats = 0
+    while True:
         before = cores.settle()
         sample = row.launch()
         after = cores.look()
-        if not (cores.displaced(before) or cores.displaced(after)):
-            break
-    return {**sample, "cores": cores.document(before, after, repeats)}
+        if repeats == MOST_REPEATS or not (cores.displaced(before) or cores.displaced(after)):
+            return {**sample, "cores": cores.document(before, after, repeats)}
+        repeats += 1
 
 
 def interleaved_passes(
@@ -64,8 +65,10 @@ def interleaved_passes(
     cores: CoreDistance,
     may_fail: Callable[[str], bool] = lambda _: False,
 ) -> Iterator[tuple[dict[str, list[Sample]], dict[str, str]]]:
-    """After each pass, the samples so far and why rows failed, both by name. A row that may fail is left out once it has;
-    any other raises BenchmarkError. `rows_of` gives the same names in every pass."""
+    """After each pass, the samples so far and why rows failed, both by name.
+
+    A row that may fail is left out once it has; any other raises BenchmarkError. Every pass has the same names.
+    """
     samples: dict[str, list[Sample]] = {row.name: [] for row in rows_of(0)}
     failures: dict[str, str] = {}
     started = time.monotonic()

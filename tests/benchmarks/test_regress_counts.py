@@ -133,5 +133,5 @@ def test_exit_status_of_counts_alone(
         fake_build(tmp_path, **allocating)
         assert main(["--counts-only", *words]) == 1
     (tmp_path / "prl").unlink()
-    with pytest.raises(BenchmarkError, match="prl is missing: run `make build`"):
+    with pytest.raises(BenchmarkError, match="prl is missing"):
         main(["--counts-only", *words])

@@ -14,7 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from conftest import ROOT
+from program import ROOT
 from small_task import FAKE_RUNNER, FEW_CELLS, FinishedChild, small_task
 
 from experiments import reproduce

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 import synthetic
-from conftest import ROOT
+from program import ROOT
 
 from experiments import study
 from experiments.build import Build

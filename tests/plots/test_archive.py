@@ -1,7 +1,7 @@
 """Records that are kept as an archive."""
 
 import pytest
-from conftest import ROOT
+from program import ROOT
 
 from experiments.freshness import RecordError
 from plots.records import load_records

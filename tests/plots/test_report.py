@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from conftest import ROOT
+from program import ROOT
 from markdown_it import MarkdownIt
 from matplotlib.figure import Figure as Drawing
 from small_task import REPORT_CELLS, execute_at_once, small_task

@@ -7,8 +7,8 @@ import tomllib
 from copy import deepcopy
 
 import pytest
-from conftest import ROOT
 from matplotlib.figure import Figure
+from program import ROOT
 
 from plots import difference
 from plots.amendments import amendments_of

@@ -62,8 +62,10 @@ class FinishedChild:
 
     def __exit__(self, *_: Any) -> None: ...
 
-    def poll(self) -> int:
+    def poll(self, *_: Any) -> int:
         return 0
+
+    finish = poll
 
 
 def execute_at_once(task: Task) -> None:

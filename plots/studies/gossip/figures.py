@@ -41,7 +41,7 @@ def _mixing_panel(axes: Axes, records: list[Record], members: int) -> None:
         seeds = np.array([disagreements(record, graph, members) for record in records])
         relative = np.sqrt(((seeds / seeds[:, :1]) ** 2).mean(axis=0))[: _MEETINGS_SHOWN + 1]
         axes.plot(np.arange(len(relative)), np.maximum(relative, _LOWEST / 10), color=colour, label=LABELS[graph])
-        if (threshold := _expected_line(relative, graph, members)) is not None:
+        if (line := _expected_line(relative, graph, members)) is not None:
             axes.plot(np.arange(len(line)), line, color=colour, linewidth=1, linestyle=(0, (2, 2)))
     axes.set_yscale("log")
     axes.set_ylim(_LOWEST, 3)

@@ -18,7 +18,7 @@ REFUSED = [
     ("--algorithm dqm", "did you mean dqn"),
     ("--env Hopper-v4", "'Hopper-v4' is unknown: did you mean Hopper-v5?"),
     ("--preset best", "'best' is unknown: give one of d4, sb3, tuned"),
-    ("--collect tpu", "'tpu' is unknown: give one of serial, threads, processes, mpi, gpu"),
+    ("--collect tpu", "'tpu' is unknown: did you mean gpu"),
     ("--collect gpu --workers 2", "--collect gpu has one worker, not 2"),
     ("--collect gpu --hidden 32", "give --hidden 64,64"),
     ("--collect gpu --hidden 64,64 --step-cost wait:1ms", "--step-cost and --reset-cost"),
@@ -32,7 +32,7 @@ REFUSED = [
     ("--inference server", "'server' is unknown: give one of workers, learner"),
     ("--agreement vote", "'vote' is unknown: give one of none, all-reduce, hogwild, server, gossip"),
     ("--evaluation-action best", "'best' is unknown: give one of mean, sampled"),
-    ("--activation gelu", "'gelu' is unknown: give one of tanh, relu"),
+    ("--activation gelu", "'gelu' is unknown: did you mean relu"),
     ("--progress loud", "'loud' is unknown: give one of auto, plain, none"),
     ("--worker 2", "no option '--worker': did you mean --workers?"),
     ("2048", "no option '2048'"),
@@ -122,7 +122,7 @@ REFUSED = [
     ("--collect threads --workers 2 --agreement server --agree-every 0", "--agree-every is 0"),
     ("--schedule pipelined", "--schedule"),
     ("--collect threads --workers 2 --schedule pipelined --agreement all-reduce", "--agreement"),
-    ("--collect threads --workers 2 --schedule pipelined --lag 1", "--lag 1 holds the actors of a central learner in lock-step"),
+    ("--collect threads --workers 2 --schedule pipelined --lag 1", "--lag 1"),
     ("--collect threads --grain 9", "--grain 9 of 8 environments"),
     ("--collect threads --grain -1", "--grain -1 of 8 environments"),
     ("--collect processes --grain 2", "give --collect threads with it"),
@@ -252,7 +252,7 @@ def test_a_missing_gpu(tmp_path: Path) -> None:
     options = ["train", *SMALL, "--collect", "gpu", "--hidden", "64,64", "--record", "record.json"]
     outcome = run(options, tmp_path)
     assert (outcome.status, outcome.output) == (1, "")
-    assert outcome.errors == f"prl: {missing_gpu()}; --gpu-kernels host runs the same code on the processor\n"
+    assert outcome.errors == f"prl: {missing_gpu()}; --gpu-kernels host runs the same code on the CPU\n"
     assert list(tmp_path.iterdir()) == []
 
 

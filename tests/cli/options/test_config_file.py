@@ -205,7 +205,7 @@ def test_of_two_files_the_later_has_the_last_word(tmp_path: Path) -> None:
         (b"gamma = 2020-01-01\n", ["'gamma'"]),
         (b'gamma = "much"\n', ["--gamma", "'much'"]),
         (b"gamma = nan\n", ["--gamma", "nan"]),
-        (b'collect = "tpu"\n', ["--collect", "'tpu'", "serial, threads, processes, mpi, gpu"]),
+        (b'collect = "tpu"\n', ["--collect", "'tpu'", "gpu"]),
         (b"gamma = [0.9\n", ["run.toml", "line"]),
         (b"gamma = 0.9\ngamma = 0.8\n", ["run.toml", "line 2"]),
         (b"\x7fELF\x02\x01\x01\x00\xff\xfe", ["run.toml", "line 1"]),
