@@ -6,7 +6,7 @@
 ## make bench [FILTER=regex]                    run the benchmarks: tables, a figure, one JSON file each
 ## make limits [FILTER=regex]                   what this machine can do, which `make bench` then holds its figures against
 ## make bench-targets                           the speeds to reach, as ratios in one run (docs/benchmarks.md)
-## make modes [OPTIONS="--env ..."]             which parallel mode is the fastest for a problem like yours (docs/running.md)
+## make modes [OPTIONS="--env ..."]             which parallel mode is the fastest for a problem like yours (docs/modes.md)
 ## make compare [ONLY=name,...]                 other libraries doing the same work beside ours (docs/benchmarks.md)
 ## make regress [BASE=commit|record]            is this tree slower than its base, does it count something else?
 ## make build [PRESET=release]                  only build (presets: release dev portable asan-ubsan tsan)

@@ -1,6 +1,6 @@
 """What is measured where no filter is given: a few benchmarks of each subject that are quick and repeat well.
 
-Chosen by `python -m benchmarks.regress.power` (docs/benchmarks.md has its table). Left out for what they would cost or
+Chosen by `python -m benchmarks.regress.power`. Left out for what they would cost or
 scatter: replays beyond the caches, autograd (LibTorch's speed, not ours), more workers than two, streams between
 threads (the cores' distance decides), single table updates (where their memory lies decides), MPI (a launch takes a
 second; its bytes and messages are counted instead), and rounds that wait.

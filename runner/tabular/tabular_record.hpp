@@ -1,4 +1,4 @@
-// The record of a run of a tabular rule: docs/run-record.md, "prl train, tabular rules".
+// The record of a run of a tabular rule: docs/run-record.schema.json.
 #pragma once
 
 #include <string>

@@ -10,7 +10,7 @@ namespace prl {
 // What a study is, apart from who runs it: a study that is resumed must be the same.
 Json plan_json(const Study& study);
 
-// docs/run-record.md, 'prl tune'. `place`: where its workers are.
+// docs/run-record.schema.json has its fields. `place`: where its workers are.
 Json study_json(const std::string& command, const Study& study, const std::string& place, const StudyOutcome& outcome);
 
 // A line a trial and stage, the best first, without times: the same for the same results.
