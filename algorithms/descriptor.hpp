@@ -20,9 +20,18 @@ struct Capabilities {
   std::string_view why_not_continuous = {};
   // Several learners step the same parameters: Hogwild, or a parameter server that takes gradients.
   std::string_view why_not_shared_parameters = {};
+  // Learners that average their parameters: a parameter server, or gossip.
+  std::string_view why_not_averaged = {};
+  // Gradients that are compressed.
+  std::string_view why_not_compressed = {};
+  // Rounds that --cut-stragglers has shortened.
+  std::string_view why_not_partial_rounds = {};
+  std::string_view why_not_gpu_rollouts = {};
   // The setting needs learners that synchronise their parameters, for this reason.
   std::string_view needs_synchronisation = {};
   std::string_view why_not_on_tensors = "only ppo, a2c and vtrace have a learner on GPU tensors";
+  std::string_view why_not_sde = "its loss has no state-dependent deviations";
+  bool multi_agent = false;
   bool splits_networks = false;  // threads can compute the gradients of separate networks at the same time
   int minibatch = 0;             // samples; 0 if an update does not depend on the length of a round
 };
@@ -45,6 +54,9 @@ struct Descriptor {
   void (*check_round)(const RuleSetting&, const RoundShape&) = nullptr;
   // Divides what counts the steps or episodes of all workers, for one of several independent learners. Optional.
   void (*divide)(RuleSetting&, int workers) = nullptr;
+  // Makes the network the kind that the algorithm has. Throws std::invalid_argument where it cannot be. Optional.
+  void (*fit_network)(const RuleSetting&, NetworkSpec&) = nullptr;
+  bool normalises = false;  // its learner keeps the normalisation statistics itself
   CollectionNeeds needs = {};
   ExplorationSetting exploration = {};
   Capabilities capabilities = {};
@@ -57,6 +69,11 @@ template <typename ItsLearner, typename Setting>
 std::unique_ptr<Learner> construct_learner(const RuleSetting& setting, const NetworkLayout& layout,
                                            const LearnerPlan& plan, LearnerStorage storage) {
   return std::make_unique<ItsLearner>(layout, std::get<Setting>(setting), plan, std::move(storage));
+}
+
+// For Capabilities::why_not_sde, of algorithms that have gSDE.
+inline std::string_view why_not_sde(Backpropagation backpropagation) {
+  return backpropagation == Backpropagation::kFlat ? "" : "it needs --backpropagation flat";
 }
 
 // Descriptor::check_round for a setting with check_round(setting, steps, shards).

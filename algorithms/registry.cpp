@@ -94,7 +94,7 @@ std::unique_ptr<Learner> make_learner(const RuleSetting& setting, const NetworkL
                                       LearnerStorage storage) {
   const SharedParameters* const shared = storage.shared;
   auto learner = descriptor_of(setting).make_learner(setting, layout, plan, std::move(storage));
-  if (layout.buffers.size() == 0) return learner;
+  if (layout.buffers.size() == 0 || descriptor_of(setting).normalises) return learner;
   return with_normalisation(std::move(learner), layout, plan, discount_of(setting), shared);
 }
 

@@ -9,16 +9,20 @@
 
 #include "algorithms/actor_critic/actor_critic_setting.hpp"
 #include "algorithms/dqn/dqn_setting.hpp"
+#include "algorithms/multi_agent/multi_agent_setting.hpp"
 #include "algorithms/ppo/ppo_setting.hpp"
 #include "algorithms/reinforce/reinforce_setting.hpp"
+#include "algorithms/sac/sac_setting.hpp"
 #include "algorithms/setting_field.hpp"
+#include "algorithms/trpo/trpo_setting.hpp"
 #include "core/exploration.hpp"
 #include "core/learner.hpp"
 #include "core/network_layout.hpp"
 
 namespace prl {
 
-using RuleSetting = std::variant<PpoSetting, A2cSetting, VtraceSetting, DqnSetting, ReinforceSetting>;
+using RuleSetting = std::variant<PpoSetting, A2cSetting, VtraceSetting, DqnSetting, ReinforceSetting, SacSetting,
+                                 TrpoSetting, IppoSetting, MappoSetting>;
 
 // What a rule needs of collecting beside plain rollouts.
 struct CollectionNeeds {

@@ -15,9 +15,10 @@
 namespace prl {
 
 struct ObservationBatch {
-  const float* observations = nullptr;          // [rows][observation_size]
+  const float* observations = nullptr;          // [rows][step_observation_size]
   std::span<const std::uint32_t> environments;  // the number of each row's environment in the run
   std::uint64_t step = 0;                       // with that number, it selects the random numbers
+  int step_of_segment = 0;
 
   int rows() const { return static_cast<int>(environments.size()); }
 };
@@ -25,7 +26,7 @@ struct ObservationBatch {
 // One row an environment.
 struct Decisions {
   float* actions = nullptr;
-  float* log_probs = nullptr;
+  float* log_probs = nullptr;      // one an agent
   float* values = nullptr;         // V(s), or max_a Q(s, a) if chosen_values are wanted
   float* chosen_values = nullptr;  // Q(s, a) of the action taken; null if not wanted
 };

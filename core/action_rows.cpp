@@ -58,6 +58,13 @@ void ActionRows::sample(const float* heads, std::uint64_t seed, std::uint64_t st
 
 void ActionRows::gaussian_log_probs(const float* heads, const float* actions, int rows) {
   const int size = spec_.head_size;
+  if (spec_.sde) {
+    for (int r = 0; r < rows; ++r) {
+      log_probs_[static_cast<std::size_t>(r)] =
+          gaussian_log_prob(heads + r * size, log_std_ + r * size, actions + r * size, size);
+    }
+    return;
+  }
   std::fill_n(log_probs_.begin(), rows, 0.0F);
   for (int d = 0; d < size; ++d) {
     const float log_std = log_std_[d];

@@ -19,7 +19,8 @@ class ActionRows {
   static constexpr int kMost = 64;
   using Column = std::array<float, kMost>;
 
-  // `log_std` is [head_size], of a Gaussian policy, or null. Both must outlive this.
+  // `log_std` is [head_size], of a Gaussian policy, or null; with gSDE, whose policy samples by itself, [rows][head_size].
+  // Both must outlive this.
   ActionRows(const NetworkSpec& spec, const float* log_std) : spec_(spec), log_std_(log_std) {}
 
   // log pi(action | head) of `rows` rows, at most kMost; `heads` is [rows][head_size], `actions` [rows][action_size].

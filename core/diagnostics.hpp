@@ -13,6 +13,7 @@ struct Diagnostics {
   std::optional<double> approximate_kl = std::nullopt;
   std::optional<double> clip_fraction = std::nullopt;
   std::optional<double> explained_variance = std::nullopt;
+  std::optional<double> temperature = std::nullopt;
 };
 
 }  // namespace prl

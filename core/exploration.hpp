@@ -31,6 +31,7 @@ struct ExplorationSetting {
   float exponent = 7.0F;      // per environment: alpha
   int environments = 1;       // of the whole run: N
   bool dueling = false;       // how recorded action values are put together (core/action_values.hpp)
+  int random_steps = 0;       // of all environments together, in which a squashed policy acts uniformly
 };
 
 // The probability with which `environment` takes any action in its step `step`, both counted from 0.

@@ -101,7 +101,7 @@ class Learner {
   // update of the round (for PPO: of advantages and their squares, a pair for each minibatch). Empty if none.
   virtual std::span<double> joint_statistics() = 0;
 
-  // Gradient steps due in this round.
+  // Gradient steps due in this round. finish_update() may lower the number, alike in all holders of shards.
   virtual int updates_due() const = 0;
 
   // Writes gradient(shard) for update `update`. Different shards may be computed at the same time.

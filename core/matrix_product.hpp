@@ -29,4 +29,19 @@ struct MatrixProduct {
 // Computes C. Operands must not overlap C; no alignment is needed. Does not allocate.
 void multiply(const MatrixProduct& product);
 
+// C = A B, of [rows][depth] and [depth][columns], all row-major.
+inline void multiply_whole(int rows, int depth, int columns, const float* a, const float* b, float* c) {
+  multiply({.rows = rows,
+            .columns = columns,
+            .depth = depth,
+            .a = a,
+            .a_row_stride = depth,
+            .a_depth_stride = 1,
+            .b = b,
+            .b_stride = columns,
+            .bias = nullptr,
+            .c = c,
+            .c_stride = columns});
+}
+
 }  // namespace prl

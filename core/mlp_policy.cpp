@@ -33,9 +33,24 @@ MlpPolicy::MlpPolicy(const NetworkLayout& layout, std::uint64_t seed, int max_ro
       exploration_(exploration),
       kernel_(layout, max_rows),
       heads_(area(max_rows, layout.spec.head_size)),
-      unused_values_(area(max_rows, 1)) {}
+      deviations_(layout.spec, max_rows),
+      noise_(layout.spec, seed, max_rows) {}
+
+void MlpPolicy::act_with_sde(const float* parameters, const ObservationBatch& batch, const Decisions& out) {
+  const int size = spec().head_size;
+  const float* log_sigma = parameters + kernel_.layout().log_std_offset;
+  const float* features = kernel_.forward_policy(parameters, batch.observations, batch.rows(), heads_.data());
+  const float* log_stds = deviations_.compute(log_sigma, features, batch.rows());
+  std::copy_n(heads_.data(), area(batch.rows(), size), out.actions);
+  noise_.add(log_sigma, features, batch, out.actions);
+  for (int i = 0; i < batch.rows(); ++i) {
+    out.log_probs[i] = gaussian_log_prob(head(i), log_stds + area(i, size), out.actions + area(i, size), size);
+  }
+  kernel_.forward_value(parameters, batch.observations, batch.rows(), out.values);
+}
 
 void MlpPolicy::act(const float* parameters, const ObservationBatch& batch, const Decisions& out) {
+  if (spec().sde) return act_with_sde(parameters, batch, out);
   kernel_.forward(parameters, batch.observations, batch.rows(), heads_.data(), out.values);
   if (exploration_.kind == Exploration::kSampled) {
     ActionRows(spec(), parameters + kernel_.layout().log_std_offset)
@@ -66,17 +81,14 @@ void MlpPolicy::values(const float* parameters, const float* observations, int r
 
 void MlpPolicy::evaluate(const float* parameters, const ObservationBatch& batch, EvaluationAction mode,
                          float* actions) {
-  kernel_.forward(parameters, batch.observations, batch.rows(), heads_.data(), unused_values_.data());
+  const float* features = kernel_.forward_policy(parameters, batch.observations, batch.rows(), heads_.data());
+  const float* log_stds = parameters + kernel_.layout().log_std_offset;
+  if (spec().sde) log_stds = deviations_.compute(log_stds, features, batch.rows());
   for (int i = 0; i < batch.rows(); ++i) {
     Rng rng(seed_, RandomPurpose::kEvaluationAction, batch.environments[static_cast<std::size_t>(i)], batch.step);
-    choose_action(spec(), head(i), parameters + kernel_.layout().log_std_offset,
+    choose_action(spec(), head(i), log_stds + area(i, spec().log_std_stride()),
                   mode == EvaluationAction::kSampled ? &rng : nullptr, actions + area(i, spec().action_size()));
   }
-}
-
-std::unique_ptr<ActingPolicy> make_policy(const NetworkLayout& layout, std::uint64_t seed, int max_rows,
-                                          const ExplorationSetting& exploration) {
-  return std::make_unique<MlpPolicy>(layout, seed, max_rows, exploration);
 }
 
 }  // namespace prl

@@ -4,6 +4,7 @@
 #include "core/acting_policy.hpp"
 #include "core/policy_kernel.hpp"
 #include "core/random.hpp"
+#include "core/state_dependent_noise.hpp"
 
 namespace prl {
 
@@ -16,6 +17,7 @@ class MlpPolicy final : public ActingPolicy {
   void evaluate(const float* parameters, const ObservationBatch& batch, EvaluationAction mode, float* actions) override;
 
  private:
+  void act_with_sde(const float* parameters, const ObservationBatch& batch, const Decisions& out);
   const NetworkSpec& spec() const { return kernel_.layout().spec; }
   const float* head(int row) const { return heads_.data() + area(row, spec().head_size); }
 
@@ -23,7 +25,8 @@ class MlpPolicy final : public ActingPolicy {
   ExplorationSetting exploration_;
   PolicyKernel kernel_;
   AlignedBuffer<float> heads_;
-  AlignedBuffer<float> unused_values_;
+  StateDependentDeviations deviations_;
+  StateDependentNoise noise_;
 };
 
 // One action from the policy head's outputs: sampled with `rng`, or the mode of the distribution where `rng` is null.

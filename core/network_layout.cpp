@@ -4,6 +4,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/aligned_buffer.hpp"
+
 namespace prl {
 namespace {
 
@@ -17,34 +19,62 @@ DenseLayer place_layer(int inputs, int outputs, std::size_t& next) {
   return layer;
 }
 
+std::vector<DenseLayer> place_stack(int inputs, const std::vector<int>& widths, std::size_t& next) {
+  std::vector<DenseLayer> stack;
+  for (const int width : widths) {
+    stack.push_back(place_layer(inputs, width, next));
+    inputs = width;
+  }
+  return stack;
+}
+
 }  // namespace
 
 NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
   if (spec.hidden.empty()) throw std::invalid_argument("a network needs at least one hidden layer: give its width");
   std::size_t next = 0;
-  const int stack_count = spec.shared_trunk ? 1 : 2;
-  for (int s = 0; s < stack_count; ++s) {
-    std::vector<DenseLayer> stack;
-    int inputs = spec.observation_size;
-    for (const int width : spec.hidden) {
-      stack.push_back(place_layer(inputs, width, next));
-      inputs = width;
-    }
-    stacks.push_back(std::move(stack));
+  if (spec.agents < 0 || spec.agents * (4.0 + spec.observation_size + spec.head_size) > 1e9) {
+    throw std::invalid_argument("the agents' observations together are too large");
   }
-  policy_head = place_layer(spec.hidden.back(), spec.head_size, next);
-  value_head = place_layer(spec.hidden.back(), 1, next);
+  if (spec.central_critic && spec.shared_trunk) {
+    throw std::invalid_argument("a centralised critic has other inputs than the policy: give --trunk separate");
+  }
+  if ((spec.sde || spec.squashed) && (spec.action_kind != ActionKind::kContinuous || spec.agents > 0)) {
+    throw std::invalid_argument(
+        "state-dependent exploration needs the continuous actions of a single agent: give --sde false");
+  }
+  if (spec.squashed &&
+      (std::ssize(spec.action_low) != spec.head_size || std::ssize(spec.action_high) != spec.head_size)) {
+    throw std::invalid_argument("a squashed policy needs the bounds of every action");
+  }
+  const int features = spec.hidden.back();
+  stacks.push_back(place_stack(spec.observation_size, spec.hidden, next));
+  if (!spec.shared_trunk && !spec.squashed) stacks.push_back(place_stack(spec.value_inputs(), spec.hidden, next));
+  // Without gSDE, a squashed policy's head has the means and then the log standard deviations.
+  const bool head_has_log_std = spec.squashed && !spec.sde;
+  policy_head = place_layer(features, (head_has_log_std ? 2 : 1) * spec.head_size, next);
+  if (!spec.squashed) value_head = place_layer(features, 1, next);
   log_std_offset = next;
-  log_std_count = spec.action_kind == ActionKind::kContinuous ? static_cast<std::size_t>(spec.head_size) : 0;
+  if (spec.action_kind == ActionKind::kContinuous && !head_has_log_std)
+    log_std_count = area(spec.sde ? features : 1, spec.head_size);
   next += log_std_count;
   buffers.features = static_cast<std::size_t>(spec.normalise_observations ? spec.observation_size : 0) +
                      (spec.normalise_rewards ? 1 : 0);
   // Parameters that are shared without locks are written in pairs (core/relaxed_floats.hpp).
   buffers.offset = buffers.features > 0 ? next + next % 2 : next;
-  parameter_count = buffers.offset + buffers.size();
+  parameter_count = acting_count = next = buffers.offset + buffers.size();
+  if (!spec.squashed) return;
+  log_temperature_offset = next++;
+  for (int critic = 0; critic < 2; ++critic) {
+    next = round_up_to_cache_line(next * sizeof(float)) / sizeof(float);
+    std::vector<DenseLayer> hidden = place_stack(spec.observation_size + spec.head_size, spec.hidden, next);
+    critics.push_back({std::move(hidden), place_layer(features, 1, next)});
+  }
+  parameter_count = next;
 }
 
 int NetworkLayout::network_of(std::size_t parameter) const {
+  if (spec.squashed) return parameter > log_temperature_offset ? 1 : 0;
   if (spec.shared_trunk) return 0;
   const bool in_stack =
       parameter >= stacks[value_stack()].front().weight_offset && parameter < policy_head.weight_offset;

@@ -6,6 +6,9 @@
 //
 // Hidden layers come first: with widths that are multiples of 16 every one of their rows starts on a cache line. There
 // is no padding: a weight broadcast, an all-reduce and a checkpoint are 4 * parameter_count bytes.
+//
+// A squashed policy has no value network. Its temperature and its two critics, each on a cache line, come last, so that
+// actors get the first acting_count parameters alone.
 #pragma once
 
 #include <cstddef>
@@ -30,12 +33,31 @@ struct NetworkSpec {
   std::vector<int> action_counts = {};  // of MultiDiscrete actions: choices in each dimension, head_size in all
   bool normalise_observations = false;
   bool normalise_rewards = false;
+  bool uniform_initialisation = false;  // PyTorch's default, in place of orthogonal weights
+  bool sde = false;                     // state-dependent exploration (core/state_dependent_noise.hpp)
+  int sde_interval = 0;                 // steps between draws of its noise; 0: once a round
+  bool squashed = false;                // SAC's policy and critics (core/squashed_policy.hpp)
+  std::vector<float> action_low = {};   // of continuous actions; empty if not known
+  std::vector<float> action_high = {};
+  int agents = 0;               // of a multi-agent world (core/agent_slot.hpp); sizes above are of one agent
+  bool central_critic = false;  // the value network sees the observations of all agents
 
   // Floats that describe one action: its vector, or the index of a discrete one.
   int action_size() const {
     if (action_kind == ActionKind::kMultiDiscrete) return static_cast<int>(action_counts.size());
     return action_kind == ActionKind::kContinuous ? head_size : 1;
   }
+  int mask_size() const { return agents > 0 && action_kind == ActionKind::kDiscrete ? head_size : 0; }
+  // Floats that an environment gives and takes in a step, of all its agents.
+  int step_observation_size() const {
+    return agents > 0 ? agents * (observation_size + mask_size() + 3) : observation_size;
+  }
+  int step_action_size() const { return agents > 0 ? agents * action_size() : action_size(); }
+  int value_inputs() const { return central_critic && agents > 0 ? agents * observation_size : observation_size; }
+  // Floats of a row that a learner passes to its network: the value network's inputs, then the action mask.
+  int sample_size() const { return value_inputs() + mask_size(); }
+  // From one row's log standard deviations to the next row's.
+  int log_std_stride() const { return sde ? head_size : 0; }
 };
 
 struct DenseLayer {
@@ -44,6 +66,12 @@ struct DenseLayer {
   std::size_t weight_offset = 0;  // [inputs][outputs]
   std::size_t bias_offset = 0;    // [outputs]
   std::size_t weight_count() const { return static_cast<std::size_t>(inputs) * static_cast<std::size_t>(outputs); }
+};
+
+// Hidden layers with one linear head.
+struct MlpLayout {
+  std::vector<DenseLayer> hidden;
+  DenseLayer head;
 };
 
 // Normalisation statistics behind the trainable parameters: a count of samples, then the features' means, then their
@@ -67,10 +95,13 @@ struct NetworkLayout {
   std::vector<std::vector<DenseLayer>> stacks;
   DenseLayer policy_head;
   DenseLayer value_head;
-  std::size_t log_std_offset = 0;   // [head_size] of a Gaussian policy
+  std::size_t log_std_offset = 0;   // [head_size] of a Gaussian policy, or [features][head_size] with gSDE
   std::size_t log_std_count = 0;    // 0 for a categorical policy
   std::size_t parameter_count = 0;  // buffers included
   BufferLayout buffers;
+  std::size_t acting_count = 0;    // the parameters that actors need, from the first on
+  std::vector<MlpLayout> critics;  // Q(observation, action) of a squashed policy
+  std::size_t log_temperature_offset = 0;
 
   std::size_t value_stack() const { return stacks.size() - 1; }
   // The network that a parameter belongs to: 0 the policy's, 1 the value's. With a shared trunk all is one network, 0.

@@ -30,10 +30,10 @@ std::vector<double> play_episodes(Environments& environments, const NetworkLayou
   const int episodes = range.count;
   const std::unique_ptr<ActingPolicy> policy = make_policy(layout, seed, episodes);
   const auto rows = static_cast<std::size_t>(episodes);
-  AlignedBuffer<float> observations(area(episodes, spec.observation_size));
+  AlignedBuffer<float> observations(area(episodes, spec.step_observation_size()));
   std::vector<std::uint32_t> numbers(rows);
   std::iota(numbers.begin(), numbers.end(), static_cast<std::uint32_t>(range.first));
-  AlignedBuffer<float> actions(rows * static_cast<std::size_t>(spec.action_size()));
+  AlignedBuffer<float> actions(rows * static_cast<std::size_t>(spec.step_action_size()));
   std::vector<double> returns(rows, 0.0);
   std::vector<bool> finished(rows, false);
   int running = episodes;

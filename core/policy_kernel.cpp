@@ -61,6 +61,12 @@ void PolicyKernel::forward(const float* parameters, const float* observations, i
   forward_head(layout_.value_head, parameters, hidden, rows, values);
 }
 
+const float* PolicyKernel::forward_policy(const float* parameters, const float* observations, int rows, float* heads) {
+  const float* hidden = forward_stack(parameters, 0, inputs_.apply(parameters, observations, rows), rows);
+  forward_head(layout_.policy_head, parameters, hidden, rows, heads);
+  return hidden;
+}
+
 void PolicyKernel::forward_value(const float* parameters, const float* observations, int rows, float* values) {
   observations = inputs_.apply(parameters, observations, rows);
   const float* hidden = forward_stack(parameters, layout_.value_stack(), observations, rows);

@@ -24,6 +24,9 @@ class PolicyKernel {
   // `heads` [rows][head_size] and `values` [rows]. Does not allocate. rows <= max_rows.
   void forward(const float* parameters, const float* observations, int rows, float* heads, float* values);
 
+  // The policy head alone, [rows][policy_head.outputs]. Returns the last hidden activations, valid until the next call.
+  const float* forward_policy(const float* parameters, const float* observations, int rows, float* heads);
+
   // The value alone, as for bootstrapping.
   void forward_value(const float* parameters, const float* observations, int rows, float* values);
 

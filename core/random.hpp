@@ -29,11 +29,13 @@ enum class RandomPurpose : std::uint32_t {
   kInitialisation = 3,
   kEvaluationReset = 4,
   kEvaluationAction = 5,
-  kTable = 6,       // making a table of transitions from a seed
-  kTransition = 7,  // a table's next state
-  kReplay = 8,      // which transitions a batch is made of
-  kStepCost = 9,    // how much more or less than the mean a step costs
-  kCodec = 20,      // how gradients are rounded or thinned out on their way
+  kTable = 6,               // making a table of transitions from a seed
+  kTransition = 7,          // a table's next state
+  kReplay = 8,              // which transitions a batch is made of
+  kStepCost = 9,            // how much more or less than the mean a step costs
+  kExplorationMatrix = 10,  // of gSDE
+  kPolicyNoise = 11,        // of actions that a learner samples
+  kCodec = 20,              // how gradients are rounded or thinned out on their way
 };
 
 // Of each round: what counters are multiplied by, and by how much the key grows.

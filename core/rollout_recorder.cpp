@@ -21,25 +21,26 @@ RolloutRecorder::RolloutRecorder(const NetworkLayout& layout, std::uint64_t seed
       policy_(make_policy(layout, seed, count, exploration)),
       chosen_values_(product(count, 1)),
       values_(product(count, 1)),
-      actions_(product(count, layout.spec.action_size())),
-      log_probs_(product(count, 1)),
-      cut_observations_(product(count, layout.spec.observation_size)),
+      actions_(product(count, layout.spec.step_action_size())),
+      log_probs_(product(count, std::max(1, layout.spec.agents))),
+      cut_observations_(product(count, layout.spec.step_observation_size())),
       cut_rows_(product(count, 1)),
       cuts_so_far_(product(count, 1)) {
   std::iota(numbers_.span().begin(), numbers_.span().end(), static_cast<std::uint32_t>(first));
 }
 
 const float* RolloutRecorder::act(const float* parameters, const float* observations, int t, const SegmentView& out) {
-  const int observation_size = layout_.spec.observation_size;
-  const int action_size = layout_.spec.action_size();
+  const int observation_size = layout_.spec.step_observation_size();
+  const int action_size = layout_.spec.step_action_size();
+  const int agents = out.layout().agents;
   float* const chosen_values = out.layout().action_values ? chosen_values_.data() : nullptr;
-  policy_->act(parameters, {observations, numbers_.span(), step_},
+  policy_->act(parameters, {observations, numbers_.span(), step_, t},
                {actions_.data(), log_probs_.data(), values_.data(), chosen_values});
   for (int i = 0; i < count_; ++i) {
     const TrajectoryView trajectory = out.trajectory(i);
     const float* action = actions_.data() + i * action_size;
     std::copy_n(action, action_size, trajectory.actions + area(t, action_size));
-    trajectory.log_probs[t] = log_probs_[static_cast<std::size_t>(i)];
+    for (int a = 0; a < agents; ++a) trajectory.log_probs[t * agents + a] = log_probs_[area(i, agents) + area(a, 1)];
     trajectory.values[t] = values_[static_cast<std::size_t>(i)];
     if (chosen_values != nullptr) trajectory.chosen_values[t] = chosen_values[i];
     std::copy_n(observations + i * observation_size, observation_size,
@@ -73,7 +74,7 @@ void RolloutRecorder::record(const float* parameters, const float* rewards, cons
 void RolloutRecorder::write_bootstrap(const float* parameters, const std::uint8_t* ends,
                                       const float* final_observations, const float* next_observations, int t, bool last,
                                       const SegmentView& out) {
-  const int observation_size = layout_.spec.observation_size;
+  const int observation_size = layout_.spec.step_observation_size();
   int cuts = 0;
   for (int i = 0; i < count_; ++i) {
     const bool truncated = ends[i] == kTruncated;

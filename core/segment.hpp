@@ -49,9 +49,10 @@ struct SegmentLayout {
   bool whole_episodes = false;  // whether steps may be absent
   int state_bytes = 0;          // of an environment's state
   bool notes_restarts = false;
+  int agents = 1;  // log_probs are [T][agents]
 
   std::size_t floats() const {
-    const int each_step = observation_size + action_size + (action_values ? 5 : 4);
+    const int each_step = observation_size + action_size + agents + (action_values ? 4 : 3);
     return static_cast<std::size_t>(steps) * static_cast<std::size_t>(each_step) +
            static_cast<std::size_t>(cut_rows) * static_cast<std::size_t>(observation_size);
   }
@@ -105,7 +106,7 @@ class SegmentView {
     view.observations = reinterpret_cast<float*>(blocks_ + static_cast<std::size_t>(i) * layout_.block_bytes());
     view.actions = view.observations + steps * static_cast<std::size_t>(layout_.observation_size);
     view.log_probs = view.actions + steps * static_cast<std::size_t>(layout_.action_size);
-    view.values = view.log_probs + steps;
+    view.values = view.log_probs + steps * static_cast<std::size_t>(layout_.agents);
     view.rewards = view.values + steps;
     view.bootstrap = view.rewards + steps;
     view.cut_observations = view.bootstrap + steps;

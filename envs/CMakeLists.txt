@@ -32,6 +32,8 @@ add_library(prl_simulators STATIC
   external/python_host.cpp
   external/python_request.cpp
   mujoco/tasks.cpp
+  multi_agent/simple_spread.cpp
+  multi_agent/simple_spread_backend.cpp
   runtime/simulator_entry.cpp
   runtime/simulator_vector_env.cpp
   runtime/simulator_workers.cpp)

@@ -26,10 +26,15 @@ struct EnvironmentInfo {
   std::vector<int> action_counts = {};  // of MultiDiscrete actions
   bool truncates_anywhere = false;      // otherwise only at the time limit
   bool built_in = true;
-  std::string software = {};  // the simulator's version, for the record
+  std::string software = {};           // the simulator's version, for the record
+  std::vector<float> action_low = {};  // of continuous actions
+  std::vector<float> action_high = {};
+  int agents = 0;  // of a multi-agent world (core/agent_slot.hpp); the sizes above are then of one agent
 
   ActionKind action_kind() const;
-  int action_size() const { return fitted({}).action_size(); }
+  // Floats of a step, of all agents.
+  int action_size() const { return fitted({}).step_action_size(); }
+  int step_observation_size() const { return fitted({}).step_observation_size(); }
   // `network` with this environment's inputs and outputs.
   NetworkSpec fitted(NetworkSpec network) const;
   bool fits(const NetworkSpec& network) const;

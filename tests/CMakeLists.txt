@@ -71,6 +71,12 @@ set_tests_properties(mujoco_records PROPERTIES FIXTURES_SETUP mujoco TIMEOUT 300
 target_compile_definitions(mujoco_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 set_tests_properties(mujoco_test PROPERTIES FIXTURES_REQUIRED mujoco)
 
+add_test(NAME simple_spread_records
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_simple_spread.py ${prl_gymnasium_records})
+set_tests_properties(simple_spread_records PROPERTIES FIXTURES_SETUP simple_spread TIMEOUT 300)
+target_compile_definitions(simple_spread_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
+set_tests_properties(simple_spread_test PROPERTIES FIXTURES_REQUIRED simple_spread)
+
 target_compile_definitions(tabular_gymnasium_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 set_tests_properties(tabular_gymnasium_test PROPERTIES FIXTURES_REQUIRED gymnasium_tables)
 
@@ -82,6 +88,7 @@ add_test(NAME gpu_kernels_on_the_host COMMAND gpu_kernels host)
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
   set(prl_kernel_sources core/learner.cpp core/matrix_product.cpp core/network_layout.cpp core/output_head.cpp
     core/policy_kernel.cpp core/transpose.cpp algorithms/optimisers/adam.cpp algorithms/networks/flat_network.cpp
+    algorithms/networks/dense_passes.cpp
     parallel/transport/codec/half_codec.cpp)
   list(TRANSFORM prl_kernel_sources PREPEND ${CMAKE_SOURCE_DIR}/)
   foreach(level native x86-64 x86-64-v3 x86-64-v4)

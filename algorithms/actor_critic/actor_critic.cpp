@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "algorithms/networks/policy_deviations.hpp"
 #include "algorithms/returns/explained_variance.hpp"
 #include "algorithms/returns/generalised_advantage.hpp"
 #include "algorithms/returns/vtrace.hpp"
@@ -54,7 +55,8 @@ struct ActorCriticLearner::Shard {
         heads(area(rows, layout.spec.head_size)),
         values(area(rows, 1)),
         d_heads(heads.size()),
-        d_values(values.size()) {
+        d_values(values.size()),
+        deviations(layout, rows) {
     if (count == 0) return;
     network = make_network(setting.backpropagation, layout, rows);
     if (off_policy) behaviour = std::make_unique<BehaviourColumns>(layout, count, rows, plan.cut_rows);
@@ -72,6 +74,7 @@ struct ActorCriticLearner::Shard {
   AlignedBuffer<float> values;
   AlignedBuffer<float> d_heads;
   AlignedBuffer<float> d_values;
+  PolicyDeviations deviations;
   std::unique_ptr<DifferentiableNetwork> network;
   std::unique_ptr<BehaviourColumns> behaviour;  // null where targets do not need it
   ActorCriticTerms terms;
@@ -183,8 +186,7 @@ void ActorCriticLearner::compute_gradient(int /*update*/, int shard_index) {
   const float* parameters = storage_.parameters.data();
   shard.network->forward(parameters, shard.observations.data(), shard.rows, shard.heads.data(), shard.values.data());
   if (const auto* targets = std::get_if<VtraceTargets>(&targets_)) correct_off_policy(*targets, shard);
-  const std::span<float> d_log_std = gradient.subspan(layout_.log_std_offset, layout_.log_std_count);
-  std::fill(d_log_std.begin(), d_log_std.end(), 0.0F);
+  const float* log_stds = shard.deviations.forward(parameters, shard.network->features(), shard.rows);
   const double all_rows =
       statistics_.empty() ? static_cast<double>(plan_.environments) * plan_.steps : statistics_.front();
   const ActorCriticRows rows{shard.rows,           all_rows,
@@ -192,8 +194,9 @@ void ActorCriticLearner::compute_gradient(int /*update*/, int shard_index) {
                              shard.actions.data(), shard.advantages.data(),
                              shard.returns.data()};
   shard.share = shard.rows / all_rows;
-  shard.terms = actor_critic_loss(layout_.spec, setting_.loss, rows, parameters + layout_.log_std_offset,
-                                  shard.d_heads.data(), shard.d_values.data(), d_log_std.data());
+  shard.terms = actor_critic_loss(layout_.spec, setting_.loss, rows, log_stds, shard.d_heads.data(),
+                                  shard.d_values.data(), shard.deviations.cleared_derivatives());
+  shard.deviations.backward(gradient);
   shard.network->backward(parameters, shard.d_heads.data(), shard.d_values.data(), gradient);
 }
 

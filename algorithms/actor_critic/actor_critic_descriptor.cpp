@@ -14,12 +14,12 @@ std::unique_ptr<Learner> construct(const RuleSetting& setting, const NetworkLayo
 
 }  // namespace
 
-Descriptor describe(const A2cSetting& /*setting*/) {
+Descriptor describe(const A2cSetting& setting) {
   return {.name = "a2c",
           .presets = [](std::string_view environment, ActionKind) { return a2c_presets(environment); },
           .make_learner = construct<A2cSetting>,
           .check_round = check_steps_of<A2cSetting>,
-          .capabilities = {.why_not_on_tensors = ""}};
+          .capabilities = {.why_not_on_tensors = "", .why_not_sde = why_not_sde(setting.learner.backpropagation)}};
 }
 
 Descriptor describe(const VtraceSetting& /*setting*/) {

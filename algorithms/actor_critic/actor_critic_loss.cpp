@@ -13,17 +13,18 @@ ActorCriticTerms actor_critic_loss(const NetworkSpec& spec, const ActorCriticLos
                                    float* d_log_std) {
   const auto weight = static_cast<float>(1.0 / batch.divisor);
   const float d_entropy = -setting.entropy_coefficient * weight;
-  PolicyRows policy(spec, log_std);
   std::array<float, PolicyRows::kMost> d_log_probs;
   ActorCriticTerms terms;
   for (int first = 0; first < batch.rows; first += PolicyRows::kMost) {
     const int rows = std::min(PolicyRows::kMost, batch.rows - first);
+    const int deviations = first * spec.log_std_stride();
+    PolicyRows policy(spec, log_std + deviations);
     const float* advantages = batch.advantages + first;
     const std::span<const float> log_probs =
         policy.log_probs(batch.heads + first * spec.head_size, batch.actions + first * spec.action_size(), rows);
     for (std::size_t r = 0; r < log_probs.size(); ++r) d_log_probs[r] = -advantages[r] * weight;
     const std::span<const float> entropies =
-        policy.backward(d_log_probs.data(), d_entropy, d_heads + first * spec.head_size, d_log_std);
+        policy.backward(d_log_probs.data(), d_entropy, d_heads + first * spec.head_size, d_log_std + deviations);
     for (std::size_t r = 0; r < log_probs.size(); ++r) {
       terms.policy -= static_cast<double>(advantages[r] * log_probs[r] * weight);
       terms.entropy += static_cast<double>(entropies[r] * weight);

@@ -1,5 +1,6 @@
 #include "algorithms/networks/backpropagation.hpp"
 
+#include "algorithms/networks/agent_network.hpp"
 #include "algorithms/networks/flat_network.hpp"
 #include "algorithms/normalisation/normalised_network.hpp"
 #include "algorithms/tensor/torch_library.hpp"
@@ -10,6 +11,7 @@ std::unique_ptr<DifferentiableNetwork> make_network(Backpropagation kind, const 
   std::unique_ptr<DifferentiableNetwork> network = kind == Backpropagation::kAutograd
                                                        ? torch_library().make_autograd_network(layout)
                                                        : std::make_unique<FlatNetwork>(layout, max_rows);
+  if (layout.spec.agents > 0) return std::make_unique<AgentNetwork>(std::move(network), layout, max_rows);
   if (!layout.spec.normalise_observations) return network;
   return std::make_unique<NormalisedNetwork>(std::move(network), layout, max_rows);
 }

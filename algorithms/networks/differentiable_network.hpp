@@ -28,6 +28,9 @@ class DifferentiableNetwork {
   // (1) are separate networks, else 1 (network_parts()).
   virtual int parts() const = 0;
 
+  // The policy's last hidden activations in the last forward pass, [rows][width], for gSDE. Null if they are not kept.
+  virtual const float* features() const { return nullptr; }
+
   // The passes of one part: it reads and writes only its own outputs, parameters and gradient.
   virtual void forward_part(int part, const float* parameters, const float* observations, int rows, float* heads,
                             float* values) = 0;

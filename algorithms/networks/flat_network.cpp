@@ -10,71 +10,13 @@
 #include "core/transpose.hpp"
 
 namespace prl {
-namespace {
-
-// C = A B, of [rows][depth] and [depth][columns], all row-major.
-void multiply_whole(int rows, int depth, int columns, const float* a, const float* b, float* c) {
-  multiply({.rows = rows,
-            .columns = columns,
-            .depth = depth,
-            .a = a,
-            .a_row_stride = depth,
-            .a_depth_stride = 1,
-            .b = b,
-            .b_stride = columns,
-            .bias = nullptr,
-            .c = c,
-            .c_stride = columns});
-}
-
-// dW = x^T dy into the layer's weights, db = column sums of dy into its biases.
-void dense_gradient(const DenseLayer& layer, const float* inputs, const float* d_outputs, int rows,
-                    std::span<float> gradient) {
-  multiply({.rows = layer.inputs,
-            .columns = layer.outputs,
-            .depth = rows,
-            .a = inputs,
-            .a_row_stride = 1,
-            .a_depth_stride = layer.inputs,
-            .b = d_outputs,
-            .b_stride = layer.outputs,
-            .bias = nullptr,
-            .c = gradient.data() + layer.weight_offset,
-            .c_stride = layer.outputs});
-  // A product with a row of ones, whose sums stay in registers.
-  constexpr float kOne = 1.0F;
-  multiply({.rows = 1,
-            .columns = layer.outputs,
-            .depth = rows,
-            .a = &kOne,
-            .a_row_stride = 0,
-            .a_depth_stride = 0,
-            .b = d_outputs,
-            .b_stride = layer.outputs,
-            .bias = nullptr,
-            .c = gradient.data() + layer.bias_offset,
-            .c_stride = layer.outputs});
-}
-
-// delta <- delta * act'(h), with the derivative written in terms of the activation h itself.
-void pass_back_activation(Activation activation, const float* h, std::size_t count, float* delta) {
-  if (activation == Activation::kTanh) {
-    for (std::size_t i = 0; i < count; ++i) delta[i] *= 1.0F - h[i] * h[i];
-  } else {
-    for (std::size_t i = 0; i < count; ++i) delta[i] = h[i] > 0.0F ? delta[i] : 0.0F;
-  }
-}
-
-}  // namespace
 
 FlatNetwork::FlatNetwork(const NetworkLayout& layout, int max_rows) : layout_(layout) {
   const int width = layout_.widest_layer();
   for (const auto& layers : layout_.stacks) {
     Stack& stack = stacks_.emplace_back();
     for (const DenseLayer& layer : layers) stack.activations.emplace_back(area(max_rows, layer.outputs));
-    stack.delta = AlignedBuffer<float>(area(max_rows, width));
-    stack.transposed = AlignedBuffer<float>(area(max_rows, width));
-    stack.below = AlignedBuffer<float>(area(max_rows, width));
+    stack.delta = Delta(max_rows, width);
     stack.joined_outputs = AlignedBuffer<float>(area(max_rows, layout_.spec.head_size + 1));
     stack.joined_weights = AlignedBuffer<float>(area(layout_.spec.head_size + 1, width));
     stack.head_scratch = AlignedBuffer<float>(area(layout_.spec.head_size, width));
@@ -105,28 +47,6 @@ void FlatNetwork::forward_part(int part, const float* parameters, const float* o
   if (index == layout_.value_stack()) forward_head(layout_.value_head, values);
 }
 
-void FlatNetwork::head_gradient(Stack& stack, const HeadOutputs& outputs, std::span<float> gradient) {
-  const DenseLayer& head = outputs.head;
-  // The few outputs of a head would leave most lanes empty: the transposed product has them as rows.
-  multiply({.rows = head.outputs,
-            .columns = head.inputs,
-            .depth = stack.rows,
-            .a = outputs.d_outputs,
-            .a_row_stride = 1,
-            .a_depth_stride = head.outputs,
-            .b = stack.activations.back().data(),
-            .b_stride = head.inputs,
-            .bias = nullptr,
-            .c = stack.head_scratch.data(),
-            .c_stride = head.inputs});
-  transpose(stack.head_scratch.data(), head.outputs, head.inputs, gradient.data() + head.weight_offset);
-  for (int j = 0; j < head.outputs; ++j) {
-    float sum = 0.0F;
-    for (int r = 0; r < stack.rows; ++r) sum += outputs.d_outputs[r * head.outputs + j];
-    gradient[head.bias_offset + static_cast<std::size_t>(j)] = sum;
-  }
-}
-
 void FlatNetwork::pass_back_heads(Stack& stack, std::span<const HeadOutputs> heads) {
   const int width = heads.front().head.inputs;
   int depth = 0;
@@ -143,21 +63,6 @@ void FlatNetwork::pass_back_heads(Stack& stack, std::span<const HeadOutputs> hea
                  stack.delta.data());
 }
 
-void FlatNetwork::pass_back_layer(Stack& stack, const DenseLayer& layer, const float* weights) {
-  float* transposed = stack.transposed.data();
-  float* below = stack.below.data();
-  // dx = dy W^T, or (W dy^T)^T where the weights are more than both small matrices: whatever is less to transpose.
-  if (layer.outputs <= stack.rows) {
-    transpose(weights, layer.inputs, layer.outputs, transposed);
-    multiply_whole(stack.rows, layer.outputs, layer.inputs, stack.delta.data(), transposed, below);
-    std::swap(stack.delta, stack.below);
-  } else {
-    transpose(stack.delta.data(), stack.rows, layer.outputs, transposed);
-    multiply_whole(layer.inputs, layer.outputs, stack.rows, weights, transposed, below);
-    transpose(below, layer.inputs, stack.rows, stack.delta.data());
-  }
-}
-
 void FlatNetwork::backward_stack(std::size_t index, const float* parameters, std::span<float> gradient) {
   Stack& stack = stacks_[index];
   const auto& layers = layout_.stacks[index];
@@ -168,7 +73,7 @@ void FlatNetwork::backward_stack(std::size_t index, const float* parameters, std
     const float* inputs = l == 0 ? stack.observations : stack.activations[l - 1].data();
     dense_gradient(layer, inputs, stack.delta.data(), stack.rows, gradient);
     if (l == 0) return;
-    pass_back_layer(stack, layer, parameters + layer.weight_offset);
+    stack.delta.pass_back(layer, parameters, stack.rows);
   }
 }
 
@@ -180,7 +85,10 @@ void FlatNetwork::backward_part(int part, const float* parameters, const float* 
                                         HeadOutputs{layout_.value_head, d_values}};
   std::span<const HeadOutputs> heads(both);
   if (!layout_.spec.shared_trunk) heads = heads.subspan(index, 1);
-  for (const HeadOutputs& head : heads) head_gradient(stack, head, gradient);
+  for (const HeadOutputs& head : heads) {
+    head_gradient(head.head, stack.activations.back().data(), head.d_outputs, stack.rows, stack.head_scratch.data(),
+                  gradient);
+  }
   pass_back_heads(stack, heads);
   backward_stack(index, parameters, gradient);
 }

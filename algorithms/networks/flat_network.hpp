@@ -10,6 +10,7 @@
 
 #include <vector>
 
+#include "algorithms/networks/dense_passes.hpp"
 #include "algorithms/networks/differentiable_network.hpp"
 #include "core/aligned_buffer.hpp"
 
@@ -21,6 +22,7 @@ class FlatNetwork final : public DifferentiableNetwork {
   FlatNetwork(const NetworkLayout& layout, int max_rows);
 
   int parts() const override { return static_cast<int>(stacks_.size()); }
+  const float* features() const override { return stacks_.front().activations.back().data(); }
   void forward_part(int part, const float* parameters, const float* observations, int rows, float* heads,
                     float* values) override;
   void backward_part(int part, const float* parameters, const float* d_heads, const float* d_values,
@@ -32,12 +34,10 @@ class FlatNetwork final : public DifferentiableNetwork {
     int rows = 0;
     const float* observations = nullptr;
     std::vector<AlignedBuffer<float>> activations;  // one a layer, [rows][outputs]
-    AlignedBuffer<float> delta;                     // [rows][width]
-    AlignedBuffer<float> below;                     // as delta, of the layer below, or its transpose
-    AlignedBuffer<float> transposed;                // of delta, or of a layer's weights
-    AlignedBuffer<float> joined_outputs;            // [rows][head_size + 1]
-    AlignedBuffer<float> joined_weights;            // [head_size + 1][width], from the forward pass
-    AlignedBuffer<float> head_scratch;              // [head_size][width]
+    Delta delta;
+    AlignedBuffer<float> joined_outputs;  // [rows][head_size + 1]
+    AlignedBuffer<float> joined_weights;  // [head_size + 1][width], from the forward pass
+    AlignedBuffer<float> head_scratch;    // [head_size][width]
   };
 
   // A head with the derivatives of its outputs, [rows][outputs].
@@ -46,11 +46,8 @@ class FlatNetwork final : public DifferentiableNetwork {
     const float* d_outputs = nullptr;
   };
 
-  static void head_gradient(Stack& stack, const HeadOutputs& outputs, std::span<float> gradient);
   // delta = sum over the given heads of d_output W^T.
   static void pass_back_heads(Stack& stack, std::span<const HeadOutputs> heads);
-  // Takes d loss / d (a layer's outputs before their activation) in delta and leaves that by its inputs there.
-  static void pass_back_layer(Stack& stack, const DenseLayer& layer, const float* weights);
   // Takes d loss / d (last activations) in delta and writes the gradients of the stack's layers.
   void backward_stack(std::size_t index, const float* parameters, std::span<float> gradient);
 

@@ -19,24 +19,37 @@ void initialise_layer(const DenseLayer& layer, float gain, std::uint64_t seed, s
   std::fill_n(parameters.begin() + static_cast<std::ptrdiff_t>(layer.bias_offset), layer.outputs, 0.0F);
 }
 
+// Weights and biases uniform within 1 / sqrt(inputs).
+void initialise_uniformly(const DenseLayer& layer, std::uint64_t seed, std::uint32_t layer_index,
+                          std::span<float> parameters) {
+  const float bound = 1.0F / std::sqrt(static_cast<float>(layer.inputs));
+  Rng rng(seed, RandomPurpose::kInitialisation, layer_index, 0);
+  const std::size_t count = layer.weight_count() + static_cast<std::size_t>(layer.outputs);
+  for (float& value : parameters.subspan(layer.weight_offset, count)) value = rng.uniform(-bound, bound);
+}
+
 }  // namespace
 
 void initialise_parameters(const NetworkLayout& layout, std::uint64_t seed, std::span<float> parameters,
                            const std::function<void()>& watch) {
+  std::fill_n(parameters.begin(), layout.parameter_count, 0.0F);
   std::uint32_t index = 0;
+  const auto initialise = [&](const DenseLayer& layer, float gain) {
+    if (layout.spec.uniform_initialisation) return initialise_uniformly(layer, seed, index++, parameters);
+    initialise_layer(layer, gain, seed, index++, parameters, watch);
+  };
   for (const auto& stack : layout.stacks) {
-    for (const DenseLayer& layer : stack) {
-      initialise_layer(layer, std::sqrt(2.0F), seed, index++, parameters, watch);
-    }
+    for (const DenseLayer& layer : stack) initialise(layer, std::sqrt(2.0F));
   }
-  initialise_layer(layout.policy_head, 0.01F, seed, index++, parameters, watch);
-  initialise_layer(layout.value_head, 1.0F, seed, index++, parameters, watch);
-  std::fill_n(parameters.begin() + static_cast<std::ptrdiff_t>(layout.log_std_offset), layout.log_std_count,
-              layout.spec.initial_log_std);
+  initialise(layout.policy_head, 0.01F);
+  if (layout.critics.empty()) initialise(layout.value_head, 1.0F);
+  for (const MlpLayout& critic : layout.critics) {
+    for (const DenseLayer& layer : critic.hidden) initialise(layer, std::sqrt(2.0F));
+    initialise(critic.head, 1.0F);
+  }
+  std::fill_n(parameters.data() + layout.log_std_offset, layout.log_std_count, layout.spec.initial_log_std);
   // No samples yet, means of 0 and variances of 1.
-  std::fill(parameters.data() + layout.log_std_offset + layout.log_std_count,
-            parameters.data() + layout.parameter_count, 0.0F);
-  std::fill_n(parameters.data() + layout.parameter_count - layout.buffers.features, layout.buffers.features, 1.0F);
+  std::fill_n(parameters.data() + layout.acting_count - layout.buffers.features, layout.buffers.features, 1.0F);
 }
 
 }  // namespace prl

@@ -17,7 +17,11 @@ std::vector<SettingField> fields_of(NetworkSpec& network) {
           truth_field("normalise_observations", network.normalise_observations,
                       "standardise observations by their running mean and variance, and clip them at 10"),
           truth_field("normalise_rewards", network.normalise_rewards,
-                      "divide rewards by the running deviation of the discounted return; reported returns stay raw")};
+                      "divide rewards by the running deviation of the discounted return; reported returns stay raw"),
+          truth_field("uniform_initialisation", network.uniform_initialisation,
+                      "initialise layers as PyTorch does by default, not orthogonally"),
+          truth_field("sde", network.sde, "state-dependent exploration (gSDE) for continuous actions"),
+          count_field("sde_interval", network.sde_interval, "steps between draws of gSDE's noise; 0: once a round", 0)};
 }
 
 }  // namespace prl

@@ -24,12 +24,20 @@ PRL_HOST_DEVICE inline GaussianDerivative gaussian_derivative(float z, float inv
   return {d_log_prob * z * inverse_std, d_log_prob * (z * z - 1.0F) + d_entropy};
 }
 
+// Of an action whose logit is minus infinity. It adds nothing to the entropy and has no derivative.
+PRL_HOST_DEVICE inline bool is_masked(float log_prob) { return log_prob < -3e38F; }
+
+PRL_HOST_DEVICE inline float entropy_term(float log_prob) {
+  return is_masked(log_prob) ? 0.0F : fast_exp(log_prob) * log_prob;
+}
+
 // By one logit, whose action has the probability exp(log_prob) and was `chosen` or not.
 PRL_HOST_DEVICE inline float categorical_derivative(float log_prob, bool chosen, float d_log_prob, float d_entropy,
                                                     float entropy) {
   const float probability = fast_exp(log_prob);
   const float indicator = chosen ? 1.0F : 0.0F;
-  return d_log_prob * (indicator - probability) - d_entropy * probability * (log_prob + entropy);
+  const float derivative = d_log_prob * (indicator - probability) - d_entropy * probability * (log_prob + entropy);
+  return is_masked(log_prob) ? 0.0F : derivative;
 }
 
 // For a loss with derivative `d_log_prob` by log pi(action) and `d_entropy` by the entropy of this row: writes its
@@ -55,7 +63,7 @@ PRL_HOST_DEVICE inline float categorical_backward(const float* logits, int count
   float entropy = 0.0F;
   for (int k = 0; k < count; ++k) {
     const float log_prob = logits[k] - normaliser;
-    entropy -= fast_exp(log_prob) * log_prob;
+    entropy -= entropy_term(log_prob);
   }
   for (int k = 0; k < count; ++k) {
     d_logits[k] = categorical_derivative(logits[k] - normaliser, k == action, d_log_prob, d_entropy, entropy);

@@ -26,6 +26,14 @@ std::span<const float> PolicyRows::backward(const float* d_log_probs, float d_en
 
 void PolicyRows::gaussian_backward(const float* d_log_probs, float d_entropy, float* d_heads, float* d_log_std) {
   const int size = spec_.head_size;
+  if (spec_.sde) {
+    for (int r = 0; r < rows_; ++r) {
+      const int at = r * size;
+      entropies_[static_cast<std::size_t>(r)] = prl::gaussian_backward(
+          heads_ + at, log_std_ + at, actions_ + at, size, d_log_probs[r], d_entropy, d_heads + at, d_log_std + at);
+    }
+    return;
+  }
   float entropy = 0.0F;
   for (int d = 0; d < size; ++d) {
     const float inverse_std = fast_exp(-log_std_[d]);
@@ -52,7 +60,7 @@ void PolicyRows::categorical_backward(const float* d_log_probs, float d_entropy,
     for (int r = 0; r < rows_; ++r) {
       const auto n = static_cast<std::size_t>(r);
       const float log_prob = heads_[r * size + k] - normalisers[n];
-      entropies_[n] -= fast_exp(log_prob) * log_prob;
+      entropies_[n] -= entropy_term(log_prob);
     }
   }
   for (int k = 0; k < size; ++k) {

@@ -15,7 +15,8 @@ class PolicyRows {
  public:
   static constexpr int kMost = ActionRows::kMost;
 
-  // `log_std` is [head_size], of a Gaussian policy, or null. Both must outlive this.
+  // `log_std` is [head_size], of a Gaussian policy, or null; with gSDE it and its derivative are [rows][head_size]. Both
+  // must outlive this.
   PolicyRows(const NetworkSpec& spec, const float* log_std)
       : spec_(spec), log_std_(log_std), distribution_(spec, log_std) {}
 

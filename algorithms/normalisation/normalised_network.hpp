@@ -19,6 +19,7 @@ class NormalisedNetwork final : public DifferentiableNetwork {
   }
 
   int parts() const override { return network_->parts(); }
+  const float* features() const override { return network_->features(); }
 
   void forward_part(int part, const float* parameters, const float* observations, int rows, float* heads,
                     float* values) override {

@@ -5,17 +5,18 @@
 #include <utility>
 #include <vector>
 
+#include "algorithms/forwarding_learner.hpp"
 #include "algorithms/normalisation/running_moments.hpp"
 #include "core/observation_normaliser.hpp"
 
 namespace prl {
 namespace {
 
-class NormalisingLearner final : public Learner {
+class NormalisingLearner final : public ForwardingLearner {
  public:
   NormalisingLearner(std::unique_ptr<Learner> learner, const NetworkLayout& layout, const LearnerPlan& plan,
                      float gamma, const SharedParameters* shared)
-      : learner_(std::move(learner)),
+      : ForwardingLearner(std::move(learner)),
         buffers_(layout.buffers),
         plan_(plan),
         shared_(shared),
@@ -37,29 +38,31 @@ class NormalisingLearner final : public Learner {
     moments_.merge();
     ahead_of_parameters_ = true;
     updates_ = 0;
-    if (raw_rewards_.empty()) return learner_->ingest(segment);
+    if (raw_rewards_.empty()) return inner().ingest(segment);
     // The caller reports returns from the same segment, so it gets the raw rewards back.
     const float scale = inverse_deviation(moments_.return_variance());
     for_each_reward(segment, [scale](float& reward, float& raw) {
       raw = std::exchange(reward, std::clamp(reward * scale, -kNormalisedBound, kNormalisedBound));
     });
-    learner_->ingest(segment);
+    inner().ingest(segment);
     for_each_reward(segment, [](float& reward, float raw) { reward = raw; });
   }
 
   void lose_steps(int first, int count) override {
     std::fill_n(moments_.discounted_returns().begin() + first, count, 0.0);
-    learner_->lose_steps(first, count);
+    inner().lose_steps(first, count);
   }
 
   // Buffers are written by whoever steps their range, when nobody reads the parameters.
   void apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) override {
     const std::size_t border = std::clamp(buffers_.offset, range.begin, range.end);
-    if (range.begin < border) learner_->apply_gradient({range.begin, border}, gradient, gradient_square_sum);
-    if (border == range.end) return;
-    if (!ahead_of_parameters_) return take_attached({border, range.end}, gradient);
+    if (range.begin < border) inner().apply_gradient({range.begin, border}, gradient, gradient_square_sum);
+    const std::size_t end = std::clamp(buffers_.offset + buffers_.size(), range.begin, range.end);
+    if (end < range.end) inner().apply_gradient({end, range.end}, gradient, gradient_square_sum);
+    if (border == end) return;
+    if (!ahead_of_parameters_) return take_attached({border, end}, gradient);
     if (!is_last_update()) return;
-    const std::span<const float> values = moments_.values().subspan(border - buffers_.offset, range.end - border);
+    const std::span<const float> values = moments_.values().subspan(border - buffers_.offset, end - border);
     if (shared_ != nullptr) {
       shared_->parameters.store(border, values);
     } else {
@@ -79,11 +82,11 @@ class NormalisingLearner final : public Learner {
     if (std::exchange(attached_, false)) std::fill_n(gradient(0).data() + buffers_.offset, buffers_.size(), 0.0F);
     if (is_last_update() && !plan_.own_statistics) ahead_of_parameters_ = false;
     ++updates_;
-    learner_->finish_update();
+    inner().finish_update();
   }
 
   void add_state(RunState& state) override {
-    learner_->add_state(state);
+    inner().add_state(state);
     state.add("normalisation statistics", moments_.values());
     state.add_value("statistics ahead of parameters", ahead_of_parameters_);
     const std::span<double> returns = moments_.discounted_returns();
@@ -95,24 +98,8 @@ class NormalisingLearner final : public Learner {
     state.add_piece("discounted returns", returns.subspan(first, end - first), first, returns.size());
   }
 
-  std::span<float> parameters() override { return learner_->parameters(); }
-  std::span<double> joint_statistics() override { return learner_->joint_statistics(); }
-  int updates_due() const override { return learner_->updates_due(); }
-  void compute_gradient(int update, int shard) override { learner_->compute_gradient(update, shard); }
-  int gradient_parts() const override { return learner_->gradient_parts(); }
-  int part_of_parameter(std::size_t parameter) const override { return learner_->part_of_parameter(parameter); }
-  void compute_gradient_part(int update, int shard, int part) override {
-    learner_->compute_gradient_part(update, shard, part);
-  }
-  std::span<float> gradient(int shard) override { return learner_->gradient(shard); }
-  void finish_round() override { learner_->finish_round(); }
-  void pass_to_round(long finished) override { learner_->pass_to_round(finished); }
-  void take_agreed() override { learner_->take_agreed(); }
-  std::optional<ReplayCounts> replay_counts() const override { return learner_->replay_counts(); }
-  Diagnostics diagnostics() const override { return learner_->diagnostics(); }
-
  private:
-  bool is_last_update() const { return updates_ + 1 == learner_->updates_due(); }
+  bool is_last_update() const { return updates_ + 1 == updates_due(); }
 
   // A parameter server's learner sees gradients and no segments.
   void take_attached(ParameterRange range, std::span<const float> gradient) {
@@ -131,7 +118,6 @@ class NormalisingLearner final : public Learner {
     }
   }
 
-  std::unique_ptr<Learner> learner_;
   BufferLayout buffers_;
   LearnerPlan plan_;
   const SharedParameters* shared_;

@@ -8,6 +8,7 @@ namespace prl {
 RunningMoments::RunningMoments(const NetworkLayout& layout, float gamma, int environments)
     : features_(layout.buffers.features),
       observed_(features_ - (layout.spec.normalise_rewards ? 1 : 0)),
+      row_size_(static_cast<std::size_t>(layout.spec.sample_size())),
       gamma_(static_cast<double>(gamma)),
       values_(layout.buffers.size()),
       discounted_returns_(static_cast<std::size_t>(environments)),
@@ -41,7 +42,7 @@ void RunningMoments::add_trajectory(const TrajectoryView& trajectory, int steps,
   };
   shard_sums_[0] += steps;
   const float* observation = trajectory.observations;
-  for (int t = 0; t < steps; ++t, observation += observed_) {
+  for (int t = 0; t < steps; ++t, observation += row_size_) {
     for (std::size_t k = 0; k < observed_; ++k) add(k, static_cast<double>(observation[k]));
     if (observed_ == features_) continue;
     discounted_return = gamma_ * discounted_return + static_cast<double>(trajectory.rewards[t]);

@@ -3,32 +3,11 @@
 #include <algorithm>
 #include <cmath>
 
+#include "algorithms/networks/policy_deviations.hpp"
 #include "algorithms/optimisers/gradient_step.hpp"
 #include "algorithms/returns/explained_variance.hpp"
-#include "algorithms/returns/generalised_advantage.hpp"
 
 namespace prl {
-namespace {
-
-// Samples as columns: what a minibatch gathers rows from, and what it gathers them into.
-struct SampleColumns {
-  SampleColumns(const NetworkSpec& spec, int samples)
-      : observations(static_cast<std::size_t>(samples) * static_cast<std::size_t>(spec.observation_size)),
-        actions(static_cast<std::size_t>(samples) * static_cast<std::size_t>(spec.action_size())),
-        log_probs(static_cast<std::size_t>(samples)),
-        values(static_cast<std::size_t>(samples)),
-        advantages(static_cast<std::size_t>(samples)),
-        returns(static_cast<std::size_t>(samples)) {}
-
-  AlignedBuffer<float> observations;
-  AlignedBuffer<float> actions;
-  AlignedBuffer<float> log_probs;
-  AlignedBuffer<float> values;
-  AlignedBuffer<float> advantages;
-  AlignedBuffer<float> returns;
-};
-
-}  // namespace
 
 // A minibatch as one part of the network needs it. Parts are computed at the same time, so they share nothing that is
 // written.
@@ -41,31 +20,29 @@ struct alignas(kCacheLineBytes) PpoLearner::Part {
 };
 
 struct PpoLearner::Shard {
-  Shard(const NetworkLayout& layout, const PpoSetting& setting, const MinibatchPlan& plan, int steps, int shard_index)
+  Shard(const NetworkLayout& layout, const PpoSetting& setting, const MinibatchPlan& plan, int shard_index)
       : index(shard_index),
-        advantages(static_cast<std::size_t>(steps)),
-        returns(advantages.size()),
         samples(layout.spec, plan.sample_count(shard_index)),
         order(static_cast<std::size_t>(plan.sample_count(shard_index)) * static_cast<std::size_t>(setting.epochs)),
         heads(static_cast<std::size_t>(plan.most_rows()) * static_cast<std::size_t>(layout.spec.head_size)),
         values(static_cast<std::size_t>(plan.most_rows())),
         d_heads(heads.size()),
         d_values(values.size()),
+        deviations(layout, plan.most_rows()),
         network(make_network(setting.backpropagation, layout, plan.most_rows())) {
     for (int part = 0; part < network->parts(); ++part) {
       parts.push_back(std::make_unique<Part>(layout.spec, plan.most_rows()));
     }
   }
 
-  int index;                        // of all shards, not only the local ones
-  AlignedBuffer<float> advantages;  // of one trajectory
-  AlignedBuffer<float> returns;
+  int index;  // of all shards, not only the local ones
   SampleColumns samples;
   std::vector<int> order;
   AlignedBuffer<float> heads;
   AlignedBuffer<float> values;
   AlignedBuffer<float> d_heads;
   AlignedBuffer<float> d_values;
+  PolicyDeviations deviations;
   std::unique_ptr<DifferentiableNetwork> network;
   std::vector<std::unique_ptr<Part>> parts;
 };
@@ -74,7 +51,7 @@ PpoLearner::PpoLearner(const NetworkLayout& layout, const PpoSetting& setting, c
                        LearnerStorage storage)
     : layout_(layout),
       setting_(setting),
-      steps_(plan.steps),
+      sampler_(layout.spec, plan.steps, setting.gamma, setting.gae_lambda),
       seed_(plan.seed),
       total_rounds_(std::max(1L, plan.total_rounds)),
       storage_(std::move(storage)),
@@ -85,7 +62,7 @@ PpoLearner::PpoLearner(const NetworkLayout& layout, const PpoSetting& setting, c
       advantage_sums_(setting.normalise_advantages ? 2 * static_cast<std::size_t>(plan_.updates()) : 0),
       statistics_(advantage_sums_ + (absent_steps_ ? static_cast<std::size_t>(plan_.updates()) : 0)) {
   for (int s = 0; s < plan.shards.count; ++s) {
-    shards_.push_back(std::make_unique<Shard>(layout_, setting_, plan_, steps_, plan.shards.first + s));
+    shards_.push_back(std::make_unique<Shard>(layout_, setting_, plan_, plan.shards.first + s));
   }
 }
 
@@ -94,7 +71,8 @@ PpoLearner::~PpoLearner() = default;
 void PpoLearner::ingest(const SegmentView& segment) {
   std::fill(statistics_.begin(), statistics_.end(), 0.0);
   for (const auto& shard : shards_) {
-    const int count = take_samples(segment, *shard);
+    const int count =
+        sampler_.take(segment, plan_.first_sample(shard->index), plan_.first_sample(shard->index + 1), shard->samples);
     shard->order.resize(static_cast<std::size_t>(count) * static_cast<std::size_t>(setting_.epochs));
     plan_.shuffle(seed_, static_cast<std::uint64_t>(round_), shard->index, shard->order);
     for (const auto& part : shard->parts) {
@@ -103,33 +81,6 @@ void PpoLearner::ingest(const SegmentView& segment) {
     }
     if (!statistics_.empty()) add_statistics(*shard);
   }
-}
-
-int PpoLearner::take_samples(const SegmentView& segment, Shard& shard) {
-  const NetworkSpec& spec = layout_.spec;
-  const int begin = plan_.first_sample(shard.index);
-  const int end = begin + plan_.sample_count(shard.index);
-  int at = 0;
-  for (int environment = begin / steps_; environment * steps_ < end; ++environment) {
-    const TrajectoryView trajectory = segment.trajectory(environment - segment.first());
-    const int taken = present_steps(trajectory.ends, steps_);
-    generalised_advantage(trajectory, taken, setting_.gamma, setting_.gae_lambda, shard.advantages.span(),
-                          shard.returns.span());
-    // A shard may begin or end inside an environment's trajectory, where shards do not divide environments.
-    const int from = std::max(begin - environment * steps_, 0);
-    const int to = std::min(end - environment * steps_, taken);
-    const int count = to - from;
-    std::copy_n(trajectory.observations + area(from, spec.observation_size), area(count, spec.observation_size),
-                shard.samples.observations.data() + area(at, spec.observation_size));
-    std::copy_n(trajectory.actions + area(from, spec.action_size()), area(count, spec.action_size()),
-                shard.samples.actions.data() + area(at, spec.action_size()));
-    std::copy_n(trajectory.log_probs + from, count, shard.samples.log_probs.data() + at);
-    std::copy_n(trajectory.values + from, count, shard.samples.values.data() + at);
-    std::copy_n(shard.advantages.data() + from, count, shard.samples.advantages.data() + at);
-    std::copy_n(shard.returns.data() + from, count, shard.samples.returns.data() + at);
-    at += count;
-  }
-  return at;
 }
 
 void PpoLearner::add_statistics(const Shard& shard) {
@@ -152,7 +103,7 @@ void PpoLearner::add_statistics(const Shard& shard) {
 }
 
 void PpoLearner::gather_rows(const Shard& shard, std::span<const int> rows, int part, Part& to) const {
-  const auto observation_size = static_cast<std::size_t>(layout_.spec.observation_size);
+  const auto observation_size = static_cast<std::size_t>(layout_.spec.sample_size());
   const auto action_size = static_cast<std::size_t>(layout_.spec.action_size());
   const SampleColumns& from = shard.samples;
   SampleColumns& batch = to.batch;
@@ -191,7 +142,8 @@ void PpoLearner::normalise(Part& part, int update, int rows) const {
 
 int PpoLearner::total_rows(int update) const {
   if (!absent_steps_) return plan_.total_rows(update);
-  return static_cast<int>(statistics_[advantage_sums_ + static_cast<std::size_t>(update)]);
+  // Where most agents have left, a minibatch may be empty.
+  return std::max(1, static_cast<int>(statistics_[advantage_sums_ + static_cast<std::size_t>(update)]));
 }
 
 int PpoLearner::gradient_parts() const { return shards_.front()->network->parts(); }
@@ -226,10 +178,10 @@ void PpoLearner::compute_gradient_part(int update, int local_shard, int part_ind
   part.minibatches += static_cast<double>(batch.rows) / batch.total_rows;
   if (has_policy(part_index)) {
     normalise(part, update, row_count);
-    const std::span<float> d_log_std = gradient.subspan(layout_.log_std_offset, layout_.log_std_count);
-    std::fill(d_log_std.begin(), d_log_std.end(), 0.0F);
-    part.terms += ppo_policy_loss(layout_.spec, loss_setting(), batch, parameters + layout_.log_std_offset,
-                                  shard.d_heads.data(), d_log_std.data());
+    const float* log_stds = shard.deviations.forward(parameters, shard.network->features(), row_count);
+    part.terms += ppo_policy_loss(layout_.spec, loss_setting(), batch, log_stds, shard.d_heads.data(),
+                                  shard.deviations.cleared_derivatives());
+    shard.deviations.backward(gradient);
   }
   if (has_value(part_index)) part.terms += ppo_value_loss(loss_setting(), batch, shard.d_values.data());
   shard.network->backward_part(part_index, parameters, shard.d_heads.data(), shard.d_values.data(), gradient);

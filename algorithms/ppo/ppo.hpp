@@ -21,6 +21,7 @@
 #include "algorithms/ppo/minibatch_plan.hpp"
 #include "algorithms/ppo/ppo_loss.hpp"
 #include "algorithms/ppo/ppo_setting.hpp"
+#include "algorithms/returns/advantage_samples.hpp"
 #include "core/learner.hpp"
 #include "core/network_layout.hpp"
 
@@ -59,8 +60,6 @@ class PpoLearner final : public Learner {
   // Which networks a part holds.
   bool has_policy(int part) const { return part == 0; }
   bool has_value(int part) const { return part == gradient_parts() - 1; }
-  // Returns how many there are.
-  int take_samples(const SegmentView& segment, Shard& shard);
   void add_statistics(const Shard& shard);
   void gather_rows(const Shard& shard, std::span<const int> rows, int part, Part& to) const;
   void normalise(Part& batch, int update, int rows) const;
@@ -71,7 +70,7 @@ class PpoLearner final : public Learner {
 
   NetworkLayout layout_;
   PpoSetting setting_;
-  int steps_;
+  AdvantageSampler sampler_;
   std::uint64_t seed_;
   long total_rounds_;
   LearnerStorage storage_;

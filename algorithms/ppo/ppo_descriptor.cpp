@@ -11,6 +11,7 @@ Descriptor describe(const PpoSetting& setting) {
           .check_round = check_steps_of<PpoSetting>,
           .capabilities = {
               .why_not_on_tensors = setting.anneal_clip ? "its clip range is constant: omit --anneal-clip" : "",
+              .why_not_sde = why_not_sde(setting.backpropagation),
               .splits_networks = setting.backpropagation == Backpropagation::kFlat,
               .minibatch = setting.minibatch}};
 }

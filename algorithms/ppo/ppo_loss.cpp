@@ -38,16 +38,17 @@ PpoLossTerms ppo_policy_loss(const NetworkSpec& spec, const PpoLossSetting& sett
                              const float* log_std, float* d_heads, float* d_log_std) {
   const float weight = 1.0F / static_cast<float>(batch.total_rows);
   const float d_entropy = -setting.entropy_coefficient * weight;
-  PolicyRows policy(spec, log_std);
   SurrogateRows surrogates;
   PpoLossTerms terms;
   for (int first = 0; first < batch.rows; first += PolicyRows::kMost) {
     const int rows = std::min(PolicyRows::kMost, batch.rows - first);
+    const int deviations = first * spec.log_std_stride();
+    PolicyRows policy(spec, log_std + deviations);
     surrogates.compute(
         policy.log_probs(batch.heads + first * spec.head_size, batch.actions + first * spec.action_size(), rows),
         batch.old_log_probs + first, batch.advantages + first, setting.clip, weight);
-    const std::span<const float> entropies =
-        policy.backward(surrogates.d_log_probs.data(), d_entropy, d_heads + first * spec.head_size, d_log_std);
+    const std::span<const float> entropies = policy.backward(surrogates.d_log_probs.data(), d_entropy,
+                                                             d_heads + first * spec.head_size, d_log_std + deviations);
     for (std::size_t r = 0; r < entropies.size(); ++r) {
       terms.policy += static_cast<double>(surrogates.losses[r]);
       terms.entropy += static_cast<double>(entropies[r] * weight);

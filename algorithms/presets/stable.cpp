@@ -43,6 +43,8 @@ std::vector<RulePreset> stable_presets(std::span<const RulePreset> presets, std:
     } else if (auto* dqn = std::get_if<DqnSetting>(&preset.setting)) {
       stabilise(*dqn, preset);
       if (environment != "CartPole-v1") preset.caveat = kNotTuned;
+    } else if (preset.network.normalise_observations) {
+      continue;
     } else {
       preset.description = "tuned with normalisation; also learns from an asynchronous worker's small batches";
       normalise(preset.network);

@@ -1,7 +1,6 @@
 #include "algorithms/presets/zoo.hpp"
 
 #include <algorithm>
-#include <span>
 
 namespace prl {
 namespace {
@@ -25,6 +24,8 @@ struct PpoEntry {
   bool anneal = false;  // learning rate and clip range
   bool wide = false;    // 256x256 ReLU
   bool gsde = false;
+  int gsde_interval = 0;
+  bool uniform = false;  // initialisation
 };
 
 struct A2cEntry {
@@ -40,6 +41,8 @@ struct A2cEntry {
   float log_std = 0.0F;
   bool anneal = false;
   bool gsde = false;
+  int gsde_interval = 0;
+  bool uniform = false;  // initialisation
 };
 
 struct DqnEntry {
@@ -61,11 +64,13 @@ struct DqnEntry {
 constexpr PpoEntry kPpo[] = {
     {.name = "CartPole", .environments = 8, .steps = 32, .minibatch = 256, .epochs = 20, .gamma = 0.98F, .lambda = 0.8F,
      .rate = 1e-3F, .anneal = true},
-    {.name = "Pendulum", .environments = 4, .steps = 1024, .gamma = 0.9F, .rate = 1e-3F, .gsde = true},
+    {.name = "Pendulum", .environments = 4, .steps = 1024, .gamma = 0.9F, .rate = 1e-3F, .gsde = true,
+     .gsde_interval = 4},
     {.name = "Acrobot", .normalise = true, .environments = 16, .steps = 256, .epochs = 4, .lambda = 0.94F},
     {.name = "MountainCar", .normalise = true, .environments = 16, .steps = 16, .epochs = 4, .lambda = 0.98F},
     {.name = "MountainCarContinuous", .normalise = true, .steps = 8, .minibatch = 256, .gamma = 0.9999F, .lambda = 0.9F,
-     .rate = 7.77e-5F, .clip = 0.1F, .entropy = 0.00429F, .value = 0.19F, .norm = 5.0F, .log_std = -3.29F, .gsde = true},
+     .rate = 7.77e-5F, .clip = 0.1F, .entropy = 0.00429F, .value = 0.19F, .norm = 5.0F, .log_std = -3.29F, .gsde = true,
+     .uniform = true},
     {.name = "LunarLander", .environments = 16, .steps = 1024, .epochs = 4, .gamma = 0.999F, .lambda = 0.98F,
      .entropy = 0.01F},
     {.name = "LunarLanderContinuous", .environments = 16, .steps = 1024, .epochs = 4, .gamma = 0.999F, .lambda = 0.98F,
@@ -73,9 +78,10 @@ constexpr PpoEntry kPpo[] = {
     {.name = "BipedalWalker", .normalise = true, .environments = 32, .gamma = 0.999F, .clip = 0.18F},
     {.name = "HalfCheetah", .normalise = true, .steps = 512, .epochs = 20, .gamma = 0.98F, .lambda = 0.92F,
      .rate = 2.0633e-5F, .clip = 0.1F, .entropy = 0.000401762F, .value = 0.58096F, .norm = 0.8F, .log_std = -2.0F,
-     .wide = true},
+     .wide = true, .uniform = true},
     {.name = "Hopper", .normalise = true, .steps = 512, .minibatch = 32, .epochs = 5, .gamma = 0.999F, .lambda = 0.99F,
-     .rate = 9.80828e-5F, .entropy = 0.00229519F, .value = 0.835671F, .norm = 0.7F, .log_std = -2.0F, .wide = true},
+     .rate = 9.80828e-5F, .entropy = 0.00229519F, .value = 0.835671F, .norm = 0.7F, .log_std = -2.0F, .wide = true,
+     .uniform = true},
     {.name = "Walker2d", .normalise = true, .steps = 512, .minibatch = 32, .epochs = 20, .rate = 5.05041e-5F,
      .clip = 0.1F, .entropy = 0.000585045F, .value = 0.871923F, .norm = 1.0F},
     {.name = "Ant", .normalise = true},
@@ -86,15 +92,16 @@ constexpr PpoEntry kPpo[] = {
 constexpr A2cEntry kA2c[] = {
     {.name = "CartPole", .environments = 8},
     {.name = "Pendulum", .normalise = true, .environments = 8, .steps = 8, .gamma = 0.9F, .lambda = 0.9F, .value = 0.4F,
-     .log_std = -2.0F, .anneal = true, .gsde = true},
+     .log_std = -2.0F, .anneal = true, .gsde = true, .uniform = true},
     {.name = "Acrobot", .normalise = true, .environments = 16},
     {.name = "MountainCar", .normalise = true, .environments = 16},
-    {.name = "MountainCarContinuous", .normalise = true, .environments = 4, .steps = 100, .gsde = true},
+    {.name = "MountainCarContinuous", .normalise = true, .environments = 4, .steps = 100, .gsde = true,
+     .gsde_interval = 16, .uniform = true},
     {.name = "LunarLander", .environments = 8, .gamma = 0.995F, .rate = 0.00083F, .entropy = 1e-5F, .anneal = true},
     {.name = "LunarLanderContinuous", .normalise = true, .environments = 4, .steps = 8, .lambda = 0.9F, .value = 0.4F,
-     .log_std = -2.0F, .anneal = true, .gsde = true},
+     .log_std = -2.0F, .anneal = true, .gsde = true, .uniform = true},
     {.name = "BipedalWalker", .normalise = true, .environments = 16, .steps = 8, .lambda = 0.9F, .rate = 0.00096F,
-     .value = 0.4F, .log_std = -2.0F, .anneal = true, .gsde = true},
+     .value = 0.4F, .log_std = -2.0F, .anneal = true, .gsde = true, .uniform = true},
     {.name = "HalfCheetah", .normalise = true},
     {.name = "Hopper", .normalise = true},
     {.name = "Walker2d", .normalise = true},
@@ -121,8 +128,9 @@ void apply_on_policy(const Entry& entry, RulePreset& preset) {
   preset.network.shared_trunk = false;
   preset.network.initial_log_std = entry.log_std;
   preset.network.normalise_observations = preset.network.normalise_rewards = entry.normalise;
-  if (entry.gsde)
-    preset.caveat = "the zoo uses state-dependent exploration (gSDE) here and prl does not, so returns may be lower";
+  preset.network.sde = entry.gsde;
+  preset.network.sde_interval = entry.gsde_interval;
+  preset.network.uniform_initialisation = entry.uniform;
 }
 
 void apply(const PpoEntry& entry, RulePreset& preset) {
@@ -159,6 +167,7 @@ void apply(const DqnEntry& entry, RulePreset& preset) {
   preset.steps_per_round = entry.steps;
   preset.network.hidden = {entry.width, entry.width};
   preset.network.activation = Activation::kRelu;
+  preset.network.uniform_initialisation = true;
   DqnSetting& setting = preset.setting.emplace<DqnSetting>();
   setting.learning_rate = entry.rate;
   setting.gamma = entry.gamma;
@@ -174,26 +183,12 @@ void apply(const DqnEntry& entry, RulePreset& preset) {
   setting.exploration.epsilon_end = entry.epsilon;
 }
 
-template <typename Entry>
-RulePreset preset_from(std::span<const Entry> entries, std::string_view environment) {
-  const std::string_view name = environment.substr(0, environment.rfind("-v"));
-  const auto found =
-      std::find_if(entries.begin(), entries.end(), [name](const Entry& entry) { return entry.name == name; });
-  RulePreset preset;
-  preset.name = "zoo";
-  preset.description = "RL Baselines3 Zoo's settings for the environment";
-  if (found == entries.end())
-    preset.caveat = "it has no settings for this environment and uses Stable-Baselines3's defaults";
-  apply(found == entries.end() ? Entry{} : *found, preset);
-  return preset;
-}
-
 }  // namespace
 
 std::optional<RulePreset> zoo_preset(const RuleSetting& algorithm, std::string_view environment) {
-  if (std::holds_alternative<PpoSetting>(algorithm)) return preset_from<PpoEntry>(kPpo, environment);
-  if (std::holds_alternative<A2cSetting>(algorithm)) return preset_from<A2cEntry>(kA2c, environment);
-  if (std::holds_alternative<DqnSetting>(algorithm)) return preset_from<DqnEntry>(kDqn, environment);
+  if (std::holds_alternative<PpoSetting>(algorithm)) return zoo_preset_from<PpoEntry>(kPpo, environment, apply);
+  if (std::holds_alternative<A2cSetting>(algorithm)) return zoo_preset_from<A2cEntry>(kA2c, environment, apply);
+  if (std::holds_alternative<DqnSetting>(algorithm)) return zoo_preset_from<DqnEntry>(kDqn, environment, apply);
   return std::nullopt;
 }
 

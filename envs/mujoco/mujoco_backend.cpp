@@ -11,6 +11,7 @@
 #include "core/episode_end.hpp"
 #include "core/random.hpp"
 #include "envs/mujoco/library.hpp"
+#include "envs/runtime/owned_arrays.hpp"
 
 namespace prl {
 namespace {
@@ -33,34 +34,25 @@ class MujocoSimulator final : public Simulator {
         state_size_(api_.state_size(model_.get(), mjSTATE_INTEGRATION)),
         states_(area(count, state_size_)),
         episodes_(area(count, 1)),
-        commands_(episodes_.size()),
-        seeds_(episodes_.size()),
-        actions_(area(count, task.action_size)),
-        observations_(area(count, task.observation_size)),
-        final_observations_(observations_.size()),
-        rewards_(episodes_.size()),
-        ends_(episodes_.size()) {}
+        arrays_(count, task.observation_size, task.action_size) {}
 
   int count() const override { return static_cast<int>(episodes_.size()); }
 
-  SimulatorArrays arrays() override {
-    return {commands_.data(),           seeds_.data(),   actions_.data(), observations_.data(),
-            final_observations_.data(), rewards_.data(), ends_.data()};
-  }
+  SimulatorArrays arrays() override { return arrays_.view(); }
 
   void run(const std::atomic<bool>& /*stop*/) override {
     for (int i = 0; i < count(); ++i) {
       const auto n = static_cast<std::size_t>(i);
-      if (commands_[n] == SimulatorCommand::kIdle) continue;
+      if (arrays_.commands[n] == SimulatorCommand::kIdle) continue;
       double* const state = states_.data() + area(i, state_size_);
-      if (commands_[n] == SimulatorCommand::kReset) {
-        episodes_[n] = {.seed = seeds_[n]};
+      if (arrays_.commands[n] == SimulatorCommand::kReset) {
+        episodes_[n] = {.seed = arrays_.seeds[n]};
         reset(episodes_[n]);
       } else {
         api_.set_state(model_.get(), data_.get(), state, mjSTATE_INTEGRATION);
         step(i);
       }
-      observe(observations_.data() + area(i, task_.observation_size));
+      observe(arrays_.observations.data() + area(i, task_.observation_size));
       api_.get_state(model_.get(), data_.get(), state, mjSTATE_INTEGRATION);
     }
   }
@@ -109,14 +101,15 @@ class MujocoSimulator final : public Simulator {
 
   void step(int i) {
     const auto n = static_cast<std::size_t>(i);
-    const double cost = simulate(actions_.data() + area(i, task_.action_size));
+    const double cost = simulate(arrays_.actions.data() + area(i, task_.action_size));
     const double speed = (x() - std::exchange(episodes_[n].x, x())) / (model_->opt.timestep * task_.frame_skip);
     const bool healthy = task_.healthy(positions(), velocities());
-    rewards_[n] = static_cast<float>(task_.forward_weight * speed + (healthy ? task_.healthy_reward : 0.0) - cost);
-    ends_[n] = healthy ? 0 : kTerminated;
-    if (commands_[n] == SimulatorCommand::kLastStep) ends_[n] |= kTruncated;
-    if (ends_[n] == 0) return;
-    observe(final_observations_.data() + area(i, task_.observation_size));
+    arrays_.rewards[n] =
+        static_cast<float>(task_.forward_weight * speed + (healthy ? task_.healthy_reward : 0.0) - cost);
+    arrays_.ends[n] = healthy ? 0 : kTerminated;
+    if (arrays_.commands[n] == SimulatorCommand::kLastStep) arrays_.ends[n] |= kTruncated;
+    if (arrays_.ends[n] == 0) return;
+    observe(arrays_.final_observations.data() + area(i, task_.observation_size));
     reset(episodes_[n]);
   }
 
@@ -137,13 +130,7 @@ class MujocoSimulator final : public Simulator {
   int state_size_;
   AlignedBuffer<double> states_;
   std::vector<MujocoEpisode> episodes_;
-  AlignedBuffer<SimulatorCommand> commands_;
-  AlignedBuffer<std::uint64_t> seeds_;
-  AlignedBuffer<float> actions_;
-  AlignedBuffer<float> observations_;
-  AlignedBuffer<float> final_observations_;
-  AlignedBuffer<float> rewards_;
-  AlignedBuffer<std::uint8_t> ends_;
+  OwnedArrays arrays_;
 };
 
 }  // namespace
@@ -161,6 +148,11 @@ SimulatorBackend mujoco_backend(const MujocoTask& task) {
   backend.name = task.name;
   backend.info.observation_size = task.observation_size;
   backend.info.head_size = task.action_size;
+  for (int k = 0; k < task.action_size; ++k) {
+    const double* range = model->actuator_ctrlrange + area(k, 2);
+    backend.info.action_low.push_back(static_cast<float>(range[0]));
+    backend.info.action_high.push_back(static_cast<float>(range[1]));
+  }
   backend.info.time_limit = kMujocoTimeLimit;
   backend.info.state_bytes = static_cast<int>(sizeof(MujocoEpisode) + area(state_size, sizeof(double)));
   backend.info.software = fmt::format("MuJoCo {}", mujoco_library().version());

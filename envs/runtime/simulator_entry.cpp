@@ -27,7 +27,7 @@ class SimulatorEntry final : public EnvironmentEntry {
     info.name = context_.backend.name;
     info.autoreset = "same-step";
     info.built_in = false;
-    if (info.state_bytes > 0) info.state_bytes += SimulatorVectorEnv::own_state_bytes(info.observation_size);
+    if (info.state_bytes > 0) info.state_bytes += SimulatorVectorEnv::own_state_bytes(info.step_observation_size());
     return info;
   }
 
@@ -62,7 +62,7 @@ class SimulatorEntry final : public EnvironmentEntry {
                            std::uint64_t seed, EvaluationAction mode, const std::atomic<bool>* stop) const {
     const EnvironmentInfo& info = context_.backend.info;
     const bool limited = context_.backend.impose_time_limit || info.time_limit >= kLongestEvaluationEpisode;
-    const SimulatorEnvSetting setting{.observation_size = info.observation_size,
+    const SimulatorEnvSetting setting{.observation_size = info.step_observation_size(),
                                       .action_size = info.action_size(),
                                       .time_limit = limited ? info.time_limit : kLongestEvaluationEpisode,
                                       .episodes = 1,

@@ -26,7 +26,7 @@ struct Simulated {
   const std::atomic<bool>* const* stop;
   int episodes_each;
 
-  int observation_size() const { return backend->info.observation_size; }
+  int observation_size() const { return backend->info.step_observation_size(); }
   std::size_t state_bytes() const {
     return static_cast<std::size_t>(SimulatorVectorEnv::own_state_bytes(observation_size())) +
            static_cast<std::size_t>(backend->info.state_bytes);
@@ -150,7 +150,7 @@ class SimulatorBatch final : public EnvironmentBatch {
  public:
   SimulatorBatch(const SimulatorContext& context, const ActorSetting& setting, int first, int count)
       : guard_(context),
-        zeros_(area(count, context.backend.info.observation_size)),
+        zeros_(area(count, context.backend.info.step_observation_size())),
         absent_(static_cast<std::size_t>(count), kAbsent) {
     guard_.run([&] {
       batch_ = std::make_unique<BasicRemoteEnvironments<Simulated>>(setting, first, count, guard_.source(0));

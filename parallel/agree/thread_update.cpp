@@ -136,8 +136,7 @@ void ThreadUpdate::guard(const Phase& phase) {
 void ThreadUpdate::run_updates(int thread) {
   if (threads_ > 1) keep_to_core_share(thread, threads_);  // one thread stays where its caller has it
   Share& share = shares_[static_cast<std::size_t>(thread)];
-  const int updates = learner_.updates_due();
-  for (int update = 0; update < updates && !leave_; ++update) {
+  for (int update = 0; update < learner_.updates_due() && !leave_; ++update) {
     guard([&] { compute_gradients(update, share); });
     if (rows_ > 1) barrier_.arrive_and_wait(waiter_);
     guard([&] {

@@ -11,9 +11,9 @@ namespace {
 
 const CollectionPlan& checked(const CollectionPlan& plan, const NetworkLayout& network) {
   check_plan(plan);
-  if (plan.parameter_count != network.parameter_count) {
+  if (plan.parameter_count != network.acting_count) {
     throw std::invalid_argument("the plan has " + std::to_string(plan.parameter_count) + " parameters, the network " +
-                                std::to_string(network.parameter_count));
+                                std::to_string(network.acting_count));
   }
   return plan;
 }

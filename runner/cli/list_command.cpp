@@ -9,6 +9,7 @@
 #include "algorithms/tensor/tensor_learner.hpp"
 #include "device/cuda_device.hpp"
 #include "envs/mujoco/tasks.hpp"
+#include "envs/multi_agent/simple_spread.hpp"
 #include "envs/registry.hpp"
 #include "envs/tabular/registry.hpp"
 #include "runner/cli/commands.hpp"
@@ -162,6 +163,9 @@ void print_environments() {
     fmt::print("  {:<24} observations {}, {} continuous action(s), at most {} steps, MuJoCo\n", task.name,
                task.observation_size, task.action_size, kMujocoTimeLimit);
   }
+  fmt::print("  {:<24} {} agents: observations {}, {} discrete actions, {} steps\n", SimpleSpread::kName,
+             SimpleSpread::kAgents, SimpleSpread::kObservationSize, SimpleSpread::kActionCount,
+             SimpleSpread::kTimeLimit);
   fmt::print("  {:<24} whatever gymnasium.make takes, like gym:LunarLander-v3\n", "gym:ID");
   fmt::print("  {:<24} a class or factory in a file or module, like py:my_env.py:MyEnv\n", "py:FILE:CALLABLE");
 }
@@ -175,27 +179,26 @@ void print_presets() {
   }
 }
 
-// Options of `prl train`, beside --collect, and the mode that they choose.
 struct ListedMode {
-  const char* options;
+  const char* title;
   ParallelMode mode;
 };
 constexpr std::array kListedModes = {
-    ListedMode{"(central learner)", {}},
-    ListedMode{"--inference learner", {.inference = InferencePlace::kLearner}},
-    ListedMode{"--schedule pipelined", {.schedule = Schedule::kPipelined}},
-    ListedMode{"--schedule async", {.schedule = Schedule::kFreeRunning}},
-    ListedMode{"--agreement all-reduce", {.agreement = Agreement::kAllReduce}},
-    ListedMode{"--agreement server", {.agreement = Agreement::kServer}},
-    ListedMode{"  + --schedule async", {.agreement = Agreement::kServer, .schedule = Schedule::kFreeRunning}},
-    ListedMode{"--agreement gossip", {.agreement = Agreement::kGossip}},
-    ListedMode{"  + --schedule async", {.agreement = Agreement::kGossip, .schedule = Schedule::kFreeRunning}},
-    ListedMode{"--agreement hogwild, async", {.agreement = Agreement::kHogwild, .schedule = Schedule::kFreeRunning}}};
+    ListedMode{"central learner", {}},
+    ListedMode{"central inference", {.inference = InferencePlace::kLearner}},
+    ListedMode{"pipelined", {.schedule = Schedule::kPipelined}},
+    ListedMode{"async", {.schedule = Schedule::kFreeRunning}},
+    ListedMode{"all-reduce", {.agreement = Agreement::kAllReduce}},
+    ListedMode{"server", {.agreement = Agreement::kServer}},
+    ListedMode{"server, async", {.agreement = Agreement::kServer, .schedule = Schedule::kFreeRunning}},
+    ListedMode{"gossip", {.agreement = Agreement::kGossip}},
+    ListedMode{"gossip, async", {.agreement = Agreement::kGossip, .schedule = Schedule::kFreeRunning}},
+    ListedMode{"hogwild, async", {.agreement = Agreement::kHogwild, .schedule = Schedule::kFreeRunning}}};
 
 // A row of the matrix: for each algorithm, the initials of the collection modes that it has.
 template <typename Available>
 void print_row(std::string_view title, const std::vector<std::string_view>& algorithms, const Available& available) {
-  fmt::print("  {:<26}", title);
+  fmt::print("  {:<17}", title);
   for (const std::string_view algorithm : algorithms) {
     std::string initials;
     for (const CollectMode collect : kCollectModes)
@@ -207,25 +210,26 @@ void print_row(std::string_view title, const std::vector<std::string_view>& algo
 
 void print_matrix() {
   fmt::print("\nParallel modes. --collect: s serial, t threads, p processes, m mpi, g gpu\n");
-  fmt::print("  {:<26} {:<5}\n", "", fmt::join(rule_names(), " "));
+  fmt::print("  {:<17} {:<5}\n", "", fmt::join(rule_names(), " "));
   for (const ListedMode& row : kListedModes) {
-    print_row(row.options, rule_names(), [&row](std::string_view algorithm, CollectMode collect) {
+    print_row(row.title, rule_names(), [&row](std::string_view algorithm, CollectMode collect) {
       return find_cell(std::string(algorithm), {collect, row.mode.inference, row.mode.agreement, row.mode.schedule})
           .available;
     });
   }
-  fmt::print("\n  {:<26} {}\n", "", fmt::join(tabular_rule_names(), " "));
+  fmt::print("\n  {:<17} {}\n", "", fmt::join(tabular_rule_names(), " "));
   std::map<TableAgreement, std::set<std::pair<std::string, CollectMode>>> tabular;
   for (const TabularCell& cell : all_tabular_cells()) {
     if (cell.available) tabular[cell.agreement].emplace(name_of(cell.rule), cell.collect);
   }
   for (const auto& row : tabular) {
-    print_row("--agreement " + name_of(row.first), tabular_rule_names(),
-              [&row](std::string_view name, CollectMode collect) {
-                return row.second.contains({std::string(name), collect});
-              });
+    print_row(name_of(row.first), tabular_rule_names(), [&row](std::string_view name, CollectMode collect) {
+      return row.second.contains({std::string(name), collect});
+    });
   }
-  fmt::print("  prl list --reasons says why a combination is unavailable.\n");
+  fmt::print(
+      "  Rows are values of --agreement and --schedule, or --inference learner.\n  prl list --reasons says why a "
+      "combination is unavailable.\n");
 }
 
 void print_cells() {

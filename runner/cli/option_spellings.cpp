@@ -6,6 +6,7 @@
 #include <array>
 
 #include "envs/mujoco/tasks.hpp"
+#include "envs/multi_agent/simple_spread.hpp"
 #include "envs/tabular/registry.hpp"
 #include "runner/cli/spelling.hpp"
 #include "runner/tabular/tabular_cells.hpp"
@@ -68,6 +69,7 @@ std::vector<std::string> environment_names() {
   std::vector<std::string> names;
   for (const EnvironmentEntry* known : environments()) names.emplace_back(known->info().name);
   for (const MujocoTask& task : mujoco_tasks()) names.emplace_back(task.name);
+  names.emplace_back(SimpleSpread::kName);
   for (const TableInfo& table : tables()) names.push_back(table.name);
   return names;
 }

@@ -82,9 +82,11 @@ void write_outputs(const TrainOptions& options, const RunConfiguration& c, const
   attempt(options.save_policy, [&] {
     // An untrained policy is not worth the file that it would replace.
     if (result.environment_failed && result.warmup_steps + result.environment_steps == 0) return;
+    std::vector<float> parameters = result.parameters;
+    parameters.resize(NetworkLayout(c.network).acting_count);
     save_policy(options.save_policy,
-                {c.environment, c.network, result.parameters, !samples_actions(c),
-                 c.environment_options.keyword_arguments(), c.environment_options.max_episode_steps});
+                {c.environment, c.network, parameters, !samples_actions(c), c.environment_options.keyword_arguments(),
+                 c.environment_options.max_episode_steps});
   });
   attempt(c.checkpoint.file, last_checkpoint);
   if (failure) std::rethrow_exception(failure);
@@ -142,8 +144,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     progress.finish();
     Json record = record_json(command_text(arguments), configuration, describe_machine(), result);
     if (result.updates == 0 && !result.interrupted) {
-      const char* const warning =
-          "the run made no update: give more --steps, or a lower --learning-starts or --train-every";
+      const char* const warning = "the run made no update: give more --steps, or lower --learning-starts";
       record["warnings"].push_back(warning);
       std::fprintf(stderr, "prl: warning: %s\n", warning);
     }

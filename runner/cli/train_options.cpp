@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "algorithms/descriptor.hpp"
 #include "envs/registry.hpp"
 #include "envs/tabular/registry.hpp"
 #include "runner/cli/option_spellings.hpp"
@@ -171,7 +172,9 @@ void set_length(const TrainOptions& options, RulePreset preset, const Environmen
                                  c.algorithm(), c.environment));
   }
   preset.setting = c.rule;
-  preset.steps_per_round = options.steps_per_round.value_or(preset.steps_per_round);
+  // A preset may have rounds of a single step.
+  preset.steps_per_round = options.steps_per_round.value_or(
+      preset.environments > 0 ? std::max(preset.steps_per_round, c.environments) : preset.steps_per_round);
   if (preset.steps_per_round < 1) throw UsageError("--steps-per-round must be at least 1: give a positive number");
   const long steps = steps_per_round(preset, info);
   if (steps > kMostStepsOfRound) {
@@ -189,6 +192,16 @@ void set_length(const TrainOptions& options, RulePreset preset, const Environmen
     const long all = options.steps.value_or(kDefaultSteps);
     require_length("--steps", all, kMostSteps);
     c.rounds = (all - 1) / c.steps_per_round + 1;
+  }
+}
+
+void fit_network(RunConfiguration& c) {
+  const auto fit = descriptor_of(c.rule).fit_network;
+  try {
+    // Validation says why an algorithm cannot take these actions.
+    if (fit != nullptr && why_not(c.algorithm(), c.network.action_kind).empty()) fit(c.rule, c.network);
+  } catch (const std::invalid_argument& error) {
+    throw UsageError(error.what());
   }
 }
 
@@ -255,6 +268,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (preset.environments > 0 && !options.given.contains("--envs")) c.environments = preset.environments;
   c.rule = preset.setting;
   apply_rule_options(options.settings, c);
+  fit_network(c);
   set_length(options, preset, info, c);
   const bool split = c.agreement == Agreement::kAllReduce;
   if (split && c.collect == CollectMode::kThreads) c.learner_threads = c.workers;

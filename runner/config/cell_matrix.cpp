@@ -21,6 +21,9 @@ std::string why_not_gpu(const ParallelMode& mode) {
 
 // Empty if the rule can learn from what the kernel collects.
 std::string why_not_gpu(const RuleSetting& rule) {
+  if (const std::string_view reason = descriptor_of(rule).capabilities.why_not_gpu_rollouts; !reason.empty()) {
+    return std::string(reason) + "; use --collect threads";
+  }
   if (needs_of(rule).episodes > 0) {
     return "the kernel takes a fixed number of steps, not whole episodes; use --collect threads";
   }
@@ -118,6 +121,10 @@ Cell find_cell(const std::string& algorithm, const ParallelMode& mode) {
   const Capabilities can = descriptor_of(rule).capabilities;
   if (cell.reason.empty() && mode.agreement == Agreement::kHogwild && !can.why_not_shared_parameters.empty()) {
     cell.reason = std::string(can.why_not_shared_parameters) + "; use --agreement none";
+  }
+  const bool averages = mode.agreement == Agreement::kServer || mode.agreement == Agreement::kGossip;
+  if (cell.reason.empty() && averages && !can.why_not_averaged.empty()) {
+    cell.reason = std::string(can.why_not_averaged) + "; use --agreement none or all-reduce";
   }
   if (cell.reason.empty() && mode.collect == CollectMode::kGpu) cell.reason = why_not_gpu(rule);
   if (cell.reason.empty() && needs_of(rule).episodes > 0) cell.reason = why_not_whole_episodes(mode);

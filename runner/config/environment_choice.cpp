@@ -8,6 +8,7 @@
 
 #include "envs/external/python_backend.hpp"
 #include "envs/mujoco/mujoco_backend.hpp"
+#include "envs/multi_agent/simple_spread.hpp"
 #include "envs/runtime/simulator_entry.hpp"
 #include "runner/cli/train_options.hpp"
 #include "runner/config/validation_parts.hpp"
@@ -33,6 +34,7 @@ void require_utf8(const std::string& name, const std::vector<std::string>& argum
 SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& options) {
   try {
     if (const MujocoTask* task = find_mujoco_task(name)) return mujoco_backend(*task);
+    if (name == SimpleSpread::kName) return simple_spread_backend();
     require_utf8(name, options.arguments);
     return python_backend({name, options.keyword_arguments(), options.python, options.timeout_seconds},
                           stop_requested());
@@ -63,9 +65,11 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
           fmt::format("--env-timeout is {}: give a number of seconds, or 0 for none", options.timeout_seconds));
   require(options.max_episode_steps >= 0, "--max-episode-steps is negative: give a number of steps");
   const bool python = is_python_environment(name);
-  const EnvironmentEntry* built_in = python || find_mujoco_task(name) != nullptr ? nullptr : &known_environment(name);
+  const bool simulated = python || find_mujoco_task(name) != nullptr || name == SimpleSpread::kName;
+  const EnvironmentEntry* built_in = simulated ? nullptr : &known_environment(name);
   require(python || options.arguments.empty(),
-          fmt::format("--env-arg is for Python environments, and {0} is native: give --env gym:{0}", name));
+          fmt::format("--env-arg is for Python environments, and {0} is native: give --env {1}", name,
+                      name == SimpleSpread::kName ? "py:mpe2.simple_spread_v4:parallel_env" : "gym:" + name));
   if (built_in != nullptr) {
     require(options.max_episode_steps == 0,
             fmt::format("--max-episode-steps: the time limit of {0} is compiled in; give --env gym:{0}", name));

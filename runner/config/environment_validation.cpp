@@ -23,7 +23,7 @@ void validate_environment(const RunConfiguration& c) {
                       "--collect threads --grain N in its place",
                       c.environment));
   // Learners index the values of a round with an int.
-  const int widest = std::max(info.observation_size, info.head_size);
+  const int widest = std::max(info.step_observation_size(), info.head_size);
   const int most_steps = std::numeric_limits<int>::max() / widest;
   require(info.built_in || c.steps_per_round <= most_steps,
           fmt::format("a round of {} steps with {} values each is too large: give a smaller {}, for at most {} steps",

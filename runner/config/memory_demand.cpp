@@ -40,19 +40,20 @@ void expect_memory(const RunConfiguration& configuration) {
   const double activations = sizeof(float) * std::accumulate(c.network.hidden.begin(), c.network.hidden.end(), 0.0);
   const double rollouts = static_cast<double>(segment_layout(c).block_bytes()) * c.environments;
   const double minibatch = std::min<double>(settings.value("minibatch", 0.0), c.steps_per_segment());
-  expect_largest({{3 * network, "the network", "--hidden"},
-                  {network * c.lag, "delayed parameters", "--lag"},
-                  {network * c.shards, "gradients", "--shards"},
-                  {rollouts, "rollouts", c.episodes_per_round() > 0 ? "--episodes" : "--steps-per-round or --envs"},
-                  {rollouts * c.queue_depth, "queued rollouts", "--queue-depth"},
-                  {(2 * observation + 3 * sizeof(float)) * settings.value("replay_capacity", 0.0), "the replay buffer",
-                   "--replay-capacity"},
-                  {observation * c.environments * settings.value("n_step", 0.0), "n-step returns", "--n-step"},
-                  {activations * settings.value("batch", 0.0), "activations", "--batch"},
-                  {activations * minibatch, "activations", "--minibatch"},
-                  {8.0 * std::max(c.evaluation.episodes, c.evaluation.final_episodes), "evaluation",
-                   "--evaluation-episodes or --final-episodes"}},
-                 c.collect);
+  expect_largest(
+      {{3 * network, "the network", "--hidden"},
+       {network * c.lag, "delayed parameters", "--lag"},
+       {network * c.shards, "gradients", "--shards"},
+       {rollouts, "rollouts", c.episodes_per_round() > 0 ? "--episodes" : "--steps-per-round or --envs"},
+       {rollouts * c.queue_depth, "queued rollouts", "--queue-depth"},
+       {(2 * observation + sizeof(float) * (2.0 + c.network.action_size())) * settings.value("replay_capacity", 0.0),
+        "the replay buffer", "--replay-capacity"},
+       {observation * c.environments * settings.value("n_step", 0.0), "n-step returns", "--n-step"},
+       {activations * settings.value("batch", 0.0), "activations", "--batch"},
+       {activations * minibatch, "activations", "--minibatch"},
+       {8.0 * std::max(c.evaluation.episodes, c.evaluation.final_episodes), "evaluation",
+        "--evaluation-episodes or --final-episodes"}},
+      c.collect);
 }
 
 void expect_memory(const TabularConfiguration& configuration) {

@@ -62,7 +62,7 @@ void validate_field(const SettingField& field) {
             fmt::format("--{} is {}: give a number from {} to {}", option, **number, field.least, field.most));
   } else if (const auto* count = std::get_if<int*>(&field.value)) {
     require(**count >= field.least && **count <= field.most,
-            fmt::format("--{} is {}: give a whole number of at least {}", option, **count, field.least));
+            fmt::format("--{} is {}: give a whole number from {} to {}", option, **count, field.least, field.most));
   }
 }
 
@@ -117,6 +117,13 @@ void validate_schedule(const RunConfiguration& c) {
 }
 
 void validate_actions(const RunConfiguration& c) {
+  const Capabilities can = descriptor_of(c.rule).capabilities;
+  require(c.network.agents == 0 || can.multi_agent,
+          fmt::format("{} is a multi-agent environment, and {} has one agent: give --algorithm ippo or mappo",
+                      c.environment, c.algorithm()));
+  require(!c.network.sde || can.why_not_sde.empty(), fmt::format("--sde with {}: {}", c.algorithm(), can.why_not_sde));
+  require(!c.network.sde || c.collect != CollectMode::kGpu,
+          "--collect gpu has no state-dependent exploration: give --sde false");
   const std::string_view reason = why_not(c.algorithm(), c.network.action_kind);
   require(reason.empty(), fmt::format("there is no {} on {}: {}; give an --env with those (see prl list)",
                                       c.algorithm(), c.environment, reason));
@@ -189,6 +196,8 @@ void validate_agreement(const RunConfiguration& c) {
           fmt::format("--server-shards {} are served by workers, and there are {}: give at most as many",
                       c.server_shards, c.workers));
   if (c.codec.kind == CodecKind::kNone) return;
+  require(can.why_not_compressed.empty(),
+          fmt::format("--codec with {}: {}; omit it", c.algorithm(), can.why_not_compressed));
   const bool by_messages = c.collect == CollectMode::kProcesses || c.collect == CollectMode::kMpi;
   require(
       c.agreement == Agreement::kAllReduce && by_messages,

@@ -61,6 +61,8 @@ void validate_early_cut(const RunConfiguration& c) {
   require(c.inference == InferencePlace::kWorkers && c.grain == 0 && c.balance == Balance::kNone,
           "--cut-stragglers is for rollout workers with a range of environments each: omit --inference, --grain and "
           "--balance");
+  const std::string_view reason = descriptor_of(c.rule).capabilities.why_not_partial_rounds;
+  require(reason.empty(), fmt::format("--cut-stragglers with {}: {}; omit it", c.algorithm(), reason));
   const CollectionNeeds needs = needs_of(c.rule);
   require(needs.episodes == 0 && !needs.continued_segments,
           fmt::format("--cut-stragglers is for algorithms that learn from rollouts of any length: omit it with {}",

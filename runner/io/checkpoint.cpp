@@ -146,7 +146,10 @@ void Checkpoint::hand_over_learner(RoundRunner& rounds) const {
   for (const RunState::Piece& piece : state.pieces()) {
     // Actors that lag behind begin with the other's policy as well.
     RunState::Piece taken = piece;
-    if (taken.name.starts_with(kDelayedParameters)) taken.name = kKeptParameters;
+    if (taken.name.starts_with(kDelayedParameters)) {
+      taken.name = kKeptParameters;
+      taken.whole = rounds.parameters().size_bytes();
+    }
     if (!kOfLearner.contains(taken.name)) continue;
     if (file_.size_of(taken.name) != taken.whole) {
       throw UsageError(

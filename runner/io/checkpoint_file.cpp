@@ -189,8 +189,9 @@ void CheckpointFile::check_settings(const Json& settings,
     const Json& of_file = header.at("settings");
     for (const auto& [name, value] : settings.items()) {
       if (may_differ(name)) continue;
-      // A switch that was added after the file was written is off in it.
-      const Json there = of_file.value(name, value.is_boolean() ? Json(false) : Json(nullptr));
+      // A switch or count that was added after the file was written is off or 0 in it.
+      const Json off = value.is_boolean() ? Json(false) : value.is_number_integer() ? Json(0) : Json(nullptr);
+      const Json there = of_file.value(name, off);
       if (there == value) continue;
       throw UsageError(
           fmt::format("{} is of another run: its {} is {}, not {}: give the options that it was written with", source_,

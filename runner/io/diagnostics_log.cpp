@@ -16,7 +16,8 @@ constexpr std::array kFields = {std::pair{"policy_loss", &Diagnostics::policy_lo
                                 std::pair{"entropy", &Diagnostics::entropy},
                                 std::pair{"approximate_kl", &Diagnostics::approximate_kl},
                                 std::pair{"clip_fraction", &Diagnostics::clip_fraction},
-                                std::pair{"explained_variance", &Diagnostics::explained_variance}};
+                                std::pair{"explained_variance", &Diagnostics::explained_variance},
+                                std::pair{"temperature", &Diagnostics::temperature}};
 
 // The terms are computed in float32, so further digits would only lengthen the record.
 double six_digits(double value) { return std::strtod(fmt::format("{:.6g}", value).c_str(), nullptr); }

@@ -46,6 +46,12 @@ NetworkSpec network_from(const nlohmann::json& json) {
   network.normalise_rewards = json.value("normalise_rewards", false);
   network.action_counts = json.value("action_counts", std::vector<int>());
   if (!network.action_counts.empty()) network.action_kind = ActionKind::kMultiDiscrete;
+  network.sde = json.value("sde", false);
+  network.squashed = json.contains("action_low");
+  network.action_low = json.value("action_low", std::vector<float>());
+  network.action_high = json.value("action_high", std::vector<float>());
+  network.agents = json.value("agents", 0);
+  network.central_critic = json.value("central_critic", false);
   return network;
 }
 
@@ -64,12 +70,16 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
                                    {"action_values", policy.action_values},
                                    {"parameters", policy.parameters.size()},
                                    {"checksum", digest_of(policy.parameters)}};
-  if (network.normalise_observations || network.normalise_rewards || !network.action_counts.empty()) {
+  if (network.normalise_observations || network.normalise_rewards || !network.action_counts.empty() || network.sde ||
+      network.squashed || network.agents > 0) {
     header["format"] = kExtendedFormat;
     header["normalise_observations"] = network.normalise_observations;
     header["normalise_rewards"] = network.normalise_rewards;
     header["action_counts"] = network.action_counts;
   }
+  if (network.sde) header["sde"] = true;
+  if (network.squashed) header.update({{"action_low", network.action_low}, {"action_high", network.action_high}});
+  if (network.agents > 0) header.update({{"agents", network.agents}, {"central_critic", network.central_critic}});
   if (!policy.environment_arguments.empty()) header["environment_arguments"] = policy.environment_arguments;
   if (policy.max_episode_steps > 0) header["max_episode_steps"] = policy.max_episode_steps;
   std::string content = header.dump() + "\n";
@@ -102,7 +112,7 @@ Policy load_policy(const std::filesystem::path& path) {
     policy.max_episode_steps = header.value("max_episode_steps", 0);
     checksum = header.value("checksum", "");
     count = header.at("parameters").get<std::size_t>();
-    if (count != NetworkLayout(policy.network).parameter_count) refuse(path, "contradicts itself about its size");
+    if (count != NetworkLayout(policy.network).acting_count) refuse(path, "contradicts itself about its size");
   } catch (const nlohmann::json::exception&) {
     refuse(path, "is no policy file");
   } catch (const std::invalid_argument&) {

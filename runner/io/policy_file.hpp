@@ -1,7 +1,7 @@
 // A trained policy on disk: one line of JSON that describes the network, then its flat parameters as little-endian
-// 32-bit floats. prl-policy-2 adds normalisation statistics (core/network_layout.hpp) and MultiDiscrete actions; a policy
-// with neither is written as prl-policy-1. `checksum` is the parameters' digest, as in the run's record; released files
-// have none.
+// 32-bit floats. prl-policy-2 adds normalisation statistics (core/network_layout.hpp), MultiDiscrete actions, gSDE, SAC's
+// squashed policy and agents; a policy with none of them is written as prl-policy-1. `checksum` is the digest of the saved
+// parameters; released files have none.
 #pragma once
 
 #include <filesystem>
@@ -15,7 +15,7 @@ namespace prl {
 struct Policy {
   std::string environment;
   NetworkSpec network;
-  std::vector<float> parameters;  // NetworkLayout(network).parameter_count floats
+  std::vector<float> parameters;  // NetworkLayout(network).acting_count floats
   bool action_values = false;     // what the network's head gives: these, or a distribution of actions
   // What the environment was given in training. They are shown to the user and never passed to an environment.
   std::vector<std::string> environment_arguments = {};

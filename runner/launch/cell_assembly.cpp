@@ -54,7 +54,7 @@ CellParts parts_of(const RunConfiguration& c, const NetworkLayout& layout, const
   const CollectionPlan plan{.workers = c.workers,
                             .environments = c.environments,
                             .beside = c.pipelined() ? 1 : 0,
-                            .parameter_count = layout.parameter_count,
+                            .parameter_count = layout.acting_count,
                             .layout = segment_layout(c),
                             .grain = c.grain,
                             .slow_worker = c.slow_worker,
@@ -101,7 +101,7 @@ std::unique_ptr<Collector> collecting_ahead(const CellParts& parts, std::unique_
                                                  std::move(collector), c.warmup_rounds + c.rounds,
                                                  [&c](long round) { return c.pays_step_cost(round); });
   if (c.checkpoint.resumed == nullptr) return ahead;
-  AlignedBuffer<float> acting(parts.layout.parameter_count);
+  AlignedBuffer<float> acting(parts.layout.acting_count);
   RunState state;
   state.add(name_of_delayed(0), acting.span());
   restore_state(c, state);

@@ -17,7 +17,8 @@ bool same_network(const NetworkSpec& a, const NetworkSpec& b) {
   return a.observation_size == b.observation_size && a.head_size == b.head_size && a.action_kind == b.action_kind &&
          a.hidden == b.hidden && a.shared_trunk == b.shared_trunk && a.activation == b.activation &&
          a.action_counts == b.action_counts && a.normalise_observations == b.normalise_observations &&
-         a.normalise_rewards == b.normalise_rewards;
+         a.normalise_rewards == b.normalise_rewards && a.sde == b.sde && a.squashed == b.squashed &&
+         a.agents == b.agents && a.central_critic == b.central_critic;
 }
 
 Policy initial_policy(const RunConfiguration& c) {
@@ -47,7 +48,9 @@ void start_parameters(const RunConfiguration& c, const NetworkLayout& layout, st
   const auto watch = [] {
     if (stop_requested().load()) throw EnvironmentStopped();
   };
-  if (c.initial_policy.empty()) return initialise_parameters(layout, c.seed, parameters, watch);
+  // A policy file has no critics.
+  if (c.initial_policy.empty() || !layout.critics.empty()) initialise_parameters(layout, c.seed, parameters, watch);
+  if (c.initial_policy.empty()) return;
   const Policy policy = initial_policy(c);
   std::copy(policy.parameters.begin(), policy.parameters.end(), parameters.begin());
 }

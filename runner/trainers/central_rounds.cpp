@@ -49,12 +49,14 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
       lag_(c.pipelined() ? 1 : c.lag),
       pipelined_(c.pipelined()),
       publish_(c.publish_weights),
-      learner_parameters_(acts_with_others(c) ? layout.parameter_count : 0),
+      learner_parameters_(acts_with_others(c) || layout.acting_count < layout.parameter_count ? layout.parameter_count
+                                                                                              : 0),
       episodes_(c.environments, c.solved_return),
       boundary_(c, {0, c.environments}) {
-  LearnerStorage storage{acts_with_others(c) ? learner_parameters_.span() : collector_->parameters(), {}};
+  LearnerStorage storage{learner_parameters_.size() > 0 ? learner_parameters_.span() : collector_->parameters(), {}};
   start_parameters(c, layout, storage.parameters);
-  if (acts_with_others(c)) delayed_ = std::make_unique<DelayedParameters>(storage.parameters, c.lag);
+  if (acts_with_others(c))
+    delayed_ = std::make_unique<DelayedParameters>(storage.parameters.first(layout.acting_count), c.lag);
   for (int s = 0; s < c.shards; ++s) {
     gradients_.emplace_back(layout.parameter_count);
     storage.gradients.push_back(gradients_.back().span());
@@ -85,21 +87,21 @@ void CentralRounds::add_state(RunState& state) {
     const std::span<const float> acting = collector_->parameters_of_next_round();
     acting_.assign(acting.begin(), acting.end());
     state.add(name_of_delayed(0), std::span(acting_));
-    state.add(name_of_delayed(1), learner_->parameters());
+    state.add(name_of_delayed(1), policy());
   }
   boundary_.add_to(state);
 }
 
 bool CentralRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
   const double begin = monotonic_seconds();
-  if (delayed_ != nullptr) {
-    const std::span<const float> seen = delayed_->seen();
+  if (learner_parameters_.size() > 0) {
+    const std::span<const float> seen = delayed_ != nullptr ? delayed_->seen() : policy();
     std::copy(seen.begin(), seen.end(), collector_->parameters().begin());
   }
   if (!collector_->collect(stop)) return false;
   const double collected = monotonic_seconds();
   learn();
-  if (delayed_ != nullptr && publish_) delayed_->push(learner_->parameters());
+  if (delayed_ != nullptr && publish_) delayed_->push(policy());
   outcome.lags.push_back(lag_);
   const double learned = monotonic_seconds();
   outcome.seconds = {collected - begin + paused_seconds_, learned - collected,

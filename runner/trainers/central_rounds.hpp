@@ -37,6 +37,8 @@ class CentralRounds final : public RoundRunner {
   // What the learner goes on with.
   void add_learner_state(RunState& state);
   void learn();
+  // The part of the learner's parameters that actors need.
+  std::span<float> policy() { return parameters().first(collector_->parameters().size()); }
 
   int workers_;
   std::unique_ptr<Collector> collector_;
@@ -44,7 +46,7 @@ class CentralRounds final : public RoundRunner {
   bool pipelined_;
   bool publish_;
   double paused_seconds_ = 0.0;  // since the last round
-  // With a lag, or where no parameters are published, the learner's parameters are apart from those that act.
+  // With a lag, with critics, or where nothing is published, the learner's parameters are apart from those that act.
   AlignedBuffer<float> learner_parameters_;
   std::unique_ptr<DelayedParameters> delayed_;
   std::vector<AlignedBuffer<float>> gradients_;  // one a shard

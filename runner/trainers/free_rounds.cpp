@@ -31,7 +31,8 @@ FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, s
       publish_(c.publish_weights),
       actors_(std::move(actors)),
       parameters_(layout.parameter_count),
-      acting_(publish_ ? 0 : layout.parameter_count),
+      policy_(parameters_.span().first(layout.acting_count)),
+      acting_(publish_ ? 0 : layout.acting_count),
       episodes_(static_cast<std::size_t>(c.workers), EpisodeReturns(c.environments / c.workers, c.solved_return)),
       rounds_left_(c.warmup_rounds + c.rounds_to_run() - rounds_done_before(c)) {
   start_parameters(c, layout, parameters_.span());
@@ -48,7 +49,7 @@ FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, s
   restore_state(c, state);
   // Its actors begin new episodes.
   if (c.checkpoint.resumed) learner_->lose_steps(0, c.environments);
-  actors_->publish(publish_ ? parameters_.span() : acting_.span());
+  actors_->publish(publish_ ? policy_ : acting_.span());
 }
 
 void FreeRounds::add_learner_state(RunState& state) {
@@ -114,10 +115,10 @@ void FreeRounds::learn(const SegmentSource::Arrival& arrival, RoundOutcome& outc
   outcome.lags.push_back(arrival.lag);
   // The learner keeps nothing of the segment, so its actor may have the slot back while it learns.
   actors_->release(arrival);
-  updates_ += learner_->updates_due();
   threads_->run();
+  updates_ += learner_->updates_due();
   learner_->finish_round();
-  if (publish_) actors_->publish(learner_->parameters());
+  if (publish_) actors_->publish(policy_);
 }
 
 }  // namespace prl

@@ -47,6 +47,7 @@ class FreeRounds final : public RoundRunner {
   bool publish_;
   std::unique_ptr<SegmentSource> actors_;
   AlignedBuffer<float> parameters_;
+  std::span<float> policy_;                      // the part that actors need
   AlignedBuffer<float> acting_;                  // where no parameters are published: the first ones
   std::vector<AlignedBuffer<float>> gradients_;  // one a shard
   std::unique_ptr<Learner> learner_;

@@ -32,6 +32,7 @@ ENVIRONMENTS = 8
 SMALL_ROUND = f"--hidden 16,16 --steps-per-round {ROUND_STEPS} --envs {ENVIRONMENTS} --progress none".split()
 SMALL = ["--epochs", "1", *SMALL_ROUND]  # of PPO
 SMALL_DQN = [*SMALL_ROUND, *"--env CartPole-v1 --learning-starts 0 --batch 32 --train-every 4".split()]
+SMALL_SAC = [*SMALL_ROUND, *"--learning-starts 0 --batch 32 --updates-per-step 0.1".split()]
 SMALL_EPISODES = f"--hidden 16,16 --episodes {ENVIRONMENTS} --envs {ENVIRONMENTS} --progress none".split()
 ROUNDS_OF_19 = "--envs 19 --steps-per-round 1216 --steps 4864"
 # A counted round of SMALL then lasts for minutes: nobody sees its end, but who is told to stop.
@@ -224,7 +225,8 @@ def run(arguments: Sequence[str], folder: Path, **how: Any) -> Outcome:
 def small(words: Sequence[str]) -> list[str]:
     """What makes a run with these options small: the options that its rule has."""
     rule = words[words.index("--algorithm") + 1] if "--algorithm" in words else "ppo"
-    return {"ppo": SMALL, "dqn": SMALL_DQN, "reinforce": SMALL_EPISODES}.get(rule, SMALL_ROUND)
+    of_epochs = dict.fromkeys(("ppo", "trpo", "ippo", "mappo"), SMALL)
+    return {**of_epochs, "dqn": SMALL_DQN, "sac": SMALL_SAC, "reinforce": SMALL_EPISODES}.get(rule, SMALL_ROUND)
 
 
 @functools.cache

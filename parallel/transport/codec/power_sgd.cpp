@@ -72,7 +72,11 @@ std::vector<MatrixBlock> weight_matrices(const NetworkLayout& layout) {
   };
   for (const auto& stack : layout.stacks) std::for_each(stack.begin(), stack.end(), add);
   add(layout.policy_head);
-  add(layout.value_head);
+  if (layout.critics.empty()) add(layout.value_head);
+  for (const MlpLayout& critic : layout.critics) {
+    std::for_each(critic.hidden.begin(), critic.hidden.end(), add);
+    add(critic.head);
+  }
   return matrices;
 }
 

@@ -29,6 +29,13 @@ def head_of(space: Any) -> tuple[str, tuple[int, ...]]:
     )
 
 
+def bounds_of(space: Any) -> list[float]:
+    """Low and high of each continuous action in turn."""
+    if not isinstance(space, spaces.Box):
+        return []
+    return [float(bound) for pair in zip(space.low.flat, space.high.flat) for bound in pair]
+
+
 def _box_reader(boxes: Sequence[Any]) -> Reader:
     low, high = np.stack([box.low for box in boxes]), np.stack([box.high for box in boxes])
     rounds = low.dtype.kind != "f"

@@ -8,11 +8,12 @@ from typing import Any
 
 import numpy as np
 
-from prl.env_host.actions import head_of, reader_of
+from prl.env_host.actions import bounds_of, head_of, reader_of
 from prl.env_host.errors import ContractError
 from prl.env_host.global_random import seeded_reset
 from prl.env_host.observations import Writer, flat_size, writer_of
 from prl.env_host.shared_batch import IDLE, LAST_STEP, RESET, TERMINATED, TRUNCATED, SharedBatch
+from prl.env_host.world import World
 
 # Indices cross as float32, which counts exactly up to here.
 LARGEST_SIZE = 2**24
@@ -41,8 +42,8 @@ class Batch:
         sizes = {(flat_size(each.observation_space), *head_of(each.action_space)) for each in environments}
         if len(sizes) > 1:
             raise ContractError("its spaces differ from one instance to the next")
-        self._observation_size, self._kind, self._head = sizes.pop()
-        for name, size in (("observation", self._observation_size), ("action", sum(self._head))):
+        self._observation_size, _, head = sizes.pop()
+        for name, size in (("observation", self._observation_size), ("action", sum(head))):
             if not 1 <= size <= LARGEST_SIZE:
                 raise ContractError(f"its {name} space flattens to {size} values: prl takes 1 to {LARGEST_SIZE}")
         self._environments = environments
@@ -53,7 +54,12 @@ class Batch:
     def description(self) -> str:
         limit = getattr(getattr(self._environments[0], "spec", None), "max_episode_steps", None) or 0
         limit = int(limit) if 0 < limit <= LARGEST_INT else 0
-        return " ".join(map(str, (self._observation_size, limit, self._kind, *self._head)))
+        first = self._environments[0]
+        size, actions, agents = self._observation_size, first.action_space, 0
+        if isinstance(first, World):
+            size, actions, agents = first.agent_observation_size, first.agent_actions, len(first.agents)
+        kind, head = head_of(actions)
+        return " ".join(map(str, (size, limit, kind, *head, "agents", agents, *bounds_of(actions))))
 
     def map(self, descriptor: int) -> SharedBatch:
         action_size = math.prod(self._environments[0].action_space.shape)

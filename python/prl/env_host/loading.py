@@ -17,6 +17,7 @@ from typing import Any
 import gymnasium
 
 from prl.env_host.errors import ContractError
+from prl.env_host.world import World
 
 
 def parse_value(text: str) -> Any:
@@ -97,6 +98,8 @@ def factory_of(name: str, arguments: Sequence[str]) -> Callable[[], Any]:
     def make() -> Any:
         # Parsed for each environment, since one may change a list or a dictionary that it is given.
         environment = construct(**{key: parse_value(text) for key, text in texts.items()})
+        if hasattr(environment, "possible_agents"):
+            return World(environment)
         check_interface(environment)
         return environment
 

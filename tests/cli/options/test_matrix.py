@@ -25,7 +25,8 @@ def options_of(cell: dict[str, Any]) -> str:
     parts = " ".join(f"--{part} {cell[part]}" for part in PARTS)
     # The kernels know layers of 64 units, and run on the processor where there is no GPU.
     gpu = " --gpu-kernels host --hidden 64,64" if cell["collect"] == "gpu" else ""
-    return f"{parts} --workers {workers} --steps 256{gpu}"
+    world = " --env simple_spread_v4 --minibatch 64" if cell["algorithm"] in ("ippo", "mappo") and not gpu else ""
+    return f"{parts} --workers {workers} --steps 256{gpu}{world}"
 
 
 @pytest.mark.parametrize("cell", [cell for cell in LIST["cells"] if cell["available"]], ids=name_of)
@@ -124,9 +125,9 @@ def test_people_see_the_same(tmp_path: Path) -> None:
 
 
 def test_the_compact_matrix_agrees_with_the_json(tmp_path: Path) -> None:
-    row = next(line for line in run(["list"], tmp_path).output.splitlines() if line.startswith("  --schedule async"))
+    row = next(line for line in run(["list"], tmp_path).output.splitlines() if line.startswith("  async "))
     initials: dict[str, str] = {}
     for cell in LIST["cells"]:
         if (cell["inference"], cell["agreement"], cell["schedule"]) == ("workers", "none", "free-running"):
             initials[cell["algorithm"]] = initials.get(cell["algorithm"], "") + (cell["collect"][0] if cell["available"] else ".")
-    assert row.split()[2:] == list(initials.values())
+    assert row.split()[1:] == list(initials.values())

@@ -1,0 +1,128 @@
+#include "algorithms/multi_agent/multi_agent_ppo.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "algorithms/forwarding_learner.hpp"
+#include "algorithms/normalisation/normalising_learner.hpp"
+#include "algorithms/ppo/ppo.hpp"
+#include "core/agent_slot.hpp"
+
+namespace prl {
+namespace {
+
+// Gives the learner inside a segment with one trajectory an agent.
+class AgentTrajectories final : public ForwardingLearner {
+ public:
+  AgentTrajectories(std::unique_ptr<Learner> learner, const NetworkLayout& layout, const LearnerPlan& plan)
+      : ForwardingLearner(std::move(learner)),
+        spec_(layout.spec),
+        unfolded_{plan.steps, spec_.sample_size(), spec_.action_size()},
+        blocks_(unfolded_.block_bytes() *
+                area(plan.environments / plan.shards.total * plan.shards.count, spec_.agents)),
+        network_(make_network(Backpropagation::kFlat, layout, plan.steps)),
+        heads_(area(plan.steps, spec_.head_size)),
+        cut_samples_(area(plan.steps, spec_.sample_size())),
+        cut_values_(area(plan.steps, 1)),
+        cut_steps_(area(plan.steps, 1)) {}
+
+  std::span<double> measure(const SegmentView& segment) override {
+    unfold(segment);
+    measured_ = true;
+    return inner().measure(view_of(segment));
+  }
+
+  void ingest(const SegmentView& segment) override {
+    if (!std::exchange(measured_, false)) unfold(segment);
+    inner().ingest(view_of(segment));
+  }
+
+  void lose_steps(int first, int count) override { inner().lose_steps(first * spec_.agents, count * spec_.agents); }
+
+ private:
+  SegmentView view_of(const SegmentView& worlds) {
+    return {unfolded_, blocks_.data(), worlds.first() * spec_.agents, worlds.count() * spec_.agents};
+  }
+
+  void unfold(const SegmentView& worlds) {
+    const SegmentView agents = view_of(worlds);
+    for (int world = 0; world < worlds.count(); ++world) {
+      if (worlds.restarted(world)) lose_steps(worlds.first() + world, 1);
+      for (int agent = 0; agent < spec_.agents; ++agent)
+        unfold(worlds.trajectory(world), agent, agents.trajectory(world * spec_.agents + agent));
+    }
+  }
+
+  void write_sample(const float* world, int agent, float* sample) const {
+    for (int k = 0; k < (spec_.central_critic ? spec_.agents : 1); ++k) {
+      sample = std::copy_n(AgentSlot(spec_, world, (agent + k) % spec_.agents).observation(), spec_.observation_size,
+                           sample);
+    }
+    std::copy_n(AgentSlot(spec_, world, agent).mask(), spec_.mask_size(), sample);
+  }
+
+  void unfold(const TrajectoryView& world, int agent, const TrajectoryView& own) {
+    const int steps = present_steps(world.ends, unfolded_.steps);
+    const int size = spec_.step_observation_size();
+    int world_cuts = 0;
+    int cuts = 0;
+    int at = 0;
+    for (int t = 0; t < steps; ++t) {
+      const float* now = world.observations + area(t, size);
+      const float* next = is_cut(world.ends, steps, t) ? world.cut_observations + area(world_cuts++, size) : now + size;
+      if (!AgentSlot(spec_, now, agent).active()) continue;
+      const AgentSlot outcome(spec_, next, agent);
+      const int column = t * spec_.agents + agent;
+      write_sample(now, agent, own.observations + area(at, spec_.sample_size()));
+      std::copy_n(world.actions + area(column, spec_.action_size()), spec_.action_size(),
+                  own.actions + area(at, spec_.action_size()));
+      own.log_probs[at] = world.log_probs[column];
+      own.rewards[at] = outcome.reward();
+      own.ends[at] = outcome.end() != 0 ? outcome.end() : world.ends[t];
+      own.bootstrap[at] = 0.0F;
+      if (own.ends[at] == kTruncated || (own.ends[at] == 0 && t == steps - 1)) {
+        write_sample(next, agent, cut_samples_.data() + area(cuts, spec_.sample_size()));
+        cut_steps_[area(cuts++, 1)] = at;
+      }
+      ++at;
+    }
+    std::fill(own.ends + at, own.ends + unfolded_.steps, kAbsent);
+    write_values(own.observations, at, own.values);
+    write_values(cut_samples_.data(), cuts, cut_values_.data());
+    for (std::size_t c = 0; c < area(cuts, 1); ++c) own.bootstrap[cut_steps_[c]] = cut_values_[c];
+  }
+
+  void write_values(const float* samples, int rows, float* values) {
+    network_->forward_part(network_->parts() - 1, parameters().data(), samples, rows, heads_.data(), values);
+  }
+
+  NetworkSpec spec_;
+  SegmentLayout unfolded_;
+  AlignedBuffer<std::byte> blocks_;
+  std::unique_ptr<DifferentiableNetwork> network_;
+  AlignedBuffer<float> heads_;
+  AlignedBuffer<float> cut_samples_;
+  AlignedBuffer<float> cut_values_;
+  AlignedBuffer<int> cut_steps_;
+  bool measured_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Learner> make_multi_agent_ppo(const NetworkLayout& layout, const PpoSetting& setting,
+                                              const LearnerPlan& plan, LearnerStorage storage) {
+  const int agents = layout.spec.agents;
+  LearnerPlan of_agents = plan;
+  if (agents > 0) {
+    of_agents.environments *= agents;
+    of_agents.source_environments *= agents;
+    of_agents.absent_steps = true;
+  }
+  const SharedParameters* const shared = storage.shared;
+  std::unique_ptr<Learner> learner = std::make_unique<PpoLearner>(layout, setting, of_agents, std::move(storage));
+  if (layout.buffers.size() > 0)
+    learner = with_normalisation(std::move(learner), layout, of_agents, setting.gamma, shared);
+  return agents > 0 ? std::make_unique<AgentTrajectories>(std::move(learner), layout, plan) : std::move(learner);
+}
+
+}  // namespace prl

@@ -1,0 +1,84 @@
+#include "algorithms/networks/dense_passes.hpp"
+
+#include <utility>
+
+#include "core/matrix_product.hpp"
+#include "core/transpose.hpp"
+
+namespace prl {
+
+void dense_gradient(const DenseLayer& layer, const float* inputs, const float* d_outputs, int rows,
+                    std::span<float> gradient) {
+  multiply({.rows = layer.inputs,
+            .columns = layer.outputs,
+            .depth = rows,
+            .a = inputs,
+            .a_row_stride = 1,
+            .a_depth_stride = layer.inputs,
+            .b = d_outputs,
+            .b_stride = layer.outputs,
+            .bias = nullptr,
+            .c = gradient.data() + layer.weight_offset,
+            .c_stride = layer.outputs});
+  // A product with a row of ones, whose sums stay in registers.
+  constexpr float kOne = 1.0F;
+  multiply({.rows = 1,
+            .columns = layer.outputs,
+            .depth = rows,
+            .a = &kOne,
+            .a_row_stride = 0,
+            .a_depth_stride = 0,
+            .b = d_outputs,
+            .b_stride = layer.outputs,
+            .bias = nullptr,
+            .c = gradient.data() + layer.bias_offset,
+            .c_stride = layer.outputs});
+}
+
+void pass_back_activation(Activation activation, const float* h, std::size_t count, float* delta) {
+  if (activation == Activation::kTanh) {
+    for (std::size_t i = 0; i < count; ++i) delta[i] *= 1.0F - h[i] * h[i];
+  } else {
+    for (std::size_t i = 0; i < count; ++i) delta[i] = h[i] > 0.0F ? delta[i] : 0.0F;
+  }
+}
+
+void head_gradient(const DenseLayer& head, const float* inputs, const float* d_outputs, int rows, float* scratch,
+                   std::span<float> gradient) {
+  // The few outputs of a head would leave most lanes empty: the transposed product has them as rows.
+  multiply({.rows = head.outputs,
+            .columns = head.inputs,
+            .depth = rows,
+            .a = d_outputs,
+            .a_row_stride = 1,
+            .a_depth_stride = head.outputs,
+            .b = inputs,
+            .b_stride = head.inputs,
+            .bias = nullptr,
+            .c = scratch,
+            .c_stride = head.inputs});
+  transpose(scratch, head.outputs, head.inputs, gradient.data() + head.weight_offset);
+  for (int j = 0; j < head.outputs; ++j) {
+    float sum = 0.0F;
+    for (int r = 0; r < rows; ++r) sum += d_outputs[r * head.outputs + j];
+    gradient[head.bias_offset + static_cast<std::size_t>(j)] = sum;
+  }
+}
+
+void Delta::pass_back(const DenseLayer& layer, const float* parameters, int rows) {
+  const float* weights = parameters + layer.weight_offset;
+  float* transposed = transposed_.data();
+  float* below = below_.data();
+  // dx = dy W^T, or (W dy^T)^T where the weights are more than both small matrices: whatever is less to transpose.
+  if (layer.outputs <= rows) {
+    transpose(weights, layer.inputs, layer.outputs, transposed);
+    multiply_whole(rows, layer.outputs, layer.inputs, values_.data(), transposed, below);
+    std::swap(values_, below_);
+  } else {
+    transpose(values_.data(), rows, layer.outputs, transposed);
+    multiply_whole(layer.inputs, layer.outputs, rows, weights, transposed, below);
+    transpose(below, layer.inputs, rows, values_.data());
+  }
+}
+
+}  // namespace prl

@@ -1,0 +1,39 @@
+// The backward pass of dense layers, y = x W + b:   dW = x^T dy,   db = sum over rows of dy,   dx = dy W^T.
+#pragma once
+
+#include <span>
+
+#include "core/aligned_buffer.hpp"
+#include "core/network_layout.hpp"
+
+namespace prl {
+
+// Writes dW and db to their places in `gradient`.
+void dense_gradient(const DenseLayer& layer, const float* inputs, const float* d_outputs, int rows,
+                    std::span<float> gradient);
+
+// The same for a layer with few outputs. `scratch` has room for its weights.
+void head_gradient(const DenseLayer& head, const float* inputs, const float* d_outputs, int rows, float* scratch,
+                   std::span<float> gradient);
+
+// delta <- delta * act'(h), with the derivative written in terms of the activation h itself.
+void pass_back_activation(Activation activation, const float* h, std::size_t count, float* delta);
+
+// The derivative of a loss on its way down a stack of hidden layers, [rows][width].
+class Delta {
+ public:
+  Delta() = default;
+  Delta(int max_rows, int width)
+      : values_(area(max_rows, width)), below_(values_.size()), transposed_(values_.size()) {}
+
+  float* data() { return values_.data(); }
+  // dy becomes dx.
+  void pass_back(const DenseLayer& layer, const float* parameters, int rows);
+
+ private:
+  AlignedBuffer<float> values_;
+  AlignedBuffer<float> below_;
+  AlignedBuffer<float> transposed_;
+};
+
+}  // namespace prl

@@ -1,0 +1,42 @@
+// A Gaussian policy's log standard deviations s as a differentiable function of the parameters.
+//
+// They are parameters themselves, or with gSDE (core/state_dependent_noise.hpp), for v = exp(2 s):
+//
+//   d s_j / d log sigma_lj = f_l^2 sigma_lj^2 / v_j,     d s_j / d f_l = f_l sigma_lj^2 / v_j
+//
+// Row r of s and of its derivatives begins at r * spec.log_std_stride().
+#pragma once
+
+#include <span>
+
+#include "core/state_dependent_noise.hpp"
+
+namespace prl {
+
+class PolicyDeviations {
+ public:
+  PolicyDeviations(const NetworkLayout& layout, int max_rows);
+
+  // Returns s. `features` are read with gSDE alone, and must then stay valid for the calls below.
+  const float* forward(const float* parameters, const float* features, int rows);
+  // Zeros, to which a loss adds its derivatives by s.
+  float* cleared_derivatives();
+  // Writes their part of `gradient`. On-policy algorithms treat the features as constants and give no `d_features`.
+  void backward(std::span<float> gradient, float* d_features = nullptr);
+  // The change of s along `direction`, a vector like the parameters, at constant features.
+  const float* tangent(const float* direction);
+
+ private:
+  bool sde_;
+  int features_;
+  int actions_;
+  std::size_t offset_;
+  int rows_ = 0;
+  const float* inputs_ = nullptr;
+  StateDependentDeviations deviations_;
+  AlignedBuffer<float> derivatives_;
+  AlignedBuffer<float> tangents_;
+  AlignedBuffer<float> scratch_;  // like the parameters that it has
+};
+
+}  // namespace prl

@@ -1,0 +1,42 @@
+// A shard's samples of a round, with generalised advantages, as columns.
+#pragma once
+
+#include "core/network_layout.hpp"
+#include "core/segment.hpp"
+
+namespace prl {
+
+// Samples as columns: what a minibatch gathers rows from, and what it gathers them into.
+struct SampleColumns {
+  SampleColumns(const NetworkSpec& spec, int samples)
+      : observations(static_cast<std::size_t>(samples) * static_cast<std::size_t>(spec.sample_size())),
+        actions(static_cast<std::size_t>(samples) * static_cast<std::size_t>(spec.action_size())),
+        log_probs(static_cast<std::size_t>(samples)),
+        values(static_cast<std::size_t>(samples)),
+        advantages(static_cast<std::size_t>(samples)),
+        returns(static_cast<std::size_t>(samples)) {}
+
+  AlignedBuffer<float> observations;
+  AlignedBuffer<float> actions;
+  AlignedBuffer<float> log_probs;
+  AlignedBuffer<float> values;
+  AlignedBuffer<float> advantages;
+  AlignedBuffer<float> returns;
+};
+
+class AdvantageSampler {
+ public:
+  AdvantageSampler(NetworkSpec spec, int steps, float gamma, float lambda);
+
+  // Writes those of the round's samples [begin, end), in environment order, that were taken. Returns how many.
+  int take(const SegmentView& segment, int begin, int end, SampleColumns& samples);
+
+ private:
+  NetworkSpec spec_;
+  float gamma_;
+  float lambda_;
+  AlignedBuffer<float> advantages_;  // of one trajectory
+  AlignedBuffer<float> returns_;
+};
+
+}  // namespace prl

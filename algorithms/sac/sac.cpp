@@ -1,0 +1,167 @@
+#include "algorithms/sac/sac.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "algorithms/replay/replay_buffer.hpp"
+#include "algorithms/sac/sac_loss.hpp"
+
+namespace prl {
+namespace {
+
+// Where the part of `shard` begins among `total` things.
+int border(int total, int shard, int shards) { return static_cast<int>(static_cast<long>(total) * shard / shards); }
+int share(int total, int shard, int shards) { return border(total, shard + 1, shards) - border(total, shard, shards); }
+
+}  // namespace
+
+// Parts are computed at the same time, so each draws the batch for itself.
+struct alignas(kCacheLineBytes) SacLearner::Part {
+  Part(const NetworkLayout& layout, const SacSetting& setting, int rows)
+      : slots(area(rows, 1)),
+        batch(layout.spec, rows),
+        noise(area(rows, layout.spec.head_size)),
+        loss(layout, setting, rows) {}
+
+  std::vector<int> slots;
+  TransitionColumns batch;
+  std::vector<float> noise;
+  SacLoss loss;
+  SacTerms sums;  // over the round's updates
+};
+
+struct SacLearner::Shard {
+  int index;  // of all shards
+  ReplayBuffer replay;
+  std::array<Part, 2> parts;
+};
+
+SacLearner::SacLearner(const NetworkLayout& layout, const SacSetting& setting, const LearnerPlan& plan,
+                       LearnerStorage storage)
+    : layout_(layout),
+      setting_(setting),
+      plan_(plan),
+      storage_(std::move(storage)),
+      targets_(layout.parameter_count),
+      unit_action_(area(1, layout.spec.head_size)),
+      adam_(layout.parameter_count, {.epsilon = 1e-8F}) {
+  for (int s = plan.shards.first; s < plan.shards.first + plan.shards.count; ++s) {
+    const int rows = share(setting.batch, s, plan.shards.total);
+    shards_.push_back(
+        std::make_unique<Shard>(Shard{s,
+                                      ReplayBuffer(layout.spec, share(setting.replay_capacity, s, plan.shards.total)),
+                                      {Part(layout, setting, rows), Part(layout, setting, rows)}}));
+  }
+}
+
+SacLearner::~SacLearner() = default;
+
+void SacLearner::ingest(const SegmentView& segment) {
+  if (steps_taken_ == 0) std::copy(storage_.parameters.begin(), storage_.parameters.end(), targets_.data());
+  for (const auto& shard : shards_) {
+    take_steps(segment, *shard);
+    for (Part& part : shard->parts) part.sums = {};
+  }
+  const auto updates_so_far = [this] {
+    const long learning_steps = std::max(0L, steps_taken_ - setting_.learning_starts);
+    return static_cast<long>(static_cast<double>(learning_steps) * static_cast<double>(setting_.updates_per_step));
+  };
+  const long before = updates_so_far();
+  steps_taken_ += static_cast<long>(plan_.environments) * plan_.steps;
+  updates_due_ = static_cast<int>(updates_so_far() - before);
+}
+
+void SacLearner::take_steps(const SegmentView& segment, Shard& shard) {
+  const NetworkSpec& spec = layout_.spec;
+  const int steps = plan_.steps;
+  const int begin = border(plan_.environments * steps, shard.index, plan_.shards.total);
+  const int end = border(plan_.environments * steps, shard.index + 1, plan_.shards.total);
+  for (int environment = begin / steps; environment * steps < end; ++environment) {
+    const TrajectoryView trajectory = segment.trajectory(environment - segment.first());
+    int cuts = 0;
+    for (int t = 0; t < std::min(steps, end - environment * steps); ++t) {
+      const float* observation = trajectory.observations + area(t, spec.observation_size);
+      const float* next = observation + spec.observation_size;
+      if (is_cut(trajectory.ends, steps, t)) next = trajectory.cut_observations + area(cuts++, spec.observation_size);
+      if (environment * steps + t < begin) continue;
+      const float* action = trajectory.actions + area(t, spec.head_size);
+      for (std::size_t j = 0; j < unit_action_.size(); ++j) {
+        unit_action_[j] = 2.0F * (action[j] - spec.action_low[j]) / (spec.action_high[j] - spec.action_low[j]) - 1.0F;
+      }
+      const bool terminated = (trajectory.ends[t] & kTerminated) != 0;
+      shard.replay.add({observation, unit_action_.data(), trajectory.rewards[t], terminated ? 0.0F : setting_.gamma,
+                        terminated ? nullptr : next});
+    }
+  }
+}
+
+void SacLearner::compute_gradient(int update, int shard) {
+  for (int part = 0; part < gradient_parts(); ++part) compute_gradient_part(update, shard, part);
+}
+
+void SacLearner::compute_gradient_part(int /*update*/, int shard, int part) {
+  Shard& own = *shards_[static_cast<std::size_t>(shard)];
+  Part& work = own.parts[static_cast<std::size_t>(part)];
+  const auto update = static_cast<std::uint64_t>(adam_.updates());
+  Rng of_batch(plan_.seed, RandomPurpose::kReplay, static_cast<std::uint32_t>(own.index), update);
+  sample_uniformly(own.replay.size(), of_batch, work.slots);
+  own.replay.gather(work.slots, work.batch);
+  Rng of_noise(plan_.seed, RandomPurpose::kPolicyNoise, static_cast<std::uint32_t>(2 * own.index + part), update);
+  for (float& z : work.noise) z = of_noise.normal();
+  const float* theta = storage_.parameters.data();
+  const SacTerms terms =
+      part == 0 ? work.loss.policy(theta, work.batch, work.noise.data(), gradient(shard))
+                : work.loss.critics(theta, targets_.data(), work.batch, work.noise.data(), gradient(shard));
+  work.sums.loss += terms.loss;
+  work.sums.entropy += terms.entropy;
+}
+
+void SacLearner::apply_gradient(ParameterRange range, std::span<const float> gradient, double /*gradient_square_sum*/) {
+  adam_.step(range, storage_.parameters, gradient, 1.0F, setting_.learning_rate);
+}
+
+void SacLearner::finish_update() {
+  adam_.finish_update();
+  const float tau = setting_.tau;
+  const float* theta = storage_.parameters.data();
+  float* targets = targets_.data();
+  for (std::size_t i = layout_.acting_count; i < layout_.parameter_count; ++i)
+    targets[i] += tau * (theta[i] - targets[i]);
+}
+
+void SacLearner::add_state(RunState& state) {
+  adam_.add_state(state);
+  state.add("target parameters", targets_.span().subspan(layout_.acting_count));
+  state.add_value("steps taken", steps_taken_);
+  for (const auto& shard : shards_) shard->replay.add_state(state, shard->index);
+}
+
+Diagnostics SacLearner::diagnostics() const {
+  if (updates_due_ == 0) return {};
+  double batches = 0.0;
+  double policy = 0.0;
+  double critics = 0.0;
+  double entropy = 0.0;
+  for (const auto& shard : shards_) {
+    batches += static_cast<double>(shard->parts[0].slots.size()) / setting_.batch * updates_due_;
+    policy += shard->parts[0].sums.loss;
+    entropy += shard->parts[0].sums.entropy;
+    critics += shard->parts[1].sums.loss;
+  }
+  return {.policy_loss = policy / batches,
+          .value_loss = critics / batches,
+          .entropy = entropy / batches,
+          .temperature = shards_.front()->parts[0].loss.temperature(storage_.parameters.data())};
+}
+
+std::optional<ReplayCounts> SacLearner::replay_counts() const {
+  const int round = plan_.environments * plan_.steps;
+  long size = 0;
+  for (int s = 0; s < plan_.shards.total; ++s) {
+    size += std::min<long>(steps_taken_ / round * share(round, s, plan_.shards.total),
+                           share(setting_.replay_capacity, s, plan_.shards.total));
+  }
+  return ReplayCounts{steps_taken_, adam_.updates() * setting_.batch, size};
+}
+
+}  // namespace prl

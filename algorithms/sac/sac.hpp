@@ -1,0 +1,68 @@
+// Soft actor-critic as a Learner.
+//
+//   for every round: its transitions into the replay;  for every update that is due:
+//     batch ~ replay,  g = gradients of the three losses (sac_loss.hpp),  theta <- Adam(theta, g),
+//     theta' <- theta' + tau (theta - theta') for the critics
+//
+// Source: Haarnoja et al., "Soft actor-critic algorithms and applications" (2018), algorithm 1. Deviation: all three
+// gradients are taken at the same parameters, so an update is one all-reduce and two threads can share it.
+//
+// Each shard has a replay of its part of every segment, and gives its part of each batch. Transitions are one step long, so
+// segments may come from any workers in any order.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "algorithms/optimisers/adam.hpp"
+#include "algorithms/sac/sac_setting.hpp"
+#include "core/learner.hpp"
+#include "core/network_layout.hpp"
+
+namespace prl {
+
+class SacLearner final : public Learner {
+ public:
+  // The target critics are copied from the parameters with the first segment.
+  SacLearner(const NetworkLayout& layout, const SacSetting& setting, const LearnerPlan& plan, LearnerStorage storage);
+  ~SacLearner() override;
+
+  std::span<float> parameters() override { return storage_.parameters; }
+  void ingest(const SegmentView& segment) override;
+  std::span<double> joint_statistics() override { return {}; }
+  int updates_due() const override { return updates_due_; }
+  void compute_gradient(int update, int shard) override;
+  // The policy with the temperature, and the critics.
+  int gradient_parts() const override { return 2; }
+  int part_of_parameter(std::size_t parameter) const override { return layout_.network_of(parameter); }
+  void compute_gradient_part(int update, int shard, int part) override;
+  std::span<float> gradient(int shard) override { return storage_.gradients[static_cast<std::size_t>(shard)]; }
+  void apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) override;
+  void finish_update() override;
+  void finish_round() override {}
+  void add_state(RunState& state) override;
+  Diagnostics diagnostics() const override;
+  std::optional<ReplayCounts> replay_counts() const override;
+
+  // Laid out like the parameters; only the critics' part is kept up.
+  std::span<const float> target_parameters() const { return targets_.span(); }
+
+ private:
+  struct Part;
+  struct Shard;
+
+  void take_steps(const SegmentView& segment, Shard& shard);
+
+  NetworkLayout layout_;
+  SacSetting setting_;
+  LearnerPlan plan_;
+  LearnerStorage storage_;
+  AlignedBuffer<float> targets_;
+  AlignedBuffer<float> unit_action_;
+  Adam adam_;
+  std::vector<std::unique_ptr<Shard>> shards_;
+  long steps_taken_ = 0;
+  int updates_due_ = 0;
+};
+
+}  // namespace prl

@@ -1,0 +1,144 @@
+#include "algorithms/sac/sac_loss.hpp"
+
+#include <algorithm>
+
+#include "core/squashed_policy.hpp"
+
+namespace prl {
+
+SacLoss::SacLoss(const NetworkLayout& layout, const SacSetting& setting, int rows)
+    : layout_(layout),
+      setting_(setting),
+      rows_(rows),
+      normaliser_(layout, rows),
+      policy_({layout.stacks.front(), layout.policy_head}, layout.spec.activation, rows),
+      deviations_(layout, rows),
+      critics_{Mlp(layout.critics.at(0), layout.spec.activation, rows),
+               Mlp(layout.critics.at(1), layout.spec.activation, rows)},
+      stds_(area(rows, layout.spec.head_size)),
+      actions_(stds_.size()),
+      log_probs_(area(rows, 1)),
+      inputs_(area(rows, layout.spec.observation_size + layout.spec.head_size)),
+      returns_(area(rows, 1)),
+      d_values_(area(rows, 1)),
+      own_rows_(area(rows, 1)),
+      d_own_actions_(stds_.size()),
+      d_actions_(stds_.size()),
+      d_heads_(area(rows, layout.policy_head.outputs)),
+      d_features_(layout.spec.sde ? area(rows, layout.policy_head.inputs) : 0) {}
+
+float SacLoss::temperature(const float* parameters) const {
+  return setting_.temperature * fast_exp(parameters[layout_.log_temperature_offset]);
+}
+
+void SacLoss::sample(const float* parameters, const float* observations, const float* noise) {
+  const int size = layout_.spec.head_size;
+  const bool sde = layout_.spec.sde;
+  heads_ = policy_.forward(parameters, observations, rows_);
+  const float* log_stds = sde ? deviations_.forward(parameters, policy_.features(), rows_) : heads_ + size;
+  std::size_t n = 0;
+  for (int r = 0; r < rows_; ++r) {
+    float log_prob = 0.0F;
+    for (std::size_t at = area(r, layout_.policy_head.outputs); n < area(r + 1, size); ++at, ++n) {
+      const float log_std = sde ? log_stds[at] : clipped_log_std(log_stds[at]);
+      stds_[n] = fast_exp(log_std);
+      const float u = (sde ? clipped_sde_mean(heads_[at]) : heads_[at]) + stds_[n] * noise[n];
+      actions_[n] = fast_tanh(u);
+      log_prob += gaussian_log_density(noise[n], log_std) - log_tanh_slope(u);
+    }
+    log_probs_[area(r, 1)] = log_prob;
+  }
+}
+
+std::array<const float*, 2> SacLoss::judge(const float* parameters, const float* observations, const float* actions) {
+  const NetworkSpec& spec = layout_.spec;
+  float* row = inputs_.data();
+  for (int r = 0; r < rows_; ++r) {
+    row = std::copy_n(observations + area(r, spec.observation_size), spec.observation_size, row);
+    row = std::copy_n(actions + area(r, spec.head_size), spec.head_size, row);
+  }
+  return {critics_[0].forward(parameters, inputs_.data(), rows_),
+          critics_[1].forward(parameters, inputs_.data(), rows_)};
+}
+
+SacTerms SacLoss::critics(const float* parameters, const float* targets, const TransitionColumns& batch,
+                          const float* noise, std::span<float> gradient) {
+  const float alpha = temperature(parameters);
+  const float weight = 1.0F / static_cast<float>(setting_.batch);
+  const float* next = normaliser_.apply(parameters, batch.next_observations.data(), rows_);
+  sample(parameters, next, noise);
+  const auto next_values = judge(targets, next, actions_.data());
+  for (std::size_t r = 0; r < returns_.size(); ++r) {
+    const float soft_value = std::min(next_values[0][r], next_values[1][r]) - alpha * log_probs_[r];
+    returns_[r] = batch.rewards[r] + batch.discounts[r] * soft_value;
+  }
+  const auto values =
+      judge(parameters, normaliser_.apply(parameters, batch.observations.data(), rows_), batch.actions.data());
+  SacTerms terms;
+  for (std::size_t i = 0; i < 2; ++i) {
+    for (std::size_t r = 0; r < returns_.size(); ++r) {
+      const float error = values[i][r] - returns_[r];
+      d_values_[r] = error * weight;
+      terms.loss += static_cast<double>(0.5F * error * error * weight);
+    }
+    critics_[i].backward(parameters, d_values_.data(), gradient);
+  }
+  return terms;
+}
+
+// d log pi / d u = 2 tanh(u) at constant z, and d log pi / d log sigma = -1 at constant u.
+void SacLoss::pass_back_sample(const float* noise, float d_log_prob, float* d_log_stds) {
+  const int size = layout_.spec.head_size;
+  const bool sde = layout_.spec.sde;
+  const float* raw_log_stds = heads_ + size;
+  std::size_t n = 0;
+  for (int r = 0; r < rows_; ++r) {
+    for (std::size_t at = area(r, layout_.policy_head.outputs); n < area(r + 1, size); ++at, ++n) {
+      const float action = actions_[n];
+      const float d_u = d_actions_[n] * (1.0F - action * action) + d_log_prob * 2.0F * action;
+      const bool mean_clipped = sde && clipped_sde_mean(heads_[at]) != heads_[at];
+      const bool std_clipped = !sde && clipped_log_std(raw_log_stds[at]) != raw_log_stds[at];
+      d_heads_[at] = mean_clipped ? 0.0F : d_u;
+      d_log_stds[at] = std_clipped ? 0.0F : d_u * stds_[n] * noise[n] - d_log_prob;
+    }
+  }
+}
+
+SacTerms SacLoss::policy(const float* parameters, const TransitionColumns& batch, const float* noise,
+                         std::span<float> gradient) {
+  const int size = layout_.spec.head_size;
+  const float alpha = temperature(parameters);
+  const float weight = 1.0F / static_cast<float>(setting_.batch);
+  const float* observations = normaliser_.apply(parameters, batch.observations.data(), rows_);
+  sample(parameters, observations, noise);
+  const auto values = judge(parameters, observations, actions_.data());
+  std::fill_n(d_values_.data(), rows_, -weight);
+  // A row's derivative passes through its smaller critic alone, which saves a sixteenth of an update's arithmetic.
+  for (std::size_t i = 0; i < 2; ++i) {
+    std::size_t count = 0;
+    for (int r = 0; r < rows_; ++r) {
+      if ((values[1][r] < values[0][r]) == (i == 1)) own_rows_[count++] = r;
+    }
+    if (count == 0) continue;
+    critics_[i].keep_rows(own_rows_.span().first(count));
+    critics_[i].backward(parameters, d_values_.data(), {});
+    critics_[i].last_inputs_gradient(parameters, size, d_own_actions_.data());
+    for (std::size_t n = 0; n < count; ++n)
+      std::copy_n(d_own_actions_.data() + n * area(size, 1), size, d_actions_.data() + area(own_rows_[n], size));
+  }
+  const bool sde = layout_.spec.sde;
+  pass_back_sample(noise, alpha * weight, sde ? deviations_.cleared_derivatives() : d_heads_.data() + size);
+  if (sde) deviations_.backward(gradient, d_features_.data());
+  policy_.backward(parameters, d_heads_.data(), gradient, sde ? d_features_.data() : nullptr);
+  SacTerms terms;
+  for (std::size_t r = 0; r < log_probs_.size(); ++r) {
+    terms.loss += static_cast<double>((alpha * log_probs_[r] - std::min(values[0][r], values[1][r])) * weight);
+    terms.entropy -= static_cast<double>(log_probs_[r] * weight);
+  }
+  const float target = setting_.target_entropy * static_cast<float>(size) * static_cast<float>(rows_) * weight;
+  gradient[layout_.log_temperature_offset] =
+      setting_.learn_temperature ? static_cast<float>(terms.entropy) - target : 0.0F;
+  return terms;
+}
+
+}  // namespace prl

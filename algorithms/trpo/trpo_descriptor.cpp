@@ -1,0 +1,99 @@
+// Preset `zoo` is RL Baselines3 Zoo's hyperparams/trpo.yml at commit 22e3ff2, over sb3-contrib's defaults.
+#include <array>
+#include <stdexcept>
+
+#include "algorithms/descriptor.hpp"
+#include "algorithms/presets/zoo.hpp"
+#include "algorithms/trpo/trpo.hpp"
+
+namespace prl {
+namespace {
+
+struct TrpoEntry {
+  std::string_view name = {};
+  TrpoSetting setting = {};
+  bool normalise = false;
+  int environments = 2;
+  int steps = 1024;       // of one environment in a round
+  int gsde_interval = 0;  // 0: no gSDE
+};
+
+constexpr TrpoSetting kLocomotion{.cg_steps = 25, .epochs = 20};
+
+// clang-format off
+constexpr std::array kZoo = {
+    TrpoEntry{.name = "CartPole", .setting = {.gae_lambda = 0.98F, .cg_damping = 1e-3F, .epochs = 20, .minibatch = 512},
+              .steps = 512},
+    TrpoEntry{.name = "Pendulum", .setting = {.gamma = 0.9F, .epochs = 15}, .gsde_interval = 4},
+    TrpoEntry{.name = "Acrobot", .normalise = true},
+    TrpoEntry{.name = "MountainCar", .setting = {.epochs = 20}, .normalise = true},
+    TrpoEntry{.name = "MountainCarContinuous", .normalise = true, .gsde_interval = 4},
+    TrpoEntry{.name = "LunarLander", .setting = {.gae_lambda = 0.98F, .cg_damping = 0.01F, .epochs = 15}, .steps = 512},
+    TrpoEntry{.name = "LunarLanderContinuous", .setting = {.epochs = 20}, .normalise = true},
+    TrpoEntry{.name = "HalfCheetah", .setting = {.target_kl = 0.04F, .cg_steps = 25, .epochs = 20}, .normalise = true},
+    TrpoEntry{.name = "Hopper", .setting = kLocomotion, .normalise = true},
+    TrpoEntry{.name = "Walker2d", .setting = kLocomotion, .normalise = true},
+    TrpoEntry{.name = "Ant", .setting = kLocomotion, .normalise = true},
+    TrpoEntry{.name = "BipedalWalker", .setting = kLocomotion, .normalise = true},
+};
+// clang-format on
+
+void apply(const TrpoEntry& entry, RulePreset& preset) {
+  preset.setting = entry.setting;
+  preset.environments = entry.environments;
+  preset.steps_per_round = entry.environments * entry.steps;
+  preset.network.hidden = {64, 64};
+  preset.network.shared_trunk = false;
+  preset.network.normalise_observations = preset.network.normalise_rewards = entry.normalise;
+  preset.network.sde = entry.gsde_interval > 0;
+  preset.network.sde_interval = entry.gsde_interval;
+}
+
+std::vector<RulePreset> presets(std::string_view environment, ActionKind /*actions*/) {
+  return {zoo_preset_from<TrpoEntry>(kZoo, environment, apply)};
+}
+
+void check_minibatches(const RuleSetting& setting, const RoundShape& round) {
+  const auto& trpo = std::get<TrpoSetting>(setting);
+  check_round(PpoSetting{.loss = {}, .epochs = trpo.epochs, .minibatch = trpo.minibatch, .adam = {}}, round.steps,
+              round.shards);
+}
+
+void fit_network(const RuleSetting& /*setting*/, NetworkSpec& network) {
+  if (!network.shared_trunk) return;
+  throw std::invalid_argument(
+      "trpo's value updates would move a shared trunk out of the trust region: give --trunk separate");
+}
+
+}  // namespace
+
+std::vector<SettingField> fields_of(TrpoSetting& setting) {
+  TrpoSetting& s = setting;
+  return {
+      number_field("learning_rate", s.learning_rate, 0.0, 10.0, "learning rate"),
+      number_field("gamma", s.gamma, 0.0, 1.0, "discount"),
+      number_field("gae_lambda", s.gae_lambda, 0.0, 1.0, "lambda of generalised advantage estimation"),
+      number_field("target_kl", s.target_kl, 1e-8, 100.0, "bound on the mean KL divergence of a policy step"),
+      {"cg_steps", &s.cg_steps, "most iterations of conjugate gradient", 1.0, 1e4},
+      number_field("cg_damping", s.cg_damping, 0.0, 1e6, "added to the diagonal of the Fisher matrix"),
+      {"line_search_steps", &s.line_search_steps, "most trials of the line search", 1.0, 1e4},
+      number_field("line_search_shrink", s.line_search_shrink, 0.0, 1.0, "factor from one trial's step to the next"),
+      count_field("epochs", s.epochs, "passes over a round's samples"),
+      count_field("minibatch", s.minibatch, "samples per gradient step, all shards together"),
+      truth_field("normalise_advantages", s.normalise_advantages, "to mean 0 and deviation 1")};
+}
+
+Descriptor describe(const TrpoSetting& /*setting*/) {
+  return {.name = "trpo",
+          .presets = presets,
+          .make_learner = construct_learner<TrpoLearner, TrpoSetting>,
+          .check_round = check_minibatches,
+          .fit_network = fit_network,
+          .capabilities = {.why_not_shared_parameters = "conjugate gradient needs parameters that stay still",
+                           .why_not_averaged = "an average of trust-region steps has no KL bound",
+                           .why_not_compressed = "conjugate gradient and the line search need exact sums",
+                           .why_not_partial_rounds = "its batch has a fixed size",
+                           .why_not_sde = ""}};
+}
+
+}  // namespace prl
