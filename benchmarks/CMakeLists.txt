@@ -7,7 +7,7 @@ if(NOT probe_built OR NOT probe_status EQUAL 0)
 endif()
 set_source_files_properties(micro/support/thread_timing.cpp PROPERTIES COMPILE_DEFINITIONS "${thread_timing}")
 target_link_libraries(prl_benchmark
-  PUBLIC prl_envs prl_algorithms prl_parallel benchmark::benchmark
+  PUBLIC prl_envs prl_simulators prl_algorithms prl_parallel benchmark::benchmark
   PRIVATE prl_build_info)
 
 add_library(prl_torch_policy STATIC micro/support/torch_policy.cpp)
@@ -29,6 +29,7 @@ prl_add_benchmark(micro/ppo_update)
 prl_add_benchmark(micro/replay)
 prl_add_benchmark(micro/policy_update)
 prl_add_benchmark(micro/returns)
+prl_add_benchmark(micro/round_update)
 prl_add_benchmark(micro/schedule)
 prl_add_benchmark(micro/shared_steps)
 prl_add_benchmark(micro/tabular_updates prl_tabular)

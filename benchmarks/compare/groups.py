@@ -7,7 +7,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any, Protocol
 
-from benchmarks.compare import half_cheetah, ppo, simulators, stepping
+from benchmarks.compare import half_cheetah, ppo, sac_trpo, simulators, stepping
 from benchmarks.compare.entrants import PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line, missing
 from benchmarks.compare.passes import launch_all
@@ -46,6 +46,7 @@ GROUPS: dict[str, Group] = {
     "pendulum": PENDULUM,
     "simulators": simulators,
     "halfcheetah": half_cheetah,
+    "sac-trpo": sac_trpo,
 }
 
 

@@ -81,7 +81,7 @@ class Reaching:
             if theirs.failure:
                 lines.append(missing(self.environment, peer, f"{theirs.variant}: {theirs.failure}"))
             else:
-                lines += _lines(self.environment, peer, theirs.variant, own, [arrival(one, goal) for one in theirs.samples])
+                lines += arrival_lines(self.environment, peer, theirs.variant, own, [arrival(one, goal) for one in theirs.samples])
         return lines
 
 
@@ -89,7 +89,7 @@ def _mean(values: Sequence[float]) -> float:
     return math.fsum(values) / len(values)
 
 
-def _lines(environment: str, peer: str, variant: str, own: Sequence[Arrival], theirs: Sequence[Arrival]) -> list[Line]:
+def arrival_lines(environment: str, peer: str, variant: str, own: Sequence[Arrival], theirs: Sequence[Arrival]) -> list[Line]:
     counts = [f"{sum(a.reached for a in side)}/{len(side)} reached" for side in (own, theirs)]
     remark = f"{variant}: ours {counts[0]}, {peer} {counts[1]}"
     own_seconds, seconds = [a.seconds for a in own], [a.seconds for a in theirs]

@@ -84,7 +84,7 @@ RULES = (
         required,
     ),
     Rule(
-        r"(ppo|a2c|vtrace|reinforce|dqn)/update/",
+        r"(ppo|a2c|vtrace|reinforce|dqn|sac|trpo|ippo|mappo)/update/",
         "flops of forward and backward pass by multiply-adds from registers; targets, loss and optimiser come on top",
         required,
     ),

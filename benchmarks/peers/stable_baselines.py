@@ -18,6 +18,7 @@ from stable_baselines3.common.env_util import make_vec_env
 from stable_baselines3.common.torch_layers import BaseFeaturesExtractor
 from stable_baselines3.common.vec_env import DummyVecEnv, SubprocVecEnv, VecNormalize
 
+from benchmarks.peers import sac_trpo
 from benchmarks.peers.command_line import Document, Work, run_peer
 from benchmarks.peers.evaluation import Evaluation
 from benchmarks.peers.fast_preset import FAST, FastPreset
@@ -178,7 +179,8 @@ _WORKS = {
     "train": Work(train, "the same network; DummyVecEnv; the same number of samples and gradient steps"),
     "normalised": Work(train_normalised, "the same networks, samples and gradient steps; VecNormalize"),
     "reach": Work(reach, "fast is as ours; published are the settings of RL Baselines3 Zoo, 100,000 steps"),
+    **sac_trpo.WORKS,
 }
 
 if __name__ == "__main__":
-    run_peer("Stable-Baselines3", ("stable-baselines3", "gymnasium", "numpy", "torch"), _WORKS)
+    run_peer("Stable-Baselines3", ("stable-baselines3", "sb3-contrib", "gymnasium", "numpy", "torch"), _WORKS)

@@ -16,6 +16,8 @@ from typing import Any
 
 STEPS_PER_ROUND = 2048  # of document D4's settings
 EVALUATION_EPISODES = 20
+SAC_STEPS = 8192
+SAC_EVALUATION_STEPS = 256
 
 
 @dataclass(frozen=True)

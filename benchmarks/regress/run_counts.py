@@ -18,6 +18,9 @@ _SMALL = "--envs 8 --hidden 16,16 --progress none --seed 3"
 _PPO = f"--algorithm ppo --env Pendulum-v1 --steps-per-round 256 --steps 768 --epochs 1 {_SMALL}"
 _A2C = f"--algorithm a2c --env CartPole-v1 --steps-per-round 256 --steps 768 {_SMALL}"
 _DQN = f"--algorithm dqn --env CartPole-v1 --steps-per-round 256 --steps 768 --learning-starts 0 --batch 32 {_SMALL}"
+_SAC = f"--algorithm sac --env Pendulum-v1 --steps-per-round 256 --steps 768 --batch 32 {_SMALL}"
+# So few iterations and trials are always all taken, whatever the processor's rounding.
+_TRPO = f"{_PPO.replace('ppo', 'trpo')} --cg-steps 3 --line-search-steps 1"
 _TABLE = "--algorithm q-learning --env Taxi-v4 --steps 8192 --seed 3 --progress none"
 _SPLIT = "--agreement all-reduce --shards 2"
 
@@ -34,6 +37,10 @@ CELLS = {
     "a2c processes, gossip on a ring": f"{_A2C} --collect processes --workers 2 --agreement gossip --graph ring",
     "vtrace threads": f"{_A2C.replace('a2c', 'vtrace')} --collect threads --workers 2",
     "dqn processes": f"{_DQN} --collect processes --workers 2",
+    "sac mpi": f"{_SAC} --collect mpi --workers 2",
+    "sac processes, all-reduce": f"{_SAC} --collect processes --workers 2 {_SPLIT}",
+    "trpo processes, all-reduce": f"{_TRPO} --collect processes --workers 2 {_SPLIT}",
+    "mappo processes": f"{_PPO.replace('ppo --env Pendulum-v1', 'mappo --env simple_spread_v4')} --collect processes --workers 2",
     "q-learning threads, partition": f"{_TABLE} --collect threads --workers 2 --agreement partition --experience model",
     "q-learning processes, server": f"{_TABLE} --collect processes --workers 2 --agreement server --experience model",
 }

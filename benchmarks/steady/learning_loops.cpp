@@ -11,7 +11,7 @@
 #include "algorithms/returns/discounted_returns.hpp"
 #include "algorithms/returns/generalised_advantage.hpp"
 #include "algorithms/returns/vtrace.hpp"
-#include "benchmarks/micro/support/collected_round.hpp"
+#include "benchmarks/micro/support/learned_round.hpp"
 #include "benchmarks/micro/support/made_up_trajectory.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
 #include "parallel/schedule/own_updates.hpp"
@@ -28,36 +28,14 @@ void learn(Learner& learner, const SegmentView& segment) {
   take_own_updates(learner);
 }
 
-// A round that was collected once and is learned from again and again, from the parameters that it was collected with.
-struct Learned {
-  Learned(const std::string& rule, const std::string& preset, const std::string& environment, int steps_per_round)
-      : network(make_preset_network(preset, environment, kSeed, rule)),
-        round(shortened(network, steps_per_round), kEnvironments, kSeed),
-        parameters(network.layout.parameter_count),
-        gradient(network.layout.parameter_count),
-        learner(make_learner(network.preset.setting, network.layout, round.plan({1, 0, 1}, kSeed),
-                             {parameters.span(), {gradient.span()}})) {}
-
-  static const PresetNetwork& shortened(PresetNetwork& network, int steps_per_round) {
-    if (steps_per_round > 0) network.preset.steps_per_round = steps_per_round;
-    return network;
-  }
-
-  void once() {
-    std::copy(network.parameters.span().begin(), network.parameters.span().end(), parameters.data());
-    learn(*learner, round.segment());
-  }
-
-  PresetNetwork network;
-  CollectedRound round;
-  AlignedBuffer<float> parameters, gradient;
-  std::unique_ptr<Learner> learner;
-};
-
 // `steps_per_round` 0 leaves the preset's.
 SteadyLoop learning(const std::string& rule, const std::string& preset, const std::string& environment,
                     int steps_per_round = 0) {
-  const auto learned = std::make_shared<Learned>(rule, preset, environment, steps_per_round);
+  PresetNetwork network = make_preset_network(preset, environment, kSeed, rule);
+  if (steps_per_round > 0) network.preset.steps_per_round = steps_per_round;
+  // So that every counted round has updates.
+  if (auto* sac = std::get_if<SacSetting>(&network.preset.setting)) sac->learning_starts = 0;
+  const auto learned = std::make_shared<LearnedRound>(std::move(network), kEnvironments);
   return {rule + "/update/" + preset, [learned] { learned->once(); }};
 }
 
@@ -123,6 +101,9 @@ std::vector<SteadyLoop> learning_loops() {
       learning("a2c", "tuned", "CartPole-v1"),
       learning("vtrace", "tuned", "CartPole-v1"),
       learning("reinforce", "baseline", "CartPole-v1"),
+      learning("sac", "fast", "Pendulum-v1", 16),
+      learning("trpo", "zoo", "Pendulum-v1", 128),
+      learning("mappo", "tuned", "simple_spread_v4", 208),
       replayed("tuned"),
       replayed("apex"),
       targets("gae", [](MadeUpTrajectory& c,

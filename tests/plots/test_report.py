@@ -128,11 +128,6 @@ def test_rows_with_more_workers_than_cores_get_no_verdict(records: RecordSet) ->
 def test_every_claim_of_the_documents_has_a_verdict(results: Path) -> None:
     claims = gather(results / "records").claims
     assert sorted(claim.id for claim in claims) == sorted(load_documents().claims)
-    left = {claim.id: str(claim.verdict) for claim in claims if claim.id in ("D4.f4", "D4.f5")}
-    assert left == {
-        "D4.f4": "not run: the suite has no TRPO and no SAC",
-        "D4.f5": "not run: every environment here has one agent",
-    }
 
 
 def test_claims_of_the_model_machine(records: RecordSet) -> None:

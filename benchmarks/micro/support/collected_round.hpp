@@ -1,6 +1,7 @@
 // One round's trajectories under a preset's initial policy: what benchmarks of learning learn from again and again.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 
@@ -33,8 +34,9 @@ class CollectedRound {
   static SegmentLayout layout_for(const PresetNetwork& network, int environments) {
     const CollectionNeeds needs = needs_of(network.preset.setting);
     const int time_limit = network.environment->info().time_limit;
-    SegmentLayout layout{network.preset.steps_per_round / environments, network.layout.spec.observation_size,
-                         network.layout.spec.action_size()};
+    SegmentLayout layout{network.preset.steps_per_round / environments, network.layout.spec.step_observation_size(),
+                         network.layout.spec.step_action_size()};
+    layout.agents = std::max(1, network.layout.spec.agents);
     if (needs.episodes > 0) layout.steps = needs.episodes / environments * time_limit;
     if (needs.cut_observations) layout.cut_rows = most_cuts(layout.steps, time_limit);
     return layout;

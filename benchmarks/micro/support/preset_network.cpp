@@ -4,12 +4,20 @@
 #include <string>
 #include <utility>
 
+#include "algorithms/descriptor.hpp"
 #include "algorithms/networks/initialisation.hpp"
+#include "envs/multi_agent/simple_spread.hpp"
+#include "envs/runtime/simulator_entry.hpp"
 
 namespace prl {
 namespace {
 
 const EnvironmentEntry& known_environment(std::string_view name) {
+  if (name == SimpleSpread::kName) {
+    static const std::atomic<bool> never(false);
+    static const auto world = make_simulator_entry(simple_spread_backend(), never);
+    return *world;
+  }
   const EnvironmentEntry* entry = find_environment(name);
   if (entry == nullptr) throw std::invalid_argument("there is no environment '" + std::string(name) + "'");
   return *entry;
@@ -27,9 +35,8 @@ RulePreset known_preset(std::string_view name, std::string_view environment, std
 RulePreset preset_for(std::string_view preset_name, std::string_view environment_name, std::string_view rule) {
   const EnvironmentInfo info = known_environment(environment_name).info();
   RulePreset preset = known_preset(preset_name, environment_name, rule);
-  preset.network.observation_size = info.observation_size;
-  preset.network.head_size = info.head_size;
-  preset.network.action_kind = info.discrete ? ActionKind::kDiscrete : ActionKind::kContinuous;
+  preset.network = info.fitted(preset.network);
+  if (const auto fit = descriptor_of(preset.setting).fit_network) fit(preset.setting, preset.network);
   return preset;
 }
 

@@ -14,15 +14,6 @@ def round_milliseconds(phase: str, record: Record) -> float:
     return float(1e3 * record["seconds"][phase] / record["counts"]["rounds"])
 
 
-def round_bytes(purpose: str, record: Record) -> float:
-    return float(record["communication"][purpose]["bytes"] / record["counts"]["rounds"])
-
-
-def communication_share(time: str, record: Record) -> float:
-    spent = sum(purpose[time] for purpose in record["communication"].values())
-    return float(spent / (record["seconds"]["collect"] + record["seconds"]["learn"]))
-
-
 def step_cost_microseconds(record: Record) -> float:
     time = record["configuration"]["step_cost"].partition(":")[2] or "0s"
     digits = time.rstrip("ums")

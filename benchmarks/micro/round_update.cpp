@@ -1,0 +1,89 @@
+// Learning of SAC, TRPO and multi-agent PPO, on one thread.
+//
+//   sac/update/PRESET      one update of policy, critics and temperature on Pendulum-v1; zoo is 256x256 with batches of 256
+//   trpo/update/zoo        a round of Acrobot-v1: gradient, conjugate gradient, line search and the value network's epochs
+//   ippo|mappo/update/tuned   a round of simple_spread_v4
+#include <string>
+#include <variant>
+
+#include "algorithms/descriptor.hpp"
+#include "benchmarks/micro/support/harness.hpp"
+#include "benchmarks/micro/support/learned_round.hpp"
+#include "benchmarks/micro/support/required_work.hpp"
+
+namespace prl {
+namespace {
+
+// Of one row.
+struct PassFlops {
+  PassFlops(const std::vector<DenseLayer>& hidden, const DenseLayer& head)
+      : forward(2.0 * static_cast<double>(head.weight_count())) {
+    for (const DenseLayer& layer : hidden) forward += 2.0 * static_cast<double>(layer.weight_count());
+    inputs = forward - 2.0 * static_cast<double>(hidden.front().weight_count());
+  }
+
+  double gradient() const { return 2.0 * forward + inputs; }
+
+  double forward;
+  double inputs = 0.0;  // derivatives by the hidden layers' outputs
+};
+
+void sac(benchmark::State& state, const std::string& preset) {
+  PresetNetwork network = make_preset_network(preset, "Pendulum-v1", LearnedRound::kSeed, "sac");
+  network.preset.steps_per_round = 4096;
+  LearnedRound learned(std::move(network), 16);
+  const NetworkLayout& layout = learned.network.layout;
+  std::ranges::copy(learned.network.parameters.span(), learned.parameters.data());
+  learned.learner->ingest(learned.round.segment());
+  while (state.KeepRunning()) {
+    learned.learner->compute_gradient(0, 0);
+    learned.learner->apply_gradient({0, learned.gradient.size()}, learned.gradient.span(), 0.0);
+    learned.learner->finish_update();
+  }
+  set_rate(state, "updates/s", static_cast<double>(state.iterations()));
+  const PassFlops policy(layout.stacks.front(), layout.policy_head);
+  const PassFlops critic(layout.critics.front().hidden, layout.critics.front().head);
+  // Only the smaller critic has to be differentiated by a row's action.
+  const double row =
+      policy.forward + policy.gradient() + 2.0 * critic.gradient() + 4.0 * critic.forward + critic.inputs;
+  require(state, {.flops = std::get<SacSetting>(learned.network.preset.setting).batch * row});
+}
+
+void trpo(benchmark::State& state) {
+  LearnedRound learned(make_preset_network("zoo", "Acrobot-v1", LearnedRound::kSeed, "trpo"), 2);
+  while (state.KeepRunning()) learned.once();
+  const NetworkLayout& layout = learned.network.layout;
+  const auto& setting = std::get<TrpoSetting>(learned.network.preset.setting);
+  const int samples = learned.network.preset.steps_per_round;
+  set_rate(state, "samples/s", static_cast<double>(state.iterations()) * samples);
+  const PassFlops policy(layout.stacks.front(), layout.policy_head);
+  const PassFlops value(layout.stacks.back(), layout.value_head);
+  // Conjugate gradient may end early. A product is a tangent pass and a backward pass.
+  const int products =
+      std::min(setting.cg_steps, learned.learner->updates_due() - setting.epochs * samples / setting.minibatch - 2);
+  const double row = policy.gradient() + products * 2.0 * (policy.forward + policy.inputs) + policy.forward;
+  require(state, {.flops = samples * (row + setting.epochs * value.gradient())});
+}
+
+void agents(benchmark::State& state, const std::string& rule) {
+  LearnedRound learned(make_preset_network("tuned", "simple_spread_v4", LearnedRound::kSeed, rule), 32);
+  while (state.KeepRunning()) learned.once();
+  const NetworkLayout& layout = learned.network.layout;
+  const double samples = static_cast<double>(learned.network.preset.steps_per_round) * layout.spec.agents;
+  set_rate(state, "samples/s", static_cast<double>(state.iterations()) * samples);
+  const double rows = static_cast<double>(learned.learner->updates_due()) *
+                      descriptor_of(learned.network.preset.setting).capabilities.minibatch;
+  require(state, {.flops = rows * gradient_flops(layout)});
+}
+
+}  // namespace
+}  // namespace prl
+
+int main(int argc, char** argv) {
+  for (const std::string preset : {"zoo", "fast"})
+    benchmark::RegisterBenchmark(("sac/update/" + preset).c_str(), prl::sac, preset)->Unit(benchmark::kMicrosecond);
+  benchmark::RegisterBenchmark("trpo/update/zoo", prl::trpo)->Unit(benchmark::kMicrosecond);
+  for (const std::string rule : {"ippo", "mappo"})
+    benchmark::RegisterBenchmark((rule + "/update/tuned").c_str(), prl::agents, rule)->Unit(benchmark::kMicrosecond);
+  return prl::run_benchmarks(argc, argv);
+}
