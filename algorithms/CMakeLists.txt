@@ -29,6 +29,10 @@ set_target_properties(prl_torch_library PROPERTIES
   LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib
   DEFINE_SYMBOL "" # or the precompiled header would not fit others
   INSTALL_RPATH ${prl_torch_root}/lib)
+if(SKBUILD)
+  # From prl/_native/lib to the torch that is installed beside the package.
+  set_target_properties(prl_torch_library PROPERTIES INSTALL_RPATH $ORIGIN/../../../torch/lib)
+endif()
 if(NOT PRL_SANITIZE)
   target_link_options(prl_torch_library PRIVATE LINKER:--no-undefined)
 endif()

@@ -9,6 +9,7 @@
 #include "algorithms/presets/cleanrl.hpp"
 #include "algorithms/presets/stable.hpp"
 #include "algorithms/presets/zoo.hpp"
+#include "algorithms/traced_learner.hpp"
 
 namespace prl {
 namespace {
@@ -94,8 +95,9 @@ std::unique_ptr<Learner> make_learner(const RuleSetting& setting, const NetworkL
                                       LearnerStorage storage) {
   const SharedParameters* const shared = storage.shared;
   auto learner = descriptor_of(setting).make_learner(setting, layout, plan, std::move(storage));
-  if (layout.buffers.size() == 0 || descriptor_of(setting).normalises) return learner;
-  return with_normalisation(std::move(learner), layout, plan, discount_of(setting), shared);
+  if (layout.buffers.size() > 0 && !descriptor_of(setting).normalises)
+    learner = with_normalisation(std::move(learner), layout, plan, discount_of(setting), shared);
+  return tracing ? std::make_unique<TracedLearner>(std::move(learner)) : std::move(learner);
 }
 
 }  // namespace prl

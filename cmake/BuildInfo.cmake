@@ -3,7 +3,7 @@
 include_guard(GLOBAL)
 
 get_target_property(prl_flags prl_settings INTERFACE_COMPILE_OPTIONS)
-list(FILTER prl_flags EXCLUDE REGEX "^-W")
+list(FILTER prl_flags EXCLUDE REGEX "^-W|BUILD_INTERFACE")
 list(JOIN prl_flags " " prl_flags)
 set(prl_build_info ${CMAKE_BINARY_DIR}/generated/build_info.hpp)
 add_custom_target(prl_build_info_file

@@ -3,11 +3,11 @@ include_guard(GLOBAL)
 include(CheckCXXCompilerFlag)
 
 add_library(prl_settings INTERFACE)
-target_include_directories(prl_settings INTERFACE ${CMAKE_SOURCE_DIR})
+target_include_directories(prl_settings INTERFACE $<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}> $<INSTALL_INTERFACE:include/prl>)
 # Contraction off: products and sums fuse only where the code says so, so that the scalar tail of a loop has the bits of
 # its vector body. The other two let loops over sqrt and selections vectorise and change no bits.
 target_compile_options(prl_settings INTERFACE
-  -Wall -Wextra -Wpedantic -Wshadow -Wconversion
+  $<BUILD_INTERFACE:-Wall$<SEMICOLON>-Wextra$<SEMICOLON>-Wpedantic$<SEMICOLON>-Wshadow$<SEMICOLON>-Wconversion>
   -ffp-contract=off -fno-math-errno -fno-trapping-math)
 # Functions begin on a cache line, loops on half of one: else their place depends on the code before them, and the speed of a
 # short one by up to a half.

@@ -1,6 +1,23 @@
 # The packages the suite is built on.
 include_guard(GLOBAL)
 
+if(SKBUILD)
+  # The Python that pip builds with has torch and mujoco.
+  set(Python3_EXECUTABLE ${Python_EXECUTABLE})
+  execute_process(COMMAND ${Python3_EXECUTABLE} -c "import importlib.util as u; print(u.find_spec('torch').origin)"
+    OUTPUT_VARIABLE prl_torch_origin COMMAND_ERROR_IS_FATAL ANY)
+  get_filename_component(PRL_TORCH_PACKAGE ${prl_torch_origin} DIRECTORY)
+  foreach(needed TBB:libtbb-dev MPI:libopenmpi-dev PkgConfig:pkg-config nlohmann_json:nlohmann-json3-dev CLI11:libcli11-dev
+                 fmt:libfmt-dev benchmark:libbenchmark-dev)
+    string(REPLACE ":" ";" needed ${needed})
+    list(GET needed 0 package)
+    find_package(${package} QUIET)
+    if(NOT ${package}_FOUND)
+      list(GET needed 1 debian)
+      message(FATAL_ERROR "${package} is missing: apt-get install ${debian}; docs/setting-up.md lists all packages")
+    endif()
+  endforeach()
+endif()
 include(Torch)
 
 find_package(Threads REQUIRED)
@@ -16,7 +33,9 @@ if(NOT tomlplusplus_FOUND)
 endif()
 find_package(fmt REQUIRED)
 find_package(benchmark REQUIRED)
-find_package(Catch2 REQUIRED)
+if(BUILD_TESTING)
+  find_package(Catch2 REQUIRED)
+endif()
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # Versions for the provenance of records, read from the headers: the packages' own CMake files do not say.

@@ -2,7 +2,7 @@
 include_guard(GLOBAL)
 
 set(prl_released_headers ${CMAKE_BINARY_DIR}/released)
-target_include_directories(prl_settings INTERFACE ${prl_released_headers})
+target_include_directories(prl_settings INTERFACE $<BUILD_INTERFACE:${prl_released_headers}>)
 
 function(prl_forward_header old new)
   file(CONFIGURE OUTPUT ${prl_released_headers}/${old}.hpp CONTENT "#pragma once\n#include \"${new}.hpp\"\n")

@@ -2,7 +2,7 @@
 if(prl_cuda_version)
   add_library(prl_cuda STATIC
     cuda_device.cu policy_rollout_run.cu ppo_training_run.cu q_learning_run.cu random_step_run.cu transfer_run.cu)
-  target_link_libraries(prl_cuda PRIVATE prl_cuda_settings)
+  target_link_libraries(prl_cuda PRIVATE $<BUILD_INTERFACE:prl_cuda_settings>)
   target_compile_definitions(prl_cuda PRIVATE
     PRL_CUDA_VERSION="${prl_cuda_version}" PRL_CUDA_TARGETS="${prl_cuda_target_names}")
   set_target_properties(prl_cuda PROPERTIES 

@@ -1,11 +1,9 @@
 #include "envs/registry.hpp"
 
-#include <memory>
+#include <stdexcept>
 
-#include "core/episode_actor.hpp"
-#include "core/policy_evaluation.hpp"
-#include "core/rollout_actor.hpp"
 #include "envs/acrobot.hpp"
+#include "envs/built_in_entry.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/mountain_car.hpp"
 #include "envs/mountain_car_continuous.hpp"
@@ -24,54 +22,17 @@ struct ClipAction : E {
   }
 };
 
-// Policies with gSDE act in `WithSde`. Their noise is many times the action range, and the published settings rely on
-// Stable-Baselines3 clipping it.
-template <Environment E, Environment WithSde = E>
-class Entry final : public EnvironmentEntry {
- public:
-  explicit Entry(double solved_return) : solved_return_(solved_return) {}
-
-  EnvironmentInfo info() const override {
-    EnvironmentInfo info{E::kName,
-                         E::kObservationSize,
-                         E::kDiscrete ? E::kActionCount : E::kActionSize,
-                         E::kDiscrete,
-                         E::kTimeLimit,
-                         VectorEnv<E>::kAutoreset,
-                         VectorEnv<E>::kKeptBytes,
-                         solved_return_};
-    if constexpr (!E::kDiscrete) {
-      info.action_low.assign(E::kActionSize, -E::kActionBound);
-      info.action_high.assign(E::kActionSize, E::kActionBound);
-    }
-    return info;
-  }
-
-  ActorFactory actors(const ActorSetting& setting) const override {
-    return [setting](int first, int count) -> std::unique_ptr<Actor> {
-      if (setting.episodes_each > 0) return std::make_unique<EpisodeActor<E>>(setting, first, count);
-      if (setting.layout.spec.sde) return std::make_unique<RolloutActor<WithSde>>(setting, first, count);
-      return std::make_unique<RolloutActor<E>>(setting, first, count);
-    };
-  }
-
-  EnvironmentBatchFactory batches(const ActorSetting& setting) const override {
-    return [setting](int first, int count) -> std::unique_ptr<EnvironmentBatch> {
-      if (setting.layout.spec.sde) return std::make_unique<RemoteEnvironments<WithSde>>(setting, first, count);
-      return std::make_unique<RemoteEnvironments<E>>(setting, first, count);
-    };
-  }
-
-  std::vector<double> evaluate(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
-                               std::uint64_t seed, EvaluationAction mode,
-                               const std::atomic<bool>& stop) const override {
-    if (layout.spec.sde) return evaluate_policy<WithSde>(layout, parameters, episodes, seed, mode, stop);
-    return evaluate_policy<E>(layout, parameters, episodes, seed, mode, stop);
-  }
-
- private:
-  double solved_return_;
-};
+std::vector<const EnvironmentEntry*>& entries() {
+  static const BuiltInEntry<CartPole<float>> cartpole(475.0);
+  static const BuiltInEntry<Acrobot<float>> acrobot(-100.0);
+  static const BuiltInEntry<MountainCar<float>> mountain_car(-110.0);
+  static const BuiltInEntry<MountainCarContinuous<float>, ClipAction<MountainCarContinuous<float>>>
+      mountain_car_continuous(90.0);
+  static const BuiltInEntry<Pendulum<float>> pendulum(-200.0);
+  static std::vector<const EnvironmentEntry*> all = {&cartpole, &acrobot, &mountain_car, &mountain_car_continuous,
+                                                     &pendulum};
+  return all;
+}
 
 }  // namespace
 
@@ -96,16 +57,12 @@ bool EnvironmentInfo::fits(const NetworkSpec& network) const {
          network.action_kind == action_kind() && network.action_counts == action_counts && network.agents == agents;
 }
 
-const std::vector<const EnvironmentEntry*>& environments() {
-  static const Entry<CartPole<float>> cartpole(475.0);
-  static const Entry<Acrobot<float>> acrobot(-100.0);
-  static const Entry<MountainCar<float>> mountain_car(-110.0);
-  static const Entry<MountainCarContinuous<float>, ClipAction<MountainCarContinuous<float>>> mountain_car_continuous(
-      90.0);
-  static const Entry<Pendulum<float>> pendulum(-200.0);
-  static const std::vector<const EnvironmentEntry*> all = {&cartpole, &acrobot, &mountain_car, &mountain_car_continuous,
-                                                           &pendulum};
-  return all;
+const std::vector<const EnvironmentEntry*>& environments() { return entries(); }
+
+void add_environment(const EnvironmentEntry& entry) {
+  const std::string name(entry.info().name);
+  if (find_environment(name) != nullptr) throw std::invalid_argument("there already is an environment " + name);
+  entries().push_back(&entry);
 }
 
 const EnvironmentEntry* find_environment(std::string_view name) {

@@ -57,6 +57,10 @@ class EnvironmentEntry {
 // The built-in environments, in the order in which they are listed.
 const std::vector<const EnvironmentEntry*>& environments();
 
+// Adds one, before a command line is read. It must live until the program ends. Throws std::invalid_argument if its name
+// is taken.
+void add_environment(const EnvironmentEntry& entry);
+
 // The built-in environment of that name; null if there is none.
 const EnvironmentEntry* find_environment(std::string_view name);
 

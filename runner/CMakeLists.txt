@@ -9,7 +9,7 @@ add_library(prl_runner STATIC ${sources})
 target_link_libraries(prl_runner
   PUBLIC prl_atomic_file prl_envs prl_simulators prl_device prl_algorithms prl_tabular prl_parallel prl_mpi
          nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt
-  PRIVATE prl_build_info)
+  PRIVATE $<BUILD_INTERFACE:prl_build_info>)
 # What takes longer to read than the runner's own sources.
 target_precompile_headers(prl_runner PRIVATE
   <algorithm> <atomic> <chrono> <filesystem> <functional> <map> <memory> <optional> <random> <span> <string> <thread>
@@ -21,17 +21,17 @@ else()
 endif()
 
 # These read options once. Optimising the parsers that they include doubles their compile time.
-set_source_files_properties(main.cpp cli/option_values.cpp cli/rule_options.cpp cli/train_options.cpp tabular/tabular_options.cpp
+set_source_files_properties(cli/program.cpp cli/option_values.cpp cli/rule_options.cpp cli/train_options.cpp tabular/tabular_options.cpp
   cli/option_spellings.cpp cli/spelling.cpp tune/study.cpp tune/trial_words.cpp tune/tune_command.cpp
   PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O1>)
 
 add_executable(prl main.cpp)
 target_link_libraries(prl PRIVATE prl_runner)
-target_compile_definitions(prl PRIVATE PRL_VERSION="${PROJECT_VERSION}")
+set_source_files_properties(cli/program.cpp PROPERTIES COMPILE_DEFINITIONS PRL_VERSION="${PROJECT_VERSION}")
 # README and experiments call it build/prl.
 set_target_properties(prl PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} INSTALL_RPATH_USE_LINK_PATH ON)
 install(TARGETS prl)
 if(prl_levels)
-  target_compile_definitions(prl_runner PRIVATE PRL_CHOOSES_LEVEL)
+  set_source_files_properties(launch/processor_level.cpp PROPERTIES COMPILE_DEFINITIONS PRL_CHOOSES_LEVEL)
   prl_add_levels()
 endif()

@@ -17,7 +17,9 @@ const TorchLibrary& load() {
   using Entry = const TorchLibrary* (*)();
   void* library = dlopen(installed_file(kFile).c_str(), RTLD_NOW | RTLD_LOCAL);
   void* entry = library != nullptr ? dlsym(library, "prl_torch_library") : nullptr;
-  if (entry == nullptr) throw std::runtime_error("LibTorch can't be loaded: " + std::string(dlerror()));
+  if (entry == nullptr) {
+    throw std::runtime_error("LibTorch can't be loaded: " + std::string(dlerror()) + "; pip install torch==2.13.0");
+  }
   return *reinterpret_cast<Entry>(entry)();
 }
 

@@ -29,8 +29,8 @@ const char* variable_or(const char* name, const char* otherwise) {
 
 [[noreturn]] void refuse_library(std::string_view why) {
   throw EnvironmentError(
-      fmt::format("MuJoCo cannot be loaded ({}): run 'make prerequisites', or set PRL_MUJOCO_LIBRARY to the "
-                  "libmujoco.so of mujoco {}",
+      fmt::format("MuJoCo cannot be loaded ({}): pip install mujoco=={}, or set PRL_MUJOCO_LIBRARY to its "
+                  "libmujoco.so",
                   why, PRL_MUJOCO_VERSION));
 }
 

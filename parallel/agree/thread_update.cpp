@@ -140,6 +140,7 @@ void ThreadUpdate::run_updates(int thread) {
     guard([&] { compute_gradients(update, share); });
     if (rows_ > 1) barrier_.arrive_and_wait(waiter_);
     guard([&] {
+      const TraceSpan span(Activity::kLearn);
       for (const std::size_t block : share.blocks) sum_block(block, share.gradients);
     });
     barrier_.arrive_and_wait(waiter_, [this] { guard([this] { finish_sums(); }); });

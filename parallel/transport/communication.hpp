@@ -5,11 +5,14 @@
 // or taking in data that was there; `waiting_seconds` is the time it spent waiting for a peer to have it.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+
+#include "core/trace.hpp"
 
 namespace prl {
 
@@ -35,7 +38,11 @@ class CommunicationLedger {
     count.bytes += bytes;
     ++count.messages;
   }
-  void add_transfer(Purpose purpose, double seconds) { at(purpose).transfer_seconds += seconds; }
+  void add_transfer(Purpose purpose, double seconds) {
+    at(purpose).transfer_seconds += seconds;
+    if (tracing) [[unlikely]]
+      trace_since(Activity::kTransfer, trace_seconds() - std::max(seconds, 0.0));
+  }
   void add_waiting(Purpose purpose, double seconds) { at(purpose).waiting_seconds += seconds; }
   void add(const CommunicationLedger& other) {
     for (std::size_t p = 0; p < counts_.size(); ++p) {

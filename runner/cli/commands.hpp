@@ -36,6 +36,7 @@ struct ListOptions {
 
 // `arguments`: the command line after the program's name, for the record and for starting again under mpirun.
 int run_train(const TrainOptions& options, const std::vector<std::string>& arguments);
+int run_profile(const TrainOptions& options);
 int run_evaluate(const EvaluateOptions& options);
 int run_list(const ListOptions& options);
 

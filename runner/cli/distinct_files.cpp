@@ -26,7 +26,8 @@ void require_distinct_files(const std::vector<NamedFile>& files) {
   std::map<std::string, std::filesystem::path> outputs;
   std::vector<NamedFile> others;
   for (const NamedFile& file : files) {
-    if (file.option == "--checkpoint" || file.option == "--record" || file.option == "--save-policy") {
+    if (file.option == "--checkpoint" || file.option == "--record" || file.option == "--save-policy" ||
+        file.option == "--trace") {
       outputs[file.option] = file.path;
     } else {
       others.push_back(file);

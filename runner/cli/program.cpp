@@ -1,4 +1,5 @@
-// prl: trains a policy in one parallel mode, tunes, evaluates, or lists what there is.
+#include "runner/cli/program.hpp"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -22,13 +23,13 @@
 #include "runner/cli/option_sources.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
+#include "runner/cli/python_commands.hpp"
 #include "runner/cli/spelling.hpp"
 #include "runner/config/environment_options.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/launch/interrupt.hpp"
 #include "runner/launch/mpi_launch.hpp"
-#include "runner/launch/processor_level.hpp"
 #include "runner/tabular/tabular_command.hpp"
 #include "runner/tune/tune_options.hpp"
 
@@ -80,6 +81,9 @@ struct CommandLine {
     tune = app.add_subcommand("tune", "Search hyperparameters with parallel training runs.");
     evaluate = app.add_subcommand("evaluate", "Mean return of saved policies.");
     list = app.add_subcommand("list", "List environments, presets, algorithms and parallel modes.");
+    // These are listed here, and run() handles them before parsing.
+    for (const PythonCommand& command : kPythonCommands) app.add_subcommand(command.name, command.description);
+    app.add_subcommand("profile", "Time single steps and resets, as JSON; takes the options of train.");
     app.footer(
         "prl COMMAND --help has each command's options; prl --version names the build.\n"
         "Exit status: 0; 1 the run failed; 2 bad input; 130 after Ctrl-C.");
@@ -182,6 +186,9 @@ int run(std::vector<std::string> arguments) {
     fmt::print("prl {} (commit {})\n", PRL_VERSION, build_json().at("commit").get<std::string>());
     return 0;
   }
+  hand_over_to_python(arguments);
+  const bool profiles = !arguments.empty() && arguments.front() == "profile";
+  if (profiles) arguments.front() = "train";
   std::string place;
   if (arguments.size() > 2 && arguments.front() == kActorCommand) {
     place = arguments[1];
@@ -204,6 +211,8 @@ int run(std::vector<std::string> arguments) {
   require_distinct_files(files_of(command));
   line.train_options.base.spawn.place = place;
   handle_interrupts();
+  if (profiles && tabular) throw UsageError("a table has no steps to profile: give an algorithm with a network");
+  if (profiles) return run_profile(line.train_options);
   if (tabular && line.train->parsed()) return run_train_tabular(line.tabular_options, arguments);
   if (line.train->parsed()) return run_train(line.train_options, arguments);
   if (line.tune->parsed()) return run_tune(line.tune_options, arguments);
@@ -220,25 +229,25 @@ void flush_output() {
 }
 
 }  // namespace
-}  // namespace prl
 
-int main(int argc, char** argv) {
+int run_program(int argc, char** argv) {
   try {
-    prl::go_on_at_best_level(argv);
-    const int status = prl::run({argv + 1, argv + argc});
-    prl::flush_output();
+    const int status = run({argv + 1, argv + argc});
+    flush_output();
     return status;
-  } catch (const prl::EnvironmentStopped&) {
-    return prl::kExitInterrupted;
-  } catch (const prl::UsageError& error) {
+  } catch (const EnvironmentStopped&) {
+    return kExitInterrupted;
+  } catch (const UsageError& error) {
     // All ranks of a launcher's job have the same command line, and those of a host the same files: one of them says what is
     // wrong.
-    if (prl::launched_rank_on_host() == 0) fmt::print(stderr, "prl: {}\n", error.what());
-    return prl::kExitUsage;
+    if (launched_rank_on_host() == 0) fmt::print(stderr, "prl: {}\n", error.what());
+    return kExitUsage;
   } catch (const std::exception& error) {
     // Whoever read the output has left, as `head` does.
-    if (errno == EPIPE && std::ferror(stdout) != 0) return prl::kExitFailed;
-    fmt::print(stderr, "prl: {}\n", prl::error_text(error));
-    return prl::kExitFailed;
+    if (errno == EPIPE && std::ferror(stdout) != 0) return kExitFailed;
+    fmt::print(stderr, "prl: {}\n", error_text(error));
+    return kExitFailed;
   }
 }
+
+}  // namespace prl

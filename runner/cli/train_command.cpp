@@ -13,6 +13,7 @@
 #include "runner/cli/commands.hpp"
 #include "runner/cli/progress.hpp"
 #include "runner/cli/run_summary.hpp"
+#include "runner/cli/tensorboard_log.hpp"
 #include "runner/config/memory_demand.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/checkpoint.hpp"
@@ -22,6 +23,7 @@
 #include "runner/launch/interrupt.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/launch/starting_parameters.hpp"
+#include "runner/launch/traced_workers.hpp"
 #include "runner/trainers/training_run.hpp"
 
 namespace prl {
@@ -30,6 +32,7 @@ namespace {
 void check_outputs(const TrainOptions& options) {
   if (!options.record.empty()) check_writable(options.record);
   if (!options.save_policy.empty()) check_writable(options.save_policy);
+  if (!options.trace.empty()) check_writable(options.trace);
   const std::filesystem::path& checkpoint = options.base.checkpoint.file;
   if (!checkpoint.empty()) check_writable(checkpoint);
 }
@@ -112,7 +115,10 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   host_topology();  // once, before workers start and clocks run
   std::optional<Checkpoint> other;
   if (!configuration.checkpoint.learner_from.empty()) other.emplace(CheckpointUse::kLearnerFrom, configuration);
+  if (!options.trace.empty() && configuration.spawn.actors)
+    throw UsageError("--trace gathers its events from a fixed set of ranks: omit it, or --spawn-actors");
   start_where_it_runs(configuration, options, arguments);
+  if (!options.trace.empty()) start_trace(kMostTraceEvents / area(std::max(1, launched_ranks()), 1));
   check_initial_policy(configuration);
   const NetworkLayout layout(configuration.network);
   if (launched_rank() == 0 && options.progress != ProgressStyle::kNone) announce(options, configuration, layout);
@@ -128,10 +134,13 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     const long all_rounds = configuration.warmup_rounds + configuration.rounds_to_run();
     const CheckpointSetting& checkpoint = configuration.checkpoint;
     long rounds_done = rounds_done_before(configuration);
+    std::optional<TensorBoardLog> board;
+    if (!options.tensorboard.empty()) board.emplace(options.tensorboard, configuration);
     const auto after_round = [&](long done, const TrainingResult& so_far) {
       // Nobody needs the workers any more.
       if (done == all_rounds) heed_children_no_more();
       progress.show(done, so_far);
+      if (board) board->after_round(so_far, rounds);
       rounds_done = done;
       if (!checkpoint.periodic_after(done)) return;
       rounds.pause();
@@ -166,6 +175,11 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     throw WorkerDied(error.what() + kept.way_to_go_on());
   }
   if (!learner) return 0;
+  if (tracing) {
+    const Trace trace = whole_trace();
+    save_trace(options.trace, trace);
+    if (trace.dropped > 0) fmt::print(stderr, "prl: warning: the trace was full and holds only the start of the run\n");
+  }
   if (result.environment_failed) {
     const std::string cause = environment.failure();
     throw std::runtime_error(fmt::format("{} failed after {} of {} rounds: {}{}", configuration.environment,
@@ -175,7 +189,8 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   }
   if (options.progress != ProgressStyle::kNone) {
     print_summary(configuration, result);
-    print_files({options.record, options.save_policy, configuration.checkpoint.file});
+    print_files(
+        {options.record, options.save_policy, configuration.checkpoint.file, options.trace, options.tensorboard});
   }
   return result.interrupted ? kExitInterrupted : 0;
 }

@@ -143,6 +143,8 @@ void add_output_options(CLI::App& command, TrainOptions& o) {
             "take parameters and optimiser from this checkpoint; with --resume, hyperparameters may then differ")
       ->check(file_name());
   add_value(command, "--save-policy", o.save_policy, "FILE", "write the trained policy")->check(file_name());
+  add_value(command, "--tensorboard", o.tensorboard, "DIR", "log returns, losses and throughput")->check(file_name());
+  add_value(command, "--trace", o.trace, "FILE", "write a timeline of all workers")->check(file_name());
 }
 
 RulePreset known_preset(std::string_view rule, const std::string& name, const EnvironmentInfo& environment) {

@@ -38,6 +38,8 @@ struct TrainOptions {
   std::string config_file;
   std::filesystem::path record;
   std::filesystem::path save_policy;
+  std::filesystem::path trace = {};
+  std::filesystem::path tensorboard = {};
   ProgressStyle progress = ProgressStyle::kAuto;
   std::set<std::string> given;  // options that were; presets and shorthands choose the others
 };

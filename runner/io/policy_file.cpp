@@ -79,6 +79,8 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
   }
   if (network.sde) header["sde"] = true;
   if (network.squashed) header.update({{"action_low", network.action_low}, {"action_high", network.action_high}});
+  // For other readers, which have no environment to ask. Infinity is written as null.
+  if (!network.action_low.empty()) header["action_bounds"] = {network.action_low, network.action_high};
   if (network.agents > 0) header.update({{"agents", network.agents}, {"central_critic", network.central_critic}});
   if (!policy.environment_arguments.empty()) header["environment_arguments"] = policy.environment_arguments;
   if (policy.max_episode_steps > 0) header["max_episode_steps"] = policy.max_episode_steps;

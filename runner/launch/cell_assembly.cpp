@@ -34,6 +34,7 @@
 #include "runner/launch/parameter_cells.hpp"
 #include "runner/launch/rank_errors.hpp"
 #include "runner/launch/split_cells.hpp"
+#include "runner/launch/traced_workers.hpp"
 #include "runner/trainers/central_rounds.hpp"
 #include "runner/trainers/free_learner_rounds.hpp"
 #include "runner/trainers/free_rounds.hpp"
@@ -63,8 +64,8 @@ CellParts parts_of(const RunConfiguration& c, const NetworkLayout& layout, const
                             .by_speed = c.balance == Balance::kSpeed,
                             .broadcast = c.broadcast,
                             .slow_start = is_python_environment(c.environment)};
-  return {c, layout, with_threads(environment.actors(setting), c.threads_per_worker, c.workers),
-          environment.batches(setting), plan};
+  return {c, layout, with_threads(traced(environment.actors(setting)), c.threads_per_worker, c.workers),
+          traced(environment.batches(setting)), plan};
 }
 
 // Throws std::runtime_error unless this process may have as many threads as it is going to start. oneTBB would make do
@@ -245,6 +246,7 @@ bool run_in_ranks(const CellParts& parts, const LearnerMain& learner_main) {
           "--cut-stragglers: the ranks need shared memory and are on several hosts; start them on one, or omit it");
     }
     work_as_rank(parts, session, learner_main);
+    if (tracing) gather_trace(session);
   });
   return session.rank() == 0;
 }

@@ -43,6 +43,7 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
   TrainingResult result = std::move(start.so_far);
   RunStatistics statistics(c, rounds, result, start.rounds_done);
   const auto evaluate = [&](EvaluationPurpose purpose) {
+    const TraceSpan span(Activity::kEvaluate);
     const double begin = monotonic_seconds();
     std::optional<Evaluation> evaluation = evaluate_run(c, layout, environment, rounds.parameters(), purpose, stop);
     result.evaluate_seconds += monotonic_seconds() - begin;

@@ -1,0 +1,35 @@
+# What is installed beside the program: in a wheel what `prl reproduce` needs, elsewhere the libraries for find_package(prl).
+if(SKBUILD)
+  set(helpers pendulum_optimum gossip_mixing delay_relay exchange_seconds core_distance)
+  set_target_properties(${helpers} codecs PROPERTIES INSTALL_RPATH_USE_LINK_PATH ON)
+  install(TARGETS ${helpers})
+  install(TARGETS codecs DESTINATION bin/benchmarks)
+  # lib/ has the checkout's layout. The records' freshness depends on these sources, and some studies compile them.
+  install(DIRECTORY experiments plots DESTINATION lib PATTERN __pycache__ EXCLUDE)
+  install(FILES requirements.txt DESTINATION lib)
+  install(FILES benchmarks/micro/codecs.cpp DESTINATION lib/benchmarks/micro)
+  install(FILES benchmarks/micro/support/harness.cpp benchmarks/micro/support/harness.hpp
+    DESTINATION lib/benchmarks/micro/support)
+  return()
+endif()
+
+set(libraries settings core environment_loops envs simulators device algorithms tabular parallel mpi atomic_file runner)
+if(TARGET prl_cuda)
+  list(APPEND libraries cuda)
+  find_library(prl_cudart cudart_static HINTS ${CMAKE_CUDA_IMPLICIT_LINK_DIRECTORIES} REQUIRED)
+  # A user's project need not enable CUDA.
+  target_link_libraries(prl_cuda INTERFACE $<INSTALL_INTERFACE:${prl_cudart}> $<INSTALL_INTERFACE:rt>)
+endif()
+foreach(name IN LISTS libraries)
+  set_target_properties(prl_${name} PROPERTIES EXPORT_NAME ${name})
+  install(TARGETS prl_${name} EXPORT prl ARCHIVE DESTINATION lib)
+endforeach()
+target_compile_features(prl_settings INTERFACE $<INSTALL_INTERFACE:cxx_std_20>)
+target_link_libraries(prl_runner INTERFACE $<INSTALL_INTERFACE:prl::environment_loops>)
+install(DIRECTORY core envs device algorithms parallel runner DESTINATION include/prl FILES_MATCHING PATTERN *.hpp)
+install(DIRECTORY ${prl_released_headers}/algorithms ${prl_released_headers}/parallel ${prl_released_headers}/runner
+  DESTINATION include/prl)
+install(EXPORT prl NAMESPACE prl:: FILE prlTargets.cmake DESTINATION lib/cmake/prl)
+include(CMakePackageConfigHelpers)
+write_basic_package_version_file(prlConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+install(FILES cmake/prlConfig.cmake ${CMAKE_BINARY_DIR}/prlConfigVersion.cmake DESTINATION lib/cmake/prl)

@@ -1,0 +1,66 @@
+#include "core/trace.hpp"
+
+#include <pthread.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <chrono>
+#include <new>
+#include <system_error>
+
+namespace prl {
+namespace {
+
+// Spans of one activity that follow each other this closely are one event.
+constexpr double kShortestGap = 20e-6;
+
+std::atomic<std::size_t>* offered = nullptr;
+std::span<TraceEvent> events;
+thread_local TraceEvent* last = nullptr;
+
+void* shared_zeros(std::size_t bytes) {
+  void* memory = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (memory == MAP_FAILED) throw std::system_error(errno, std::generic_category(), "no memory for --trace");
+  return memory;
+}
+
+}  // namespace
+
+void start_trace(std::size_t capacity) {
+  offered = new (shared_zeros(sizeof(*offered))) std::atomic<std::size_t>(0);
+  events = {static_cast<TraceEvent*>(shared_zeros(capacity * sizeof(TraceEvent))), capacity};
+  pthread_atfork(nullptr, nullptr, [] { last = nullptr; });
+  tracing = true;
+}
+
+double trace_seconds() {
+  return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
+}
+
+void trace_since(Activity activity, double begin) {
+  const double now = trace_seconds();
+  if (last != nullptr) {
+    begin = std::max(begin, last->end);
+    if (last->activity == activity && begin - last->end < kShortestGap) {
+      last->end = now;
+      return;
+    }
+  }
+  const std::size_t place = offered->fetch_add(1, std::memory_order_relaxed);
+  if (place >= events.size()) {
+    last = nullptr;
+    return;
+  }
+  events[place] = {
+      begin, now, 0, last != nullptr ? last->process : getpid(), last != nullptr ? last->thread : gettid(), activity};
+  last = &events[place];
+}
+
+std::span<const TraceEvent> traced_events() { return events.first(std::min(offered->load(), events.size())); }
+
+std::size_t dropped_trace_events() { return offered->load() - traced_events().size(); }
+
+}  // namespace prl

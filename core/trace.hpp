@@ -1,0 +1,47 @@
+// A timeline of what each thread does, for prl train --trace. Forked workers write into their parent's memory.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+namespace prl {
+
+enum class Activity : std::uint8_t { kCollect, kLearn, kTransfer, kEvaluate };
+
+struct TraceEvent {
+  double begin = 0.0;  // seconds on the monotonic clock
+  double end = 0.0;
+  int rank = 0;
+  int process = 0;
+  int thread = 0;
+  Activity activity = Activity::kCollect;
+};
+
+// Set once, before any worker starts.
+inline bool tracing = false;
+
+// Later events than the first `capacity` are counted and dropped. Throws std::system_error.
+void start_trace(std::size_t capacity);
+double trace_seconds();
+// The calling thread has done this from `begin` until now. Time that it has already accounted for is left out.
+void trace_since(Activity activity, double begin);
+// Once the workers have ended.
+std::span<const TraceEvent> traced_events();
+std::size_t dropped_trace_events();
+
+class TraceSpan {
+ public:
+  explicit TraceSpan(Activity activity) : activity_(activity), begin_(tracing ? trace_seconds() : 0.0) {}
+  ~TraceSpan() {
+    if (tracing) trace_since(activity_, begin_);
+  }
+  TraceSpan(const TraceSpan&) = delete;
+  TraceSpan& operator=(const TraceSpan&) = delete;
+
+ private:
+  Activity activity_;
+  double begin_;
+};
+
+}  // namespace prl

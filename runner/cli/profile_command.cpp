@@ -1,0 +1,116 @@
+// prl profile: times single steps of one environment under the untrained policy, for prl advise.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <ctime>
+#include <fstream>
+#include <numeric>
+
+#include "algorithms/networks/initialisation.hpp"
+#include "core/acting_policy.hpp"
+#include "core/simulator.hpp"
+#include "runner/cli/commands.hpp"
+#include "runner/io/atomic_file.hpp"
+#include "runner/io/run_record.hpp"
+#include "runner/launch/interrupt.hpp"
+
+namespace prl {
+namespace {
+
+constexpr double kSeconds = 0.25;
+constexpr std::uint64_t kFewestSteps = 8;
+constexpr std::uint64_t kMostSteps = 20'000;
+
+double seconds_of(clockid_t clock) {
+  timespec time{};
+  clock_gettime(clock, &time);
+  return static_cast<double>(time.tv_sec) + 1e-9 * static_cast<double>(time.tv_nsec);
+}
+
+// Of this process and its children, among which is a Python environment's interpreter.
+double processor_seconds() {
+  double seconds = seconds_of(CLOCK_PROCESS_CPUTIME_ID);
+  for (const auto& thread : std::filesystem::directory_iterator("/proc/self/task")) {
+    std::ifstream children(thread.path() / "children");
+    clockid_t clock = 0;
+    for (pid_t child = 0; children >> child;)
+      seconds += clock_getcpuclockid(child, &clock) == 0 ? seconds_of(clock) : 0.0;
+  }
+  return seconds;
+}
+
+Json distribution(std::vector<double> seconds) {
+  if (seconds.empty()) return nullptr;
+  std::ranges::sort(seconds);
+  const auto count = static_cast<double>(seconds.size());
+  const double mean = std::accumulate(seconds.begin(), seconds.end(), 0.0) / count;
+  const double square = std::inner_product(seconds.begin(), seconds.end(), seconds.begin(), 0.0) / count;
+  return {{"count", seconds.size()},
+          {"mean", mean},
+          {"deviation", std::sqrt(std::max(0.0, square - mean * mean))},
+          {"median", seconds[seconds.size() / 2]},
+          {"p99", seconds[seconds.size() * 99 / 100]},
+          {"longest", seconds.back()}};
+}
+
+}  // namespace
+
+int run_profile(const TrainOptions& options) {
+  const RunConfiguration c = configure(options);
+  const NetworkLayout layout(c.network);
+  const EnvironmentEntry& environment = environment_of(c);
+  AlignedBuffer<float> parameters(layout.parameter_count);
+  initialise_parameters(layout, c.seed, parameters.span());
+  const auto batch = environment.batches(
+      {.layout = layout, .seed = c.seed, .step_cost = c.step_cost, .reset_cost = c.reset_cost})(0, 1);
+  const auto policy = make_policy(layout, c.seed, 1);
+  AlignedBuffer<float> observation(area(1, c.network.step_observation_size()));
+  AlignedBuffer<float> action(area(1, c.network.step_action_size()));
+  const std::array<std::uint32_t, 1> number = {0};
+  std::vector<double> inferences;
+  std::vector<double> steps;
+  std::vector<double> last_steps;  // of episodes, which include the reset
+  const auto step = [&](std::uint64_t t) {
+    const double begin = monotonic_seconds();
+    batch->observe(observation.data());
+    policy->evaluate(parameters.data(), {observation.data(), number, t}, EvaluationAction::kSampled, action.data());
+    const double decided = monotonic_seconds();
+    if (!batch->step(action.data(), stop_requested())) {
+      if (stop_requested().load()) throw EnvironmentStopped();
+      throw std::runtime_error(fmt::format("{} failed: {}", c.environment, environment.failure()));
+    }
+    if (t == 0) return;  // it starts the simulator
+    (batch->ends()[0] != 0 ? last_steps : steps).push_back(monotonic_seconds() - decided);
+    inferences.push_back(decided - begin);
+  };
+  step(0);
+  const double busy_before = processor_seconds();
+  const double begin = monotonic_seconds();
+  for (std::uint64_t t = 1; t <= kFewestSteps || (t <= kMostSteps && monotonic_seconds() < begin + kSeconds); ++t)
+    step(t);
+  const double seconds = monotonic_seconds() - begin;
+  const double busy = processor_seconds() - busy_before;
+  const Json of_steps = distribution(steps.empty() ? last_steps : steps);
+  for (double& reset : last_steps) reset = std::max(0.0, reset - of_steps.at("median").get<double>());
+  const std::string text = text_of({{"schema_version", 1},
+                                    {"kind", "profile"},
+                                    {"step_seconds", of_steps},
+                                    {"reset_seconds", distribution(last_steps)},
+                                    {"inference_seconds", distribution(inferences)},
+                                    {"cpu_share", std::min(1.0, busy / seconds)},
+                                    {"weight_bytes", layout.acting_count * sizeof(float)},
+                                    {"gradient_bytes", layout.parameter_count * sizeof(float)},
+                                    {"rollout_bytes", segment_layout(c).block_bytes() * area(c.environments, 1)},
+                                    {"rounds", c.rounds},
+                                    {"networks", gradient_parts_of(c.rule, c.network)}});
+  if (options.record.empty()) {
+    fmt::print("{}", text);
+  } else {
+    write_file_atomically(options.record, text);
+  }
+  return 0;
+}
+
+}  // namespace prl

@@ -1,0 +1,9 @@
+// The whole command line of prl, for its own main() and for programs that add environments (examples/own_environment).
+#pragma once
+
+namespace prl {
+
+// Prints errors and returns the exit status.
+int run_program(int argc, char** argv);
+
+}  // namespace prl

@@ -1,0 +1,34 @@
+#include "runner/cli/python_commands.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <stdexcept>
+
+#include "core/installed_file.hpp"
+#include "envs/external/python_request.hpp"
+#include "runner/launch/processor_level.hpp"
+
+namespace prl {
+
+void hand_over_to_python(const std::vector<std::string>& arguments) {
+  const auto named = [&](const PythonCommand& command) { return arguments.front() == command.name; };
+  if (arguments.empty() || std::ranges::none_of(kPythonCommands, named)) return;
+  setenv("PRL_PROGRAM", general_program().c_str(), 1);
+  std::vector<std::string> words = {
+      own_python(), "-P", "-c",
+      "import sys; sys.path.insert(0, sys.argv.pop(1)); from prl.commands import main; main()",
+      installed_file("python/prl").parent_path().string()};
+  words.insert(words.end(), arguments.begin(), arguments.end());
+  std::vector<char*> pointers(words.size() + 1);
+  std::ranges::transform(words, pointers.begin(), [](std::string& word) { return word.data(); });
+  execvp(pointers.front(), pointers.data());
+  throw std::runtime_error(fmt::format("prl {} needs Python 3.11, and {} cannot be started ({}): set PRL_PYTHON",
+                                       arguments.front(), words.front(), std::strerror(errno)));
+}
+
+}  // namespace prl

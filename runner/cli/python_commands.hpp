@@ -1,0 +1,26 @@
+// The commands that python/prl/commands.py implements.
+#pragma once
+
+#include <array>
+#include <string>
+#include <vector>
+
+namespace prl {
+
+struct PythonCommand {
+  const char* name;
+  const char* description;
+};
+
+inline constexpr std::array<PythonCommand, 5> kPythonCommands = {{
+    {"advise", "Find the fastest parallel mode for your problem on this machine."},
+    {"plot", "Draw learning curves of records, or the timeline of a trace."},
+    {"export", "Write a saved policy as safetensors."},
+    {"reproduce", "Run the studies and write the report."},
+    {"report", "Write the report again from its records."},
+}};
+
+// Replaces this process by Python if `arguments` name such a command. Throws std::runtime_error.
+void hand_over_to_python(const std::vector<std::string>& arguments);
+
+}  // namespace prl

@@ -1,0 +1,22 @@
+// What --tensorboard writes during a run: at each evaluation, and at the rounds whose diagnostics are recorded.
+#pragma once
+
+#include "runner/io/event_file.hpp"
+#include "runner/trainers/training_run.hpp"
+
+namespace prl {
+
+class TensorBoardLog {
+ public:
+  TensorBoardLog(const std::filesystem::path& folder, const RunConfiguration& configuration)
+      : file_(folder), rounds_(configuration.rounds) {}
+
+  void after_round(const TrainingResult& so_far, const RoundRunner& rounds);
+
+ private:
+  EventFile file_;
+  long rounds_;
+  long written_round_ = -1;
+};
+
+}  // namespace prl

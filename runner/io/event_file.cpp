@@ -1,0 +1,72 @@
+#include "runner/io/event_file.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <array>
+#include <bit>
+#include <chrono>
+#include <cstdint>
+#include <stdexcept>
+
+namespace prl {
+namespace {
+
+double wall_seconds() {
+  return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
+template <typename Number>
+std::string bytes_of(Number number) {
+  const auto bytes = std::bit_cast<std::array<char, sizeof(Number)>>(number);
+  return {bytes.begin(), bytes.end()};
+}
+
+std::string varint(std::uint64_t value) {
+  std::string bytes;
+  for (; value >= 0x80; value >>= 7U) bytes += static_cast<char>(value | 0x80U);
+  return bytes + static_cast<char>(value);
+}
+
+enum Wire : std::uint8_t { kVarint = 0, kFixed64 = 1, kLength = 2, kFixed32 = 5 };
+
+std::string field(unsigned number, Wire wire, const std::string& value) {
+  return varint(number << 3U | wire) + (wire == kLength ? varint(value.size()) : "") + value;
+}
+
+std::string with_checksum(const std::string& bytes) {
+  std::uint32_t crc = ~0U;
+  for (const char byte : bytes) {
+    crc ^= static_cast<unsigned char>(byte);
+    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1U) ^ ((crc & 1U) != 0 ? 0x82f63b78U : 0U);
+  }
+  return bytes + bytes_of(std::rotr(~crc, 15) + 0xa282ead8U);
+}
+
+}  // namespace
+
+EventFile::EventFile(const std::filesystem::path& folder)
+    : path_(folder / fmt::format("events.out.tfevents.{:.0f}.prl.{}", wall_seconds(), getpid())) {
+  std::error_code error;
+  std::filesystem::create_directories(folder, error);
+  file_.open(path_, std::ios::binary | std::ios::app);
+  if (!file_)
+    throw std::runtime_error(fmt::format("--tensorboard {} is no folder that can be written", folder.string()));
+  write_event(field(3, kLength, "brain.Event:2"));
+}
+
+void EventFile::write(long step, const Scalars& scalars) {
+  std::string summary;
+  for (const auto& [tag, value] : scalars)
+    summary += field(1, kLength, field(1, kLength, tag) + field(2, kFixed32, bytes_of(static_cast<float>(value))));
+  write_event(field(2, kVarint, varint(static_cast<std::uint64_t>(step))) + field(5, kLength, summary));
+}
+
+void EventFile::write_event(const std::string& fields) {
+  if (!file_) return;
+  const std::string event = field(1, kFixed64, bytes_of(wall_seconds())) + fields;
+  file_ << with_checksum(bytes_of(std::uint64_t{event.size()})) << with_checksum(event) << std::flush;
+  if (!file_) fmt::print(stderr, "prl: warning: {} cannot be written; the run goes on without it\n", path_.string());
+}
+
+}  // namespace prl

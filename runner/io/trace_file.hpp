@@ -1,0 +1,23 @@
+// A run's timeline in the Chrome trace event format, which Perfetto and `prl plot` read.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <vector>
+
+#include "core/trace.hpp"
+
+namespace prl {
+
+// Of all ranks together. With the waits between them, the file stays below 10 MB.
+inline constexpr std::size_t kMostTraceEvents = 50'000;
+
+struct Trace {
+  std::vector<TraceEvent> events;
+  std::uint64_t dropped = 0;
+};
+
+// One track a thread. What lies between a thread's events is written as waiting.
+void save_trace(const std::filesystem::path& path, const Trace& trace);
+
+}  // namespace prl

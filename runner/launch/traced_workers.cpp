@@ -1,0 +1,90 @@
+#include "runner/launch/traced_workers.hpp"
+
+#include <array>
+#include <optional>
+#include <utility>
+
+#include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_session.hpp"
+
+namespace prl {
+namespace {
+
+std::optional<Trace> of_ranks;
+
+class TracedActor final : public Actor {
+ public:
+  explicit TracedActor(std::unique_ptr<Actor> actor) : actor_(std::move(actor)) {}
+
+  bool collect(const float* parameters, const SegmentView& out, const std::atomic<bool>& stop) override {
+    const TraceSpan span(Activity::kCollect);
+    return actor_->collect(parameters, out, stop);
+  }
+  void take_over(const SegmentView& kept) override { actor_->take_over(kept); }
+  void cut_early(const EarlyCut& cut) override { actor_->cut_early(cut); }
+  void charge_step_cost(bool charge) override { actor_->charge_step_cost(charge); }
+  void start_anew(std::uint64_t step) override { actor_->start_anew(step); }
+
+ private:
+  std::unique_ptr<Actor> actor_;
+};
+
+class TracedBatch final : public EnvironmentBatch {
+ public:
+  explicit TracedBatch(std::unique_ptr<EnvironmentBatch> batch) : batch_(std::move(batch)) {}
+
+  void observe(float* observations) const override { batch_->observe(observations); }
+  bool step(const float* actions, const std::atomic<bool>& stop) override {
+    const TraceSpan span(Activity::kCollect);
+    return batch_->step(actions, stop);
+  }
+  const float* rewards() const override { return batch_->rewards(); }
+  const std::uint8_t* ends() const override { return batch_->ends(); }
+  const float* final_observations() const override { return batch_->final_observations(); }
+  void keep(std::byte* states) const override { batch_->keep(states); }
+  void charge_step_cost(bool charge) override { batch_->charge_step_cost(charge); }
+
+ private:
+  std::unique_ptr<EnvironmentBatch> batch_;
+};
+
+}  // namespace
+
+ActorFactory traced(ActorFactory actors) {
+  if (!tracing) return actors;
+  return [make = std::move(actors)](int first, int count) { return std::make_unique<TracedActor>(make(first, count)); };
+}
+
+EnvironmentBatchFactory traced(EnvironmentBatchFactory batches) {
+  if (!tracing) return batches;
+  return
+      [make = std::move(batches)](int first, int count) { return std::make_unique<TracedBatch>(make(first, count)); };
+}
+
+void gather_trace(const MpiSession& session) {
+  constexpr const char* kAction = "gather the trace";
+  Trace own = whole_trace();
+  // The second barrier finds every rank awake.
+  for (int i = 0; i < 2; ++i) check_mpi(MPI_Barrier(session.communicator()), kAction);
+  const double now = session.ranks_on_host() == session.size() ? 0.0 : trace_seconds();
+  for (TraceEvent& event : own.events)
+    event = {event.begin - now, event.end - now, session.rank(), event.process, event.thread, event.activity};
+  const int bytes = static_cast<int>(own.events.size() * sizeof(TraceEvent));
+  std::vector<int> sizes(area(session.size(), 1));
+  check_mpi(MPI_Allgather(&bytes, 1, MPI_INT, sizes.data(), 1, MPI_INT, session.communicator()), kAction);
+  std::vector<int> offsets = {0};
+  for (const int size : sizes) offsets.push_back(offsets.back() + size);
+  Trace all{std::vector<TraceEvent>(area(offsets.back(), 1) / sizeof(TraceEvent))};
+  check_mpi(MPI_Gatherv(own.events.data(), bytes, MPI_BYTE, all.events.data(), sizes.data(), offsets.data(), MPI_BYTE,
+                        0, session.communicator()),
+            kAction);
+  check_mpi(MPI_Reduce(&own.dropped, &all.dropped, 1, MPI_UINT64_T, MPI_SUM, 0, session.communicator()), kAction);
+  of_ranks = std::move(all);
+}
+
+Trace whole_trace() {
+  const std::span<const TraceEvent> own = traced_events();
+  return of_ranks ? *of_ranks : Trace{{own.begin(), own.end()}, dropped_trace_events()};
+}
+
+}  // namespace prl
