@@ -6,11 +6,11 @@
 ## make bench [FILTER=regex]                    run the benchmarks: tables, a figure, one JSON file each
 ## make limits [FILTER=regex]                   what this machine can do, which `make bench` then holds its figures against
 ## make bench-targets                           the speeds to reach, as ratios in one run (docs/benchmarks.md)
-## make modes [OPTIONS="--env ..."]             which parallel mode is the fastest for a problem like yours (docs/modes.md)
+## make modes [OPTIONS="--env ..."]             which parallel mode is the fastest for a problem like yours (docs/advise.md)
 ## make compare [ONLY=name,...]                 other libraries doing the same work beside ours (docs/benchmarks.md)
 ## make regress [BASE=commit|record]            is this tree slower than its base, does it count something else?
 ## make build [PRESET=release]                  only build (presets: release dev portable asan-ubsan tsan)
-## make install [PREFIX=/usr/local]             install the runner
+## make install [PREFIX=/usr/local]             install the runner, and the libraries for find_package(prl)
 ## make prerequisites                           only the set-up that the others do first (see below)
 ## make peers                                   the libraries that make compare runs, in .venv-peers
 ## make lint                                    ruff, mypy, clang-format and clang-tidy on files added since the first release

@@ -13,7 +13,6 @@ after Ctrl-C.
 from __future__ import annotations
 
 import argparse
-import math
 import shlex
 import sys
 from collections.abc import Sequence
@@ -34,43 +33,20 @@ from plots.render.formats import NOTHING, interval, number, percent, whole
 from plots.render.terminal import render_table
 from prl import core_distance
 from prl.core_distance import CoreDistance
-from prl.statistics import Estimate, paired_ratio
+from prl.modes import FEWEST_LAUNCHES, FORMS, MODE_OPTIONS, TABULAR, Mode, mode_of, times_as_fast, value_of, worker_counts
+from prl.modes import PLACES as _PLACES
+from prl.modes import Form as Form
+from prl.statistics import Estimate
+from prl.statistics import paired_ratio as paired_ratio
 
 ROOT = Path(__file__).resolve().parent.parent
 SCHEMA_VERSION = 1
 _ENVIRONMENTS = 16  # of `prl train`, where --envs is not given
-_FEWEST_LAUNCHES = 3  # of which an interval says something: of two, one that holds for many modes reaches from nothing to 1e20
-_OWN_OPTIONS = ("--collect", "--inference", "--agreement", "--schedule", "--record", "--progress")
 _SERIAL = "the serial code"
-_TABULAR = ("q-learning", "sarsa")
-_PLACES = {"threads": "threads", "processes": "processes", "mpi": "MPI ranks"}
 
 
 class UsageError(ValueError):
     """One line: what was wrong and what to do."""
-
-
-@dataclass(frozen=True)
-class Form:
-    """What several workers do, and what that means for what is learned."""
-
-    workers: str
-    options: str
-    meaning: str
-
-
-FORMS = (
-    Form("synchronous", "", "worker 0 learns as well, what the serial code does"),
-    Form("pipelined", "--schedule pipelined", "while worker 0 learns from the round before: parameters that act are one round old"),
-    Form("asynchronous", "--schedule free-running", "beside a learner that takes what comes, from parameters of any age"),
-    Form("all-reduce", "--agreement all-reduce", "gradients are summed: what the serial code does with as many shards"),
-)
-
-
-@dataclass(frozen=True)
-class Mode:
-    label: str
-    options: str
 
 
 def _speeds(samples: Sequence[Sample]) -> list[float]:
@@ -108,26 +84,21 @@ def parse_arguments(words: Sequence[str] | None = None) -> tuple[argparse.Namesp
                         help="default: results/modes")  # fmt: skip
     arguments, problem = parser.parse_known_args(words)
     if arguments.passes < 1:
-        raise UsageError(f"--passes is {arguments.passes}: give at least 1 (an interval needs {_FEWEST_LAUNCHES})")
+        raise UsageError(f"--passes is {arguments.passes}: give at least 1 (an interval needs {FEWEST_LAUNCHES})")
     for word in problem:
-        if word.partition("=")[0] in _OWN_OPTIONS:
+        if word.partition("=")[0] in MODE_OPTIONS:
             raise UsageError(f"{word.partition('=')[0]} is what the modes differ in: leave it out")
-    if (rule := value_of("--algorithm", problem)) in _TABULAR:
+    if (rule := value_of("--algorithm", problem)) in TABULAR:
         raise UsageError(f"--algorithm {rule} learns a table, which has other modes: give an algorithm with a network, like a2c")
     return arguments, problem
 
 
-def value_of(option: str, problem: Sequence[str]) -> str | None:
-    words = [part for word in problem for part in (word.split("=", 1) if word.startswith("--") else [word])]
-    return words[words.index(option) + 1] if option in words[:-1] else None
-
-
 def numbers_of_workers(given: str | None, problem: Sequence[str], cores: int) -> list[int]:
     if given is not None:
-        counts = [int(word) if word.strip().isdecimal() else 0 for word in given.split(",")]
-        if min(counts) < 2:
-            raise UsageError(f"--workers is '{given}': give whole numbers from 2, like 2,8")
-        return sorted(set(counts))
+        try:
+            return worker_counts(given)
+        except ValueError as error:
+            raise UsageError(str(error)) from None
     given_environments = value_of("--envs", problem) or ""
     environments = int(given_environments) if given_environments.isdecimal() else _ENVIRONMENTS
     most = max(2, min(cores, environments))
@@ -140,10 +111,7 @@ def numbers_of_workers(given: str | None, problem: Sequence[str], cores: int) ->
 
 def modes(workers: Sequence[int]) -> list[Mode]:
     return [Mode(_SERIAL, "--collect serial")] + [
-        Mode(f"{count} {name}, {form.workers}", f"--collect {place} --workers {count} {form.options}".strip())
-        for count in workers
-        for form in FORMS
-        for place, name in _PLACES.items()
+        mode_of(count, place, form) for count in workers for form in FORMS for place in _PLACES
     ]
 
 
@@ -175,13 +143,6 @@ def launch_all(
     return {label: taken for label, taken in samples.items() if label not in refused}, refused
 
 
-def times_as_fast(speeds: Sequence[float], others: Sequence[float], run: int) -> Estimate:
-    """With an interval that is right for all of the `run` modes at once, held against one of them (Bonferroni)."""
-    if len(speeds) < _FEWEST_LAUNCHES:
-        return Estimate(sum(speeds) / sum(others), math.nan, math.nan, len(speeds))
-    return paired_ratio(speeds, others, 0.025 / max(1, run - 1))
-
-
 def judge(chosen: Sequence[Mode], samples: dict[str, list[Sample]]) -> list[Measured]:
     """The fastest first."""
     serial = _speeds(samples[_SERIAL])
@@ -207,7 +168,7 @@ def conclusion(measured: Sequence[Measured], problem: Sequence[str]) -> list[str
     """Which mode is the fastest, which can't be told from it, and how it is run."""
     if all(one.mode.label == _SERIAL for one in measured):
         return ["no parallel mode could be run: the reasons stand above"]
-    if len(measured[0].samples) < _FEWEST_LAUNCHES:
+    if len(measured[0].samples) < FEWEST_LAUNCHES:
         return ["so few launches can't tell which mode is faster than the serial code: give --passes 5 or more"]
     best = next((one for one in measured if one.gain.low > 1), None)  # the highest mean may be one lucky launch's
     if best is None:

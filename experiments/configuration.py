@@ -10,6 +10,7 @@ from typing import Any
 
 from experiments.build import Build
 from experiments.calibration import StepCosts
+from experiments.software import missing_software
 
 Amounts = Mapping[str, Any]
 _LENGTHS = ("steps", "rounds", "trials")
@@ -93,6 +94,8 @@ class Configuration:
             return f"its group needs {self.needs_cores} cores, and this machine has {cores} cores"
         if self.when_oversubscribed == 0 and self.oversubscribed(cores):
             return f"{self.workers} workers that burn CPU time and learn on {cores} cores"
+        if reason := missing_software(dict(self.options)):
+            return reason
         if self.unavailable:
             return str(named_function(self.unavailable)(build, dict(self.options)))
         return "" if self.program else build.reason_refused(dict(self.options))

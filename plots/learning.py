@@ -9,6 +9,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from plots.records import Record, RecordSet
+from prl.records import held_from as held_from
 from prl.statistics import Estimate, bootstrap, interquartile_mean, median
 
 
@@ -35,15 +36,6 @@ def evaluations(record: Record) -> list[tuple[int, float]]:
     """(steps, mean return) of every evaluation of the run."""
     points = record["curve"]
     return [(p["steps"], p["evaluation_return"]) for p in points if p.get("evaluation_return") is not None]
-
-
-def held_from(record: Record, threshold: float, in_a_row: int, axis: str) -> float:
-    """Steps or seconds at the first of `in_a_row` evaluations at or above the threshold; infinity if there are none."""
-    points = [point for point in record["curve"] if point.get("evaluation_return") is not None]
-    for first in range(len(points) - in_a_row + 1):
-        if all(point["evaluation_return"] >= threshold for point in points[first : first + in_a_row]):
-            return float(points[first][axis])
-    return math.inf
 
 
 def steps_to(record: Record, threshold: float, in_a_row: int = 1) -> float:

@@ -134,3 +134,6 @@ prl_add_pytest(python -n 2 --dist loadfile tests/python tests/experiments tests/
 prl_add_pytest(cli -n 2 --dist loadfile --ignore ${prl_alone} tests/cli)
 prl_add_pytest(process_limit ${prl_alone})
 prl_add_pytest(benchmarks tests/benchmarks)
+if(PRL_NATIVE AND CMAKE_BUILD_TYPE STREQUAL "Release")
+  prl_add_pytest(package -n 2 --dist loadfile tests/package)
+endif()

@@ -5,6 +5,7 @@ import json
 import os
 import signal
 import subprocess
+import time
 from pathlib import Path
 
 import gymnasium
@@ -166,3 +167,26 @@ def vector():
 
 
 gymnasium.register("Noise-v0", Noise, max_episode_steps=4)
+
+
+def same_start(name):
+    """A registered environment whose every episode has the same seed."""
+
+    class SameStart(gymnasium.Wrapper):
+        def reset(self, *, seed=None, options=None):
+            return self.env.reset(seed=7)
+
+    return SameStart(gymnasium.make(name))
+
+
+def sleeper(busy=False):
+    """Steps of 2 ms, blocked or on the CPU."""
+
+    def pause(observation):
+        end = time.process_time() + 2e-3
+        while busy and time.process_time() < end:
+            pass
+        time.sleep(0 if busy else 2e-3)
+        return observation
+
+    return gymnasium.wrappers.TransformObservation(gymnasium.make("CartPole-v1"), pause, None)

@@ -1,0 +1,26 @@
+"""Optional software that a run needs."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Mapping
+from importlib.util import find_spec
+
+_MUJOCO_TASKS = ("HalfCheetah", "Hopper", "Walker2d", "Ant-", "InvertedPendulum")
+_BOX2D_TASKS = ("LunarLander", "BipedalWalker")
+
+
+def missing_software(options: Mapping[str, str]) -> str:
+    """What to install before a run with these options of `prl train`; empty if nothing."""
+    environment = options.get("env", "").removeprefix("gym:")
+    needs = {
+        ("mujoco", "mujoco"): environment.startswith(_MUJOCO_TASKS),
+        ("Box2D", "box2d"): environment.startswith(_BOX2D_TASKS),
+        ("torch", "torch"): options.get("backpropagation") == "autograd",
+    }
+    for (package, extra), needed in needs.items():
+        if needed and find_spec(package) is None:
+            return f"it needs {package}: install prl with the extra [{extra}]"
+    if "mpi" in (options.get("collect"), options.get("place")) and shutil.which("mpirun") is None:
+        return "it needs mpirun: install Open MPI (Debian: openmpi-bin)"
+    return ""

@@ -1,0 +1,57 @@
+"""The parallel modes that advice is chosen from."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from prl.advice.workload import Workload
+from prl.modes import ALL_REDUCE, ASYNCHRONOUS, PIPELINED, PLACES, SYNCHRONOUS, Form, Mode, mode_of
+
+_MOST_WORKERS = 256
+
+
+@dataclass(frozen=True)
+class Candidate:
+    """Each of a central learner's threads takes a shard of a batch, or with `by_network` one of two networks."""
+
+    place: str = "serial"
+    workers: int = 1
+    form: Form = SYNCHRONOUS
+    learners: int = 1
+    by_network: bool = False
+
+    @property
+    def exact(self) -> bool:
+        """Whether it learns the bits of the serial run with as many shards."""
+        return self.form in (SYNCHRONOUS, ALL_REDUCE)
+
+    @property
+    def mode(self) -> Mode:
+        base = Mode("serial", "--collect serial") if self.workers == 1 else mode_of(self.workers, self.place, self.form)
+        if self.learners == 1:
+            return base
+        label = "a learner thread for each network" if self.by_network else f"{self.learners} learner threads"
+        options = f"--learner-threads {self.learners}" + " --shards 1" * self.by_network
+        return Mode(f"{base.label}, {label}", f"{base.options} {options}")
+
+
+SERIAL = Candidate()
+
+
+def candidates(workload: Workload, cores: int, counts: Sequence[int] = (), own_shards: bool = False) -> list[Candidate]:
+    """Without `counts`: powers of two, the cores, and one worker for each environment."""
+    most = min(workload.environments, _MOST_WORKERS)
+    counts = counts or sorted({*(2**power for power in range(1, most.bit_length())), min(cores, most), most} - {1})
+    learners = [(1, False), *((2**power, False) for power in range(1, cores.bit_length()))]
+    if cores > 1 and workload.profile["networks"] == 2 and not own_shards:
+        learners.append((2, True))
+    made = [Candidate("serial", 1, SYNCHRONOUS, *learner) for learner in learners]
+    for place in PLACES:
+        for workers in counts:
+            made += [Candidate(place, workers, SYNCHRONOUS, *learner) for learner in learners]
+            made.append(Candidate(place, workers, PIPELINED))
+            if workload.environments % workers == 0:
+                made += [Candidate(place, workers, form) for form in (ALL_REDUCE, ASYNCHRONOUS)]
+    # With threads, all-reduce is a learner thread for each worker.
+    return [one for one in made if (one.place, one.workers, one.by_network) != ("threads", one.learners, False)]

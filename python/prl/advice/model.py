@@ -1,0 +1,85 @@
+"""The seconds of a round in any mode, from the serial profile.
+
+    collect = max(one worker's time, all workers' CPU time / cores) + hand-overs + bytes / bandwidth
+    learn   = L (f + (1 - f) / K) + updates * synchronisation
+
+A worker's time is linear in its environments, through the measured times of one and of all. The slowest of W lies
+sqrt(2 ln W) deviations above their mean. Synchronous rounds take collect + learn, and others the longer of the two.
+The constants are orders of magnitude from `make limits`. The model only chooses what is raced.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+from prl.advice.candidates import Candidate
+from prl.advice.workload import Workload
+from prl.modes import ALL_REDUCE, ASYNCHRONOUS
+
+_SERIAL_SHARE = 0.1  # f
+_MEMORY_BYTES_PER_SECOND = 5e9
+_HAND_OVER_SECONDS = {"serial": 1e-6, "threads": 1e-6, "processes": 1.5e-6, "mpi": 4e-6}
+_WAKING_SECONDS = 20e-6
+_NETWORK_SECONDS = 50e-6
+
+
+@dataclass(frozen=True)
+class Machine:
+    cores: int  # of each host
+    hosts: int = 1
+    bytes_per_second: float = 1.25e9  # between hosts
+
+
+def _hand_over(place: str, participants: int, machine: Machine) -> float:
+    crowding = participants / (machine.cores * machine.hosts)
+    waking = _WAKING_SECONDS * crowding if crowding > 1 else 0.0
+    return _HAND_OVER_SECONDS[place] + waking + (_NETWORK_SECONDS if machine.hosts > 1 else 0.0)
+
+
+def _collect(workload: Workload, one: Candidate, machine: Machine) -> tuple[float, float]:
+    """Wall time, and CPU time of all workers."""
+    profile, count, whole = workload.profile, workload.environments, workload.collect_seconds
+    steps_each, step = workload.steps / count, profile["step_seconds"]
+    alone = steps_each * (step["mean"] + profile["inference_seconds"]["median"])
+    fixed = min(whole, max(0.0, (count * alone - whole) / (count - 1))) if count > 1 else whole
+    own = math.ceil(count / one.workers)
+    seconds = fixed + (whole - fixed) * own / count
+    if one.form != ASYNCHRONOUS:
+        spread = step["deviation"] * math.sqrt(2 * math.log(one.workers) * own * steps_each)
+        seconds += min(spread, seconds * min(1.0, one.workers - 1))
+    busy = profile["cpu_share"] * (whole + (one.workers - 1) * fixed)
+    return max(seconds, busy / (machine.cores * machine.hosts)), busy
+
+
+def _learn(workload: Workload, one: Candidate, machine: Machine) -> float:
+    split = one.form == ALL_REDUCE
+    learners, size = one.workers if split else one.learners, workload.profile["gradient_bytes"]
+    if learners == 1:
+        return workload.learn_seconds
+    where = machine if split else Machine(machine.cores)
+    cores = min(learners, where.cores * where.hosts)
+    seconds = workload.learn_seconds * (_SERIAL_SHARE + (1 - _SERIAL_SHARE) / cores)
+    each = 3 * _hand_over(one.place if split else "threads", learners, where)
+    if not one.by_network:
+        each += 2 * size * (learners - 1) / cores / _MEMORY_BYTES_PER_SECOND
+    each += 2 * size * learners / where.hosts * (1 - 1 / where.hosts) / where.bytes_per_second
+    return float(seconds + workload.updates * each)
+
+
+def round_seconds(workload: Workload, one: Candidate, machine: Machine) -> float:
+    if one.place != "mpi":
+        machine = Machine(machine.cores)
+    (collect, busy), learn = _collect(workload, one, machine), _learn(workload, one, machine)
+    if one.workers > 1:
+        collect += 2 * _hand_over(one.place, one.workers, machine)
+    if one.place == "mpi" and one.form != ALL_REDUCE:
+        moved = one.workers * workload.profile["weight_bytes"] + workload.profile["rollout_bytes"]
+        collect += moved / _MEMORY_BYTES_PER_SECOND + moved * (1 - 1 / machine.hosts) / machine.bytes_per_second
+    if one.exact:
+        return collect + learn
+    return max(collect, learn, (busy + learn) / (machine.cores * machine.hosts))
+
+
+def speedup(workload: Workload, one: Candidate, machine: Machine) -> float:
+    return workload.seconds / round_seconds(workload, one, machine)

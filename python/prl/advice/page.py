@@ -1,0 +1,53 @@
+"""The findings as one HTML file, with the scaling curve."""
+
+from __future__ import annotations
+
+import io
+from html import escape
+
+import matplotlib
+from matplotlib.figure import Figure
+
+from prl.advice.answer import heading, sections
+from prl.plot import COLOURS, STYLE
+from prl.records import Record
+
+_STYLE = (
+    "body{font:16px/1.5 system-ui,sans-serif;max-width:46rem;margin:2rem auto;padding:0 1rem;overflow-wrap:anywhere}"
+    "h1{font-size:1.4rem}h2{font-size:1rem;margin:1.5rem 0 .3rem}p{margin:.2rem 0}svg{width:100%;height:auto}"
+    "pre{background:#f3f5f7;padding:.6rem;white-space:pre-wrap}"
+)
+
+
+def _scaling_curve(found: Record) -> str:
+    with matplotlib.rc_context(STYLE):
+        figure = Figure((6.4, 3.6), layout="constrained")
+        axes = figure.subplots()
+        labels = {"this_machine": "predicted, this machine", "other_machine": "predicted, the other machine"}
+        for colour, (name, label) in zip(COLOURS, labels.items(), strict=False):
+            if found[name]:
+                workers, gains = ([point[key] for point in found[name]["curve"]] for key in ("workers", "speedup"))
+                axes.plot(workers, gains, "--", color=colour, label=label)
+        rows = found["measured"]
+        axes.plot([row["workers"] for row in rows], [row["speedup"]["value"] for row in rows], "ko", label="measured")
+        axes.set_xscale("log", base=2)
+        axes.set_xticks(workers, [str(count) for count in workers])
+        axes.set(xlabel="rollout workers", ylabel="speedup over the serial run", ylim=(0, None))
+        axes.legend(frameon=False)
+        content = io.StringIO()
+        figure.savefig(content, format="svg", metadata={"Date": None})
+    return "<svg" + content.getvalue().partition("<svg")[2]
+
+
+def page(found: Record) -> str:
+    title = escape(heading(found))
+    parts = [
+        '<!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">',
+        f"<title>{title}</title><style>{_STYLE}</style><h1>{title}</h1>",
+    ]
+    for sentence, lines in sections(found):
+        parts.append(f"<h2>{escape(sentence)}</h2>")
+        parts += [("<pre>{}</pre>" if line.startswith("prl ") else "<p>{}</p>").format(escape(line)) for line in lines]
+    return "\n".join(
+        [*parts, "<h2>Scaling of the modes that learn what the serial run does</h2>", _scaling_curve(found), "</html>"]
+    )

@@ -1,0 +1,91 @@
+"""The user's options of `prl train`, and launches of them within a budget."""
+
+from __future__ import annotations
+
+import sys
+import tempfile
+import time
+import tomllib
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from prl.errors import Error
+from prl.launcher import Child
+from prl.modes import MODE_OPTIONS, TABULAR, value_of
+from prl.records import Record, load_record
+
+_LENGTHS = ("--steps", "--rounds")
+# Dozens of short trial runs would write over these.
+_FILES = ("--save-policy", "--checkpoint", "--resume", "--trace", "--tensorboard", "--stop-after")
+
+
+class OutOfTime(Exception):
+    """A launch was ended with the budget. `record` has its finished rounds, if there were any."""
+
+    def __init__(self, record: Record | None = None) -> None:
+        self.record = record
+
+
+def _name(word: str) -> str:
+    return word.partition("=")[0].lower().replace("_", "-")
+
+
+@dataclass(frozen=True)
+class Problem:
+    program: Path
+    words: tuple[str, ...]
+
+    def names(self) -> set[str]:
+        """Of the options that are typed or stand in the --config file. The program reports a bad file."""
+        names = {_name(word) for word in self.words if word.startswith("--")}
+        if config := value_of("--config", self.words):
+            with suppress(OSError, ValueError, RecursionError), open(config, "rb") as file:
+                # The parser takes quadratic time over a key of very many parts.
+                content = file.read(1 << 20)
+                if content.count(b".") < 2000:
+                    names |= {_name(f"--{key}") for key in tomllib.loads(content.decode("utf-8-sig"))}
+        return names
+
+    def check(self) -> None:
+        for name in sorted(self.names() & {*MODE_OPTIONS, "--learner-threads", *_FILES}):
+            raise Error(f"advise makes its own short runs and chooses their modes: leave {name} out")
+        if (value_of("--algorithm", self.words) or "").lower() in TABULAR:
+            raise Error("a table has other modes than advise knows: give an algorithm with a network")
+
+    def without_length(self) -> Problem:
+        pairs = zip(("", *self.words), self.words, strict=False)
+        kept = (word for before, word in pairs if _name(word) not in _LENGTHS and before.lower() not in _LENGTHS)
+        return Problem(self.program, tuple(kept))
+
+    def launch(self, options: str, seconds: float, command: str = "train") -> Record:
+        """`options` override the user's. Raises Error and OutOfTime."""
+        if seconds <= 0:
+            raise OutOfTime
+        with tempfile.TemporaryDirectory() as folder:
+            record = Path(folder, "record.json")
+            words = [command, *self.words, *options.split(), "--progress", "none", "--record", str(record)]
+            with Child([str(self.program), *words], seconds) as child:
+                status = child.finish()
+                if child.timed_out:
+                    raise OutOfTime(load_record(record) if record.exists() else None)
+                if status != 0:
+                    raise Error(
+                        child.reason().rpartition(" (")[0].replace("prl train", "prl advise"), 2 if status == 2 else 1
+                    )
+            return load_record(record)
+
+
+class Budget:
+    def __init__(self, seconds: float) -> None:
+        self.seconds, self._start = seconds, time.monotonic()
+
+    def used(self) -> float:
+        return time.monotonic() - self._start
+
+    def left(self, share: float = 1.0) -> float:
+        """Until that share of the whole is used."""
+        return share * self.seconds - self.used()
+
+    def say(self, text: str) -> None:
+        print(f"[{self.used():3.0f} of {self.seconds:.0f} s] {text}", file=sys.stderr, flush=True)

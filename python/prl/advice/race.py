@@ -1,0 +1,111 @@
+"""Launches the most promising modes in turns, and drops those that fall behind."""
+
+from __future__ import annotations
+
+import statistics
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from prl.advice.candidates import SERIAL, Candidate
+from prl.advice.model import Machine, speedup
+from prl.advice.problem import Budget, OutOfTime, Problem
+from prl.advice.workload import Workload, launch_seconds
+from prl.errors import Error
+from prl.interleave import order_of_pass
+from prl.modes import ALL_REDUCE, FEWEST_LAUNCHES, times_as_fast
+from prl.records import Record
+from prl.statistics import Estimate
+
+_MOST_CONTENDERS = 5
+_MOST_PASSES = 9
+_BEHIND = 0.8  # of the leader's speed
+
+
+@dataclass
+class Race:
+    """Pass k of one mode is a pair with pass k of any other."""
+
+    problem: Problem
+    options: str  # the length of a launch
+    budget: Budget
+    speeds: dict[Candidate, list[float]] = field(default_factory=dict)
+    configurations: dict[Candidate, Record] = field(default_factory=dict)
+    failures: dict[Candidate, str] = field(default_factory=dict)
+    _seconds: dict[Candidate, float] = field(default_factory=dict)
+
+    def run_pass(self, modes: Sequence[Candidate], share: float) -> bool:
+        """False, with nothing kept, if it does not fit into that share of the budget."""
+        modes = [one for one in modes if one not in self.failures]
+        if not modes or sum(self._seconds.get(one, 0.0) for one in modes) > self.budget.left(share):
+            return False
+        taken = {}
+        for one in order_of_pass(modes, max(len(self.speeds.get(one, ())) for one in modes)):
+            before = self.budget.used()
+            try:
+                record = self.problem.launch(f"{self.options} {one.mode.options}", self.budget.left())
+            except OutOfTime:
+                return False
+            except Error as error:
+                if one == SERIAL:
+                    raise
+                self.failures[one] = str(error)
+                continue
+            taken[one], self.configurations[one] = record["steps_per_second"], record["configuration"]
+            self._seconds[one] = self.budget.used() - before
+        for one, speed in taken.items():
+            self.speeds.setdefault(one, []).append(speed)
+        return True
+
+    def ratio(self, one: Candidate, other: Candidate) -> Estimate:
+        passes = min(len(self.speeds[one]), len(self.speeds[other]))
+        return times_as_fast(self.speeds[one][:passes], self.speeds[other][:passes], len(self.speeds))
+
+    def leader(self) -> Candidate:
+        """Of the modes that were never dropped."""
+        passes = max(map(len, self.speeds.values()))
+        finished = (one for one, speeds in self.speeds.items() if len(speeds) == passes)
+        return max(finished, key=lambda one: statistics.fmean(self.speeds[one]))
+
+
+def by_promise(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate]:
+    return sorted(modes, key=lambda one: -speedup(workload, one, Machine(workload.cores)))
+
+
+def length_of_launch(workload: Workload, best: Candidate, budget: Budget) -> str:
+    """Long enough to time the fastest mode, unless the serial run would then take too long."""
+    rounds = launch_seconds(budget) / workload.seconds * min(3.0, speedup(workload, best, Machine(workload.cores)))
+    return f"{workload.steady} --rounds {min(4000, max(1, round(rounds)))}"
+
+
+def contenders(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate]:
+    """Threads, processes and ranks differ little, so other worker counts and learners come before other places."""
+    ranked, machine = by_promise(workload, [one for one in modes if one != SERIAL]), Machine(workload.cores)
+    first: dict[tuple[int, int, bool], Candidate] = {}
+    for one in ranked:
+        if speedup(workload, one, machine) > 0.6 * speedup(workload, ranked[0], machine):
+            learners = one.workers if one.form == ALL_REDUCE else one.learners
+            first.setdefault((one.workers, learners, one.by_network), one)
+    # One of each kind of learner, before further worker counts.
+    kinds = {key[1:]: one for key, one in reversed(first.items())}
+    return list(dict.fromkeys([*by_promise(workload, list(kinds.values())), *first.values(), *ranked]))
+
+
+def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate], budget: Budget, share: float) -> Race:
+    waiting = contenders(workload, modes)
+    race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), budget), budget)
+    running, waiting = [SERIAL, *waiting[:_MOST_CONTENDERS]], waiting[_MOST_CONTENDERS:]
+    for index in range(_MOST_PASSES):
+        budget.say(f"pass {index + 1}: {len(running)} modes")
+        if not race.run_pass(running, share):
+            break
+        if index == 0 and race.failures and waiting:
+            race.run_pass(waiting[: len(race.failures)], share)
+            running += waiting[: len(race.failures)]
+        running = [one for one in running if one in race.speeds and one not in race.failures]
+        # A launch is only ever disturbed towards slow, so a mode's best one decides whether it stays.
+        best = max(statistics.median(race.speeds[one]) for one in running)
+        line = best * (_BEHIND if index > 0 else 0.6)
+        running = [one for one in running if max(race.speeds[one]) >= line or (one == SERIAL and index < 4)]
+        if len(running) == 1 and index + 1 >= FEWEST_LAUNCHES:
+            break
+    return race

@@ -1,0 +1,57 @@
+"""The commands that the compiled program hands over to Python (runner/cli/python_commands.hpp)."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import sys
+from importlib import import_module
+from pathlib import Path
+from typing import NoReturn
+
+from prl.errors import Error
+from prl.launcher import stop_by_signals
+from prl.program import program
+
+_MODULES = {"advise": "prl.advice.command", "plot": "prl.plot", "export": "prl.export"}
+# The checkout, or its image in a wheel.
+_SUITE = Path(__file__).resolve().parents[2]
+
+
+def _run_suite(command: str, words: list[str]) -> NoReturn:
+    """In a process of its own, whose results go below the working folder."""
+    if not (_SUITE / "experiments" / "studies").is_dir():
+        raise Error(f"prl {command} needs the studies, which come with a checkout or with pip install")
+    parser = argparse.ArgumentParser(prog=f"prl {command}", add_help=False)
+    parser.add_argument("--profile", default="default")
+    parser.add_argument("--output", type=Path)
+    known, _ = parser.parse_known_args(words)
+    output = known.output or Path("results", known.profile)
+    if command == "reproduce":
+        own = ["experiments.reproduce", f"--prl={program()}"]
+    else:
+        own = ["plots.report", f"--records={output / 'records'}"]
+    # The safe path keeps a user's own folders `experiments` and `plots` from standing in for the suite's.
+    paths = os.pathsep.join(filter(None, [str(_SUITE), os.environ.get("PYTHONPATH")]))
+    variables = {**os.environ, "PYTHONPATH": paths, "PYTHONSAFEPATH": "1"}
+    os.execve(sys.executable, [sys.executable, "-m", *own, f"--output={output}", *words], variables)
+
+
+def main() -> None:
+    command, *words = sys.argv[1:]
+    stop_by_signals()
+    try:
+        if command not in _MODULES:
+            _run_suite(command, words)
+        sys.exit(import_module(_MODULES[command]).main(words))
+    except Error as error:
+        message, status = str(error), error.status
+    except ModuleNotFoundError as error:
+        package = str(error.name).partition(".")[0]
+        message, status = f"{command} needs {package}: {sys.executable} -m pip install {package}", 1
+    except OSError as error:
+        message, status = f"{error.filename or 'writing'}: {error.strerror or error}", 1
+    except KeyboardInterrupt:
+        message, status = "stopped", 130
+    print(f"prl: {message}", file=sys.stderr)
+    sys.exit(status)

@@ -1,0 +1,70 @@
+"""What `prl advise` and `make modes` share: a problem's options, modes to run it in, and the ratio of their speeds."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from prl.statistics import Estimate, paired_ratio
+
+# Of two launches, an interval that holds for many modes reaches from nothing to 1e20.
+FEWEST_LAUNCHES = 3
+MODE_OPTIONS = ("--collect", "--inference", "--agreement", "--schedule", "--record", "--progress")
+TABULAR = ("q-learning", "sarsa")
+PLACES = {"threads": "threads", "processes": "processes", "mpi": "MPI ranks"}
+
+
+@dataclass(frozen=True)
+class Form:
+    """What several workers do, and what that means for what is learned."""
+
+    workers: str
+    options: str
+    meaning: str
+
+
+SYNCHRONOUS, PIPELINED, ASYNCHRONOUS, ALL_REDUCE = FORMS = (
+    Form("synchronous", "", "worker 0 learns as well, what the serial code does"),
+    Form(
+        "pipelined",
+        "--schedule pipelined",
+        "while worker 0 learns from the round before: parameters that act are one round old",
+    ),
+    Form(
+        "asynchronous", "--schedule free-running", "beside a learner that takes what comes, from parameters of any age"
+    ),
+    Form("all-reduce", "--agreement all-reduce", "gradients are summed: what the serial code does with as many shards"),
+)
+
+
+@dataclass(frozen=True)
+class Mode:
+    label: str
+    options: str
+
+
+def mode_of(workers: int, place: str, form: Form) -> Mode:
+    return Mode(
+        f"{workers} {PLACES[place]}, {form.workers}", f"--collect {place} --workers {workers} {form.options}".strip()
+    )
+
+
+def value_of(option: str, problem: Sequence[str]) -> str | None:
+    words = [part for word in problem for part in (word.split("=", 1) if word.startswith("--") else [word])]
+    return words[words.index(option) + 1] if option in words[:-1] else None
+
+
+def worker_counts(given: str) -> list[int]:
+    """Raises ValueError."""
+    counts = [int(word) if word.strip().isdecimal() else 0 for word in given.split(",")]
+    if min(counts) < 2:
+        raise ValueError(f"--workers is '{given}': give whole numbers from 2, like 2,8")
+    return sorted(set(counts))
+
+
+def times_as_fast(speeds: Sequence[float], others: Sequence[float], run: int) -> Estimate:
+    """With an interval that is right for all of the `run` modes at once, held against one of them (Bonferroni)."""
+    if len(speeds) < FEWEST_LAUNCHES:
+        return Estimate(sum(speeds) / sum(others), math.nan, math.nan, len(speeds))
+    return paired_ratio(speeds, others, 0.025 / max(1, run - 1))

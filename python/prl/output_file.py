@@ -1,0 +1,30 @@
+"""Files that commands write: whole or not at all, and never in place of an input."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable
+from pathlib import Path
+
+from prl.errors import Error
+
+
+def check_output(path: Path, inputs: Iterable[Path] = ()) -> None:
+    """Before the work, so that none is lost. Raises Error."""
+    if path.exists() and any(other.exists() and path.samefile(other) for other in inputs):
+        raise Error(f"{path} is an input and would be replaced: name another output")
+    if path.is_dir() or not os.access(path.parent, os.W_OK):
+        raise Error(f"{path} cannot be written: name a file in an existing folder")
+
+
+def write_output(path: Path, content: bytes) -> None:
+    target = path.resolve()
+    if path.exists() and not path.is_file():  # a pipe or a device cannot be replaced
+        path.write_bytes(content)
+        return
+    part = target.with_name(f"{target.name}.{os.getpid()}.part")
+    try:
+        part.write_bytes(content)
+        part.replace(target)
+    finally:
+        part.unlink(missing_ok=True)

@@ -1,0 +1,127 @@
+"""Draw the learning curves of run records, and the timelines of traces."""
+
+from __future__ import annotations
+
+import argparse
+import io
+from collections import defaultdict
+from collections.abc import Mapping
+from pathlib import Path
+
+import matplotlib
+import numpy as np
+from matplotlib.axes import Axes
+from matplotlib.figure import Figure
+from matplotlib.patches import Patch
+
+from prl.errors import Error
+from prl.output_file import check_output, write_output
+from prl.records import Record, load_record, read_json
+
+# Okabe and Ito (2008), which stay distinct with every common colour blindness.
+COLOURS = ("#0072b2", "#e69f00", "#009e73", "#d55e00", "#cc79a7", "#56b4e9", "#000000")
+_ACTIVITIES = {
+    "collect": "#56b4e9",
+    "learn": "#e69f00",
+    "transfer": "#000000",
+    "evaluate": "#009e73",
+    "wait": "#eceff2",
+}
+_MOST_POINTS = 200
+# Start and length of each span in milliseconds, by thread and activity.
+Timeline = dict[str, dict[str, list[tuple[float, float]]]]
+# File names are text, whatever dollar signs they hold.
+STYLE = {"text.parse_math": False, "axes.spines.top": False, "axes.spines.right": False, "svg.hashsalt": "prl"}
+
+
+def learning_curve(record: Record, axis: str) -> tuple[list[float], list[float], str]:
+    """Evaluations, or else means of training episodes, and which of the two."""
+    if points := [point for point in record["curve"] if point.get("evaluation_return") is not None]:
+        return [point[axis] for point in points], [point["evaluation_return"] for point in points], "evaluation"
+    points = [point for point in record["curve"] if point["training_episodes"]]
+    width = len(points) // _MOST_POINTS + 1
+    groups = [points[first : first + width] for first in range(0, len(points), width)]
+    returns = [
+        float(np.average([p["training_return"] for p in group], weights=[p["training_episodes"] for p in group]))
+        for group in groups
+    ]
+    return [group[-1][axis] for group in groups], returns, "training"
+
+
+def _draw_curves(axes: Axes, records: Mapping[Path, Record], axis: str) -> None:
+    lines, labels = [], []
+    for index, (path, record) in enumerate(records.items()):
+        try:
+            at, returns, kind = learning_curve(record, axis)
+        except (KeyError, TypeError):
+            raise Error(f"{path} has no returns: give records of prl train with a network") from None
+        if not at:
+            raise Error(f"no episode ended in {path}: train longer, or give --evaluate-every")
+        dashes = ("-", "--", ":")[index // len(COLOURS) % 3]
+        lines += axes.plot(at, returns, dashes, color=COLOURS[index % len(COLOURS)], marker="o" * (len(at) == 1))
+        labels.append(f"{path} ({kind})")
+    axes.set(xlabel="environment steps" if axis == "steps" else "training seconds", ylabel="return")
+    axes.grid(color=_ACTIVITIES["wait"])
+    axes.legend(lines, labels, frameon=False)
+
+
+def _timeline(path: Path, trace: Record) -> Timeline:
+    names: dict[tuple[int, int], str] = {}
+    timeline: Timeline = defaultdict(lambda: {activity: [] for activity in _ACTIVITIES})
+    try:
+        for event in trace["traceEvents"]:
+            track = event["pid"], event["tid"]
+            if event["ph"] == "M":
+                names[track] = event["args"]["name"]
+            else:
+                timeline[names[track]][event["name"]].append((event["ts"] / 1e3, event["dur"] / 1e3))
+    except (KeyError, TypeError):
+        raise Error(f"{path} is no trace that prl train --trace wrote") from None
+    return timeline
+
+
+def _draw_timeline(axes: Axes, path: Path, timeline: Timeline, until: float | None) -> None:
+    for row, activities in enumerate(timeline.values()):
+        for activity, spans in activities.items():
+            shown = [span for span in spans if until is None or span[0] < 1e3 * until]
+            axes.broken_barh(shown, (row - 0.35, 0.7), color=_ACTIVITIES[activity], linewidth=0)
+    axes.set_yticks(range(len(timeline)), list(timeline))
+    axes.invert_yaxis()
+    axes.set_xlim(0, until and 1e3 * until)
+    axes.set_title(str(path), loc="left")
+    axes.set_xlabel("milliseconds")
+
+
+def main(words: list[str]) -> int:
+    parser = argparse.ArgumentParser(prog="prl plot", description=__doc__)
+    parser.add_argument("files", nargs="+", type=Path, metavar="FILE", help="written by prl train --record or --trace")
+    parser.add_argument(
+        "--output", type=Path, default=Path("plot.png"), metavar="FILE", help=".png, .svg or .pdf [plot.png]"
+    )
+    parser.add_argument("--x", choices=("steps", "seconds"), default="steps", help="axis of learning curves [steps]")
+    parser.add_argument("--until", type=float, metavar="SECONDS", help="draw only the start of timelines")
+    options = parser.parse_args(words)
+    if (form := options.output.suffix[1:].lower()) not in ("png", "svg", "pdf"):
+        raise Error(f"--output {options.output} must end in .png, .svg or .pdf")
+    if options.until is not None and not 0 < options.until < np.inf:
+        raise Error("--until must be a positive number of seconds")
+    check_output(options.output, options.files)
+    traces = {path: document for path in options.files if "traceEvents" in (document := read_json(path))}
+    records = {path: load_record(path) for path in options.files if path not in traces}
+    timelines = {path: _timeline(path, trace) for path, trace in traces.items()}
+    heights = [3.6] * bool(records) + [0.9 + 0.3 * len(timeline) for timeline in timelines.values()]
+    with matplotlib.rc_context(STYLE):
+        figure = Figure((8, sum(heights) + 0.4 * bool(traces)), layout="constrained")
+        panels = list(figure.subplots(len(heights), 1, squeeze=False, height_ratios=heights).flat)
+        if records:
+            _draw_curves(panels.pop(0), records, options.x)
+        for axes, (path, timeline) in zip(panels, timelines.items(), strict=True):
+            _draw_timeline(axes, path, timeline, options.until)
+        if traces:
+            keys = [Patch(color=colour, label=name) for name, colour in _ACTIVITIES.items()]
+            figure.legend(handles=keys, loc="outside lower center", ncols=len(keys), frameon=False)
+        content = io.BytesIO()
+        figure.savefig(content, format=form, dpi=120)
+    write_output(options.output, content.getvalue())
+    print(f"wrote {options.output}")
+    return 0

@@ -1,0 +1,109 @@
+"""A trained policy in NumPy. It takes the most likely action, as `prl evaluate` does."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+from numpy.typing import ArrayLike
+
+from prl.errors import Error
+from prl.policy_file import Floats, read_policy
+
+if TYPE_CHECKING:
+    from prl.torch_policy import TorchPolicy
+
+OBSERVATION_BOUND = 10.0
+SDE_MEAN_BOUND = 2.0
+
+
+class Policy:
+    """`header` is the file's description of the network, and `tensors` are its parameters by name."""
+
+    def __init__(self, header: dict[str, Any], tensors: dict[str, Floats], env: Any = None) -> None:
+        self.header, self.tensors = header, tensors
+        self.squashed = "action_low" in header
+        self.action_counts: list[int] = header.get("action_counts", [])
+        low, high = np.array(header.get("action_bounds", [[None] * header["head_size"]] * 2), np.float32)
+        self.low: Floats = np.where(np.isnan(low), np.float32(-np.inf), low)
+        self.high: Floats = np.where(np.isnan(high), np.float32(np.inf), high)
+        size = header["observation_size"]
+        self.mean = tensors.get("observation_mean", np.zeros(size, np.float32))
+        variance = tensors.get("observation_variance")
+        self.scale = None if variance is None else 1 / np.sqrt(np.maximum(variance, 0) + np.float32(1e-8))
+        self._env = env
+
+    def _layer(self, name: str, inputs: Floats) -> Floats:
+        return inputs @ self.tensors[f"{name}.weight"].T + self.tensors[f"{name}.bias"]
+
+    def outputs(self, observation: ArrayLike) -> Floats:
+        """Logits, or means before any squashing, for flat observations. DQN's rank actions as its values do."""
+        x, size = np.asarray(observation, np.float32), self.header["observation_size"]
+        if x.shape[-1:] != (size,):
+            raise Error(
+                f"the observation has shape {x.shape}, and the policy takes {size} values: see load_policy's env"
+            )
+        if self.scale is not None:
+            x = np.clip((x - self.mean) * self.scale, -OBSERVATION_BOUND, OBSERVATION_BOUND)
+        for index in range(len(self.header["hidden"])):
+            x = self._layer(f"hidden.{index}", x)
+            x = np.tanh(x) if self.header["activation"] == "tanh" else np.maximum(x, 0)
+        return self._layer("head", x)[..., : self.header["head_size"]]
+
+    def _actions(self, outputs: Floats) -> Any:
+        if self.action_counts:
+            parts = np.split(outputs, np.cumsum(self.action_counts)[:-1], axis=-1)
+            return np.stack([part.argmax(-1) for part in parts], axis=-1)
+        if self.header["discrete"]:
+            return outputs.argmax(-1)
+        if self.squashed:
+            means = np.clip(outputs, -SDE_MEAN_BOUND, SDE_MEAN_BOUND) if self.header.get("sde") else outputs
+            outputs = self.low + 0.5 * (np.tanh(means) + 1) * (self.high - self.low)
+        return np.clip(outputs, self.low, self.high)
+
+    def predict(self, observation: Any, action_mask: ArrayLike | None = None) -> Any:
+        """The action for one flat observation, or actions for a batch. A multi-agent policy acts for one agent."""
+        if self._env is not None:
+            return self._predict_in_spaces(observation, action_mask)
+        return self._choose(observation, action_mask)
+
+    def _choose(self, observation: ArrayLike, action_mask: ArrayLike | None) -> Any:
+        outputs = self.outputs(observation)
+        if action_mask is not None:
+            if not self.header["discrete"] or not np.any(action_mask, axis=-1).all():
+                raise Error("an action mask needs discrete actions, and must allow one of them")
+            outputs = np.where(action_mask, outputs, np.float32(-np.inf))
+        return self._actions(outputs)
+
+    def _predict_in_spaces(self, observation: Any, action_mask: ArrayLike | None) -> Any:
+        from gymnasium import spaces
+
+        from prl.env_host.actions import reader_of
+
+        observed, actions = self._env.observation_space, self._env.action_space
+        if hasattr(self._env, "possible_agents"):
+            observed, actions = (space(self._env.possible_agents[0]) for space in (observed, actions))
+            if isinstance(observation, Mapping) and "action_mask" in observation:
+                action_mask = observation["action_mask"]
+                observed = spaces.Dict({key: part for key, part in observed.items() if key != "action_mask"})
+        chosen = self._choose(np.asarray(spaces.flatten(observed, observation)), action_mask)
+        return reader_of([actions])(np.asarray(chosen, np.float32).reshape(1, -1))[0]
+
+    def to_torch(self) -> TorchPolicy:
+        """A module from flat observations to actions, with the normalisation inside."""
+        try:
+            from prl.torch_policy import TorchPolicy
+        except ModuleNotFoundError as error:
+            raise Error(f"to_torch() needs {error.name}: pip install torch") from None
+        return TorchPolicy(self)
+
+
+def load_policy(path: str | os.PathLike[str], env: Any = None) -> Policy:
+    """Opens what `--save-policy` wrote. Raises Error.
+
+    With a Gymnasium or PettingZoo `env`, predict() takes one member of its observation space, such as a dictionary, and
+    returns one of its action space.
+    """
+    return Policy(*read_policy(path), env)

@@ -1,0 +1,85 @@
+"""Reads prl-policy-1 and prl-policy-2 (runner/io/policy_file.hpp) into named tensors (core/network_layout.hpp)."""
+
+from __future__ import annotations
+
+import json
+import os
+from itertools import pairwise
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from prl.errors import Error
+
+Floats = NDArray[np.float32]
+_FORMATS = ("prl-policy-1", "prl-policy-2")
+
+
+def _checksum(content: bytes) -> str:
+    """FNV-1a."""
+    value = 0xCBF29CE484222325
+    for byte in content:
+        value = (value ^ byte) * 0x100000001B3 & 0xFFFFFFFFFFFFFFFF
+    return f"{value:016x}"
+
+
+def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
+    """Weights are [outputs][inputs], as PyTorch has them."""
+    tensors: dict[str, Floats] = {}
+    used = 0
+
+    def take(*shape: int) -> Floats:
+        nonlocal used
+        begin, used = used, used + int(np.prod(shape))
+        return flat[begin:used].reshape(shape)
+
+    def layer(name: str, inputs: int, outputs: int) -> None:
+        tensors[f"{name}.weight"], tensors[f"{name}.bias"] = take(inputs, outputs).T.copy(), take(outputs)
+
+    def stack(name: str, inputs: int) -> None:
+        for index, sizes in enumerate(pairwise([inputs, *header["hidden"]])):
+            layer(f"{name}.{index}", *sizes)
+
+    size, actions, features = header["observation_size"], header["head_size"], header["hidden"][-1]
+    squashed, sde = "action_low" in header, header.get("sde", False)
+    stack("hidden", size)
+    if header["trunk"] == "separate" and not squashed:
+        stack("value_hidden", size * (header["agents"] if header.get("central_critic") else 1))
+    layer("head", features, actions * (2 if squashed and not sde else 1))
+    if not squashed:
+        layer("value_head", features, 1)
+    if not header["discrete"] and (sde or not squashed):
+        tensors["log_std"] = take(features, actions) if sde else take(actions)
+    normalised = size * header.get("normalise_observations", False)
+    if statistics := normalised + header.get("normalise_rewards", False):
+        take(used % 2 + 1)  # padding, and the count of samples
+        means, variances = take(2, statistics)
+        if normalised:
+            tensors["observation_mean"], tensors["observation_variance"] = means[:size], variances[:size]
+    if used != len(flat):
+        raise ValueError("its sizes disagree")
+    return tensors
+
+
+def read_policy(path: str | os.PathLike[str]) -> tuple[dict[str, Any], dict[str, Floats]]:
+    """The header and the tensors. Raises Error."""
+    try:
+        line, _, content = Path(path).read_bytes().partition(b"\n")
+    except OSError as error:
+        raise Error(f"{path} cannot be read: {error.strerror}") from None
+    try:
+        header = json.loads(line)
+        if header["format"] not in _FORMATS or header["activation"] not in ("tanh", "relu"):
+            raise Error(f"{path} is no policy that this prl reads: give a file that --save-policy wrote")
+        if len(content) != 4 * header["parameters"]:
+            raise Error(f"{path} is cut short or has extra bytes")
+        if "checksum" in header and header["checksum"] != _checksum(content):
+            raise Error(f"{path} is damaged: its checksum does not match")
+        flat = np.frombuffer(content, "<f4").astype(np.float32)
+        if not np.isfinite(flat).all():
+            raise Error(f"{path} has parameters that are not finite")
+        return header, _tensors(header, flat)
+    except (ValueError, KeyError, TypeError, IndexError, RecursionError):
+        raise Error(f"{path} is no policy file: give a file that --save-policy wrote") from None

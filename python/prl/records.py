@@ -1,0 +1,45 @@
+"""Run records as dictionaries. docs/run-record.schema.json describes their fields."""
+
+from __future__ import annotations
+
+import json
+import math
+import os
+from pathlib import Path
+from typing import Any
+
+from prl.errors import Error
+
+Record = dict[str, Any]
+SCHEMA_VERSION = 1
+
+
+def read_json(path: str | os.PathLike[str]) -> Record:
+    try:
+        document = json.loads(Path(path).read_text(encoding="utf-8"))
+    except OSError as error:
+        raise Error(f"{path} cannot be read: {error.strerror}") from None
+    except (ValueError, RecursionError) as error:
+        raise Error(f"{path} is not JSON: {error}") from None
+    if not isinstance(document, dict):
+        raise Error(f"{path} was not written by prl")
+    return document
+
+
+def load_record(path: str | os.PathLike[str]) -> Record:
+    """What `--record` of train or evaluate wrote, or a study's record. Raises Error."""
+    record = read_json(path)
+    if "kind" not in record:
+        raise Error(f"{path} is no record: give a file that --record wrote")
+    if (version := record.get("schema_version")) != SCHEMA_VERSION:
+        raise Error(f"{path} has schema version {version}, and this prl reads {SCHEMA_VERSION}")
+    return record
+
+
+def held_from(record: Record, threshold: float, in_a_row: int, axis: str) -> float:
+    """Steps or seconds at the first of `in_a_row` evaluations at or above the threshold; infinity if there are none."""
+    points = [point for point in record["curve"] if point.get("evaluation_return") is not None]
+    for first in range(len(points) - in_a_row + 1):
+        if all(point["evaluation_return"] >= threshold for point in points[first : first + in_a_row]):
+            return float(points[first][axis])
+    return math.inf

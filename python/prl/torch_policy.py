@@ -1,0 +1,54 @@
+"""A trained policy as a PyTorch module. Its state_dict has the names that `prl export` writes."""
+
+from __future__ import annotations
+
+import torch
+
+from prl.policy import OBSERVATION_BOUND, SDE_MEAN_BOUND, Policy
+
+
+def _linear(policy: Policy, name: str) -> torch.nn.Linear:
+    weight, bias = (torch.tensor(policy.tensors[f"{name}.{part}"]) for part in ("weight", "bias"))
+    layer = torch.nn.Linear(weight.shape[1], weight.shape[0], device="meta")
+    layer.weight, layer.bias = torch.nn.Parameter(weight), torch.nn.Parameter(bias)
+    return layer
+
+
+class TorchPolicy(torch.nn.Module):
+    observation_mean: torch.Tensor
+    observation_variance: torch.Tensor
+    low: torch.Tensor
+    high: torch.Tensor
+
+    def __init__(self, policy: Policy) -> None:
+        super().__init__()
+        self.header, self.squashed, self.action_counts = policy.header, policy.squashed, policy.action_counts
+        self.normalises = policy.scale is not None
+        self.hidden = torch.nn.ModuleList(_linear(policy, f"hidden.{i}") for i in range(len(self.header["hidden"])))
+        self.head = _linear(policy, "head")
+        for name in ("observation_mean", "observation_variance") if self.normalises else ():
+            self.register_buffer(name, torch.tensor(policy.tensors[name]))
+        self.register_buffer("low", torch.tensor(policy.low), persistent=False)
+        self.register_buffer("high", torch.tensor(policy.high), persistent=False)
+
+    def outputs(self, observations: torch.Tensor) -> torch.Tensor:
+        """As Policy.outputs, and differentiable."""
+        x = observations.to(self.head.weight.dtype)
+        if self.normalises:
+            x = (x - self.observation_mean) * torch.rsqrt(self.observation_variance.clamp(min=0) + 1e-8)
+            x = x.clamp(-OBSERVATION_BOUND, OBSERVATION_BOUND)
+        for layer in self.hidden:
+            x = layer(x).tanh() if self.header["activation"] == "tanh" else layer(x).relu()
+        x = self.head(x)
+        return x[..., : self.header["head_size"]]
+
+    def forward(self, observations: torch.Tensor) -> torch.Tensor:
+        outputs = self.outputs(observations)
+        if self.action_counts:
+            return torch.stack([part.argmax(-1) for part in torch.split(outputs, self.action_counts, -1)], -1)
+        if self.header["discrete"]:
+            return outputs.argmax(-1)
+        if self.squashed:
+            means = outputs.clamp(-SDE_MEAN_BOUND, SDE_MEAN_BOUND) if self.header.get("sde") else outputs
+            outputs = self.low + 0.5 * (means.tanh() + 1) * (self.high - self.low)
+        return outputs.clamp(self.low, self.high)

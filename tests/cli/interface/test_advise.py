@@ -1,0 +1,63 @@
+"""prl advise and prl profile on workloads that wait, where the right answer does not depend on the machine."""
+
+import json
+import shlex
+
+import pytest
+from program import ROOT, SMALL, digest, expect_usage_error, read_json, run
+
+SLEEPER = f"py:{ROOT}/tests/support/user_envs.py:sleeper"
+SMALL_ROUNDS = "--algorithm a2c --env CartPole-v1 --hidden 16 --envs 8 --steps-per-round 32"
+
+
+def profile(folder, options):
+    outcome = run(["profile", *options.split()], folder)
+    assert outcome.status == 0, outcome.errors
+    return json.loads(outcome.output)
+
+
+def test_the_profile_tells_blocking_steps_from_busy_ones_and_steps_from_resets(tmp_path):
+    waiting = profile(tmp_path, "--env CartPole-v1 --step-cost wait:1ms --reset-cost wait:10ms")
+    assert waiting["reset_seconds"]["median"] > 5e-3 > waiting["step_seconds"]["median"] > 0.8e-3
+    blocking = max(waiting["cpu_share"], profile(tmp_path, f"--env {SLEEPER}")["cpu_share"])
+    for busy in ("--step-cost busy:1ms", f"--env {SLEEPER} --env-arg busy=true"):
+        assert profile(tmp_path, busy)["cpu_share"] > 1.5 * blocking
+
+
+def test_advice_for_blocking_steps_is_many_workers_and_a_command_that_learns_the_same(tmp_path):
+    options = f"{SMALL_ROUNDS} --step-cost wait:2ms --steps 320 --target-return 1 --budget 40s --workers 2,8"
+    outcome = run(["advise", *options.split(), "--hosts", "2", "--json", "--html", "a.html"], tmp_path)
+    assert outcome.status == 0, outcome.errors
+    found = json.loads(outcome.output)
+    advised = found["advised"]
+    assert (found["bottleneck"], advised["workers"]) == ("blocking steps", 8)
+    assert found["advised_to_target"]["held"] == found["advised_to_target"]["seeds"] > 0
+    assert all(row["to_target"]["seeds"] for row in found["changing_learning"]) and found["changing_learning"]
+    assert found["other_machine"]["machine"]["hosts"] == 2
+    assert run([*shlex.split(advised["command"])[1:], "--record", "r.json"], tmp_path).status == 0
+    serial = digest(tmp_path, SMALL_ROUNDS, f"--steps 320 --shards {advised['shards']}")
+    assert read_json(tmp_path / "r.json")["parameters_digest"] == serial
+    assert "<svg" in (tmp_path / "a.html").read_text()
+
+
+def test_a_budget_that_is_too_small_is_said_to_be(tmp_path):
+    outcome = run(["advise", *SMALL[:-2], "--step-cost", "wait:50ms", "--budget", "1s"], tmp_path)
+    assert outcome.status == 1 and "--budget" in outcome.own_errors[-1]
+
+
+@pytest.mark.parametrize(
+    ("options", "named"),
+    [
+        ("--budget soon", "--budget"),
+        ("--hosts 2 --bandwidth fast", "--bandwidth"),
+        ("--collect mpi", "--collect"),
+        ("--save_policy=p", "--save-policy"),
+        ("--config c.toml", "--checkpoint"),
+        ("--env Nowhere-v0", "Nowhere"),
+        ("--algorithm q-learning", "table"),
+        ("--html no/such.html", "no/such.html"),
+    ],
+)
+def test_bad_input_is_named(tmp_path, options, named):
+    (tmp_path / "c.toml").write_text('checkpoint = "precious"')
+    expect_usage_error(run(["advise", *options.split()], tmp_path), named)

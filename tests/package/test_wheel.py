@@ -1,0 +1,117 @@
+"""A wheel, installed in a new virtual environment and used far from the checkout.
+
+It is compiled for this processor, so that ccache has its objects. PRL_WHEEL names another wheel to test.
+"""
+
+import json
+import os
+import subprocess
+import sys
+import zipfile
+from pathlib import Path
+
+import pytest
+from program import NOT_INHERITED, ROOT
+
+VARIABLES = {
+    name: value for name, value in os.environ.items() if not name.startswith((*NOT_INHERITED, "PYTHON", "PRL_"))
+}
+
+
+@pytest.fixture(scope="module")
+def wheel(tmp_path_factory):
+    if given := os.environ.get("PRL_WHEEL"):
+        return Path(given)
+    folder = tmp_path_factory.mktemp("wheel")
+    options = ["--no-deps", "--no-build-isolation", "-Ccmake.define.PRL_NATIVE=ON", "--wheel-dir", folder]
+    subprocess.run([sys.executable, "-m", "pip", "wheel", *options, ROOT], check=True)
+    return next(folder.glob("*.whl"))
+
+
+@pytest.fixture(scope="module")
+def installed(wheel, tmp_path_factory):
+    """Its folder bin. It has no extras."""
+    folder = tmp_path_factory.mktemp("an environment")
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", folder], check=True)
+    pip = [sys.executable, "-m", "pip", "--python", folder / "bin/python", "install", "--quiet", "--no-compile"]
+    subprocess.run([*pip, "--constraint", ROOT / "requirements.txt", wheel], check=True)
+    return folder / "bin"
+
+
+@pytest.fixture
+def call(installed, tmp_path):
+    def call(program, *words, status=0, **variables):
+        how = {"cwd": tmp_path, "env": VARIABLES | variables, "capture_output": True, "text": True, "timeout": 200}
+        result = subprocess.run([installed / program, *words], **how)
+        assert result.returncode == status, result.stderr
+        return result
+
+    return call
+
+
+def test_it_has_one_top_level_package(wheel):
+    assert {name.split("/")[0] for name in zipfile.ZipFile(wheel).namelist() if ".dist-info" not in name} == {"prl"}
+
+
+def test_it_trains_in_its_own_python_and_opens_the_result(call, installed, tmp_path):
+    source = "import gymnasium, sys\ndef make():\n    print(sys.prefix, file=open('seen', 'w'))\n"
+    (tmp_path / "own.py").write_text(source + "    return gymnasium.make('CartPole-v1')\n")
+    call(
+        "prl",
+        *[
+            "train",
+            "--env",
+            "py:own.py:make",
+            "--collect",
+            "mpi",
+            "--workers",
+            "2",
+            "--rounds",
+            "1",
+            "--save-policy",
+            "p.policy",
+        ],
+    )
+    assert (tmp_path / "seen").read_text().strip() == str(installed.parent)
+    script = (
+        "import prl; print(prl.train(rounds=1)['kind'], prl.load_policy('p.policy').predict([0, 0, 0, 0]) in (0, 1))"
+    )
+    assert call("python", "-c", script).stdout.split() == ["train", "True"]
+    call("prl", "export", "p.policy")
+
+
+def test_it_advises(call):
+    advice = call("prl", *["advise", "--algorithm", "a2c", "--env", "CartPole-v1", "--budget", "10s", "--json"])
+    assert json.loads(advice.stdout)["advised"]["command"].startswith("prl train")
+
+
+def test_it_reproduces_and_reports_what_it_could_not_run(call, tmp_path):
+    (tmp_path / "experiments").mkdir()
+    (tmp_path / "experiments" / "__init__.py").write_text("raise SystemExit('the folder of the user')")
+    call(
+        "prl", "reproduce", "--profile", "smoke", "--only", "future_work.sac,real_workloads.cheetah", "--output", "out"
+    )
+    assert "[mujoco]" in (tmp_path / "out/studies/real_workloads.md").read_text().replace("\\", "")
+    first = (tmp_path / "out/studies/future_work.md").read_bytes()
+    (tmp_path / "out/studies/future_work.md").unlink()
+    call("prl", "report", "--output", "out")
+    assert (tmp_path / "out/studies/future_work.md").read_bytes() == first
+    assert list((tmp_path / "out/records").glob("future_work.sac-mpi*"))
+
+
+def test_a_missing_extra_or_mpirun_gets_one_line(call, tmp_path):
+    for options, status, remedy, variables in [
+        ("--env Hopper-v5", 2, "pip install mujoco", {}),
+        ("--backpropagation autograd", 1, "pip install torch", {}),
+        ("--collect mpi --workers 2", 2, "openmpi-bin", {"PATH": str(tmp_path)}),
+    ]:
+        (line,) = call("prl", "train", *options.split(), status=status, **variables).stderr.splitlines()
+        assert remedy in line
+
+
+def test_a_missing_system_library_gets_one_line(call, installed, tmp_path):
+    (program,) = installed.parent.glob("lib/*/site-packages/prl/_native/bin/prl")
+    (tmp_path / "prl").write_bytes(program.read_bytes().replace(b"libtbb.so.", b"libtbb.no."))
+    (tmp_path / "prl").chmod(0o755)
+    (line,) = call("prl", "list", status=1, PRL_PROGRAM=str(tmp_path / "prl")).stderr.splitlines()
+    assert "libtbb-dev" in line

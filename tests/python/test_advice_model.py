@@ -1,0 +1,75 @@
+"""The model of prl advise against Amdahl's law, and its answer for findings that are known."""
+
+from dataclasses import asdict, replace
+
+import pytest
+
+from prl.advice import answer, page
+from prl.advice.candidates import SERIAL, Candidate, candidates
+from prl.advice.model import Machine, round_seconds, speedup
+from prl.advice.race import contenders
+from prl.advice.workload import Workload
+from prl.modes import ALL_REDUCE, PIPELINED
+
+
+def workload(collect, learn, cpu_share=1.0, deviation=0.0):
+    step = {"mean": collect / 1000, "median": collect / 1000, "p99": collect / 1000, "deviation": deviation}
+    sizes = dict.fromkeys(("weight_bytes", "gradient_bytes", "rollout_bytes"), 1e5)
+    times = {"step_seconds": step, "reset_seconds": None, "inference_seconds": {"median": 0.0}}
+    return Workload("<b>", 16, 1000, collect, learn, 10, 2, {**times, **sizes, "cpu_share": cpu_share, "networks": 2})
+
+
+@pytest.mark.parametrize(("cpu_share", "cores", "gain"), [(1.0, 8, 8), (1.0, 2, 2), (0.0, 2, 8)])
+def test_rollout_workers_follow_amdahls_law(cpu_share, cores, gain):
+    predicted = speedup(workload(3.0, 1.0, cpu_share), Candidate("threads", 8), Machine(cores))
+    assert predicted == pytest.approx(4 / (3 / gain + 1), rel=1e-3)
+
+
+def test_a_pipeline_takes_the_longer_phase():
+    assert round_seconds(workload(4.0, 3.0), Candidate("threads", 2, PIPELINED), Machine(8)) == pytest.approx(3.0)
+
+
+def test_a_slow_link_and_uneven_steps_cost_time():
+    one, even = Candidate("mpi", 2, ALL_REDUCE), workload(1.0, 1.0)
+    slow, fast = (round_seconds(even, one, Machine(1, 2, link)) for link in (1e6, 1e15))
+    assert slow - fast == pytest.approx(10 * 1e5 / 1e6, rel=1e-3)
+    assert speedup(workload(1.0, 1.0, deviation=1e-3), one, Machine(2)) < speedup(even, one, Machine(2))
+
+
+def test_the_race_begins_with_what_relieves_the_bottleneck():
+    def first(work):
+        return contenders(work, [one for one in candidates(work, 2) if one.exact])[0]
+
+    assert first(workload(10.0, 0.01, cpu_share=0.0)).workers == 16
+    learning = first(workload(0.01, 10.0))
+    assert learning.learners == 2 or learning.form == ALL_REDUCE
+    assert candidates(replace(workload(1.0, 1.0), environments=1), 1) == [SERIAL]
+
+
+def findings(held):
+    def to_target(held, seconds):
+        return {"seeds": 5, "held": held, "cut": 0, "failure": "", "median_seconds": seconds}
+
+    serial = {"mode": "serial", "workers": 1, "command": "prl train <i>", "speedup": {"value": 1.0}}
+    other = {"mode": "async", "command": "prl train --async", "speed_over_advised": {"value": 2.0}}
+    return {
+        **dict.fromkeys(("budget_too_small", "other_machine", "not_run")),
+        "workload": asdict(workload(1.0, 1.0)),
+        "bottleneck": "learning",
+        "advised": serial,
+        "measured": [serial],
+        "this_machine": {"curve": [{"workers": 1, "speedup": 1.0}]},
+        "target_return": 1.0,
+        "advised_to_target": to_target(5, 10.0),
+        "changing_learning": [{**other, "to_target": to_target(held, 4.0)}],
+    }
+
+
+def test_a_faster_mode_is_recommended_only_if_as_many_seeds_hold_the_target():
+    assert "prl train --async" in answer.text(findings(held=5))
+    assert "prl train --async" not in answer.text(findings(held=3))
+
+
+def test_the_users_text_stays_text_on_the_page():
+    html = page.page(findings(held=5))
+    assert "&lt;b&gt;" in html and "<b>" not in html and "<i>" not in html
