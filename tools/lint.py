@@ -21,6 +21,8 @@ RELEASE = "f21396c9"
 ROOT = Path(__file__).resolve().parent.parent
 # Clang cannot read GCC's precompiled headers or its tuning parameters.
 GCC_ONLY = re.compile(r' (-include ("[^"]*|\S*)cmake_pch\.hxx"?|-Winvalid-pch|--param=\S+)')
+# With its default of 225,000 states a function, the static analyzer takes most of the time of `make lint`.
+ANALYZER_BUDGET = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000")
 
 
 def git(root: Path, command: str, *words: str) -> list[str]:
@@ -50,6 +52,7 @@ def tidy_commands(files: Sequence[str], database: Path) -> list[list[str]]:
     units = sources + [name for name in headers if f'#include "{name}"' not in text]
     only_new = f"--header-filter=/({'|'.join(map(re.escape, headers)) or '/'})$"
     options = ["--quiet", "--warnings-as-errors=*", only_new, "-p", str(database)]
+    options += [f"--extra-arg={word}" for word in ANALYZER_BUDGET]
     return [["clang-tidy", *options, unit] for unit in units]
 
 

@@ -28,6 +28,7 @@ struct PpoEntry {
   bool uniform = false;  // initialisation
 };
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): in the order of the table below
 struct A2cEntry {
   std::string_view name = {};
   bool normalise = false;
@@ -41,8 +42,8 @@ struct A2cEntry {
   float log_std = 0.0F;
   bool anneal = false;
   bool gsde = false;
-  int gsde_interval = 0;
   bool uniform = false;  // initialisation
+  int gsde_interval = 0;
 };
 
 struct DqnEntry {
@@ -96,7 +97,7 @@ constexpr A2cEntry kA2c[] = {
     {.name = "Acrobot", .normalise = true, .environments = 16},
     {.name = "MountainCar", .normalise = true, .environments = 16},
     {.name = "MountainCarContinuous", .normalise = true, .environments = 4, .steps = 100, .gsde = true,
-     .gsde_interval = 16, .uniform = true},
+     .uniform = true, .gsde_interval = 16},
     {.name = "LunarLander", .environments = 8, .gamma = 0.995F, .rate = 0.00083F, .entropy = 1e-5F, .anneal = true},
     {.name = "LunarLanderContinuous", .normalise = true, .environments = 4, .steps = 8, .lambda = 0.9F, .value = 0.4F,
      .log_std = -2.0F, .anneal = true, .gsde = true, .uniform = true},

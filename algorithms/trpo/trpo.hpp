@@ -45,7 +45,7 @@ class TrpoLearner final : public Learner {
   Diagnostics diagnostics() const override;
 
  private:
-  enum class Phase { kGradient, kFisher, kLineSearch, kValues };
+  enum class Phase : std::uint8_t { kGradient, kFisher, kLineSearch, kValues };
   struct Shard;
 
   void normalise_advantages(Shard& shard) const;

@@ -10,8 +10,9 @@ from benchmarks.programs import Benchmark, BenchmarkError, mpirun
 from benchmarks.repetitions import REPETITIONS, fastest, repeated
 from benchmarks.table import SECONDS, short_name
 from benchmarks.targets.setting import Setting
-from prl.interleave import Row, Sample
-from prl.launcher import OUTPUT
+from prl.interleave import Row as Row
+from prl.interleave import Sample as Sample
+from prl.launcher import OUTPUT as OUTPUT
 
 Samples = Mapping[str, list[Sample]]  # by row, in the order of the passes
 

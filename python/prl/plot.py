@@ -7,6 +7,7 @@ import io
 from collections import defaultdict
 from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
 import matplotlib
 import numpy as np
@@ -31,7 +32,7 @@ _MOST_POINTS = 200
 # Start and length of each span in milliseconds, by thread and activity.
 Timeline = dict[str, dict[str, list[tuple[float, float]]]]
 # File names are text, whatever dollar signs they hold.
-STYLE = {"text.parse_math": False, "axes.spines.top": False, "axes.spines.right": False, "svg.hashsalt": "prl"}
+STYLE: Any = {"text.parse_math": False, "axes.spines.top": False, "axes.spines.right": False, "svg.hashsalt": "prl"}
 
 
 def learning_curve(record: Record, axis: str) -> tuple[list[float], list[float], str]:

@@ -39,8 +39,8 @@ class TorchPolicy(torch.nn.Module):
             x = x.clamp(-OBSERVATION_BOUND, OBSERVATION_BOUND)
         for layer in self.hidden:
             x = layer(x).tanh() if self.header["activation"] == "tanh" else layer(x).relu()
-        x = self.head(x)
-        return x[..., : self.header["head_size"]]
+        outputs: torch.Tensor = self.head(x)
+        return outputs[..., : self.header["head_size"]]
 
     def forward(self, observations: torch.Tensor) -> torch.Tensor:
         outputs = self.outputs(observations)

@@ -1,5 +1,6 @@
 // prl profile: times single steps of one environment under the untrained policy, for prl advise.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -23,20 +24,23 @@ constexpr double kSeconds = 0.25;
 constexpr std::uint64_t kFewestSteps = 8;
 constexpr std::uint64_t kMostSteps = 20'000;
 
-double seconds_of(clockid_t clock) {
+// Time that a process has had a core or waited for one, so that a busy machine does not pass for a blocking simulator.
+double runnable_seconds(pid_t process) {
+  double running = 0.0;
+  double queued = 0.0;
+  std::ifstream(fmt::format("/proc/{}/schedstat", process)) >> running >> queued;
+  clockid_t clock = 0;
   timespec time{};
-  clock_gettime(clock, &time);
-  return static_cast<double>(time.tv_sec) + 1e-9 * static_cast<double>(time.tv_nsec);
+  if (clock_getcpuclockid(process, &clock) == 0) clock_gettime(clock, &time);
+  return static_cast<double>(time.tv_sec) + 1e-9 * (static_cast<double>(time.tv_nsec) + queued);
 }
 
 // Of this process and its children, among which is a Python environment's interpreter.
 double processor_seconds() {
-  double seconds = seconds_of(CLOCK_PROCESS_CPUTIME_ID);
+  double seconds = runnable_seconds(getpid());
   for (const auto& thread : std::filesystem::directory_iterator("/proc/self/task")) {
     std::ifstream children(thread.path() / "children");
-    clockid_t clock = 0;
-    for (pid_t child = 0; children >> child;)
-      seconds += clock_getcpuclockid(child, &clock) == 0 ? seconds_of(clock) : 0.0;
+    for (pid_t child = 0; children >> child;) seconds += runnable_seconds(child);
   }
   return seconds;
 }

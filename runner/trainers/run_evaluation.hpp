@@ -5,7 +5,7 @@
 
 namespace prl {
 
-enum class EvaluationPurpose { kCurve, kFinal };
+enum class EvaluationPurpose : std::uint8_t { kCurve, kFinal };
 
 // Empty if the run was stopped or an environment failed.
 std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, const NetworkLayout& layout,

@@ -288,7 +288,8 @@ TEST_CASE("The gradients of IPPO and MAPPO are autograd's, with masked actions a
   NetworkSpec spec = network_spec(3, 4, ActionKind::kDiscrete, {9}, false, Activation::kTanh);
   spec.agents = 2;
   spec.central_critic = central;
-  const int world_size = spec.step_observation_size();
+  const int world_size = 20;
+  REQUIRE(spec.step_observation_size() == world_size);
   const Blocks blocks({.steps = kSteps, .observation_size = world_size, .action_size = 2, .cut_rows = 1, .agents = 2},
                       1);
   const TrajectoryView world = blocks.view().trajectory(0);

@@ -28,12 +28,13 @@ class WallClockReporter final : public Reporter {
     std::vector<Run> runs = reported;
     for (Run& run : runs) {
       if (run.run_type == Run::RT_Aggregate && run.aggregate_unit == benchmark::kPercentage) continue;
-      const auto threads = static_cast<double>(run.threads);
+      [[maybe_unused]] const auto threads = static_cast<double>(run.threads);
       if (kTimesSumThreads) run.real_accumulated_time /= threads;
       // Rates over CPU time have always used the sum.
       if (!kRatesSumThreads || run.run_name.time_type.empty()) continue;
       for (auto& [name, counter] : run.counters) {
-        if ((counter.flags & benchmark::Counter::kIsRate) != 0) counter.value *= threads;
+        if ((static_cast<unsigned>(counter.flags) & unsigned{benchmark::Counter::kIsRate}) != 0)
+          counter.value *= threads;
       }
     }
     inner_.ReportRuns(runs);

@@ -9,11 +9,8 @@ Section = tuple[str, list[str]]  # a sentence, and the lines below it
 
 
 def _time(seconds: float) -> str:
-    factor, unit = next(
-        pair
-        for pair in ((1.0, "s"), (1e3, "ms"), (1e6, "us"), (1e9, "ns"))
-        if seconds * pair[0] >= 1 or pair[1] == "ns"
-    )
+    units = (1.0, "s"), (1e3, "ms"), (1e6, "us")
+    factor, unit = next((pair for pair in units if seconds * pair[0] >= 1), (1e9, "ns"))
     value = seconds * factor
     return f"{value:.0f} {unit}" if value >= 10 else f"{value:.1f} {unit}"
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import statistics
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from itertools import accumulate
 
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.model import Machine, speedup
@@ -34,16 +35,19 @@ class Race:
     _seconds: dict[Candidate, float] = field(default_factory=dict)
 
     def run_pass(self, modes: Sequence[Candidate], share: float) -> bool:
-        """False, with nothing kept, if it does not fit into that share of the budget."""
+        """False if it does not fit into that share of the budget."""
         modes = [one for one in modes if one not in self.failures]
         if not modes or sum(self._seconds.get(one, 0.0) for one in modes) > self.budget.left(share):
             return False
-        taken = {}
+        taken: dict[Candidate, float] = {}
         for one in order_of_pass(modes, max(len(self.speeds.get(one, ())) for one in modes)):
             before = self.budget.used()
             try:
                 record = self.problem.launch(f"{self.options} {one.mode.options}", self.budget.left())
             except OutOfTime:
+                # Part of a first pass is better than none.
+                if not self.speeds and SERIAL in taken:
+                    self.speeds = {one: [speed] for one, speed in taken.items()}
                 return False
             except Error as error:
                 if one == SERIAL:
@@ -93,7 +97,13 @@ def contenders(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate
 def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate], budget: Budget, share: float) -> Race:
     waiting = contenders(workload, modes)
     race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), budget), budget)
-    running, waiting = [SERIAL, *waiting[:_MOST_CONTENDERS]], waiting[_MOST_CONTENDERS:]
+    # The first pass may take half of the time. Every worker starts up, and they share the cores.
+    costs = accumulate(
+        workload.start_up_seconds * max(1, one.workers / workload.cores) + launch_seconds(budget)
+        for one in [SERIAL, *waiting[:_MOST_CONTENDERS]]
+    )
+    count = max(2, sum(cost < budget.left(share) / 2 for cost in costs) - 1)
+    running, waiting = [SERIAL, *waiting[:count]], waiting[count:]
     for index in range(_MOST_PASSES):
         budget.say(f"pass {index + 1}: {len(running)} modes")
         if not race.run_pass(running, share):

@@ -20,6 +20,7 @@ class Workload:
     updates: float
     cores: int
     profile: Record
+    start_up_seconds: float = 0.0  # of a launch, warm-up included
     steady: str = ""  # options with which the first counted round is like any later one
 
     @property
@@ -38,7 +39,9 @@ def measure(problem: Problem, budget: Budget) -> Workload:
     profile = problem.launch("", budget.left(), "profile")
     problem = problem.without_length()
     steady = "--evaluate-every 0 --final-episodes 0 --warmup-rounds 1"
+    before = budget.used()
     record = problem.launch(f"{steady} --rounds 1", budget.left())
+    start_up = budget.used() - before - record["curve"][-1]["seconds"]
     configuration = record["configuration"]
     settings = configuration["hyperparameters"]
     if replays := "learning_starts" in settings:
@@ -62,5 +65,6 @@ def measure(problem: Problem, budget: Budget) -> Workload:
         counts["updates"] / counts["rounds"],
         record["machine"]["physical_cores"],
         profile,
+        start_up,
         steady,
     )
