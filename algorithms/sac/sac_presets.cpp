@@ -35,6 +35,7 @@ void apply(const SacEntry& entry, RulePreset& preset) {
   preset.environments = 1;
   preset.steps_per_round = entry.steps;
   preset.network.hidden = {entry.width, entry.width};
+  preset.network.shared_trunk = false;
   preset.network.activation = Activation::kRelu;
   preset.network.uniform_initialisation = true;
   preset.network.sde = entry.gsde;

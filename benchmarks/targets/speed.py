@@ -34,6 +34,7 @@ ON_ONE_CORE = {
     ],
     "policy_inference": [f"policy/forward/d4/kernel/batch:{rows}" for rows in (1, 4, 16, 64)],
     "ppo_update": ["ppo/update/sb3/flat/threads:1"],
+    "round_update": ["sac/update/zoo", "trpo/update/zoo", "mappo/update/tuned"],
     "training_round": ["ppo/end_to_end/sb3/environments:4/cores:1", "ppo/end_to_end/fast/environments:16/cores:1"],
 }
 ON_TWO_CORES = {

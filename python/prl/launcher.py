@@ -148,8 +148,8 @@ def run_for_document(name: str, command: Sequence[str], timeout_seconds: float) 
                     raise BenchmarkError(f"{name}: {child.reason()}")
             return dict(json.loads(output.read_text(encoding="utf-8")))
         except FileNotFoundError as error:
-            remedy = "; mpirun is in Debian's openmpi-bin" if error.filename == "mpirun" else ": run `make build`"
-            remedy = "" if error.filename == str(output) else remedy
+            remedies = {"mpirun": "; mpirun is in Debian's openmpi-bin", "prl": ": run `make build`"}
+            remedy = remedies.get(Path(error.filename or "").name, "")
             raise BenchmarkError(f"{name}: {error.filename or command[0]} is missing{remedy}") from error
         except ValueError as error:
             raise BenchmarkError(f"{name}: the program wrote no JSON ({error})") from error

@@ -288,15 +288,16 @@ TEST_CASE("The gradients of IPPO and MAPPO are autograd's, with masked actions a
   NetworkSpec spec = network_spec(3, 4, ActionKind::kDiscrete, {9}, false, Activation::kTanh);
   spec.agents = 2;
   spec.central_critic = central;
-  const int world_size = 20;
-  REQUIRE(spec.step_observation_size() == world_size);
-  const Blocks blocks({.steps = kSteps, .observation_size = world_size, .action_size = 2, .cut_rows = 1, .agents = 2},
+  constexpr int kWorldSize = 20;
+  REQUIRE(spec.step_observation_size() == kWorldSize);
+  const Blocks blocks({.steps = kSteps, .observation_size = kWorldSize, .action_size = 2, .cut_rows = 1, .agents = 2},
                       1);
   const TrajectoryView world = blocks.view().trajectory(0);
-  auto slots = random_normals(area(kSteps + 1, world_size), 2);
+  std::array<float, std::size_t{kSteps + 1} * kWorldSize> slots{};
+  std::ranges::copy(random_normals(slots.size(), 2).span(), slots.begin());
   for (int n = 0; n < 2 * (kSteps + 1); ++n) {
     const int t = n / 2;
-    float* slot = slots.data() + area(n, world_size / 2);
+    float* slot = slots.data() + area(n, kWorldSize / 2);
     for (int k = 0; k < 4; ++k) slot[3 + k] = k == n % 3 ? 0.0F : 1.0F;
     slot[8] = n == 2 * kLeavesAfter + 1 ? static_cast<float>(end) : 0.0F;
     slot[9] = n % 2 == 0 || t < kLeavesAfter ? 1.0F : 0.0F;
@@ -304,13 +305,13 @@ TEST_CASE("The gradients of IPPO and MAPPO are autograd's, with masked actions a
     world.actions[n] = static_cast<float>(n % 3 + 1);
     world.log_probs[n] = -1.0F;
   }
-  std::copy_n(slots.data(), area(kSteps, world_size), world.observations);
-  std::copy_n(slots.data() + area(kSteps, world_size), world_size, world.cut_observations);
+  std::copy_n(slots.data(), area(kSteps, kWorldSize), world.observations);
+  std::copy_n(slots.data() + area(kSteps, kWorldSize), kWorldSize, world.cut_observations);
   OwnedRule owned(spec, plain(central ? "mappo" : "ippo", 0.5F, 2 * kSteps), {{}, 1, kSteps, kRunSeed, 1, 1});
   owned.learner().ingest(blocks.view());
 
   const Tensor theta = column(owned.parameters(), owned.layout().parameter_count).requires_grad_();
-  const Tensor all = matrix(slots.data(), kSteps + 1, world_size).view({kSteps + 1, 2, -1});
+  const Tensor all = matrix(slots.data(), kSteps + 1, kWorldSize).view({kSteps + 1, 2, -1});
   Tensor loss = torch::zeros({}, torch::kFloat64);
   for (const int agent : {0, 1}) {
     const int taken = agent == 0 ? kSteps : kLeavesAfter;

@@ -5,13 +5,14 @@ It is compiled for this processor, so that ccache has its objects. PRL_WHEEL nam
 
 import json
 import os
+import re
 import subprocess
 import sys
 import zipfile
 from pathlib import Path
 
 import pytest
-from program import NOT_INHERITED, ROOT
+from program import NOT_INHERITED, PRL, ROOT
 
 VARIABLES = {
     name: value for name, value in os.environ.items() if not name.startswith((*NOT_INHERITED, "PYTHON", "PRL_"))
@@ -24,6 +25,9 @@ def wheel(tmp_path_factory):
         return Path(given)
     folder = tmp_path_factory.mktemp("wheel")
     options = ["--no-deps", "--no-build-isolation", "-Ccmake.define.PRL_NATIVE=ON", "--wheel-dir", folder]
+    # ccache tells the names of one compiler apart.
+    compiler = re.search(r"^CMAKE_CXX_COMPILER:\w+=(.*)", (PRL.parent / "CMakeCache.txt").read_text(), re.MULTILINE)
+    options.append(f"-Ccmake.define.CMAKE_CXX_COMPILER={compiler[1]}")
     subprocess.run([sys.executable, "-m", "pip", "wheel", *options, ROOT], check=True)
     return next(folder.glob("*.whl"))
 

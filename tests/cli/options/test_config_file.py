@@ -96,6 +96,9 @@ def test_every_setting_of_the_file_reaches_the_run(tmp_path: Path) -> None:
         "anneal_clip": True,
         "normalise_observations": True,
         "normalise_rewards": False,
+        "uniform_initialisation": False,
+        "sde": False,
+        "sde_interval": 0,
     }
     assert configuration["evaluation"] == {"every_rounds": 2, "episodes": 3, "final_episodes": 2, "action": "sampled"}
     assert configuration["seed"] == 12345678901234567890
@@ -113,6 +116,9 @@ NETWORK = {
     "backpropagation": "autograd",
     "normalise_observations": True,
     "normalise_rewards": True,
+    "uniform_initialisation": True,
+    "sde": False,
+    "sde_interval": 3,
 }
 OPTIMISER = {
     "optimiser": "adam",

@@ -24,7 +24,7 @@ def options_of(cell: dict[str, Any]) -> str:
     workers = 1 if cell["collect"] in ("serial", "gpu") else 2
     parts = " ".join(f"--{part} {cell[part]}" for part in PARTS)
     # The kernels know layers of 64 units, and run on the processor where there is no GPU.
-    gpu = " --gpu-kernels host --hidden 64,64" if cell["collect"] == "gpu" else ""
+    gpu = " --gpu-kernels host --hidden 64,64 --sde false" if cell["collect"] == "gpu" else ""
     world = " --env simple_spread_v4 --minibatch 64" if cell["algorithm"] in ("ippo", "mappo") and not gpu else ""
     return f"{parts} --workers {workers} --steps 256{gpu}{world}"
 
