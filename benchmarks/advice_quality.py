@@ -61,7 +61,8 @@ def judge(problem: Problem) -> dict[str, Any]:
     seconds = time.monotonic() - start
     found = advise(Question(problem, seconds / 5))
     label = (found["advised"] or found["this_machine"]["best"])["mode"]
-    advised, best = next(one for one in modes if one.mode.label == label), sweep.leader()
+    advised = next(one for one in modes if one.mode.label == label)
+    best = max(sweep.speeds, key=lambda one: statistics.fmean(sweep.speeds[one]))
     final = Race(problem, length, Budget(3600))
     for _ in range(5 * (advised != best)):
         final.run_pass([advised, best], 1.0)

@@ -12,6 +12,7 @@ from experiments.definitions import FOLDER
 from plots.evidence import Judged
 from plots.material import Material, judge_study
 from plots.summary import summary_table
+from plots.verdicts import Kind
 
 
 @dataclass(frozen=True)
@@ -44,7 +45,7 @@ def _by_method(material: Material, changes: dict[str, Any]) -> Outcomes:
     today = {claim.id: claim for claim in material.claims}
     for study in material.studies:
         for claim in judge_study(study, material.documents, records):
-            if claim != today[claim.id]:
+            if claim != today[claim.id] and claim.verdict.kind is not Kind.NOT_JUDGED:
                 yield claim.id, *_outcome(claim, today[claim.id])
     tables = [summary_table(material.experiments, material.documents, one).rows for one in (records, material.records)]
     changed = defaultdict(list)

@@ -19,7 +19,7 @@ def workload(collect, learn, cpu_share=1.0, deviation=0.0):
     return Workload("<b>", 16, 1000, collect, learn, 10, 2, {**times, **sizes, "cpu_share": cpu_share, "networks": 2})
 
 
-@pytest.mark.parametrize(("cpu_share", "cores", "gain"), [(1.0, 8, 8), (1.0, 2, 2), (0.0, 2, 8)])
+@pytest.mark.parametrize(("cpu_share", "cores", "gain"), [(1.0, 8, 8), (1.0, 2, 2 / 1.05), (0.0, 2, 8)])
 def test_rollout_workers_follow_amdahls_law(cpu_share, cores, gain):
     predicted = speedup(workload(3.0, 1.0, cpu_share), Candidate("threads", 8), Machine(cores))
     assert predicted == pytest.approx(4 / (3 / gain + 1), rel=1e-3)

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import shutil
+import textwrap
+
 from prl.advice.learning import IN_A_ROW
 from prl.records import Record
 
@@ -128,6 +131,14 @@ def sections(found: Record) -> list[Section]:
     return made
 
 
+def _wrapped(line: str, indent: str) -> str:
+    """Commands stay whole, for pasting."""
+    if line.startswith("prl "):
+        return indent + line
+    width = shutil.get_terminal_size((120, 24)).columns
+    return textwrap.fill(line, width, initial_indent=indent, subsequent_indent=indent * 2, break_on_hyphens=False)
+
+
 def text(found: Record) -> str:
-    paragraphs = ("\n  ".join([title, *lines]) for title, lines in sections(found))
-    return "\n\n".join([heading(found), *paragraphs])
+    paragraphs = ([_wrapped(title, ""), *(_wrapped(line, "  ") for line in lines)] for title, lines in sections(found))
+    return "\n\n".join([heading(found), *map("\n".join, paragraphs)])

@@ -49,7 +49,7 @@ def _named(question: Question, one: Candidate) -> Record:
 def _bottleneck(workload: Workload) -> str:
     if workload.learn_seconds >= workload.collect_seconds:
         return "learning"
-    if workload.profile["cpu_share"] < 0.5:
+    if workload.blocks:
         return "blocking steps"
     step, inference = (workload.profile[name]["mean"] for name in ("step_seconds", "inference_seconds"))
     return "inference" if inference > step else "CPU-bound steps"

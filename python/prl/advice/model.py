@@ -22,6 +22,7 @@ _MEMORY_BYTES_PER_SECOND = 5e9
 _HAND_OVER_SECONDS = {"serial": 1e-6, "threads": 1e-6, "processes": 1.5e-6, "mpi": 4e-6}
 _WAKING_SECONDS = 20e-6
 _NETWORK_SECONDS = 50e-6
+_SWITCHING_SHARE = 0.05  # of the CPU time of workers that share cores
 
 
 @dataclass(frozen=True)
@@ -48,7 +49,7 @@ def _collect(workload: Workload, one: Candidate, machine: Machine) -> tuple[floa
     if one.form != ASYNCHRONOUS:
         spread = step["deviation"] * math.sqrt(2 * math.log(one.workers) * own * steps_each)
         seconds += min(spread, seconds * min(1.0, one.workers - 1))
-    busy = profile["cpu_share"] * (whole + (one.workers - 1) * fixed)
+    busy = (profile["cpu_share"] if workload.blocks else 1.0) * (whole + (one.workers - 1) * fixed)
     return max(seconds, busy / (machine.cores * machine.hosts)), busy
 
 
@@ -71,6 +72,8 @@ def round_seconds(workload: Workload, one: Candidate, machine: Machine) -> float
     if one.place != "mpi":
         machine = Machine(machine.cores)
     (collect, busy), learn = _collect(workload, one, machine), _learn(workload, one, machine)
+    if one.workers > machine.cores * machine.hosts:
+        collect *= 1 + _SWITCHING_SHARE * busy / (collect * machine.cores * machine.hosts)
     if one.workers > 1:
         collect += 2 * _hand_over(one.place, one.workers, machine)
     if one.place == "mpi" and one.form != ALL_REDUCE:

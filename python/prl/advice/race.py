@@ -65,10 +65,10 @@ class Race:
         return times_as_fast(self.speeds[one][:passes], self.speeds[other][:passes], len(self.speeds))
 
     def leader(self) -> Candidate:
-        """Of the modes that were never dropped."""
+        """Of the modes that were never dropped. Twice the workers must gain 2 %, which noise alone could give."""
         passes = max(map(len, self.speeds.values()))
         finished = (one for one, speeds in self.speeds.items() if len(speeds) == passes)
-        return max(finished, key=lambda one: statistics.fmean(self.speeds[one]))
+        return max(finished, key=lambda one: statistics.fmean(self.speeds[one]) / one.workers**0.03)
 
 
 def by_promise(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate]:
@@ -104,10 +104,11 @@ def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate],
     )
     count = max(2, sum(cost < budget.left(share) / 2 for cost in costs) - 1)
     running, waiting = [SERIAL, *waiting[:count]], waiting[count:]
+    budget.say(f"racing {len(running)} of {len(modes)} modes")
     for index in range(_MOST_PASSES):
-        budget.say(f"pass {index + 1}: {len(running)} modes")
         if not race.run_pass(running, share):
             break
+        budget.say(f"pass {index + 1}: {len(running)} modes timed, {race.leader().mode.label} leads")
         if index == 0 and race.failures and waiting:
             race.run_pass(waiting[: len(race.failures)], share)
             running += waiting[: len(race.failures)]

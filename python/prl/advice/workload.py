@@ -27,6 +27,11 @@ class Workload:
     def seconds(self) -> float:
         return self.collect_seconds + self.learn_seconds
 
+    @property
+    def blocks(self) -> bool:
+        """A single Python environment is off the CPU for a part of every step, while its interpreter wakes up."""
+        return bool(self.profile["cpu_share"] < 0.7)
+
 
 def launch_seconds(budget: Budget) -> float:
     """How long the counted rounds of one launch should take."""
