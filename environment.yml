@@ -13,6 +13,7 @@ dependencies:
   - pkg-config
   - openmpi>=5
   - libhwloc
+  - libxml2-devel  # pkg-config refuses hwloc without it
   - tbb-devel
   - benchmark
   - catch2
