@@ -2,8 +2,8 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
 list(FILTER sources EXCLUDE REGEX "^(tabular|tensor)/|autograd_network")
 add_library(prl_algorithms STATIC ${sources} tensor/tensor_learner.cpp tensor/torch_library.cpp)
-target_link_libraries(prl_algorithms PUBLIC prl_core PRIVATE ${CMAKE_DL_LIBS})
-# Found there when it is first asked for (tensor/torch_library.cpp).
+target_link_libraries(prl_algorithms PUBLIC prl_core)
+# Found there when it is first asked for (core/torch_symbol.hpp).
 if(NOT PRL_LEVEL)
   add_dependencies(prl_algorithms prl_torch_library)
 endif()
@@ -14,6 +14,7 @@ add_library(prl_torch_library SHARED
   networks/autograd_network.cpp
   ppo/minibatch_plan.cpp
   tensor/tensor_actor_critic.cpp
+  tensor/tensor_image_kernel.cpp
   tensor/tensor_network.cpp
   tensor/tensor_optimiser.cpp
   tensor/tensor_policy.cpp

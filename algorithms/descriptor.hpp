@@ -32,6 +32,7 @@ struct Capabilities {
   std::string_view why_not_on_tensors = "only ppo, a2c and vtrace have a learner on GPU tensors";
   std::string_view why_not_sde = "its loss has no state-dependent deviations";
   bool multi_agent = false;
+  bool images = false;           // it learns through convolutions
   bool splits_networks = false;  // threads can compute the gradients of separate networks at the same time
   int minibatch = 0;             // samples; 0 if an update does not depend on the length of a round
 };

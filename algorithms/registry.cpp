@@ -6,6 +6,8 @@
 
 #include "algorithms/descriptor.hpp"
 #include "algorithms/normalisation/normalising_learner.hpp"
+#include "algorithms/normalisation/reward_clipping_learner.hpp"
+#include "algorithms/presets/atari.hpp"
 #include "algorithms/presets/cleanrl.hpp"
 #include "algorithms/presets/stable.hpp"
 #include "algorithms/presets/zoo.hpp"
@@ -80,6 +82,7 @@ std::vector<RulePreset> presets_of(std::string_view rule, std::string_view envir
     if (published) presets.push_back(*published);
   }
   for (const RulePreset& stable : stable_presets(presets, environment)) presets.push_back(stable);
+  for (const RulePreset& atari : atari_presets(defaults)) presets.push_back(atari);
   return presets;
 }
 
@@ -88,7 +91,7 @@ void check_round(const RuleSetting& setting, int steps_per_round, int environmen
 }
 
 int gradient_parts_of(const RuleSetting& setting, const NetworkSpec& network) {
-  return descriptor_of(setting).capabilities.splits_networks && !network.shared_trunk ? 2 : 1;
+  return descriptor_of(setting).capabilities.splits_networks && !network.shared_trunk && !network.image ? 2 : 1;
 }
 
 std::unique_ptr<Learner> make_learner(const RuleSetting& setting, const NetworkLayout& layout, const LearnerPlan& plan,
@@ -97,6 +100,7 @@ std::unique_ptr<Learner> make_learner(const RuleSetting& setting, const NetworkL
   auto learner = descriptor_of(setting).make_learner(setting, layout, plan, std::move(storage));
   if (layout.buffers.size() > 0 && !descriptor_of(setting).normalises)
     learner = with_normalisation(std::move(learner), layout, plan, discount_of(setting), shared);
+  if (layout.spec.clip_rewards) learner = std::make_unique<RewardClippingLearner>(std::move(learner), plan);
   return tracing ? std::make_unique<TracedLearner>(std::move(learner)) : std::move(learner);
 }
 

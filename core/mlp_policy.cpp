@@ -50,6 +50,7 @@ void MlpPolicy::act_with_sde(const float* parameters, const ObservationBatch& ba
 }
 
 void MlpPolicy::act(const float* parameters, const ObservationBatch& batch, const Decisions& out) {
+  kernel_.parameters_unchanged(batch.step_of_segment > 0);
   if (spec().sde) return act_with_sde(parameters, batch, out);
   kernel_.forward(parameters, batch.observations, batch.rows(), heads_.data(), out.values);
   if (exploration_.kind == Exploration::kSampled) {
@@ -81,6 +82,7 @@ void MlpPolicy::values(const float* parameters, const float* observations, int r
 
 void MlpPolicy::evaluate(const float* parameters, const ObservationBatch& batch, EvaluationAction mode,
                          float* actions) {
+  kernel_.parameters_unchanged(batch.step > 0);
   const float* features = kernel_.forward_policy(parameters, batch.observations, batch.rows(), heads_.data());
   const float* log_stds = parameters + kernel_.layout().log_std_offset;
   if (spec().sde) log_stds = deviations_.compute(log_stds, features, batch.rows());

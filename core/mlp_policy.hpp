@@ -1,4 +1,4 @@
-// The policy of an actor-critic MLP: its head is a Gaussian's mean, logits, or action values.
+// The policy of an actor-critic MLP, behind convolutions if it sees images. Its head is a Gaussian's mean, logits, or action values.
 #pragma once
 
 #include "core/acting_policy.hpp"

@@ -1,6 +1,8 @@
 #include "core/network_layout.hpp"
 
 #include <algorithm>
+#include <functional>
+#include <numeric>
 #include <stdexcept>
 #include <utility>
 
@@ -28,6 +30,53 @@ std::vector<DenseLayer> place_stack(int inputs, const std::vector<int>& widths, 
   return stack;
 }
 
+struct Filters {
+  int count;
+  int kernel;
+  int stride;
+};
+
+// Mnih et al., "Human-level control through deep reinforcement learning" (Nature 518, 2015). For images that are too small
+// for it, the one layer of Young and Tian, "MinAtar" (2019).
+std::vector<Filters> filters_for(const ImageShape& image) {
+  constexpr int kSmallestSide = 36;
+  const int side = std::min(image.height(), image.width());
+  if (side < kSmallestSide) return {{16, std::min(3, side), 1}};
+  return {{32, 8, 4}, {64, 4, 2}, {64, 3, 1}};
+}
+
+void check_image(const NetworkSpec& spec) {
+  constexpr double kMostPixels = 1 << 26;
+  const std::vector<int>& shape = spec.image.shape;
+  const bool sound = shape.size() >= (spec.image.channels_last ? 3U : 2U) && std::ranges::min(shape) >= 1 &&
+                     std::accumulate(shape.begin(), shape.end(), 1.0, std::multiplies<>()) <= kMostPixels;
+  if (!sound || (spec.image.bytes() + 3) / sizeof(float) != area(spec.observation_size, 1)) {
+    throw std::invalid_argument("the image's shape does not fit the observation");
+  }
+  if (spec.normalise_observations) {
+    throw std::invalid_argument("pixels are scaled to [0, 1], not normalised: give --normalise-observations false");
+  }
+  if (spec.sde || spec.squashed || spec.agents > 0) {
+    throw std::invalid_argument("a convolutional network has no state-dependent exploration: give --sde false");
+  }
+}
+
+std::vector<Convolution> place_convolutions(const NetworkSpec& spec, std::size_t& next) {
+  check_image(spec);
+  std::vector<Convolution> convolutions;
+  int channels = spec.image.channels();
+  int height = spec.image.height();
+  int width = spec.image.width();
+  for (const auto& [count, kernel, stride] : filters_for(spec.image)) {
+    height = (height - kernel) / stride + 1;
+    width = (width - kernel) / stride + 1;
+    convolutions.push_back(
+        {channels, kernel, stride, area(count, height * width), place_layer(channels * kernel * kernel, count, next)});
+    channels = count;
+  }
+  return convolutions;
+}
+
 }  // namespace
 
 NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
@@ -48,8 +97,11 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
     throw std::invalid_argument("a squashed policy needs the bounds of every action");
   }
   const int features = spec.hidden.back();
-  stacks.push_back(place_stack(spec.observation_size, spec.hidden, next));
-  if (!spec.shared_trunk && !spec.squashed) stacks.push_back(place_stack(spec.value_inputs(), spec.hidden, next));
+  if (spec.image) convolutions = place_convolutions(spec, next);
+  const int inputs = spec.image ? static_cast<int>(convolutions.back().activations) : spec.observation_size;
+  stacks.push_back(place_stack(inputs, spec.hidden, next));
+  if (!spec.shared_trunk && !spec.squashed)
+    stacks.push_back(place_stack(spec.image ? inputs : spec.value_inputs(), spec.hidden, next));
   // Without gSDE, a squashed policy's head has the means and then the log standard deviations.
   const bool head_has_log_std = spec.squashed && !spec.sde;
   policy_head = place_layer(features, (head_has_log_std ? 2 : 1) * spec.head_size, next);

@@ -9,10 +9,14 @@
 //
 // A squashed policy has no value network. Its temperature and its two critics, each on a cache line, come last, so that
 // actors get the first acting_count parameters alone.
+//
+// Images first pass through convolutions, which policy and value share and whose parameters come first.
 #pragma once
 
 #include <cstddef>
 #include <vector>
+
+#include "core/image_shape.hpp"
 
 namespace prl {
 
@@ -21,6 +25,9 @@ enum class Activation { kTanh, kRelu };
 // How the policy head's outputs are read: means of a diagonal Gaussian, or logits of one or several categorical
 // distributions.
 enum class ActionKind { kContinuous, kDiscrete, kMultiDiscrete };
+
+// Where a convolutional network computes. kEmulated takes a GPU's path, with its copies, on the CPU.
+enum class Device { kCpu, kCuda, kEmulated };
 
 struct NetworkSpec {
   int observation_size = 0;
@@ -41,6 +48,9 @@ struct NetworkSpec {
   std::vector<float> action_high = {};
   int agents = 0;               // of a multi-agent world (core/agent_slot.hpp); sizes above are of one agent
   bool central_critic = false;  // the value network sees the observations of all agents
+  ImageShape image = {};
+  bool clip_rewards = false;  // to [-1, 1], for learning alone
+  Device device = Device::kCpu;
 
   // Floats that describe one action: its vector, or the index of a discrete one.
   int action_size() const {
@@ -68,6 +78,15 @@ struct DenseLayer {
   std::size_t weight_count() const { return static_cast<std::size_t>(inputs) * static_cast<std::size_t>(outputs); }
 };
 
+// y = relu(x * W + b), without padding.
+struct Convolution {
+  int channels = 0;  // of its input
+  int kernel = 0;
+  int stride = 0;
+  std::size_t activations = 0;  // of one image
+  DenseLayer filters;           // but stored as PyTorch has them, [outputs][channels][kernel][kernel]
+};
+
 // Hidden layers with one linear head.
 struct MlpLayout {
   std::vector<DenseLayer> hidden;
@@ -92,6 +111,7 @@ struct NetworkLayout {
   explicit NetworkLayout(NetworkSpec network);
 
   NetworkSpec spec;
+  std::vector<Convolution> convolutions;
   std::vector<std::vector<DenseLayer>> stacks;
   DenseLayer policy_head;
   DenseLayer value_head;

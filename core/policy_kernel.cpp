@@ -28,9 +28,20 @@ void forward_dense(const DenseLayer& layer, const float* parameters, const float
             .c_stride = layer.outputs});
 }
 
-PolicyKernel::PolicyKernel(const NetworkLayout& layout, int max_rows) : layout_(layout), inputs_(layout, max_rows) {
+PolicyKernel::PolicyKernel(const NetworkLayout& layout, int max_rows, Batching batching)
+    : layout_(layout),
+      inputs_(layout, max_rows),
+      images_(layout.spec.image ? make_image_kernel(layout) : nullptr),
+      whole_batch_(images_ != nullptr && (batching == Batching::kWholeBatch || layout.spec.device != Device::kCpu)),
+      features_(images_ != nullptr && !whole_batch_ ? area(max_rows, layout.stacks.front().front().inputs) : 0) {
   for (auto& buffer : hidden_) buffer = AlignedBuffer<float>(area(max_rows, layout_.widest_layer()));
   head_weights_ = AlignedBuffer<float>(layout_.policy_head.weight_count());
+}
+
+const float* PolicyKernel::inputs_of(const float* parameters, const float* observations, int rows) {
+  if (images_ == nullptr) return inputs_.apply(parameters, observations, rows);
+  images_->features(parameters, observations, rows, features_.data());
+  return features_.data();
 }
 
 const float* PolicyKernel::forward_stack(const float* parameters, std::size_t stack, const float* observations,
@@ -54,7 +65,8 @@ void PolicyKernel::forward_head(const DenseLayer& head, const float* parameters,
 }
 
 void PolicyKernel::forward(const float* parameters, const float* observations, int rows, float* heads, float* values) {
-  observations = inputs_.apply(parameters, observations, rows);
+  if (whole_batch_) return images_->forward(parameters, unchanged_, observations, rows, heads, values);
+  observations = inputs_of(parameters, observations, rows);
   const float* hidden = forward_stack(parameters, 0, observations, rows);
   forward_head(layout_.policy_head, parameters, hidden, rows, heads);
   if (!layout_.spec.shared_trunk) hidden = forward_stack(parameters, layout_.value_stack(), observations, rows);
@@ -62,13 +74,18 @@ void PolicyKernel::forward(const float* parameters, const float* observations, i
 }
 
 const float* PolicyKernel::forward_policy(const float* parameters, const float* observations, int rows, float* heads) {
-  const float* hidden = forward_stack(parameters, 0, inputs_.apply(parameters, observations, rows), rows);
+  if (whole_batch_) {
+    images_->forward(parameters, unchanged_, observations, rows, heads, nullptr);
+    return nullptr;
+  }
+  const float* hidden = forward_stack(parameters, 0, inputs_of(parameters, observations, rows), rows);
   forward_head(layout_.policy_head, parameters, hidden, rows, heads);
   return hidden;
 }
 
 void PolicyKernel::forward_value(const float* parameters, const float* observations, int rows, float* values) {
-  observations = inputs_.apply(parameters, observations, rows);
+  if (whole_batch_) return images_->forward(parameters, unchanged_, observations, rows, nullptr, values);
+  observations = inputs_of(parameters, observations, rows);
   const float* hidden = forward_stack(parameters, layout_.value_stack(), observations, rows);
   forward_head(layout_.value_head, parameters, hidden, rows, values);
 }

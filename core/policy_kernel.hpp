@@ -1,4 +1,4 @@
-// Inference for acting: observations in, policy head and value out, without LibTorch.
+// Inference for acting: observations in, policy head and value out. Only convolutions need LibTorch.
 //
 //   h_0 = observation,  h_l = act(h_{l-1} W_l + b_l),  head = h_L W_p + b_p,  value = h'_L W_v + b_v
 //
@@ -7,6 +7,7 @@
 #pragma once
 
 #include "core/aligned_buffer.hpp"
+#include "core/image_kernel.hpp"
 #include "core/network_layout.hpp"
 #include "core/observation_normaliser.hpp"
 
@@ -15,16 +16,24 @@ namespace prl {
 // Applies the activation to `count` values in place.
 void activate(Activation activation, float* values, std::size_t count);
 
+// Whether a row's bits may depend on its batch, which makes convolutions faster. They may in a learner, whose batches are
+// the same in every parallel mode. On a GPU they always do.
+enum class Batching { kIndependentRows, kWholeBatch };
+
 class PolicyKernel {
  public:
   // Buffers for up to `max_rows` rows a call.
-  PolicyKernel(const NetworkLayout& layout, int max_rows);
+  PolicyKernel(const NetworkLayout& layout, int max_rows, Batching batching = Batching::kIndependentRows);
+
+  // Whether the following calls have the parameters of the last one, so that a GPU needs no new copy.
+  void parameters_unchanged(bool unchanged) { unchanged_ = unchanged; }
 
   // `parameters`: flat buffer of layout.parameter_count floats. `observations`: [rows][observation_size]. Writes
   // `heads` [rows][head_size] and `values` [rows]. Does not allocate. rows <= max_rows.
   void forward(const float* parameters, const float* observations, int rows, float* heads, float* values);
 
-  // The policy head alone, [rows][policy_head.outputs]. Returns the last hidden activations, valid until the next call.
+  // The policy head alone, [rows][policy_head.outputs]. Returns the last hidden activations, valid until the next call;
+  // null for a whole batch of images.
   const float* forward_policy(const float* parameters, const float* observations, int rows, float* heads);
 
   // The value alone, as for bootstrapping.
@@ -33,6 +42,8 @@ class PolicyKernel {
   const NetworkLayout& layout() const { return layout_; }
 
  private:
+  // What the first dense layer takes.
+  const float* inputs_of(const float* parameters, const float* observations, int rows);
   // Runs one stack of hidden layers and returns its last activations, [rows][width].
   const float* forward_stack(const float* parameters, std::size_t stack, const float* observations, int rows);
   void forward_head(const DenseLayer& head, const float* parameters, const float* hidden, int rows, float* outputs);
@@ -41,6 +52,10 @@ class PolicyKernel {
   ObservationNormaliser inputs_;
   AlignedBuffer<float> hidden_[2];
   AlignedBuffer<float> head_weights_;  // [head_size][width]
+  std::unique_ptr<ImageKernel> images_;
+  bool whole_batch_;  // of images
+  bool unchanged_ = false;
+  AlignedBuffer<float> features_;
 };
 
 // y = x W + b for `rows` rows, without activation.

@@ -6,6 +6,8 @@
 //   cut_observations[cut_rows][observation_size]  chosen_values[T or none]  ends[T] (bytes of core/episode_end.hpp)
 //   kept_state[state_bytes]  restarts[2 bytes or none]
 //
+// An image's row of observation_size floats holds its bytes (core/image_shape.hpp).
+//
 // bootstrap[t] is V(s_{t+1}) of the behaviour policy's parameters where the value recursion is cut at t, that is where
 // the episode was truncated (its final observation) or the segment ends; 0 elsewhere and after termination.
 //

@@ -49,12 +49,15 @@ NetworkSpec EnvironmentInfo::fitted(NetworkSpec network) const {
   network.action_low = action_low;
   network.action_high = action_high;
   network.agents = agents;
+  network.image = image;
+  network.clip_rewards = clip_rewards;
   return network;
 }
 
 bool EnvironmentInfo::fits(const NetworkSpec& network) const {
   return network.observation_size == observation_size && network.head_size == head_size &&
-         network.action_kind == action_kind() && network.action_counts == action_counts && network.agents == agents;
+         network.action_kind == action_kind() && network.action_counts == action_counts && network.agents == agents &&
+         network.image.same_pixels(image);
 }
 
 const std::vector<const EnvironmentEntry*>& environments() { return entries(); }

@@ -30,6 +30,8 @@ struct EnvironmentInfo {
   std::vector<float> action_low = {};  // of continuous actions
   std::vector<float> action_high = {};
   int agents = 0;  // of a multi-agent world (core/agent_slot.hpp); the sizes above are then of one agent
+  ImageShape image = {};
+  bool clip_rewards = false;  // its protocol has learners see rewards clipped to [-1, 1]
 
   ActionKind action_kind() const;
   // Floats of a step, of all agents.

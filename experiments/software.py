@@ -16,7 +16,8 @@ def missing_software(options: Mapping[str, str]) -> str:
     needs = {
         ("mujoco", "mujoco"): environment.startswith(_MUJOCO_TASKS),
         ("Box2D", "box2d"): environment.startswith(_BOX2D_TASKS),
-        ("torch", "torch"): options.get("backpropagation") == "autograd",
+        ("ale_py", "atari"): environment.startswith("ALE/"),
+        ("torch", "torch"): options.get("backpropagation") == "autograd" or environment.startswith("ALE/"),
     }
     for (package, extra), needed in needs.items():
         if needed and find_spec(package) is None:

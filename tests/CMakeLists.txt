@@ -54,6 +54,9 @@ prl_add_tests(runner prl_runner)
 prl_add_tests(experiments prl_gpu_rows)
 prl_add_tests(benchmarks prl_benchmark nlohmann_json::nlohmann_json)
 
+add_executable(convolution_passes algorithms/networks/convolution_passes.cpp)
+target_link_libraries(convolution_passes PRIVATE prl_runner)
+
 # The real Gymnasium's steps are recorded first, by the Python that runs the tests.
 set(prl_gymnasium_records ${CMAKE_CURRENT_BINARY_DIR}/gymnasium_records)
 add_test(NAME gymnasium_records
@@ -87,7 +90,7 @@ add_test(NAME gpu_kernels_on_the_host COMMAND gpu_kernels host)
 # prl_settings, since of two -march the last one counts.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
   set(prl_kernel_sources core/learner.cpp core/matrix_product.cpp core/network_layout.cpp core/output_head.cpp
-    core/policy_kernel.cpp core/transpose.cpp algorithms/optimisers/adam.cpp algorithms/networks/flat_network.cpp
+    core/policy_kernel.cpp core/torch_symbol.cpp core/installed_file.cpp core/transpose.cpp algorithms/optimisers/adam.cpp algorithms/networks/flat_network.cpp
     algorithms/networks/dense_passes.cpp
     parallel/transport/codec/half_codec.cpp)
   list(TRANSFORM prl_kernel_sources PREPEND ${CMAKE_SOURCE_DIR}/)
@@ -95,7 +98,7 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
     add_executable(kernel_results_${level} core/kernel_results.cpp ${prl_kernel_sources})
     add_library(prl_kernel_level_${level} INTERFACE)
     target_compile_options(prl_kernel_level_${level} INTERFACE -march=${level})
-    target_link_libraries(kernel_results_${level} PRIVATE prl_settings prl_kernel_level_${level})
+    target_link_libraries(kernel_results_${level} PRIVATE prl_settings prl_kernel_level_${level} ${CMAKE_DL_LIBS})
     if(NOT level STREQUAL "native")
       target_compile_definitions(kernel_results_${level} PRIVATE PRL_KERNEL_LEVEL="${level}")
     endif()

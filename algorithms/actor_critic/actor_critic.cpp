@@ -27,7 +27,7 @@ struct BehaviourColumns {
         ends(area(rows, 1)),
         cut_observations(area(environments * cut_rows, layout.spec.observation_size)),
         cut_values(area(environments, cut_rows)),
-        kernel(layout, environments * cut_rows) {}
+        kernel(layout, environments * cut_rows, Batching::kWholeBatch) {}
 
   AlignedBuffer<float> log_probs;
   AlignedBuffer<float> log_ratios;

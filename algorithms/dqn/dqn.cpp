@@ -67,7 +67,7 @@ struct DqnLearner::Shard {
         derivatives(layout.spec, rows),
         targets(static_cast<std::size_t>(rows)),
         errors(static_cast<std::size_t>(rows)),
-        kernel(layout, rows),
+        kernel(layout, rows, Batching::kWholeBatch),
         network(make_network(setting.backpropagation, layout, rows)) {
     for (std::size_t i = 0; i < cuts.size(); ++i) assemblers.emplace_back(layout.spec, setting.n_step, setting.gamma);
     if (setting.replay == ReplayKind::kPrioritised) {
@@ -154,6 +154,8 @@ int DqnLearner::take_steps(const SegmentView& segment, Shard& shard) {
     const int slot = shard.replay.add(transition);
     if (shard.priorities) {
       shard.priorities->set_priority(slot, by_actor ? priority_of(actor_error(transition)) : largest);
+      for (int i = 0; i < shard.replay.dropped(); ++i)
+        shard.priorities->set_priority(shard.replay.slot_of_age(shard.replay.size() + i), 0.0F);
     }
     ++added;
   };
@@ -224,7 +226,7 @@ void DqnLearner::draw_batch(Shard& shard) const {
     shard.priorities->sample(rng, shard.slots);
     shard.priorities->importance_weights(shard.slots, importance_exponent(), shard.weights.span());
   } else if (setting_.replay == ReplayKind::kUniform) {
-    sample_uniformly(shard.replay.size(), rng, shard.slots);
+    shard.replay.sample(rng, shard.slots);
   } else {
     for (int j = 0; j < shard.rows; ++j) shard.slots[static_cast<std::size_t>(j)] = shard.replay.slot_of_age(j);
   }

@@ -31,7 +31,8 @@ Descriptor describe(const DqnSetting& setting) {
       .capabilities = {.why_not_multi_discrete = "it needs Discrete actions, and these are MultiDiscrete",
                        .why_not_continuous = "it maximises over discrete actions",
                        .why_not_shared_parameters = "every worker would have a replay and a target network of its own",
-                       .needs_synchronisation = setting.target_interval == 0 ? target : ""}};
+                       .needs_synchronisation = setting.target_interval == 0 ? target : "",
+                       .images = true}};
 }
 
 }  // namespace prl

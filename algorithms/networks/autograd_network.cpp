@@ -4,19 +4,16 @@
 
 #include <optional>
 
+#include "algorithms/tensor/network_device.hpp"
 #include "algorithms/tensor/tensor_network.hpp"
 
 namespace prl {
-namespace {
-
-void copy_out(const torch::Tensor& tensor, float* target) { view_of(target, tensor.sizes()).copy_(tensor.detach()); }
-
-}  // namespace
 
 struct AutogradNetwork::Graph {
-  explicit Graph(const NetworkLayout& network_layout) : layout(network_layout) {}
+  explicit Graph(const NetworkLayout& network_layout) : layout(network_layout), device(layout) {}
 
   NetworkLayout layout;
+  NetworkDevice device;
   std::optional<TensorNetwork> network;  // on the parameters of the last forward pass
   TensorNetwork::Outputs outputs;
 };
@@ -27,20 +24,25 @@ AutogradNetwork::~AutogradNetwork() = default;
 void AutogradNetwork::forward_part(int /*part*/, const float* parameters, const float* observations, int rows,
                                    float* heads, float* values) {
   Graph& graph = *graph_;
-  graph.network.emplace(graph.layout, parameters);
-  graph.outputs = graph.network->forward(view_of(observations, {rows, graph.layout.spec.observation_size}));
-  copy_out(graph.outputs.heads, heads);
-  copy_out(graph.outputs.values, values);
+  NetworkDevice::run([&] {
+    graph.network.emplace(graph.layout, graph.device.load(parameters), graph.device.device());
+    graph.outputs = graph.network->forward(graph.network->inputs(observations, rows));
+    copy_out(graph.outputs.heads, heads);
+    copy_out(graph.outputs.values, values);
+  });
 }
 
 void AutogradNetwork::backward_part(int /*part*/, const float* /*parameters*/, const float* d_heads,
                                     const float* d_values, std::span<float> gradient) {
-  const auto& [heads, values] = graph_->outputs;
-  torch::autograd::backward({heads, values}, {view_of(d_heads, heads.sizes()), view_of(d_values, values.sizes())});
-  for (const TensorNetwork::Layer& layer : graph_->network->layers()) {
-    copy_out(layer.weight.grad(), gradient.data() + layer.place.weight_offset);
-    copy_out(layer.bias.grad(), gradient.data() + layer.place.bias_offset);
-  }
+  NetworkDevice::run([&] {
+    const auto& [heads, values] = graph_->outputs;
+    torch::autograd::backward({heads, values}, {view_of(d_heads, heads.sizes()).to(heads.device()),
+                                                view_of(d_values, values.sizes()).to(values.device())});
+    for (const TensorNetwork::Layer& layer : graph_->network->layers()) {
+      copy_out(layer.weight.grad(), gradient.data() + layer.place.weight_offset);
+      copy_out(layer.bias.grad(), gradient.data() + layer.place.bias_offset);
+    }
+  });
 }
 
 }  // namespace prl

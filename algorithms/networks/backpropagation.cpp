@@ -8,7 +8,7 @@
 namespace prl {
 
 std::unique_ptr<DifferentiableNetwork> make_network(Backpropagation kind, const NetworkLayout& layout, int max_rows) {
-  std::unique_ptr<DifferentiableNetwork> network = kind == Backpropagation::kAutograd
+  std::unique_ptr<DifferentiableNetwork> network = kind == Backpropagation::kAutograd || layout.spec.image
                                                        ? torch_library().make_autograd_network(layout)
                                                        : std::make_unique<FlatNetwork>(layout, max_rows);
   if (layout.spec.agents > 0) return std::make_unique<AgentNetwork>(std::move(network), layout, max_rows);

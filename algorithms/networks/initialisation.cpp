@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cmath>
+#include <vector>
 
 #include "algorithms/networks/orthogonal.hpp"
 #include "core/random.hpp"
+#include "core/transpose.hpp"
 
 namespace prl {
 namespace {
@@ -38,6 +40,14 @@ void initialise_parameters(const NetworkLayout& layout, std::uint64_t seed, std:
     if (layout.spec.uniform_initialisation) return initialise_uniformly(layer, seed, index++, parameters);
     initialise_layer(layer, gain, seed, index++, parameters, watch);
   };
+  for (const Convolution& convolution : layout.convolutions) {
+    const DenseLayer& filters = convolution.filters;
+    initialise(filters, std::sqrt(2.0F));
+    // Each filter's weights lie together.
+    const std::span<float> weights = parameters.subspan(filters.weight_offset, filters.weight_count());
+    const std::vector<float> by_input(weights.begin(), weights.end());
+    transpose(by_input.data(), filters.inputs, filters.outputs, weights.data());
+  }
   for (const auto& stack : layout.stacks) {
     for (const DenseLayer& layer : stack) initialise(layer, std::sqrt(2.0F));
   }

@@ -7,6 +7,7 @@
 
 #include "algorithms/forwarding_learner.hpp"
 #include "algorithms/normalisation/running_moments.hpp"
+#include "algorithms/normalisation/segment_rewards.hpp"
 #include "core/observation_normaliser.hpp"
 
 namespace prl {
@@ -41,11 +42,11 @@ class NormalisingLearner final : public ForwardingLearner {
     if (raw_rewards_.empty()) return inner().ingest(segment);
     // The caller reports returns from the same segment, so it gets the raw rewards back.
     const float scale = inverse_deviation(moments_.return_variance());
-    for_each_reward(segment, [scale](float& reward, float& raw) {
+    for_each_reward(segment, raw_rewards_.data(), [scale](float& reward, float& raw) {
       raw = std::exchange(reward, std::clamp(reward * scale, -kNormalisedBound, kNormalisedBound));
     });
     inner().ingest(segment);
-    for_each_reward(segment, [](float& reward, float raw) { reward = raw; });
+    for_each_reward(segment, raw_rewards_.data(), [](float& reward, float raw) { reward = raw; });
   }
 
   void lose_steps(int first, int count) override {
@@ -105,16 +106,6 @@ class NormalisingLearner final : public ForwardingLearner {
   void take_attached(ParameterRange range, std::span<const float> gradient) {
     for (std::size_t i = range.begin; i < range.end; ++i) {
       if (gradient[i] != 0.0F) parameters()[i] = gradient[i];
-    }
-  }
-
-  template <typename Visit>
-  void for_each_reward(const SegmentView& segment, const Visit& visit) {
-    float* raw = raw_rewards_.data();
-    for (int i = 0; i < segment.count(); ++i) {
-      const TrajectoryView trajectory = segment.trajectory(i);
-      const int steps = present_steps(trajectory.ends, plan_.steps);
-      for (int t = 0; t < steps; ++t) visit(trajectory.rewards[t], *raw++);
     }
   }
 

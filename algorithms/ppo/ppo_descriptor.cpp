@@ -12,6 +12,7 @@ Descriptor describe(const PpoSetting& setting) {
           .capabilities = {
               .why_not_on_tensors = setting.anneal_clip ? "its clip range is constant: omit --anneal-clip" : "",
               .why_not_sde = why_not_sde(setting.backpropagation),
+              .images = true,
               .splits_networks = setting.backpropagation == Backpropagation::kFlat,
               .minibatch = setting.minibatch}};
 }

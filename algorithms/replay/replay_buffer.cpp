@@ -17,10 +17,13 @@ int checked_capacity(int capacity) {
 
 ReplayBuffer::ReplayBuffer(const NetworkSpec& spec, int capacity)
     : capacity_(checked_capacity(capacity)),
-      observation_size_(spec.observation_size),
+      observation_size_(spec.image ? 0 : spec.observation_size),
       action_size_(spec.action_size()),
       record_floats_(static_cast<std::size_t>(2 * observation_size_ + action_size_ + 2)),
-      records_(static_cast<std::size_t>(capacity) * record_floats_) {}
+      records_(static_cast<std::size_t>(capacity) * record_floats_),
+      image_size_(spec.observation_size) {
+  if (spec.image) frames_.emplace(spec.image, capacity);
+}
 
 int ReplayBuffer::add(const Transition& transition) {
   float* record = records_.data() + static_cast<std::size_t>(next_) * record_floats_;
@@ -36,7 +39,19 @@ int ReplayBuffer::add(const Transition& transition) {
   const int slot = next_;
   next_ = next_ + 1 == capacity_ ? 0 : next_ + 1;
   size_ = std::min(size_ + 1, capacity_);
+  if (frames_) {
+    const std::uint64_t whole = frames_->add(slot, transition);
+    dropped_ = whole < static_cast<std::uint64_t>(size_) ? size_ - static_cast<int>(whole) : 0;
+    size_ -= dropped_;
+  }
   return slot;
+}
+
+void ReplayBuffer::sample(Rng& rng, std::span<int> slots) const {
+  sample_uniformly(size_, rng, slots);
+  // Dropped transitions leave a gap among the slots.
+  if (!frames_) return;
+  for (int& slot : slots) slot = slot_of_age(slot);
 }
 
 int ReplayBuffer::slot_of_age(int age) const {
@@ -57,6 +72,11 @@ void ReplayBuffer::gather(std::span<const int> slots, TransitionColumns& batch) 
     record += action_size;
     batch.rewards[row] = record[0];
     batch.discounts[row] = record[1];
+  }
+  if (!frames_) return;
+  for (std::size_t row = 0; row < slots.size(); ++row) {
+    const std::size_t at = row * static_cast<std::size_t>(image_size_);
+    frames_->gather(slots[row], batch.observations.data() + at, batch.next_observations.data() + at);
   }
 }
 

@@ -1,13 +1,15 @@
 // The last transitions of a run, in one preallocated ring.
 //
 // A transition is one record of 2 observation_size + action_size + 2 floats, so that gathering a random one touches one
-// or two cache lines; columns would touch one for each of the five.
+// or two cache lines; columns would touch one for each of the five. Images lie apart, in a FrameStore.
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 
+#include "algorithms/replay/frame_store.hpp"
 #include "algorithms/replay/transition.hpp"
 #include "core/aligned_buffer.hpp"
 #include "core/network_layout.hpp"
@@ -25,6 +27,12 @@ class ReplayBuffer {
   // Stores a copy, in place of the oldest once the ring is full. Returns its slot.
   int add(const Transition& transition);
 
+  // How many transitions the last add() pushed out because their images had to go. They had the ages from size() on.
+  int dropped() const { return dropped_; }
+
+  // Fills `slots` with uniform draws from the transitions that are held.
+  void sample(Rng& rng, std::span<int> slots) const;
+
   int capacity() const { return capacity_; }
   int size() const { return size_; }
   // The slot of the transition that was added `age` additions before the newest one, 0 <= age < size().
@@ -36,6 +44,7 @@ class ReplayBuffer {
     state.add(owner, records_.span());
     state.add_value(owner + ", size", size_);
     state.add_value(owner + ", next slot", next_);
+    if (frames_) frames_->add_state(state, owner);
   }
 
   // Copies the transitions in `slots` into rows 0 .. slots.size() - 1 of `batch`.
@@ -43,10 +52,13 @@ class ReplayBuffer {
 
  private:
   int capacity_;
-  int observation_size_;
+  int observation_size_;  // in a record; 0 of images
   int action_size_;
   std::size_t record_floats_;
   AlignedBuffer<float> records_;
+  std::optional<FrameStore> frames_;
+  int image_size_;  // floats of a row
+  int dropped_ = 0;
   int size_ = 0;
   int next_ = 0;
 };

@@ -18,6 +18,11 @@ inline torch::Tensor view_of(const float* data, torch::IntArrayRef shape, torch:
   return torch::from_blob(const_cast<float*>(data), shape, torch::TensorOptions(torch::kFloat32).device(device));
 }
 
+// Writes `tensor` to the host's `target`, unless that is null.
+inline void copy_out(const torch::Tensor& tensor, float* target) {
+  if (target != nullptr) view_of(target, tensor.sizes()).copy_(tensor.detach());
+}
+
 class TensorNetwork {
  public:
   struct Outputs {
@@ -26,12 +31,15 @@ class TensorNetwork {
   };
   struct Layer {
     DenseLayer place;
-    torch::Tensor weight;  // [inputs][outputs]
+    torch::Tensor weight;  // [inputs][outputs], or a convolution's filters
     torch::Tensor bias;
   };
 
   // `parameters` are flat (NetworkLayout) and must outlive this, as must the layout.
   TensorNetwork(const NetworkLayout& layout, const float* parameters, torch::Device device = torch::kCPU);
+
+  // What forward() takes, for rows of observations on the host: these themselves, or the features of images.
+  torch::Tensor inputs(const float* observations, int rows) const;
 
   Outputs forward(const torch::Tensor& observations) const;
   // The values alone.
@@ -40,12 +48,13 @@ class TensorNetwork {
   // Backward passes add to `gradient`, [parameter_count] floats on the same device, from now on.
   void accumulate_in(float* gradient);
 
-  // All layers, in the order of the flat parameters but for the heads, which follow the stacks.
+  // All layers: the convolutions, the stacks, the heads.
   const std::vector<Layer>& layers() const { return layers_; }
   // [head_size] of a Gaussian policy, else undefined.
   const torch::Tensor& log_std() const { return log_std_; }
 
  private:
+  torch::Tensor convolve(const torch::Tensor& pixels) const;
   torch::Tensor run_stack(std::size_t stack, torch::Tensor x) const;
   torch::Tensor apply(const Layer& layer, const torch::Tensor& x) const;
   const Layer& policy_head() const { return layers_[layers_.size() - 2]; }

@@ -1,4 +1,4 @@
-// The one symbol by which the rest of the suite reaches this library (algorithms/tensor/torch_library.hpp).
+// The symbol by which learners reach this library (algorithms/tensor/torch_library.hpp).
 #include <dlfcn.h>
 #include <torch/torch.h>
 
@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "algorithms/networks/autograd_network.hpp"
+#include "algorithms/tensor/network_device.hpp"
 #include "algorithms/tensor/tensor_actor_critic.hpp"
 #include "algorithms/tensor/tensor_ppo.hpp"
 #include "algorithms/tensor/torch_library.hpp"
@@ -14,11 +15,7 @@
 namespace prl {
 namespace {
 
-// LibTorch has the number for each thread that computes.
-void use_this_thread_alone() { at::set_num_threads(1); }
-
 std::unique_ptr<DifferentiableNetwork> make_autograd(const NetworkLayout& layout) {
-  use_this_thread_alone();
   return std::make_unique<AutogradNetwork>(layout);
 }
 

@@ -1,5 +1,4 @@
-// What the rules have LibTorch for, in a library of its own that is loaded when it is first asked for: LibTorch takes a
-// third of a second to load, in every process, and most runs compute nothing with it.
+// What the algorithms have LibTorch for (core/torch_symbol.hpp).
 #pragma once
 
 #include <memory>

@@ -17,6 +17,7 @@ PEERS = {
     "CleanRL": "cleanrl_scripts",
     "RLlib": "rllib",
     "TorchRL": "torch_rl",
+    "ale-py": "ale_vector",
 }
 _OWN_ENVIRONMENT = {"CleanRL": "cleanrl"}  # inside that of the others
 

@@ -7,7 +7,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any, Protocol
 
-from benchmarks.compare import half_cheetah, ppo, sac_trpo, simulators, stepping
+from benchmarks.compare import atari, half_cheetah, ppo, sac_trpo, simulators, stepping
 from benchmarks.compare.entrants import PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line, missing
 from benchmarks.compare.passes import launch_all
@@ -47,6 +47,7 @@ GROUPS: dict[str, Group] = {
     "simulators": simulators,
     "halfcheetah": half_cheetah,
     "sac-trpo": sac_trpo,
+    "atari": atari,
 }
 
 

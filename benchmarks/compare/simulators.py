@@ -42,7 +42,7 @@ def _sample(document: Sample) -> Sample:
     return {kind: statistics.harmonic_mean(values) for kind, values in rates.items()}
 
 
-def _benchmark(setting: Setting, work: str, variant: str, name: str, beside_bare: bool) -> Entrant:
+def stepping_entrant(setting: Setting, work: str, variant: str, name: str, beside_bare: bool) -> Entrant:
     # A shared machine's speed drifts more between launches than these two differ, so they take turns within one.
     names, repetitions, seconds = (f"{name}|bare/{work}", 30, 0.04) if beside_bare else (name, 1, 0.7)
     command = [
@@ -64,14 +64,14 @@ def entrants(setting: Setting, peer: str, index: int) -> list[Entrant]:
     for work in _WORKS[peer]:
         for cores, variant, steps in _OWN_VARIANTS:
             name = f"step/{work}/environments:8/workers:{cores}/sync:{steps}"
-            made.append((_benchmark(setting, work, variant, name, peer == "EnvPool" and cores == 1), cores))
+            made.append((stepping_entrant(setting, work, variant, name, peer == "EnvPool" and cores == 1), cores))
         for cores, variant, options in _PEER_VARIANTS[peer]:
             arguments = f"step --environment {work.removeprefix('gym:')} --environments 8 {options}"
             made.append((peer_entrant(setting, work, peer, variant, arguments), cores))
     return [on_cores(entrant, cores) for entrant, cores in made if cores <= setting.usable_cores]
 
 
-def _rate(sample: Sample) -> float:
+def stepping_rate(sample: Sample) -> float:
     if "step" in sample:
         return float(sample["step"])
     (rate,) = sample["rates"]
@@ -82,6 +82,8 @@ def judge(taken: Sequence[Taken], peer: str) -> list[Line]:
     lines = []
     for own in (one for one in taken if one.side == OURS):
         if bare := [{"step": sample["bare"]} for sample in own.samples if "bare" in sample]:
-            lines.append(speed_line(own.work, _BARE, [own], [replace(own, variant="loop", samples=bare)], _rate))
-        lines.append(speed_line(own.work, peer, [own], of(taken, own.work, peer), _rate))
+            lines.append(
+                speed_line(own.work, _BARE, [own], [replace(own, variant="loop", samples=bare)], stepping_rate)
+            )
+        lines.append(speed_line(own.work, peer, [own], of(taken, own.work, peer), stepping_rate))
     return lines

@@ -1,4 +1,4 @@
-// Steps/s of the MuJoCo and Python back ends under random actions, observations and resets included.
+// Steps/s of the MuJoCo, Python and Atari back ends under random actions, observations and resets included.
 //
 // Eight environments are divided among the workers, who synchronise after every `sync` steps: after each one, as a vector
 // environment does, or after a rollout. The limit for MuJoCo is a bare loop of mj_step under the same actions.
@@ -137,6 +137,7 @@ void register_all() {
     if (is_python_environment(name)) register_stepping(name, 1, kRolloutSteps);
     for (const int steps : {1, kRolloutSteps}) register_stepping(name, 2, steps);
   }
+  for (const int workers : {1, 2}) register_stepping("ALE/Pong-v5", workers, kRolloutSteps);
 }
 
 }  // namespace

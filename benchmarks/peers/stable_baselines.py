@@ -14,9 +14,9 @@ import gymnasium
 import torch
 from stable_baselines3 import PPO
 from stable_baselines3.common.callbacks import BaseCallback
-from stable_baselines3.common.env_util import make_vec_env
+from stable_baselines3.common.env_util import make_atari_env, make_vec_env
 from stable_baselines3.common.torch_layers import BaseFeaturesExtractor
-from stable_baselines3.common.vec_env import DummyVecEnv, SubprocVecEnv, VecNormalize
+from stable_baselines3.common.vec_env import DummyVecEnv, SubprocVecEnv, VecFrameStack, VecNormalize
 
 from benchmarks.peers import sac_trpo
 from benchmarks.peers.command_line import Document, Work, run_peer
@@ -115,25 +115,40 @@ def train(arguments: argparse.Namespace) -> Document:
     return time_rounds(model, arguments.rounds)
 
 
+def _vector_form(arguments: argparse.Namespace) -> dict[str, Any]:
+    if arguments.form == "subprocesses":
+        return {"vec_env_cls": SubprocVecEnv, "vec_env_kwargs": {"start_method": "fork"}}
+    return {"vec_env_cls": DummyVecEnv}
+
+
+def train_atari(arguments: argparse.Namespace) -> Document:
+    """Our preset atari. The library's wrapper skips frames, so the emulator does not."""
+    torch.set_num_threads(arguments.threads)
+    (count,) = arguments.environments
+    game = {"env_kwargs": {"frameskip": 1, "obs_type": "rgb"}, "wrapper_kwargs": {"terminal_on_life_loss": False}}
+    games = make_atari_env(f"ale_py:{arguments.environment}", count, arguments.seed, **game, **_vector_form(arguments))
+    settings = {"n_steps": 128, "batch_size": 256, "n_epochs": 4, "clip_range": 0.1, "ent_coef": 0.01}
+    model = PPO("CnnPolicy", VecFrameStack(games, 4), 2.5e-4, device="cpu", seed=arguments.seed, **settings)
+    return time_rounds(model, arguments.rounds, 128 * count)
+
+
 def train_normalised(arguments: argparse.Namespace) -> Document:
     """As `train`, on `--environment` with our preset cleanrl, which is the library's defaults but for what is given here."""
     torch.set_num_threads(arguments.threads)
     (environments,) = arguments.environments
-    form = {"vec_env_cls": DummyVecEnv}
-    if arguments.form == "subprocesses":
-        form = {"vec_env_cls": SubprocVecEnv, "vec_env_kwargs": {"start_method": "fork"}}
+    form = _vector_form(arguments)
     batch = VecNormalize(make_vec_env(arguments.environment, n_envs=environments, seed=arguments.seed, **form))
     settings = {"learning_rate": lambda left: 3e-4 * left, "clip_range_vf": 0.2, "vf_coef": 0.25}
     model = PPO("MlpPolicy", batch, n_steps=STEPS_PER_ROUND // environments, device="cpu", seed=arguments.seed, **settings)
     return time_rounds(model, arguments.rounds)
 
 
-def time_rounds(model: PPO, rounds: int) -> Document:
+def time_rounds(model: PPO, rounds: int, steps_per_round: int = STEPS_PER_ROUND) -> Document:
     callback = RoundCallback()
-    model.learn((rounds + 1) * STEPS_PER_ROUND, callback=callback)
+    model.learn((rounds + 1) * steps_per_round, callback=callback)
     assert callback.rounds is not None
     callback.rounds.end_round()
-    return callback.rounds.document()
+    return {**callback.rounds.document(), "steps_per_round": steps_per_round}
 
 
 def zoo_settings(environment: str) -> dict[str, Any]:
@@ -178,6 +193,7 @@ _WORKS = {
     "step": Work(step, "DummyVecEnv; resets in the same step, as ours do"),
     "train": Work(train, "the same network; DummyVecEnv; the same number of samples and gradient steps"),
     "normalised": Work(train_normalised, "the same networks, samples and gradient steps; VecNormalize"),
+    "atari": Work(train_atari, "the same network, samples and gradient steps; AtariWrapper and VecFrameStack"),
     "reach": Work(reach, "fast is as ours; published are the settings of RL Baselines3 Zoo, 100,000 steps"),
     **sac_trpo.WORKS,
 }

@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 
 _ACTION_SETS = 16
 _SIMULATOR_ACTION_SETS = 1024  # as benchmarks/micro/simulator_stepping.cpp has
+_ATARI_ACTION_SETS = 256
 _WARM_UP_SECONDS = 0.1
 _SECONDS = 0.4
 
@@ -23,6 +24,8 @@ def random_actions(environment: str, environments: int) -> list[NDArray[Any]]:
         return list(generator.uniform(-1, 1, (_SIMULATOR_ACTION_SETS, environments, 6)).astype(numpy.float32))
     if environment == "LunarLander-v3":
         return list(generator.integers(0, 4, (_SIMULATOR_ACTION_SETS, environments)))
+    if environment == "ALE/Pong-v5":
+        return list(generator.integers(0, 6, (_ATARI_ACTION_SETS, environments)))
     if environment == "CartPole-v1":
         return [generator.integers(0, 2, environments) for _ in range(_ACTION_SETS)]
     return [generator.uniform(-2, 2, (environments, 1)).astype(numpy.float32) for _ in range(_ACTION_SETS)]

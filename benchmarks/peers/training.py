@@ -27,7 +27,7 @@ class Goal:
 
 
 GOALS = {"Pendulum-v1": Goal(-200.0, 4096), "CartPole-v1": Goal(475.0, 2048)}
-SIMULATORS = ("HalfCheetah-v5", "LunarLander-v3")
+SIMULATORS = ("HalfCheetah-v5", "LunarLander-v3", "ALE/Pong-v5")
 # Who has published settings for these goals. RLlib's for Pendulum-v1 aim at -300.
 PUBLISHED = {"Pendulum-v1": ("Stable-Baselines3",), "CartPole-v1": ("Stable-Baselines3", "CleanRL", "RLlib")}
 

@@ -21,6 +21,7 @@ _DQN = f"--algorithm dqn --env CartPole-v1 --steps-per-round 256 --steps 768 --l
 _SAC = f"--algorithm sac --env Pendulum-v1 --steps-per-round 256 --steps 768 --batch 32 {_SMALL}"
 # So few iterations and trials are always all taken, whatever the processor's rounding.
 _TRPO = f"{_PPO.replace('ppo', 'trpo')} --cg-steps 3 --line-search-steps 1"
+_PONG = "--env ALE/Pong-v5 --preset atari --envs 2 --steps-per-round 8 --steps 16 --progress none --workers 2"
 _TABLE = "--algorithm q-learning --env Taxi-v4 --steps 8192 --seed 3 --progress none"
 _SPLIT = "--agreement all-reduce --shards 2"
 
@@ -41,6 +42,8 @@ CELLS = {
     "sac processes, all-reduce": f"{_SAC} --collect processes --workers 2 {_SPLIT}",
     "trpo processes, all-reduce": f"{_TRPO} --collect processes --workers 2 {_SPLIT}",
     "mappo processes": f"{_PPO.replace('ppo --env Pendulum-v1', 'mappo --env simple_spread_v4')} --collect processes --workers 2",
+    "vtrace on Pong, mpi": f"{_PONG} --algorithm vtrace --collect mpi",
+    "dqn on Pong, inference at the learner": f"{_PONG} --algorithm dqn --learning-starts 0 --batch 4 --collect processes --inference learner",
     "q-learning threads, partition": f"{_TABLE} --collect threads --workers 2 --agreement partition --experience model",
     "q-learning processes, server": f"{_TABLE} --collect processes --workers 2 --agreement server --experience model",
 }

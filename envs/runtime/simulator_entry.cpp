@@ -64,6 +64,7 @@ class SimulatorEntry final : public EnvironmentEntry {
     const bool limited = context_.backend.impose_time_limit || info.time_limit >= kLongestEvaluationEpisode;
     const SimulatorEnvSetting setting{.observation_size = info.step_observation_size(),
                                       .action_size = info.action_size(),
+                                      .images = static_cast<bool>(info.image),
                                       .time_limit = limited ? info.time_limit : kLongestEvaluationEpisode,
                                       .episodes = 1,
                                       .seed = seed,

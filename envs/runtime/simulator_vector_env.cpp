@@ -48,7 +48,11 @@ void SimulatorVectorEnv::restart(std::uint64_t steps) {
   std::fill(episodes_.begin(), episodes_.end(), Episodes{});
   finished_ = 0;
   simulator_->run(**setting_.stop);
-  for (int i = 0; i < count(); ++i) require_finite(arrays_.observations, i, setting_.observation_size, kOfReset);
+  for (int i = 0; i < count(); ++i) check_observation(arrays_.observations, i, kOfReset);
+}
+
+void SimulatorVectorEnv::check_observation(const float* rows, int i, const char* what) const {
+  if (!setting_.images) require_finite(rows, i, setting_.observation_size, what);
 }
 
 void SimulatorVectorEnv::observe(float* rows) const {
@@ -69,8 +73,8 @@ void SimulatorVectorEnv::step(const float* actions) {
     if (arrays_.commands[i] == SimulatorCommand::kIdle) continue;
     if (arrays_.commands[i] == SimulatorCommand::kLastStep) reached_time_limit_ = true;
     const bool ended = arrays_.ends[i] != 0;
-    if (ended) require_finite(arrays_.final_observations, i, setting_.observation_size, kOfStep);
-    require_finite(arrays_.observations, i, setting_.observation_size, ended ? kOfReset : kOfStep);
+    if (ended) check_observation(arrays_.final_observations, i, kOfStep);
+    check_observation(arrays_.observations, i, ended ? kOfReset : kOfStep);
     require_finite(arrays_.rewards, i, 1, "step() returned a reward");
     Episodes& episodes = episodes_[static_cast<std::size_t>(i)];
     ++episodes.elapsed;

@@ -16,8 +16,9 @@ namespace prl {
 struct SimulatorEnvSetting {
   int observation_size = 0;
   int action_size = 0;
-  int time_limit = 0;  // 0: none is imposed
-  int episodes = 0;    // after so many an environment idles until restart(); 0: never
+  bool images = false;  // observations are bytes, which need no check
+  int time_limit = 0;   // 0: none is imposed
+  int episodes = 0;     // after so many an environment idles until restart(); 0: never
   std::uint64_t seed = 0;
   RandomPurpose purpose = RandomPurpose::kReset;
   // Points to the flag that ends waits. The owner may exchange the flag between calls.
@@ -55,6 +56,7 @@ class SimulatorVectorEnv {
     std::int64_t finished = 0;
   };
 
+  void check_observation(const float* rows, int i, const char* what) const;
   SimulatorCommand next_command(const Episodes& episodes) const;
 
   std::shared_ptr<Simulator> simulator_;

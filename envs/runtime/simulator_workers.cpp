@@ -37,6 +37,7 @@ struct Simulated {
     const bool limited = backend->impose_time_limit || episodes_each > 0;
     const SimulatorEnvSetting setting{.observation_size = observation_size(),
                                       .action_size = backend->info.action_size(),
+                                      .images = static_cast<bool>(backend->info.image),
                                       .time_limit = limited ? backend->info.time_limit : 0,
                                       .episodes = episodes_each,
                                       .seed = seed,

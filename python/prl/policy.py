@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+import math
 import os
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
+from numpy.lib.stride_tricks import sliding_window_view
 from numpy.typing import ArrayLike
 
 from prl.errors import Error
-from prl.policy_file import Floats, read_policy
+from prl.policy_file import Floats, planes_of, read_policy
 
 if TYPE_CHECKING:
     from prl.torch_policy import TorchPolicy
@@ -38,10 +40,24 @@ class Policy:
     def _layer(self, name: str, inputs: Floats) -> Floats:
         return inputs @ self.tensors[f"{name}.weight"].T + self.tensors[f"{name}.bias"]
 
+    def _features(self, images: Floats) -> Floats:
+        shape = tuple(self.header["image_shape"])
+        if images.shape[-len(shape) :] != shape:
+            raise Error(f"the observation has shape {images.shape}, and the policy takes images of shape {shape}")
+        x = np.moveaxis(images, -1, -3) if self.header["channels_last"] else images
+        x = x.reshape(-1, *planes_of(self.header)) * np.float32(1 / 255)
+        for index, (_, kernel, stride) in enumerate(self.header["convolutions"]):
+            weight, bias = (self.tensors[f"convolutions.{index}.{part}"] for part in ("weight", "bias"))
+            windows = sliding_window_view(x, (kernel, kernel), (2, 3))[:, :, ::stride, ::stride]
+            x = np.moveaxis(np.maximum(np.tensordot(windows, weight, ((1, 4, 5), (1, 2, 3))) + bias, 0), -1, 1)
+        return x.reshape(*images.shape[: -len(shape)], math.prod(x.shape[1:]))
+
     def outputs(self, observation: ArrayLike) -> Floats:
-        """Logits, or means before any squashing, for flat observations. DQN's rank actions as its values do."""
+        """Logits, or means before any squashing, for flat observations or images. DQN's rank as its values do."""
         x, size = np.asarray(observation, np.float32), self.header["observation_size"]
-        if x.shape[-1:] != (size,):
+        if "image_shape" in self.header:
+            x = self._features(x)
+        elif x.shape[-1:] != (size,):
             raise Error(
                 f"the observation has shape {x.shape}, and the policy takes {size} values: see load_policy's env"
             )
@@ -64,7 +80,7 @@ class Policy:
         return np.clip(outputs, self.low, self.high)
 
     def predict(self, observation: Any, action_mask: ArrayLike | None = None) -> Any:
-        """The action for one flat observation, or actions for a batch. A multi-agent policy acts for one agent."""
+        """The action for a flat observation or image, or actions for a batch. Of several agents it acts for one."""
         if self._env is not None:
             return self._predict_in_spaces(observation, action_mask)
         return self._choose(observation, action_mask)
@@ -88,11 +104,13 @@ class Policy:
             if isinstance(observation, Mapping) and "action_mask" in observation:
                 action_mask = observation["action_mask"]
                 observed = spaces.Dict({key: part for key, part in observed.items() if key != "action_mask"})
-        chosen = self._choose(np.asarray(spaces.flatten(observed, observation)), action_mask)
+        if "image_shape" not in self.header:
+            observation = spaces.flatten(observed, observation)
+        chosen = self._choose(np.asarray(observation), action_mask)
         return reader_of([actions])(np.asarray(chosen, np.float32).reshape(1, -1))[0]
 
     def to_torch(self) -> TorchPolicy:
-        """A module from flat observations to actions, with the normalisation inside."""
+        """A module from flat observations or images to actions, with the normalisation inside."""
         try:
             from prl.torch_policy import TorchPolicy
         except ModuleNotFoundError as error:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import os
 from itertools import pairwise
 from pathlib import Path
@@ -25,6 +26,13 @@ def _checksum(content: bytes) -> str:
     return f"{value:016x}"
 
 
+def planes_of(header: dict[str, Any]) -> tuple[int, int, int]:
+    """Channels, height and width of the images that a policy takes."""
+    shape = header["image_shape"]
+    height, width = shape[-3:-1] if header["channels_last"] else shape[-2:]
+    return math.prod(shape) // (height * width), height, width
+
+
 def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
     """Weights are [outputs][inputs], as PyTorch has them."""
     tensors: dict[str, Floats] = {}
@@ -44,6 +52,13 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
 
     size, actions, features = header["observation_size"], header["head_size"], header["hidden"][-1]
     squashed, sde = "action_low" in header, header.get("sde", False)
+    if "image_shape" in header:
+        channels, height, width = planes_of(header)
+        for index, (filters, kernel, stride) in enumerate(header["convolutions"]):
+            tensors[f"convolutions.{index}.weight"] = take(filters, channels, kernel, kernel)
+            tensors[f"convolutions.{index}.bias"] = take(filters)
+            channels, height, width = filters, (height - kernel) // stride + 1, (width - kernel) // stride + 1
+        size = channels * height * width
     stack("hidden", size)
     if header["trunk"] == "separate" and not squashed:
         stack("value_hidden", size * (header["agents"] if header.get("central_critic") else 1))
@@ -81,5 +96,5 @@ def read_policy(path: str | os.PathLike[str]) -> tuple[dict[str, Any], dict[str,
         if not np.isfinite(flat).all():
             raise Error(f"{path} has parameters that are not finite")
         return header, _tensors(header, flat)
-    except (ValueError, KeyError, TypeError, IndexError, RecursionError):
+    except (ValueError, KeyError, TypeError, IndexError, ArithmeticError, RecursionError):
         raise Error(f"{path} is no policy file: give a file that --save-policy wrote") from None

@@ -5,11 +5,19 @@ from __future__ import annotations
 import torch
 
 from prl.policy import OBSERVATION_BOUND, SDE_MEAN_BOUND, Policy
+from prl.policy_file import planes_of
 
 
 def _linear(policy: Policy, name: str) -> torch.nn.Linear:
     weight, bias = (torch.tensor(policy.tensors[f"{name}.{part}"]) for part in ("weight", "bias"))
     layer = torch.nn.Linear(weight.shape[1], weight.shape[0], device="meta")
+    layer.weight, layer.bias = torch.nn.Parameter(weight), torch.nn.Parameter(bias)
+    return layer
+
+
+def _convolution(policy: Policy, index: int, stride: int) -> torch.nn.Conv2d:
+    weight, bias = (torch.tensor(policy.tensors[f"convolutions.{index}.{part}"]) for part in ("weight", "bias"))
+    layer = torch.nn.Conv2d(weight.shape[1], weight.shape[0], weight.shape[2], stride, device="meta")
     layer.weight, layer.bias = torch.nn.Parameter(weight), torch.nn.Parameter(bias)
     return layer
 
@@ -24,6 +32,9 @@ class TorchPolicy(torch.nn.Module):
         super().__init__()
         self.header, self.squashed, self.action_counts = policy.header, policy.squashed, policy.action_counts
         self.normalises = policy.scale is not None
+        self.convolutions = torch.nn.ModuleList(
+            _convolution(policy, i, stride) for i, (_, _, stride) in enumerate(self.header.get("convolutions", ()))
+        )
         self.hidden = torch.nn.ModuleList(_linear(policy, f"hidden.{i}") for i in range(len(self.header["hidden"])))
         self.head = _linear(policy, "head")
         for name in ("observation_mean", "observation_variance") if self.normalises else ():
@@ -31,9 +42,18 @@ class TorchPolicy(torch.nn.Module):
         self.register_buffer("low", torch.tensor(policy.low), persistent=False)
         self.register_buffer("high", torch.tensor(policy.high), persistent=False)
 
+    def _features(self, images: torch.Tensor) -> torch.Tensor:
+        x = images.movedim(-1, -3) if self.header["channels_last"] else images
+        x = x.reshape(-1, *planes_of(self.header)) / 255
+        for layer in self.convolutions:
+            x = layer(x).relu()
+        return x.reshape(*images.shape[: -len(self.header["image_shape"])], -1)
+
     def outputs(self, observations: torch.Tensor) -> torch.Tensor:
         """As Policy.outputs, and differentiable."""
         x = observations.to(self.head.weight.dtype)
+        if self.convolutions:
+            x = self._features(x)
         if self.normalises:
             x = (x - self.observation_mean) * torch.rsqrt(self.observation_variance.clamp(min=0) + 1e-8)
             x = x.clamp(-OBSERVATION_BOUND, OBSERVATION_BOUND)

@@ -166,6 +166,7 @@ void print_environments() {
   fmt::print("  {:<24} {} agents: observations {}, {} discrete actions, {} steps\n", SimpleSpread::kName,
              SimpleSpread::kAgents, SimpleSpread::kObservationSize, SimpleSpread::kActionCount,
              SimpleSpread::kTimeLimit);
+  fmt::print("  {:<24} any game of ale-py, like ALE/Pong-v5: four grey frames of 84x84\n", "ALE/GAME-v5");
   fmt::print("  {:<24} whatever gymnasium.make takes, like gym:LunarLander-v3\n", "gym:ID");
   fmt::print("  {:<24} a class or factory in a file or module, like py:my_env.py:MyEnv\n", "py:FILE:CALLABLE");
 }

@@ -28,6 +28,7 @@ constexpr std::array kShorthands = {Shorthand{"a3c", "a2c", "stable", Agreement:
 std::string environment_spelling(const std::string& text) {
   const std::string_view random = "RandomMdp-S";
   std::string table = plain_words(text);
+  if (table.starts_with("ale/")) return "ALE/" + text.substr(text.find('/') + 1);
   const std::size_t actions = table.find("-a");
   if (!table.starts_with("randommdp-s") || actions == std::string::npos)
     return known_spelling(text, environment_names());

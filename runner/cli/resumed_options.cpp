@@ -36,7 +36,7 @@ constexpr std::array kMode = {"preset",          "collect",
                               "cost_rounds",     "local_updates",
                               "batch",           "steps",
                               "look_every",      "stop_at_error",
-                              "record_points"};
+                              "record_points",   "device"};
 
 std::string option_of(std::string key) {
   std::replace(key.begin(), key.end(), '_', '-');
@@ -111,6 +111,7 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
   if (std::none_of(typed.begin(), typed.end(), describes_the_run)) {
     for (const char* key : kMode) take(mode, key, option_of(key), options);
   }
+  if (options.contains("--device")) take(mode, "gpu_kernels", "--gpu-kernels", options);
   if (typed.contains("--checkpoint")) take(mode, "checkpoint_every", "--checkpoint-every", options);
   take(settings, "/steps", "--steps", options);
   if (typed.contains("--rounds")) options.erase("--steps");

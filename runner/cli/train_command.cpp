@@ -4,6 +4,7 @@
 #include <exception>
 #include <filesystem>
 
+#include "algorithms/tensor/torch_library.hpp"
 #include "device/cuda_device.hpp"
 #include "envs/registry.hpp"
 #include "parallel/host/topology.hpp"
@@ -44,6 +45,15 @@ void require_gpu() {
   }
 }
 
+// Before workers start, so that its absence is told once and forked ones need not load it again.
+void require_torch(const RunConfiguration& c) {
+  torch_library();
+  const bool learns = launched_rank() == 0 || c.agreement != Agreement::kNone;
+  if (c.network.device == Device::kCuda && learns && !torch_has_gpu()) {
+    throw DeviceError("--device cuda: LibTorch finds no GPU, or is a build without CUDA; omit it");
+  }
+}
+
 // Checks that this process was started as the configuration wants it, and that the outputs can be written. Does not
 // return where MPI ranks are wanted and no launcher has started them: then mpirun takes this process's place.
 void start_where_it_runs(const RunConfiguration& c, const TrainOptions& options,
@@ -56,6 +66,7 @@ void start_where_it_runs(const RunConfiguration& c, const TrainOptions& options,
         "--spawn-actors true, but this mpirun ends the run when an actor dies: start it with --enable-recovery");
   }
   if (c.needs_gpu()) require_gpu();
+  if (c.network.image) require_torch(c);
   if (launched_rank() == 0) check_outputs(options);
   if (c.spawn.actors) return prepare_to_start_ranks();
   if (c.collect == CollectMode::kMpi && launched_ranks() == 0) {

@@ -51,14 +51,16 @@ void add_mode_options(CLI::App& command, TrainOptions& o) {
   RunConfiguration& c = o.base;
   command.option_defaults()->group(kModeGroup);
   add_collect_option(command, c.collect, "where environments are stepped [serial]");
-  add_choice<GpuKernels>(command, "--gpu-kernels", c.gpu_kernels,
-                         {{"device", GpuKernels::kDevice}, {"host", GpuKernels::kHost}},
-                         "where the kernels of --collect gpu run; host emulates them on the CPU [device]");
+  add_choice<GpuKernels>(
+      command, "--gpu-kernels", c.gpu_kernels, {{"device", GpuKernels::kDevice}, {"host", GpuKernels::kHost}},
+      "where the kernels of --collect gpu or --device cuda run; host emulates them on the CPU [device]");
   add_choice<GpuLearner>(
       command, "--gpu-learner", c.gpu_learner,
       {{"auto", GpuLearner::kAuto}, {"in-place", GpuLearner::kInPlace}, {"processor", GpuLearner::kProcessor}},
       "learner of --collect gpu: LibTorch on the device without a copy (in-place), or the CPU (processor); auto takes "
       "the first where it can [auto]");
+  add_choice<Device>(command, "--device", c.device, {{"cpu", Device::kCpu}, {"cuda", Device::kCuda}},
+                     "where a convolutional network learns and does central inference; cuda is untested [cpu]");
   add_value(command, "--workers", c.workers, kWhole, "threads, processes or MPI ranks");
   add_value(command, "--envs", c.environments, kWhole, "environments of all workers together");
   add_choice<InferencePlace>(command, "--inference", c.inference,
@@ -158,6 +160,14 @@ RulePreset known_preset(std::string_view rule, const std::string& name, const En
   throw UsageError(unknown_name("--preset", name, names));
 }
 
+void require_images(const std::string& algorithm, const std::string& environment) {
+  if (descriptor_of(default_setting(algorithm)).capabilities.images) return;
+  throw UsageError(
+      fmt::format("{} gives images, and {} has no convolutional network: give --algorithm ppo, a2c, vtrace or "
+                  "dqn, or wrap the environment in FlattenObservation",
+                  environment, algorithm));
+}
+
 void require_length(const char* option, long value, long most) {
   if (value >= 1 && value <= most) return;
   throw UsageError(fmt::format("{} is {}: give a whole number from 1 to {}", option, value, most));
@@ -234,9 +244,10 @@ const EnvironmentEntry& known_environment(const std::string& name) {
   if (is_table_name(name)) {
     throw UsageError(fmt::format("--env {} needs a tabular algorithm: give --algorithm q-learning or sarsa", name));
   }
-  throw UsageError(fmt::format(
-      "--env '{}' is unknown: {}", name,
-      suggestion(name, environment_names(), "give a name from prl list, gym:ID or py:FILE_OR_MODULE:CALLABLE")));
+  throw UsageError(
+      fmt::format("--env '{}' is unknown: {}", name,
+                  suggestion(name, environment_names(),
+                             "give a name from prl list, ALE/GAME-v5, gym:ID or py:FILE_OR_MODULE:CALLABLE")));
 }
 
 void add_train_options(CLI::App& command, TrainOptions& options) {
@@ -261,12 +272,17 @@ RunConfiguration configure(const TrainOptions& typed) {
   }
   c.opened_environment = open_environment(c.environment, c.environment_options);
   const EnvironmentInfo info = c.opened_environment->info();
+  if (info.image) {
+    require_images(options.algorithm, c.environment);
+    if (typed.base.preset.empty()) c.preset = c.preset.starts_with("apex") ? "apex-atari" : "atari";
+  }
   const RulePreset preset = known_preset(options.algorithm, c.preset, info);
   if (!c.preset.empty() && !preset.caveat.empty()) {
     c.warnings.push_back(fmt::format("--preset {} on {}: {}", c.preset, c.environment, preset.caveat));
   }
   c.preset = preset.name;
   c.network = info.fitted(preset.network);
+  c.network.device = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kHost ? Device::kEmulated : c.device;
   if (preset.environments > 0 && !options.given.contains("--envs")) c.environments = preset.environments;
   c.rule = preset.setting;
   apply_rule_options(options.settings, c);

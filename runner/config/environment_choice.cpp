@@ -64,7 +64,7 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
   require(std::isfinite(options.timeout_seconds) && options.timeout_seconds >= 0.0,
           fmt::format("--env-timeout is {}: give a number of seconds, or 0 for none", options.timeout_seconds));
   require(options.max_episode_steps >= 0, "--max-episode-steps is negative: give a number of steps");
-  const bool python = is_python_environment(name);
+  const bool python = is_hosted(name);
   const bool simulated = python || find_mujoco_task(name) != nullptr || name == SimpleSpread::kName;
   const EnvironmentEntry* built_in = simulated ? nullptr : &known_environment(name);
   require(python || options.arguments.empty(),
@@ -76,7 +76,7 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
     return {built_in, [](const EnvironmentEntry* /*static_entry*/) {}};
   }
   EnvironmentOptions passed = options;
-  if (options.max_episode_steps > 0 && name.starts_with("gym:")) {
+  if (options.max_episode_steps > 0 && (name.starts_with("gym:") || is_atari_game(name))) {
     // Or the registered limit would still end episodes before a longer one.
     passed.arguments.push_back(fmt::format("max_episode_steps={}", options.max_episode_steps));
   }

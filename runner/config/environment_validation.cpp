@@ -18,6 +18,13 @@ void validate_environment(const RunConfiguration& c) {
     require(!c.network.normalise_observations && !c.network.normalise_rewards,
             "--collect gpu does not normalise: give --normalise-observations false --normalise-rewards false");
   }
+  if (c.device == Device::kCuda) {
+    require(static_cast<bool>(info.image),
+            fmt::format("--device cuda is for convolutional networks, and {} gives no images: omit it{}", c.environment,
+                        info.built_in ? ", or give --collect gpu" : ""));
+    require(c.collect != CollectMode::kProcesses || c.agreement == Agreement::kNone,
+            "--device cuda: learners in forked processes cannot use CUDA; give --collect threads or mpi");
+  }
   require(c.balance == Balance::kNone || info.state_bytes > 0,
           fmt::format("--balance moves environments between workers, and the state of {} cannot be saved: give "
                       "--collect threads --grain N in its place",

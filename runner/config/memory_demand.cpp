@@ -4,11 +4,15 @@
 #include <sys/sysinfo.h>
 
 #include <algorithm>
+#include <fstream>
+#include <limits>
 #include <numeric>
 
+#include "algorithms/replay/frame_store.hpp"
 #include "core/error_text.hpp"
 #include "core/tabular_transition.hpp"
 #include "runner/io/run_record.hpp"
+#include "runner/launch/mpi_launch.hpp"
 
 namespace prl {
 namespace {
@@ -19,10 +23,15 @@ struct Demand {
   const char* options;
 };
 
-void expect_largest(std::initializer_list<Demand> demands, CollectMode collect) {
+Demand advise_on_largest(std::initializer_list<Demand> demands) {
   const Demand largest = std::max(demands, [](const Demand& a, const Demand& b) { return a.bytes < b.bytes; });
   memory_advice() = fmt::format("most is for {}, at least {:.3g} GB: give a smaller {}", largest.what,
                                 largest.bytes / 1e9, largest.options);
+  return largest;
+}
+
+void expect_largest(std::initializer_list<Demand> demands, CollectMode collect) {
+  const Demand largest = advise_on_largest(demands);
   struct sysinfo machine {};
   // Ranks may divide it over hosts, and a GPU has memory of its own.
   if (collect == CollectMode::kMpi || collect == CollectMode::kGpu || sysinfo(&machine) != 0) return;
@@ -30,11 +39,60 @@ void expect_largest(std::initializer_list<Demand> demands, CollectMode collect) 
     throw std::bad_alloc();
 }
 
+// The machine's, or less in a container.
+double memory_bytes() {
+  struct sysinfo machine {};
+  double bytes = std::numeric_limits<double>::infinity();
+  if (sysinfo(&machine) == 0) bytes = static_cast<double>(machine.totalram + machine.totalswap) * machine.mem_unit;
+  for (const char* file : {"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"}) {
+    if (double limit = 0.0; std::ifstream(file) >> limit) bytes = std::min(bytes, limit);
+  }
+  return bytes;
+}
+
+// A replay of images gets its memory as it fills, so a run that is too large would be killed hours after its start. Here
+// the demands are therefore added up.
+void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
+  const NetworkLayout layout(c.network);
+  const double network = sizeof(float) * static_cast<double>(layout.parameter_count);
+  const double learners = c.meets_on_parameters() ? c.workers : 1;
+  const double rollouts = static_cast<double>(segment_layout(c).block_bytes()) * c.environments;
+  const auto image = static_cast<double>(c.network.image.bytes());
+  double activations = sizeof(float) * image;
+  for (const Convolution& layer : layout.convolutions)
+    activations += sizeof(float) * static_cast<double>(layer.activations);
+  const int capacity = settings.value("replay_capacity", 0);
+  const double rows =
+      settings.value("batch", std::min(settings.value("minibatch", c.steps_per_segment()), c.steps_per_segment()));
+  const char* const batch = capacity > 0                     ? "--batch"
+                            : settings.contains("minibatch") ? "--minibatch"
+                                                             : "--steps-per-round";
+  const std::initializer_list<Demand> demands = {
+      {network * learners * (3 + c.shards), "the network", "--hidden"},
+      {network * c.lag, "delayed parameters", "--lag"},
+      {rollouts * (c.queue_depth + (capacity > 0 ? 0 : 1)), "rollouts",
+       c.queue_depth > 1 ? "--steps-per-round or --queue-depth" : "--steps-per-round"},
+      {capacity > 0 ? learners * FrameStore::bytes_for(c.network.image, capacity) : 0.0, "the replay buffer",
+       "--replay-capacity"},
+      {image * c.environments * settings.value("n_step", 0.0), "n-step returns", "--n-step"},
+      {c.network.device == Device::kCuda ? 0.0 : learners * activations * rows, "activations", batch}};
+  advise_on_largest(demands);
+  // Only a central learner's own rank holds it all. Ranks that prl starts itself were checked before they started.
+  if (launched_ranks() > 0 && (launched_rank() > 0 || c.agreement != Agreement::kNone)) return;
+  double all = 0.0;
+  for (const Demand& demand : demands) all += demand.bytes;
+  if (const double there = memory_bytes(); all > there) {
+    throw UsageError(fmt::format("the run needs {:.3g} GB of memory, and there are {:.3g}; {}", all / 1e9, there / 1e9,
+                                 memory_advice()));
+  }
+}
+
 }  // namespace
 
 void expect_memory(const RunConfiguration& configuration) {
   const RunConfiguration& c = configuration;
   const Json settings = settings_json(c.rule, c.network);
+  if (c.network.image) return expect_memory_of_images(c, settings);
   const double network = sizeof(float) * static_cast<double>(NetworkLayout(c.network).parameter_count);
   const double observation = sizeof(float) * static_cast<double>(c.network.observation_size);
   const double activations = sizeof(float) * std::accumulate(c.network.hidden.begin(), c.network.hidden.end(), 0.0);

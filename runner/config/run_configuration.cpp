@@ -45,7 +45,7 @@ SegmentLayout segment_layout(const RunConfiguration& c) {
   if ((moves || keeps) && !layout.whole_episodes) {
     layout.state_bytes = info.state_bytes;
   }
-  layout.notes_restarts = c.free_running() && is_python_environment(c.environment);
+  layout.notes_restarts = c.free_running() && is_hosted(c.environment);
   return layout;
 }
 

@@ -99,6 +99,7 @@ struct RunConfiguration {
   CollectMode collect = CollectMode::kSerial;
   GpuKernels gpu_kernels = GpuKernels::kDevice;
   GpuLearner gpu_learner = GpuLearner::kAuto;
+  Device device = Device::kCpu;  // as it was asked for; with --gpu-kernels host the network's is emulated
   int workers = 1;
   InferencePlace inference = InferencePlace::kWorkers;
   Agreement agreement = Agreement::kNone;

@@ -73,7 +73,7 @@ void validate_settings(RunConfiguration c) {
 
 // What is asked of --collect gpu, where the rest of the configuration can be.
 void validate_gpu(const RunConfiguration& c) {
-  require(c.collect == CollectMode::kGpu || c.gpu_kernels == GpuKernels::kDevice,
+  require(c.collect == CollectMode::kGpu || c.device == Device::kCuda || c.gpu_kernels == GpuKernels::kDevice,
           "--gpu-kernels says where the kernels of --collect gpu run: give both or none");
   require(c.collect == CollectMode::kGpu || c.gpu_learner == GpuLearner::kAuto,
           "--gpu-learner says who learns from what --collect gpu collects: give both or none");

@@ -52,6 +52,7 @@ NetworkSpec network_from(const nlohmann::json& json) {
   network.action_high = json.value("action_high", std::vector<float>());
   network.agents = json.value("agents", 0);
   network.central_critic = json.value("central_critic", false);
+  network.image = {json.value("image_shape", std::vector<int>()), json.value("channels_last", false)};
   return network;
 }
 
@@ -71,7 +72,7 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
                                    {"parameters", policy.parameters.size()},
                                    {"checksum", digest_of(policy.parameters)}};
   if (network.normalise_observations || network.normalise_rewards || !network.action_counts.empty() || network.sde ||
-      network.squashed || network.agents > 0) {
+      network.squashed || network.agents > 0 || network.image) {
     header["format"] = kExtendedFormat;
     header["normalise_observations"] = network.normalise_observations;
     header["normalise_rewards"] = network.normalise_rewards;
@@ -82,6 +83,13 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
   // For other readers, which have no environment to ask. Infinity is written as null.
   if (!network.action_low.empty()) header["action_bounds"] = {network.action_low, network.action_high};
   if (network.agents > 0) header.update({{"agents", network.agents}, {"central_critic", network.central_critic}});
+  if (network.image) {
+    header.update({{"image_shape", network.image.shape}, {"channels_last", network.image.channels_last}});
+    const NetworkLayout layout(network);
+    for (const Convolution& layer : layout.convolutions) {
+      header["convolutions"].push_back({layer.filters.outputs, layer.kernel, layer.stride});
+    }
+  }
   if (!policy.environment_arguments.empty()) header["environment_arguments"] = policy.environment_arguments;
   if (policy.max_episode_steps > 0) header["max_episode_steps"] = policy.max_episode_steps;
   std::string content = header.dump() + "\n";

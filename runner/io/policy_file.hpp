@@ -1,7 +1,7 @@
 // A trained policy on disk: one line of JSON that describes the network, then its flat parameters as little-endian
 // 32-bit floats. prl-policy-2 adds normalisation statistics (core/network_layout.hpp), MultiDiscrete actions, gSDE, SAC's
-// squashed policy and agents; a policy with none of them is written as prl-policy-1. `checksum` is the digest of the saved
-// parameters; released files have none.
+// squashed policy, agents and images; a policy with none of them is written as prl-policy-1. `checksum` is the digest of the
+// saved parameters; released files have none.
 #pragma once
 
 #include <filesystem>

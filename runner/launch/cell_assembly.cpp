@@ -45,7 +45,9 @@ namespace prl {
 namespace {
 
 CellParts parts_of(const RunConfiguration& c, const NetworkLayout& layout, const EnvironmentEntry& environment) {
-  const ActorSetting setting{layout,
+  NetworkLayout of_workers = layout;
+  of_workers.spec.device = Device::kCpu;
+  const ActorSetting setting{of_workers,
                              c.seed,
                              c.step_cost,
                              exploration_of(c.rule, c.environments),
@@ -63,7 +65,7 @@ CellParts parts_of(const RunConfiguration& c, const NetworkLayout& layout, const
                             .cut_share = c.cut_stragglers.value_or(0.0),
                             .by_speed = c.balance == Balance::kSpeed,
                             .broadcast = c.broadcast,
-                            .slow_start = is_python_environment(c.environment)};
+                            .slow_start = is_hosted(c.environment)};
   return {c, layout, with_threads(traced(environment.actors(setting)), c.threads_per_worker, c.workers),
           traced(environment.batches(setting)), plan};
 }

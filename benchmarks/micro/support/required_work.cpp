@@ -9,11 +9,15 @@
 namespace prl {
 namespace {
 
+// A filter's weights count once for each place that it is applied to.
+double weights_of(const Convolution& layer) { return static_cast<double>(layer.activations) * layer.filters.inputs; }
+
 double weights_of(const NetworkLayout& layout) {
   auto weights = static_cast<double>(layout.policy_head.weight_count() + layout.value_head.weight_count());
   for (const auto& layers : layout.stacks) {
     for (const DenseLayer& layer : layers) weights += static_cast<double>(layer.weight_count());
   }
+  for (const Convolution& layer : layout.convolutions) weights += weights_of(layer);
   return weights;
 }
 
@@ -44,6 +48,7 @@ double forward_flops(const NetworkLayout& layout) { return 2.0 * weights_of(layo
 double gradient_flops(const NetworkLayout& layout) {
   double first_weights = 0.0;
   for (const auto& layers : layout.stacks) first_weights += static_cast<double>(layers.front().weight_count());
+  if (layout.spec.image) first_weights = weights_of(layout.convolutions.front());
   return 6.0 * weights_of(layout) - 2.0 * first_weights;
 }
 

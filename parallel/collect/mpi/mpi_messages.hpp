@@ -26,9 +26,12 @@ enum MpiTag : int {
 // Throws std::invalid_argument unless messages fit MPI's counts.
 inline void check_mpi_messages(const CollectionPlan& plan) {
   if (plan.segment_bytes() <= INT_MAX && plan.parameter_bytes() <= INT_MAX) return;
-  throw std::invalid_argument(
-      "parameters or trajectories of a round exceed 2 GiB, the limit of an MPI message: use fewer steps or "
-      "environments");
+  const bool weights = plan.parameter_bytes() > INT_MAX;
+  const std::size_t megabytes = (weights ? plan.parameter_bytes() : plan.segment_bytes()) >> 20U;
+  throw std::invalid_argument(std::string(weights ? "the parameters" : "the trajectories of a round") + " take " +
+                              std::to_string(megabytes) +
+                              " MiB and exceed 2 GiB, the limit of an MPI message: give a smaller " +
+                              (weights ? "--hidden" : "--steps-per-round"));
 }
 
 // Throws std::invalid_argument unless every rank, but the first `beside`, is one worker of the plan and messages fit MPI's

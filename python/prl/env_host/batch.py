@@ -8,9 +8,11 @@ from typing import Any
 
 import numpy as np
 
-from prl.env_host.actions import bounds_of, head_of, reader_of
+from prl.env_host.actions import head_of, reader_of
+from prl.env_host.description import Description
 from prl.env_host.errors import ContractError
 from prl.env_host.global_random import seeded_reset
+from prl.env_host.images import image_of
 from prl.env_host.observations import Writer, flat_size, writer_of
 from prl.env_host.shared_batch import IDLE, LAST_STEP, RESET, TERMINATED, TRUNCATED, SharedBatch
 from prl.env_host.world import World
@@ -39,33 +41,38 @@ class Batch:
     def __init__(self, environments: Sequence[Any]) -> None:
         if len({id(getattr(each, "unwrapped", each)) for each in environments}) < len(environments):
             raise ContractError("it returned the same object twice: every call must make a new environment")
-        sizes = {(flat_size(each.observation_space), *head_of(each.action_space)) for each in environments}
+        sizes = {
+            (image_of(each), flat_size(each.observation_space), *head_of(each.action_space)) for each in environments
+        }
         if len(sizes) > 1:
             raise ContractError("its spaces differ from one instance to the next")
-        self._observation_size, _, head = sizes.pop()
+        self._image, self._observation_size, _, head = sizes.pop()
         for name, size in (("observation", self._observation_size), ("action", sum(head))):
             if not 1 <= size <= LARGEST_SIZE:
                 raise ContractError(f"its {name} space flattens to {size} values: prl takes 1 to {LARGEST_SIZE}")
+        if self._image:
+            self._observation_size = self._image.floats
         self._environments = environments
         self._seeded = list(environments)
         self._read_actions = reader_of([each.action_space for each in environments])
         self._writers: list[Writer] = []
 
-    def description(self) -> str:
-        limit = getattr(getattr(self._environments[0], "spec", None), "max_episode_steps", None) or 0
-        limit = int(limit) if 0 < limit <= LARGEST_INT else 0
+    @property
+    def description(self) -> Description:
         first = self._environments[0]
-        size, actions, agents = self._observation_size, first.action_space, 0
+        limit = getattr(getattr(first, "spec", None), "max_episode_steps", None) or 0
+        limit = int(limit) if 0 < limit <= LARGEST_INT else 0
         if isinstance(first, World):
-            size, actions, agents = first.agent_observation_size, first.agent_actions, len(first.agents)
-        kind, head = head_of(actions)
-        return " ".join(map(str, (size, limit, kind, *head, "agents", agents, *bounds_of(actions))))
+            return Description(first.agent_observation_size, limit, first.agent_actions, agents=len(first.agents))
+        return Description(self._observation_size, limit, first.action_space, self._image)
 
     def map(self, descriptor: int) -> SharedBatch:
         action_size = math.prod(self._environments[0].action_space.shape)
         shared = SharedBatch(descriptor, len(self._environments), self._observation_size, action_size)
-        rows = shared.observations
-        self._writers = [writer_of(each.observation_space, rows[i]) for i, each in enumerate(self._environments)]
+        self._writers = [
+            self._image.writer(row) if self._image else writer_of(each.observation_space, row)
+            for each, row in zip(self._environments, shared.observations, strict=True)
+        ]
         return shared
 
     def run(self, shared: SharedBatch) -> None:

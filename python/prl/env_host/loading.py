@@ -34,6 +34,12 @@ def parse_value(text: str) -> Any:
         return text
 
 
+def keywords_of(arguments: Sequence[str]) -> dict[str, Any]:
+    # prl passes UTF-8 whatever the locale is.
+    texts = dict(os.fsencode(argument).decode().split("=", 1) for argument in arguments)
+    return {key: parse_value(text) for key, text in texts.items()}
+
+
 def import_file(path: Path) -> ModuleType:
     if not path.is_file():
         raise ContractError(f"there is no file {path}")
@@ -92,12 +98,10 @@ def factory_of(name: str, arguments: Sequence[str]) -> Callable[[], Any]:
     sys.path.insert(0, os.getcwd())
     kind, _, source = name.partition(":")
     construct = functools.partial(make_registered, source) if kind == "gym" else find_callable(source)
-    # prl passes UTF-8 whatever the locale is.
-    texts = dict(os.fsencode(argument).decode().split("=", 1) for argument in arguments)
 
     def make() -> Any:
         # Parsed for each environment, since one may change a list or a dictionary that it is given.
-        environment = construct(**{key: parse_value(text) for key, text in texts.items()})
+        environment = construct(**keywords_of(arguments))
         if hasattr(environment, "possible_agents"):
             return World(environment)
         check_interface(environment)

@@ -5,13 +5,17 @@ from __future__ import annotations
 import contextlib
 import faulthandler
 import os
-import platform
 import signal
 import sys
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from prl.env_host.errors import explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
+
+if TYPE_CHECKING:
+    from prl.env_host.atari import AtariBatch
+    from prl.env_host.batch import Batch
 
 REQUESTS, ANSWERS, MEMORY, LIFELINE = range(3, 7)
 
@@ -52,22 +56,27 @@ def prepare_process() -> None:
     del sys.argv[1:]
 
 
-def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> None:
+def make_batch(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> Batch | AtariBatch:
     # Imported here, so that a missing package is reported like any other error.
-    import gymnasium
-
+    from prl.env_host.atari import AtariBatch
     from prl.env_host.batch import Batch
-    from prl.env_host.loading import factory_of
+    from prl.env_host.loading import factory_of, keywords_of
 
     answer("P")
+    if name.startswith("ALE/"):
+        return AtariBatch(name, count, keywords_of(arguments))
     make = factory_of(name, arguments)
     environments = []
     for _ in range(count):
         answer("P")
         environments.append(make())
         closing.callback(getattr(environments[-1], "close", lambda: None))
-    batch = Batch(environments)
-    answer(f"D{batch.description()}\nPython {platform.python_version()}, Gymnasium {gymnasium.__version__}")
+    return Batch(environments)
+
+
+def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> None:
+    batch = make_batch(name, count, arguments, closing)
+    answer(f"D{batch.description}")
     if not await_request(b""):
         return
     shared = batch.map(MEMORY)

@@ -1,0 +1,18 @@
+// For learners that change a segment's rewards while they learn from it.
+#pragma once
+
+#include "core/segment.hpp"
+
+namespace prl {
+
+// Calls visit(reward, raw) for every step that was taken, with a place of its own in `raw`.
+template <typename Visit>
+void for_each_reward(const SegmentView& segment, float* raw, const Visit& visit) {
+  for (int i = 0; i < segment.count(); ++i) {
+    const TrajectoryView trajectory = segment.trajectory(i);
+    const int steps = present_steps(trajectory.ends, segment.layout().steps);
+    for (int t = 0; t < steps; ++t) visit(trajectory.rewards[t], *raw++);
+  }
+}
+
+}  // namespace prl

@@ -1,0 +1,59 @@
+// The device that a network computes on, and its copy of the flat parameters. On the CPU there is no copy.
+#pragma once
+
+#include <torch/torch.h>
+
+#include <cstdint>
+#include <mutex>
+#include <stdexcept>
+#include <string>
+
+#include "algorithms/tensor/tensor_network.hpp"
+
+namespace prl {
+
+// Workers are the parallelism. LibTorch keeps the number for each thread, and setting it touches what threads share.
+inline void use_this_thread_alone() {
+  static std::mutex mutex;
+  thread_local bool done = false;
+  if (std::exchange(done, true)) return;
+  const std::lock_guard lock(mutex);
+  at::set_num_threads(1);
+}
+
+class NetworkDevice {
+ public:
+  explicit NetworkDevice(const NetworkLayout& layout)
+      : kind_(layout.spec.device), count_(static_cast<std::int64_t>(layout.parameter_count)) {}
+
+  torch::Device device() const { return kind_ == Device::kCuda ? torch::kCUDA : torch::kCPU; }
+
+  // Where the device reads `parameters`. With `unchanged`, it keeps the copy that it has.
+  const float* load(const float* parameters, bool unchanged = false) {
+    if (kind_ == Device::kCpu) return parameters;
+    if (!unchanged || !copy_.defined())
+      copy_ = view_of(parameters, {count_}).to(device(), torch::kFloat32, false, true);
+    return copy_.const_data_ptr<float>();
+  }
+
+  // Runs `work` in this thread alone. LibTorch's errors, which come with a backtrace, become one line.
+  template <typename Work>
+  static void run(const Work& work) {
+    use_this_thread_alone();
+    try {
+      work();
+    } catch (const c10::OutOfMemoryError&) {
+      throw std::runtime_error("LibTorch ran out of memory: give a smaller --minibatch, --batch or --steps-per-round");
+    } catch (const c10::Error& error) {
+      const std::string text = error.what_without_backtrace();
+      throw std::runtime_error("LibTorch: " + text.substr(0, text.find('\n')));
+    }
+  }
+
+ private:
+  Device kind_;
+  std::int64_t count_;
+  torch::Tensor copy_;
+};
+
+}  // namespace prl

@@ -1,0 +1,50 @@
+// core/image_kernel.hpp on LibTorch.
+#include <torch/torch.h>
+
+#include <utility>
+
+#include "algorithms/tensor/network_device.hpp"
+#include "algorithms/tensor/tensor_network.hpp"
+#include "core/image_kernel.hpp"
+
+namespace prl {
+namespace {
+
+class TensorImageKernel final : public ImageKernel {
+ public:
+  explicit TensorImageKernel(NetworkLayout layout) : layout_(std::move(layout)), device_(layout_) {}
+
+  void features(const float* parameters, const float* images, int rows, float* features) override {
+    NetworkDevice::run([&] {
+      const torch::NoGradGuard no_gradients;
+      const TensorNetwork network(layout_, parameters);
+      for (int row = 0; row < rows; ++row) {
+        copy_out(network.inputs(images + area(row, layout_.spec.observation_size), 1),
+                 features + area(row, 1) * layout_.convolutions.back().activations);
+      }
+    });
+  }
+
+  void forward(const float* parameters, bool unchanged, const float* images, int rows, float* heads,
+               float* values) override {
+    if (rows == 0) return;
+    NetworkDevice::run([&] {
+      const torch::NoGradGuard no_gradients;
+      const TensorNetwork network(layout_, device_.load(parameters, unchanged), device_.device());
+      const TensorNetwork::Outputs outputs = network.forward(network.inputs(images, rows));
+      copy_out(outputs.heads, heads);
+      copy_out(outputs.values, values);
+    });
+  }
+
+ private:
+  NetworkLayout layout_;
+  NetworkDevice device_;
+};
+
+}  // namespace
+}  // namespace prl
+
+extern "C" prl::ImageKernel* prl_image_kernel(const prl::NetworkLayout& layout) {
+  return new prl::TensorImageKernel(layout);
+}

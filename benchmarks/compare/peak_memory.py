@@ -1,0 +1,46 @@
+"""Runs a command that writes a JSON document, and adds the peak memory of all its processes to that.
+
+    python -m benchmarks.compare.peak_memory DOCUMENT COMMAND...
+
+Memory is the sum of the proportional set sizes, so that pages which processes share count once.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+import time
+from contextlib import suppress
+from pathlib import Path
+
+_SECONDS_BETWEEN_LOOKS = 0.25
+
+
+def tree_bytes(process: int) -> int:
+    """Of a process and all that it has started."""
+    total = 0
+    with suppress(OSError):  # it ended meanwhile
+        lines = Path(f"/proc/{process}/smaps_rollup").read_text(encoding="ascii").splitlines()
+        total += sum(1024 * int(line.split()[1]) for line in lines if line.startswith("Pss:"))
+        for thread in os.listdir(f"/proc/{process}/task"):
+            children = Path(f"/proc/{process}/task/{thread}/children").read_text(encoding="ascii").split()
+            total += sum(tree_bytes(int(child)) for child in children)
+    return total
+
+
+def main(document: str, *command: str) -> int:
+    peak = 0
+    with subprocess.Popen(command) as program:
+        while program.poll() is None:
+            peak = max(peak, tree_bytes(program.pid))
+            time.sleep(_SECONDS_BETWEEN_LOOKS)
+    if program.returncode == 0:
+        content = json.loads(Path(document).read_text(encoding="utf-8"))
+        Path(document).write_text(json.dumps({**content, "peak_bytes": peak}), encoding="utf-8")
+    return program.returncode
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))

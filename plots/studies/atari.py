@@ -1,0 +1,95 @@
+"""Pong with the Nature CNN by parallel mode: speed, and what communication costs when weights and steps are large."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from experiments.documents import Documents
+from experiments.study import Study
+from plots import mode_tables as tables
+from plots.evidence import Judged
+from plots.records import Record, RecordSet
+from plots.render.blocks import Block, Heading
+from plots.render.formats import number, percent, percent_interval, size, whole
+from plots.rules import Rules, steps_per_second
+from plots.studies import Stated
+from plots.studies.real_workloads.quantities import round_milliseconds
+
+
+def communication_seconds(record: Record) -> float:
+    configuration, purposes = record["configuration"], record["communication"].values()
+    transfer, waiting = (sum(purpose[time] for purpose in purposes) for time in ("transfer_seconds", "waiting_seconds"))
+    if configuration["schedule"] == "free-running":
+        return float(transfer)
+    if configuration["agreement"] != "none":
+        return float(transfer + waiting)
+    return float(record["seconds"]["collect"] - max(worker["collect"] for worker in record["seconds"]["workers"]))
+
+
+def _share(record: Record) -> float:
+    return communication_seconds(record) / float(record["seconds"]["collect"] + record["seconds"]["learn"])
+
+
+def _experience_bytes(record: Record) -> float:
+    """Trajectories, or under central inference observations and actions."""
+    return sum(tables.round_bytes(name, record) for name in record["communication"].keys() - {"weights", "gradients"})
+
+
+def _speed(rules: Rules, cell: str, serial: str) -> list[str]:
+    phases = (rules.estimate(cell, partial(round_milliseconds, phase)).value for phase in ("collect", "learn"))
+    return [
+        whole(rules.estimate(cell, steps_per_second).value),
+        *tables.speedup(rules, cell, serial),
+        *map(whole, phases),
+    ]
+
+
+def _communication(document_share: float, rules: Rules, cell: str) -> list[str]:
+    moved = (partial(tables.round_bytes, "weights"), _experience_bytes, partial(tables.round_bytes, "gradients"))
+    milliseconds = rules.estimate(cell, lambda record: 1e3 * communication_seconds(record) / record["counts"]["rounds"])
+    share = rules.estimate(cell, _share)
+    return [
+        *(size(rules.estimate(cell, quantity).value) for quantity in moved),
+        number(milliseconds.value),
+        percent(share.value),
+        percent_interval(share),
+        percent(document_share, 3),
+    ]
+
+
+def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
+    rules = Rules(records, study.name)
+    speed, communication = map(study.experiment, ("atari.speed", "atari.communication"))
+    serial, modes = speed.parameters["serial"], speed.parameters["modes"]
+    by_algorithm = {"V-trace": modes, "PPO": communication.parameters["ppo"]}
+    return [
+        stated(speed),
+        tables.mode_table(
+            rules,
+            speed.id,
+            "V-trace on Pong: speed, and milliseconds of a round",
+            "parallel mode|steps/s|speedup|95 % interval|collecting, ms|learning, ms",
+            [([label], [cell, serial]) for cell, label in modes.items()],
+            _speed,
+        ),
+        Heading(3, "Communication"),
+        stated(communication),
+        tables.mode_table(
+            rules,
+            communication.id,
+            "Communication in a round on Pong",
+            "algorithm|parallel mode|weights|experience|gradients|ms|share|95 % interval|document's share",
+            [
+                ([algorithm, label], [cell])
+                for algorithm, labels in by_algorithm.items()
+                for cell, label in labels.items()
+                if cell != serial
+            ],
+            partial(_communication, documents.tables["D4.communication"]["total_share"]),
+        ),
+    ]
+
+
+def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
+    """The documents claim nothing of Atari."""
+    return []

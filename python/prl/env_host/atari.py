@@ -1,0 +1,92 @@
+"""One worker's Atari games, in ale-py's C++ vector environment, which also does the standard preprocessing."""
+
+from __future__ import annotations
+
+import difflib
+import math
+import sys
+from typing import Any
+
+import gymnasium
+import numpy as np
+from numpy.typing import NDArray
+
+from prl.env_host.actions import reader_of
+from prl.env_host.batch import LARGEST_INT
+from prl.env_host.description import Description
+from prl.env_host.errors import ContractError
+from prl.env_host.images import Image
+from prl.env_host.shared_batch import LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, SharedBatch
+
+_SET_BY_PRL = ("game", "num_envs", "batch_size", "autoreset_mode")
+_SIZES = ("img_height", "img_width", "stack_num", "frameskip", "max_num_frames_per_episode")
+
+
+def _registered_keywords(name: str) -> dict[str, Any]:
+    games = {game.lower(): spec for game, spec in gymnasium.registry.items() if spec.namespace == "ALE"}
+    if name.lower() in games:
+        return dict(games[name.lower()].kwargs)
+    near = [games[game].id for game in difflib.get_close_matches(name.lower(), games, 1)]
+    raise ContractError(f"ale-py has no such game: give a name like {near[0] if near else 'ALE/Pong-v5'}")
+
+
+class AtariBatch:
+    """The games step together. An idle one is stepped too, unseen: prl seeds it again before it looks at it."""
+
+    def __init__(self, name: str, count: int, given: dict[str, Any]) -> None:
+        try:
+            import ale_py
+        except ModuleNotFoundError:
+            raise ContractError(f"it needs ale-py: {sys.executable} -m pip install ale-py==0.12.1") from None
+        for key in _SET_BY_PRL:
+            if key in given:
+                raise ContractError(f"prl sets {key} itself: leave that --env-arg out")
+        keywords = {**_registered_keywords(name), "num_threads": 1, **given}
+        if not all(type(size := keywords.get(key, 1)) is int and size > 0 for key in _SIZES):
+            raise ContractError(f"{', '.join(_SIZES)} must be whole numbers from 1")
+        if "max_episode_steps" in keywords:
+            frames = keywords.pop("max_episode_steps") * keywords["frameskip"]
+            keywords["max_num_frames_per_episode"] = min(frames, LARGEST_INT)
+        # The learner clips them, so that scores stay raw.
+        clip = bool(keywords.pop("reward_clipping", True))
+        self._games = ale_py.AtariVectorEnv(
+            num_envs=count, autoreset_mode="SameStep", reward_clipping=False, **keywords
+        )
+        shape, actions = tuple(self._games.single_observation_space.shape or ()), self._games.single_action_space
+        self._image = Image(shape, len(shape) == 4, shape[0])
+        limit = math.ceil(keywords["max_num_frames_per_episode"] / keywords["frameskip"])
+        self.description = Description(
+            self._image.floats, limit, actions, self._image, 0, False, clip, f", ale-py {ale_py.__version__}"
+        )
+        self._read_actions = reader_of([actions] * count)
+        self._started = False
+
+    def map(self, descriptor: int) -> SharedBatch:
+        action_size = math.prod(self._games.single_action_space.shape or ())
+        shared = SharedBatch(descriptor, self._games.num_envs, self._image.floats, action_size)
+        self._pixels, self._final_pixels = map(self._image.view, (shared.observations, shared.final_observations))
+        self._commands, self._rewards, self._ends = map(np.asarray, (shared.commands, shared.rewards, shared.ends))
+        return shared
+
+    def run(self, shared: SharedBatch) -> None:
+        shared.progress[0] += 1
+        if (resetting := self._commands == RESET).any():
+            self._reset(resetting, (np.asarray(shared.seeds) & np.uint64(LARGEST_INT)).astype(np.int64))
+        elif (stepping := self._commands >= STEP).any():
+            self._step(slice(None) if stepping.all() else stepping, self._read_actions(shared.actions))
+
+    def _reset(self, which: NDArray[np.bool_], seeds: NDArray[np.int64] | None = None) -> None:
+        # ale-py resets a part of its games only after it has reset them all.
+        mask = which if self._started else np.ones_like(which)
+        observations, _ = self._games.reset(seed=None if seeds is None else seeds[mask], options={"reset_mask": mask})
+        self._pixels[which], self._started = observations[which], True
+
+    def _step(self, which: slice | NDArray[np.bool_], actions: Any) -> None:
+        observations, rewards, terminated, truncated, info = self._games.step(actions)
+        self._pixels[which], self._rewards[which] = observations[which], rewards[which]
+        self._ends[which] = (terminated * TERMINATED + truncated * TRUNCATED)[which]
+        for i in np.flatnonzero((terminated | truncated) & (self._commands >= STEP)):
+            self._final_pixels[i] = info["final_obs"][i]
+        if (cut := (self._commands == LAST_STEP) & (self._ends == 0)).any():
+            self._final_pixels[cut], self._ends[cut] = observations[cut], TRUNCATED
+            self._reset(cut)

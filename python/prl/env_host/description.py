@@ -1,0 +1,34 @@
+"""What a host tells prl about its environments. envs/external/python_backend.cpp reads it."""
+
+from __future__ import annotations
+
+import platform
+from dataclasses import dataclass
+from typing import Any
+
+import gymnasium
+
+from prl.env_host.actions import bounds_of, head_of
+from prl.env_host.images import Image
+
+
+@dataclass(frozen=True)
+class Description:
+    observation_size: int
+    time_limit: int
+    action_space: Any
+    image: Image | None = None
+    agents: int = 0
+    truncates_anywhere: bool = True
+    clip_rewards: bool = False
+    software: str = ""  # beside Python and Gymnasium
+
+    def __str__(self) -> str:
+        kind, head = head_of(self.action_space)
+        image = (self.image.stack, int(self.image.channels_last), *self.image.shape) if self.image else ()
+        lines = (
+            (self.observation_size, self.time_limit, kind, *head, "agents", self.agents, *bounds_of(self.action_space)),
+            (int(self.truncates_anywhere), int(self.clip_rewards), *image),
+            (f"Python {platform.python_version()}, Gymnasium {gymnasium.__version__}{self.software}",),
+        )
+        return "\n".join(" ".join(map(str, line)) for line in lines)

@@ -1,0 +1,66 @@
+"""Which observations are images, and how their bytes lie in a row (core/image_shape.hpp)."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from typing import Any
+
+import numpy as np
+from gymnasium import spaces
+from numpy.typing import NDArray
+
+from prl.env_host.errors import ContractError
+from prl.env_host.observations import Writer
+
+
+@dataclass(frozen=True)
+class Image:
+    shape: tuple[int, ...]
+    channels_last: bool
+    stack: int = 1  # frames in an observation, of which one is new in each step
+
+    @property
+    def floats(self) -> int:
+        return (math.prod(self.shape) + 3) // 4
+
+    def view(self, rows: NDArray[np.float32]) -> NDArray[np.uint8]:
+        """The memory of one row or several, with the environment's shape."""
+        pixels, shape = rows.view(np.uint8)[..., : math.prod(self.shape)], self.shape
+        if not self.channels_last:
+            return pixels.reshape(*rows.shape[:-1], *shape)
+        return np.moveaxis(pixels.reshape(*rows.shape[:-1], *shape[:-3], shape[-1], *shape[-3:-1]), -3, -1)
+
+    def writer(self, row: NDArray[np.float32]) -> Writer:
+        target = self.view(row)
+
+        def write(value: Any) -> None:
+            array = np.asarray(value)
+            if array.shape != self.shape:
+                raise ContractError(f"the observation has shape {array.shape}, but its space has shape {self.shape}")
+            if array.dtype != np.uint8 and not _are_bytes(array):
+                raise ContractError(f"the observation is {array.dtype} with values that its space, of uint8, has not")
+            target[...] = array
+
+        return write
+
+
+def _are_bytes(array: NDArray[Any]) -> bool:
+    return array.dtype.kind in "biuf" and bool((np.clip(np.rint(array), 0, 255) == array).all())
+
+
+def image_of(environment: Any) -> Image | None:
+    """An image is a Box of uint8 from 0 to 255, with 2 to 4 axes. Channels are last if that axis is the shortest."""
+    space = environment.observation_space
+    if type(space) is not spaces.Box or space.dtype != np.uint8 or not 2 <= len(space.shape) <= 4:
+        return None
+    if space.low.size == 0 or space.low.any() or (space.high != 255).any():
+        return None
+    shape = tuple(map(int, space.shape))
+    last = len(shape) > 2 and shape[-1] < min(shape[-3:-1])
+    try:
+        stack = getattr(environment, "get_wrapper_attr", lambda name: getattr(environment, name))("stack_size")
+    except AttributeError:
+        stack = 1
+    channels = math.prod(shape) // math.prod(shape[-3:-1] if last else shape[-2:])
+    return Image(shape, last, stack if isinstance(stack, int) and stack > 0 and channels % stack == 0 else 1)
