@@ -57,7 +57,7 @@ void check_image(const NetworkSpec& spec) {
     throw std::invalid_argument("pixels are scaled to [0, 1], not normalised: give --normalise-observations false");
   }
   if (spec.sde || spec.squashed || spec.agents > 0) {
-    throw std::invalid_argument("a convolutional network has no state-dependent exploration: give --sde false");
+    throw std::invalid_argument("images need the plain policy of a single agent");
   }
 }
 

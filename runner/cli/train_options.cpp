@@ -168,6 +168,19 @@ void require_images(const std::string& algorithm, const std::string& environment
                   environment, algorithm));
 }
 
+// So that the record says what computed the gradients.
+void choose_autograd(const TrainOptions& options, RunConfiguration& c) {
+  constexpr auto kAutograd = static_cast<std::size_t>(Backpropagation::kAutograd);
+  for (const SettingField& field : fields_of(c.rule)) {
+    if (field.name != "backpropagation") continue;
+    const auto& choice = std::get<ChoiceField>(field.value);
+    if (options.given.contains("--backpropagation") && choice.index() != kAutograd) {
+      throw UsageError("--backpropagation flat has no convolutions, and " + c.environment + " gives images: omit it");
+    }
+    choice.choose(kAutograd);
+  }
+}
+
 void require_length(const char* option, long value, long most) {
   if (value >= 1 && value <= most) return;
   throw UsageError(fmt::format("{} is {}: give a whole number from 1 to {}", option, value, most));
@@ -286,6 +299,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (preset.environments > 0 && !options.given.contains("--envs")) c.environments = preset.environments;
   c.rule = preset.setting;
   apply_rule_options(options.settings, c);
+  if (info.image) choose_autograd(options, c);
   fit_network(c);
   set_length(options, preset, info, c);
   const bool split = c.agreement == Agreement::kAllReduce;

@@ -18,6 +18,8 @@ void validate_environment(const RunConfiguration& c) {
     require(!c.network.normalise_observations && !c.network.normalise_rewards,
             "--collect gpu does not normalise: give --normalise-observations false --normalise-rewards false");
   }
+  require(!info.image || !c.network.sde,
+          "a convolutional network has no state-dependent exploration: give --sde false");
   if (c.device == Device::kCuda) {
     require(static_cast<bool>(info.image),
             fmt::format("--device cuda is for convolutional networks, and {} gives no images: omit it{}", c.environment,
@@ -29,6 +31,13 @@ void validate_environment(const RunConfiguration& c) {
           fmt::format("--balance moves environments between workers, and the state of {} cannot be saved: give "
                       "--collect threads --grain N in its place",
                       c.environment));
+  // The transport would refuse it too, but once in every rank.
+  const double round_bytes = static_cast<double>(segment_layout(c).block_bytes()) * c.environments;
+  const bool sends_rounds = info.image && c.collect == CollectMode::kMpi && c.agreement == Agreement::kNone;
+  require(!sends_rounds || round_bytes <= std::numeric_limits<int>::max(),
+          fmt::format(
+              "the images of a round take {:.3g} GB, and an MPI message holds 2 GiB: give a smaller --steps-per-round",
+              round_bytes / 1e9));
   // Learners index the values of a round with an int.
   const int widest = std::max(info.step_observation_size(), info.head_size);
   const int most_steps = std::numeric_limits<int>::max() / widest;

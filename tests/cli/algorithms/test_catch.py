@@ -9,7 +9,7 @@ from program import ROOT, read_json, run
     [
         "--algorithm ppo --steps-per-round 256 --minibatch 64 --steps 8192",
         "--algorithm a2c --steps 20000",
-        "--algorithm vtrace --steps-per-round 80 --steps 20000 --env-arg channels_last=true",
+        "--algorithm vtrace --steps-per-round 80 --steps 50000 --env-arg channels_last=true",
         "--algorithm dqn --learning-starts 200 --epsilon-steps 1000 --target-interval 25 --steps 4000",
     ],
     ids=lambda options: options.split()[1],

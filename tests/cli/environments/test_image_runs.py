@@ -56,7 +56,7 @@ def test_rewards_are_clipped_for_learning_and_scores_are_raw(tmp_path):
     (point,) = clipped["curve"]
     assert point["training_return"] == raw["curve"][0]["training_return"] >= 25
     assert clipped["parameters_digest"] != raw["parameters_digest"]
-    assert raw["diagnostics"]["value_loss"][0] > 100 * clipped["diagnostics"]["value_loss"][0]
+    assert raw["diagnostics"][0]["value_loss"] > 100 * clipped["diagnostics"][0]["value_loss"]
 
 
 def test_a_game_resumes_with_its_replay_and_its_policy_needs_no_env(tmp_path):
@@ -87,9 +87,11 @@ def test_advice_is_given_for_images(tmp_path):
         (f"{NOISE} --algorithm dqn --replay-capacity 2000000000", "--replay-capacity"),
         (f"{NOISE} --algorithm dqn --replay-capacity 2000000000 --collect mpi --workers 2", " GB"),
         (f"{NOISE} --device cuda --collect processes --workers 2 --agreement all-reduce", "forked"),
+        (f"{NOISE} --backpropagation flat", "convolutions"),
+        (f"{NOISE} --collect mpi --workers 2 --steps-per-round 800000", "MPI message"),
         ("--device cuda", "no images"),
     ],
-    ids=range(9),
+    ids=range(11),
 )
 def test_what_cannot_work_is_refused_before_training(tmp_path, options, named):
     expect_usage_error(run(["train", *options.split()], tmp_path), named)
