@@ -24,6 +24,8 @@ add_library(prl_torch_library SHARED
 target_precompile_headers(prl_torch_library PRIVATE <torch/torch.h>)
 # Each file would instantiate LibTorch's templates again, which takes longer than its own code.
 set_target_properties(prl_torch_library PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+# clang-tidy needs a compile command of its own for a file that it checks.
+set_source_files_properties(tensor/tensor_image_kernel.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(prl_torch_library PRIVATE prl_settings prl_torch ${CMAKE_DL_LIBS})
 set_target_properties(prl_torch_library PROPERTIES
   OUTPUT_NAME prl_torch

@@ -70,6 +70,9 @@ std::vector<MatrixBlock> weight_matrices(const NetworkLayout& layout) {
     matrices.push_back(
         {layer.weight_offset, static_cast<std::size_t>(layer.inputs), static_cast<std::size_t>(layer.outputs)});
   };
+  for (const Convolution& layer : layout.convolutions) {
+    matrices.push_back({layer.filters.weight_offset, area(layer.filters.outputs, 1), area(layer.filters.inputs, 1)});
+  }
   for (const auto& stack : layout.stacks) std::for_each(stack.begin(), stack.end(), add);
   add(layout.policy_head);
   if (layout.critics.empty()) add(layout.value_head);

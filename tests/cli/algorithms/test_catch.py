@@ -7,10 +7,10 @@ from program import ROOT, read_json, run
 @pytest.mark.parametrize(
     "options",
     [
-        "--algorithm ppo --steps-per-round 256 --minibatch 64 --steps 8192",
+        "--algorithm ppo --steps-per-round 256 --minibatch 64 --steps 16384",
         "--algorithm a2c --steps 20000",
         "--algorithm vtrace --steps-per-round 80 --steps 50000 --env-arg channels_last=true",
-        "--algorithm dqn --learning-starts 200 --epsilon-steps 1000 --target-interval 25 --steps 4000",
+        "--algorithm dqn --learning-starts 200 --epsilon-steps 1000 --target-interval 25 --steps 8000",
     ],
     ids=lambda options: options.split()[1],
 )
