@@ -24,10 +24,12 @@ def wheel(tmp_path_factory):
     if given := os.environ.get("PRL_WHEEL"):
         return Path(given)
     folder = tmp_path_factory.mktemp("wheel")
-    options = ["--no-deps", "--no-build-isolation", "-Ccmake.define.PRL_NATIVE=ON", "--wheel-dir", folder]
+    options = ["--no-deps", "--no-build-isolation", "--wheel-dir", folder]
     # ccache tells the names of one compiler apart.
     compiler = re.search(r"^CMAKE_CXX_COMPILER:\w+=(.*)", (PRL.parent / "CMakeCache.txt").read_text(), re.MULTILINE)
-    options.append(f"-Ccmake.define.CMAKE_CXX_COMPILER={compiler[1]}")
+    # Debian 12's pip does not know the short form -C.
+    for setting in ("PRL_NATIVE=ON", f"CMAKE_CXX_COMPILER={compiler[1]}"):
+        options += ["--config-settings", f"cmake.define.{setting}"]
     subprocess.run([sys.executable, "-m", "pip", "wheel", *options, ROOT], check=True)
     return next(folder.glob("*.whl"))
 
@@ -106,6 +108,7 @@ def test_it_reproduces_and_reports_what_it_could_not_run(call, tmp_path):
 def test_a_missing_extra_or_mpirun_gets_one_line(call, tmp_path):
     for options, status, remedy, variables in [
         ("--env Hopper-v5", 2, "pip install mujoco", {}),
+        ("--env ALE/Pong-v5", 2, "pip install ale-py", {}),
         ("--backpropagation autograd", 1, "pip install torch", {}),
         ("--collect mpi --workers 2", 2, "openmpi-bin", {"PATH": str(tmp_path)}),
     ]:
