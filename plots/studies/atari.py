@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 
 from experiments.documents import Documents
 from experiments.study import Study
+from plots import hosts
 from plots import mode_tables as tables
 from plots.evidence import Judged
 from plots.records import Record, RecordSet
@@ -17,13 +19,9 @@ from plots.studies.real_workloads.quantities import round_milliseconds
 
 
 def communication_seconds(record: Record) -> float:
-    configuration, purposes = record["configuration"], record["communication"].values()
-    transfer, waiting = (sum(purpose[time] for purpose in purposes) for time in ("transfer_seconds", "waiting_seconds"))
-    if configuration["schedule"] == "free-running":
-        return float(transfer)
-    if configuration["agreement"] != "none":
-        return float(transfer + waiting)
-    return float(record["seconds"]["collect"] - max(worker["collect"] for worker in record["seconds"]["workers"]))
+    if record["configuration"]["schedule"] == "free-running":
+        return float(sum(purpose["transfer_seconds"] for purpose in record["communication"].values()))
+    return hosts.communication_seconds(record) * hosts.exchanges(record)
 
 
 def _share(record: Record) -> float:
@@ -52,7 +50,7 @@ def _communication(document_share: float, rules: Rules, cell: str) -> list[str]:
         *(size(rules.estimate(cell, quantity).value) for quantity in moved),
         number(milliseconds.value),
         percent(share.value),
-        percent_interval(share),
+        percent_interval(replace(share, high=min(share.high, 1.0))),
         percent(document_share, 3),
     ]
 
