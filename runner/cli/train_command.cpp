@@ -129,7 +129,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   if (!options.trace.empty() && configuration.spawn.actors)
     throw UsageError("--trace gathers its events from a fixed set of ranks: omit it, or --spawn-actors");
   start_where_it_runs(configuration, options, arguments);
-  if (!options.trace.empty()) start_trace(kMostTraceEvents / area(std::max(1, launched_ranks()), 1));
+  if (!options.trace.empty()) trace_into(options.trace, launched_ranks());
   check_initial_policy(configuration);
   const NetworkLayout layout(configuration.network);
   if (launched_rank() == 0 && options.progress != ProgressStyle::kNone) announce(options, configuration, layout);
@@ -186,11 +186,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     throw WorkerDied(error.what() + kept.way_to_go_on());
   }
   if (!learner) return 0;
-  if (tracing) {
-    const Trace trace = whole_trace();
-    save_trace(options.trace, trace);
-    if (trace.dropped > 0) fmt::print(stderr, "prl: warning: the trace was full and holds only the start of the run\n");
-  }
+  if (tracing && configuration.collect != CollectMode::kMpi) write_trace();
   if (result.environment_failed) {
     const std::string cause = environment.failure();
     throw std::runtime_error(fmt::format("{} failed after {} of {} rounds: {}{}", configuration.environment,

@@ -248,7 +248,7 @@ bool run_in_ranks(const CellParts& parts, const LearnerMain& learner_main) {
           "--cut-stragglers: the ranks need shared memory and are on several hosts; start them on one, or omit it");
     }
     work_as_rank(parts, session, learner_main);
-    if (tracing) gather_trace(session);
+    if (tracing) write_trace(session);
   });
   return session.rank() == 0;
 }

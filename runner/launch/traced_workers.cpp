@@ -1,16 +1,28 @@
 #include "runner/launch/traced_workers.hpp"
 
-#include <array>
-#include <optional>
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <utility>
 
 #include "parallel/transport/mpi/mpi_error.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
+#include "runner/io/trace_file.hpp"
 
 namespace prl {
 namespace {
 
-std::optional<Trace> of_ranks;
+std::filesystem::path trace_file;
+
+Trace own_trace() {
+  const std::span<const TraceEvent> own = traced_events();
+  return {{own.begin(), own.end()}, dropped_trace_events()};
+}
+
+void save(const Trace& trace) {
+  save_trace(trace_file, trace);
+  if (trace.dropped > 0) fmt::print(stderr, "prl: warning: the trace was full and holds only the start of the run\n");
+}
 
 class TracedActor final : public Actor {
  public:
@@ -61,10 +73,17 @@ EnvironmentBatchFactory traced(EnvironmentBatchFactory batches) {
       [make = std::move(batches)](int first, int count) { return std::make_unique<TracedBatch>(make(first, count)); };
 }
 
-void gather_trace(const MpiSession& session) {
+void trace_into(const std::filesystem::path& file, int ranks) {
+  trace_file = file;
+  start_trace(kMostTraceEvents / area(std::max(1, ranks), 1));
+}
+
+void write_trace() { save(own_trace()); }
+
+void write_trace(const MpiSession& session) {
   constexpr const char* kAction = "gather the trace";
-  Trace own = whole_trace();
-  // The second barrier finds every rank awake.
+  Trace own = own_trace();
+  // The ranks' clocks are aligned at the second barrier, which finds every rank awake.
   for (int i = 0; i < 2; ++i) check_mpi(MPI_Barrier(session.communicator()), kAction);
   const double now = session.ranks_on_host() == session.size() ? 0.0 : trace_seconds();
   for (TraceEvent& event : own.events)
@@ -79,12 +98,7 @@ void gather_trace(const MpiSession& session) {
                         0, session.communicator()),
             kAction);
   check_mpi(MPI_Reduce(&own.dropped, &all.dropped, 1, MPI_UINT64_T, MPI_SUM, 0, session.communicator()), kAction);
-  of_ranks = std::move(all);
-}
-
-Trace whole_trace() {
-  const std::span<const TraceEvent> own = traced_events();
-  return of_ranks ? *of_ranks : Trace{{own.begin(), own.end()}, dropped_trace_events()};
+  if (session.rank() == 0) save(all);
 }
 
 }  // namespace prl

@@ -1,8 +1,9 @@
 // Rollout workers that note their work in the trace, and the gathering of all ranks' events.
 #pragma once
 
+#include <filesystem>
+
 #include "core/actor.hpp"
-#include "runner/io/trace_file.hpp"
 
 namespace prl {
 
@@ -12,9 +13,11 @@ class MpiSession;
 ActorFactory traced(ActorFactory actors);
 EnvironmentBatchFactory traced(EnvironmentBatchFactory batches);
 
-// Collective. Ranks' clocks are aligned at a barrier.
-void gather_trace(const MpiSession& session);
-// Of the run that has ended: of all its ranks, or of this process and its children.
-Trace whole_trace();
+// Starts the trace. Each of the ranks gets an equal share of its events.
+void trace_into(const std::filesystem::path& file, int ranks);
+// The events of this process and its children.
+void write_trace();
+// Collective. It comes before MPI ends, since a launcher that got a signal kills all ranks once one has exited.
+void write_trace(const MpiSession& session);
 
 }  // namespace prl

@@ -5,7 +5,7 @@ from itertools import pairwise
 from xml.etree import ElementTree
 
 import pytest
-from program import SMALL, Program, digest, expect_usage_error, read_json, run, train
+from program import SMALL, Program, digest, expect_usage_error, mpirun, read_json, run, train
 from tensorboard.backend.event_processing.event_accumulator import EventAccumulator
 
 
@@ -69,6 +69,16 @@ def test_a_trace_has_every_workers_time_once(tmp_path, mode, learners):
     assert any(seconds_of(track, "wait") for track in tracks)
     assert "mpi" not in mode or any(seconds_of(track, "transfer") for track in tracks)
     assert all(a["ts"] + a["dur"] <= b["ts"] + 0.02 for track in tracks for a, b in pairwise(track))
+
+
+def test_a_signal_to_the_users_own_mpirun_leaves_the_trace_of_all_ranks(tmp_path):
+    options = "--rounds 4000 --step-cost wait:100us --tensorboard . --trace t.json --collect mpi --workers 2"
+    program = Program(["train", *SMALL, *options.split()], tmp_path, launcher=mpirun(2))
+    program.await_condition(lambda: "train/entropy" in scalars(tmp_path), "finish a round")
+    program.interrupt()
+    program.process.wait(60)
+    program.await_end_of_members(10.0)
+    assert sum(seconds_of(track, "collect") > 0 for track in tracks_of(tmp_path / "t.json")) == 2
 
 
 def test_a_trace_is_bounded_and_changes_nothing(tmp_path):
