@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import textwrap
 
 import numpy as np
 from matplotlib import pyplot as plt
@@ -32,7 +33,7 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
                 if math.isfinite(first := rules.seconds_to(run, threshold)):
                     axes.plot(first, returns[seconds.index(first)], "o", color=VERMILION)
             axes.axhline(threshold, color=GREY, linewidth=1, linestyle=(0, (4, 3)))
-            axes.set_title(way["label"], fontsize=9.5)
+            axes.set_title(textwrap.fill(way["label"], 32), fontsize=9.5)
             axes.set_xlabel("training seconds")
             axes.set_xlim(left=0)
             axes.set_ylim(0, 520)
@@ -62,7 +63,7 @@ def spread_figure(experiment: Experiment, rules: Rules) -> Figure | None:
     with style(name):
         heights = [len(cells) for _, cells in settings]
         drawing, panels = plt.subplots(
-            len(settings), 1, figsize=(8.2, 0.45 * sum(heights) + 1.5), gridspec_kw={"height_ratios": heights, "hspace": 0.55}
+            len(settings), 1, figsize=(8.2, 0.4 * sum(heights) + 0.8 * len(heights)), height_ratios=heights, layout="constrained"
         )
         for axes, (title, cells) in zip(panels, settings, strict=True):
             for at, cell in enumerate(cells):
@@ -76,10 +77,10 @@ def spread_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             axes.grid(axis="y", visible=False)
             axes.set_title(title)
         panels[-1].set_xlabel("microseconds of a round for each environment step")
-        panels[0].legend(fontsize=8.5, ncol=2, loc="lower right", bbox_to_anchor=(1.0, 1.0))
+        drawing.legend(*panels[0].get_legend_handles_labels(), fontsize=8.5, ncol=2, loc="outside lower center")
         return Figure(
             name,
             svg_bytes(drawing),
             "Where the time of a step goes, by what is spread over the workers (mean over launches): shorter is faster.",
-            "Bars of sampling and learning for distributed sampling and a parameter server in two settings.",
+            "Bars of sampling and learning for distributed sampling and a parameter server in each setting.",
         )
