@@ -59,6 +59,15 @@ def test_it_has_one_top_level_package(wheel):
     assert {name.split("/")[0] for name in zipfile.ZipFile(wheel).namelist() if ".dist-info" not in name} == {"prl"}
 
 
+def test_its_scripts_can_be_run_and_its_programs_load_no_library_from_the_current_folder(installed):
+    (native,) = installed.parent.glob("lib/*/site-packages/prl/_native")
+    scripts, programs = list(native.rglob("*.sh")), list(native.rglob("prl"))
+    assert scripts and programs and all(os.access(script, os.X_OK) for script in scripts)
+    for program in programs:
+        dynamic = subprocess.run(["readelf", "-d", program], capture_output=True, text=True, check=True).stdout
+        assert all(all(paths.split(":")) for paths in re.findall(r"PATH\).*\[(.*)\]", dynamic)), program
+
+
 def test_it_trains_in_its_own_python_and_opens_the_result(call, installed, tmp_path):
     source = "import gymnasium, sys\ndef make():\n    print(sys.prefix, file=open('seen', 'w'))\n"
     (tmp_path / "own.py").write_text(source + "    return gymnasium.make('CartPole-v1')\n")
