@@ -10,7 +10,8 @@ extern "C" const char* __lsan_default_suppressions() {
   return "leak:libmpi.so\nleak:libopen-pal.so\nleak:libopen-rte.so\nleak:libpmix.so\nleak:libevent\nleak:/mca_\n"
          "leak:pmix_mca_\nleak:vasprintf\n";
 }
-extern "C" const char* __lsan_default_options() { return "print_suppressions=0"; }
+// Up to GCC 13, the leak check can misread the thread-local storage of a library that is loaded late, as LibTorch is, and crash.
+extern "C" const char* __lsan_default_options() { return "print_suppressions=0:intercept_tls_get_addr=0"; }
 
 namespace prl {
 
