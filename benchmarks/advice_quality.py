@@ -3,7 +3,7 @@
     python -m benchmarks.advice_quality [--only N ...]
 
 The sweep launches every mode that learns what the serial run does, three times. The best of so many noisy figures is
-too high. Where the advice differs, both are therefore launched five more times in turns, and the median ratio counts.
+too high. Where the advice differs, both are therefore launched 15 more times in turns, and the median ratio counts.
 """
 
 from __future__ import annotations
@@ -26,28 +26,29 @@ from prl.errors import Error
 ROOT = Path(__file__).resolve().parents[1]
 # None of these was used to build the model or the race. All have 8 environments.
 WORKLOADS = (
-    "--env Acrobot-v1 --preset zoo --steps-per-round 1024",
-    "--env MountainCar-v0 --preset sb3 --steps-per-round 256",
-    "--env Hopper-v5 --preset cleanrl --steps-per-round 512",
-    "--env Ant-v5 --preset cleanrl --steps-per-round 256",
-    "--env gym:BipedalWalker-v3 --preset cleanrl --steps-per-round 256",
-    "--env CartPole-v1 --preset fast --steps-per-round 512 --minibatch 128 --step-cost busy:30us",
-    "--env Acrobot-v1 --preset cleanrl --step-cost wait:200us:lognormal:1",
-    "--algorithm a2c --env Acrobot-v1",
-    "--algorithm a2c --env Walker2d-v5 --preset zoo --steps-per-round 64",
-    "--algorithm a2c --env gym:Acrobot-v1 --steps-per-round 128",
-    "--algorithm vtrace --env MountainCar-v0 --step-cost wait:500us",
-    "--algorithm vtrace --env CartPole-v1 --step-cost busy:100us:pareto:2 --reset-cost wait:2ms",
-    "--algorithm dqn --env Acrobot-v1 --preset zoo --steps-per-round 32",
-    "--algorithm dqn --env MountainCar-v0 --preset stable --steps-per-round 64 --step-cost wait:100us",
-    "--algorithm reinforce --env Acrobot-v1 --preset baseline --episodes 8",
-    "--algorithm sac --env Hopper-v5 --preset fast",
-    "--algorithm sac --env MountainCarContinuous-v0 --preset zoo --step-cost wait:1ms",
-    "--algorithm trpo --env Walker2d-v5 --steps-per-round 512",
-    "--algorithm trpo --env MountainCar-v0",
-    "--algorithm mappo --env simple_spread_v4 --steps-per-round 400",
+    "--env Pendulum-v1 --preset zoo --steps-per-round 1024",
+    "--env MountainCarContinuous-v0 --preset sb3 --steps-per-round 512",
+    "--env Walker2d-v5 --preset cleanrl --steps-per-round 512",
+    "--env gym:Swimmer-v5 --preset cleanrl --steps-per-round 128",
+    "--env gym:MountainCar-v0 --preset cleanrl --steps-per-round 256",
+    "--env MountainCar-v0 --preset fast --steps-per-round 256 --minibatch 64 --step-cost busy:60us",
+    "--env Pendulum-v1 --preset cleanrl --step-cost wait:300us:lognormal:0.5",
+    "--algorithm a2c --env MountainCar-v0 --hidden 128,128",
+    "--algorithm a2c --env Hopper-v5 --preset zoo --steps-per-round 128",
+    "--algorithm a2c --env gym:Taxi-v4 --steps-per-round 128",
+    "--algorithm vtrace --env Acrobot-v1 --step-cost wait:250us",
+    "--algorithm vtrace --env Acrobot-v1 --step-cost busy:50us:pareto:3 --reset-cost wait:5ms",
+    "--algorithm dqn --env MountainCar-v0 --preset zoo --steps-per-round 16",
+    "--algorithm dqn --env Acrobot-v1 --preset stable --steps-per-round 64 --step-cost busy:40us",
+    "--algorithm reinforce --env MountainCar-v0 --preset baseline --episodes 16",
+    "--algorithm sac --env Walker2d-v5 --preset fast",
+    "--algorithm sac --env Pendulum-v1 --preset fast --step-cost wait:500us",
+    "--algorithm trpo --env Ant-v5 --steps-per-round 512",
+    "--algorithm trpo --env Acrobot-v1 --step-cost busy:10us",
+    "--algorithm mappo --env simple_spread_v4 --steps-per-round 200 --step-cost busy:20us",
 )
 _NEAR = 0.9
+_PAIRS = 15
 
 
 def judge(problem: Problem) -> dict[str, Any]:
@@ -64,7 +65,7 @@ def judge(problem: Problem) -> dict[str, Any]:
     advised = next(one for one in modes if one.mode.label == label)
     best = max(sweep.speeds, key=lambda one: statistics.fmean(sweep.speeds[one]))
     final = Race(problem, length, Budget(3600))
-    for _ in range(5 * (advised != best)):
+    for _ in range(_PAIRS * (advised != best)):
         final.run_pass([advised, best], 1.0)
     ratios = [a / b for a, b in zip(final.speeds[advised], final.speeds[best], strict=True)] if final.speeds else [1.0]
     return {
@@ -72,6 +73,7 @@ def judge(problem: Problem) -> dict[str, Any]:
         "advised": label,
         "best": best.mode.label,
         "share_of_best": statistics.median(ratios),
+        "ratios": [round(ratio, 3) for ratio in ratios],
         "share_within_sweep": sweep.ratio(advised, best).value,
         "advice_seconds": found["seconds"],
         "sweep_seconds": seconds,

@@ -7,7 +7,7 @@ import pytest
 from prl.advice import answer, page
 from prl.advice.candidates import SERIAL, Candidate, candidates
 from prl.advice.model import Machine, round_seconds, speedup
-from prl.advice.race import contenders
+from prl.advice.race import Race, contenders, survivors
 from prl.advice.workload import Workload
 from prl.modes import ALL_REDUCE, PIPELINED
 
@@ -44,6 +44,28 @@ def test_the_race_begins_with_what_relieves_the_bottleneck():
     learning = first(workload(0.01, 10.0))
     assert learning.learners == 2 or learning.form == ALL_REDUCE
     assert candidates(replace(workload(1.0, 1.0), environments=1), 1) == [SERIAL]
+
+
+def test_the_first_contenders_differ_in_learner_worker_count_and_place():
+    work = workload(1.0, 1.0)
+    first = contenders(work, [one for one in candidates(work, 2) if one.exact])[:6]
+    assert replace(first[0], place="processes") in first[1:] and len({one.workers for one in first}) > 1
+    assert len({(one.form, one.learners, one.by_network) for one in first}) > 2
+    assert all(one.workers <= work.cores for one in first if one.form == ALL_REDUCE)
+
+
+def test_the_race_narrows_to_the_fastest_and_keeps_the_serial_run_for_an_interval():
+    close = [Candidate("threads", 2, learners=learners) for learners in range(1, 7)]
+    speeds = {SERIAL: 50.0} | {one: 100.0 + one.learners for one in close}
+    race, running, sizes = Race(None, "", None), list(speeds), []
+    for passes in range(1, 10):
+        for one in running:
+            race.speeds.setdefault(one, []).append(speeds[one])
+        running = survivors(race, running, passes)
+        sizes.append(len(running))
+    assert sizes[0] == len(speeds) and running == close[-2:] and race.leader() == close[-1]
+    ratio = race.ratio(race.leader(), SERIAL)
+    assert (ratio.low, ratio.high) == pytest.approx((106 / 50, 106 / 50))
 
 
 def findings(held):

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import statistics
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from itertools import accumulate
+from itertools import accumulate, zip_longest
 
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.model import Machine, speedup
@@ -13,12 +13,14 @@ from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.advice.workload import Workload, launch_seconds
 from prl.errors import Error
 from prl.interleave import order_of_pass
-from prl.modes import ALL_REDUCE, FEWEST_LAUNCHES, times_as_fast
+from prl.modes import FEWEST_LAUNCHES, times_as_fast
 from prl.records import Record
 from prl.statistics import Estimate
 
-_MOST_CONTENDERS = 5
-_MOST_PASSES = 9
+_MOST_CONTENDERS = 6
+_MOST_PASSES = 15
+_KEPT_AFTER_PASS = {3: 4, 5: 3, 8: 2}
+_SERIAL_PASSES = 5  # for the interval of the speedup
 _BEHIND = 0.8  # of the leader's speed
 
 
@@ -64,11 +66,15 @@ class Race:
         passes = min(len(self.speeds[one]), len(self.speeds[other]))
         return times_as_fast(self.speeds[one][:passes], self.speeds[other][:passes], len(self.speeds))
 
+    def score(self, one: Candidate) -> float:
+        """Twice the workers must gain 2 %, which noise alone could give."""
+        return float(statistics.fmean(self.speeds[one]) / one.workers**0.03)
+
     def leader(self) -> Candidate:
-        """Of the modes that were never dropped. Twice the workers must gain 2 %, which noise alone could give."""
+        """Of the modes that were never dropped."""
         passes = max(map(len, self.speeds.values()))
         finished = (one for one, speeds in self.speeds.items() if len(speeds) == passes)
-        return max(finished, key=lambda one: statistics.fmean(self.speeds[one]) / one.workers**0.03)
+        return max(finished, key=self.score)
 
 
 def by_promise(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate]:
@@ -81,17 +87,32 @@ def length_of_launch(workload: Workload, best: Candidate, budget: Budget) -> str
     return f"{workload.steady} --rounds {min(4000, max(1, round(rounds)))}"
 
 
+def _first_of_each(modes: Sequence[Candidate], key: Callable[[Candidate], object]) -> list[Candidate]:
+    first: dict[object, Candidate] = {}
+    for one in modes:
+        first.setdefault(key(one), one)
+    return list(first.values())
+
+
 def contenders(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate]:
-    """Threads, processes and ranks differ little, so other worker counts and learners come before other places."""
+    """The model errs in the kind of learner, the worker count and the place, so the first few differ in each."""
     ranked, machine = by_promise(workload, [one for one in modes if one != SERIAL]), Machine(workload.cores)
-    first: dict[tuple[int, int, bool], Candidate] = {}
-    for one in ranked:
-        if speedup(workload, one, machine) > 0.6 * speedup(workload, ranked[0], machine):
-            learners = one.workers if one.form == ALL_REDUCE else one.learners
-            first.setdefault((one.workers, learners, one.by_network), one)
-    # One of each kind of learner, before further worker counts.
-    kinds = {key[1:]: one for key, one in reversed(first.items())}
-    return list(dict.fromkeys([*by_promise(workload, list(kinds.values())), *first.values(), *ranked]))
+    near = [one for one in ranked if speedup(workload, one, machine) > 0.6 * speedup(workload, ranked[0], machine)]
+    kinds = _first_of_each(near, lambda one: (one.form, one.learners, one.by_network))
+    counts = _first_of_each(near, lambda one: one.workers)[1:]
+    elsewhere = [one for one in near if one.place not in ("serial", near[0].place)]
+    places = _first_of_each(elsewhere, lambda one: (one.form, one.learners, one.by_network))
+    in_turns = (one for turn in zip_longest(counts, places, kinds[2:]) for one in turn if one)
+    return list(dict.fromkeys([*kinds[:2], *in_turns, *ranked]))
+
+
+def survivors(race: Race, running: Sequence[Candidate], passes: int) -> list[Candidate]:
+    """Successive halving: the launches go to the modes that are hardest to tell apart."""
+    # A launch is only ever disturbed towards slow, so a mode's best one decides whether it has fallen behind.
+    line = max(statistics.median(race.speeds[one]) for one in running) * (_BEHIND if passes > 1 else 0.6)
+    close = sorted((one for one in running if max(race.speeds[one]) >= line), key=race.score, reverse=True)
+    kept = close[: _KEPT_AFTER_PASS.get(passes)]
+    return [one for one in running if one in kept or (one == SERIAL and passes < _SERIAL_PASSES)]
 
 
 def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate], budget: Budget, share: float) -> Race:
@@ -113,10 +134,7 @@ def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate],
             race.run_pass(waiting[: len(race.failures)], share)
             running += waiting[: len(race.failures)]
         running = [one for one in running if one in race.speeds and one not in race.failures]
-        # A launch is only ever disturbed towards slow, so a mode's best one decides whether it stays.
-        best = max(statistics.median(race.speeds[one]) for one in running)
-        line = best * (_BEHIND if index > 0 else 0.6)
-        running = [one for one in running if max(race.speeds[one]) >= line or (one == SERIAL and index < 4)]
+        running = survivors(race, running, index + 1)
         if len(running) == 1 and index + 1 >= FEWEST_LAUNCHES:
             break
     return race
