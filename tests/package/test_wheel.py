@@ -61,7 +61,7 @@ def test_it_has_one_top_level_package(wheel):
 
 def test_its_scripts_can_be_run_and_its_programs_load_no_library_from_the_current_folder(installed):
     (native,) = installed.parent.glob("lib/*/site-packages/prl/_native")
-    scripts, programs = list(native.rglob("*.sh")), list(native.rglob("prl"))
+    scripts, programs = list(native.rglob("*.sh")), [one for one in native.rglob("prl") if one.is_file()]
     assert scripts and programs and all(os.access(script, os.X_OK) for script in scripts)
     for program in programs:
         dynamic = subprocess.run(["readelf", "-d", program], capture_output=True, text=True, check=True).stdout
