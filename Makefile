@@ -58,6 +58,7 @@ setup_log := build/setup.log
 packages := build/packages.stamp
 python_packages := .venv/requirements.stamp
 libtorch := .venv/requirements-torch.stamp
+ray := .venv/requirements-ray.stamp
 peer_stamps := $(patsubst benchmarks/peers/requirements/%.txt,.venv-peers/%.stamp,$(wildcard benchmarks/peers/requirements/*.txt))
 
 # With an own LibTorch the wheel is not installed.
@@ -75,12 +76,12 @@ help:
 	@sed -n 's/^## \{0,1\}//p' Makefile
 
 # A wrong name is reported before the build.
-reproduce: $(build_dir)/configured.stamp $(python_packages) | $(if $(filter build test bench install,$(MAKECMDGOALS)),build)
+reproduce: $(build_dir)/configured.stamp $(python_packages) $(ray) | $(if $(filter build test bench install,$(MAKECMDGOALS)),build)
 	@$(python) -m experiments.reproduce --list --only "$${ONLY-}" >/dev/null
 	@ninja -C $(build_dir) -j $(JOBS) reproduce_programs
 	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}"
 
-test: build $(python_packages)
+test: build $(python_packages) $(ray)
 	@ctest --preset $(PRESET) $(CTEST_ARGS)
 
 plots: $(python_packages)
@@ -121,7 +122,7 @@ build: $(build_dir)/configured.stamp
 install: build
 	@cmake --install $(build_dir) --prefix "$(PREFIX)"
 
-prerequisites: $(packages) $(python_packages) $(libtorch)
+prerequisites: $(packages) $(python_packages) $(libtorch) $(ray)
 
 peers: $(peer_stamps)
 
@@ -140,6 +141,10 @@ $(packages): tools/system_packages.sh
 	@tools/python_environment.sh .venv $< $(setup_log) \
 	  "LibTorch (about 200 MB to download for the build without CUDA, 2.5 GB with)"
 	@touch $@
+
+.venv/requirements-ray.stamp: requirements-ray.txt tools/python_environment.sh | .venv/requirements.stamp $(libtorch)
+	@tools/python_environment.sh .venv $< $(setup_log) "Ray, for the PPO report's own program (about 80 MB)" && touch $@ \
+	  || echo "setup: going on without Ray; the rows that need it will read 'not run'" >&2
 
 .venv/requirements-lint.stamp: requirements-lint.txt tools/python_environment.sh | .venv/requirements.stamp
 	@tools/python_environment.sh .venv $< $(setup_log) "the linters"

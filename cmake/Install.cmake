@@ -6,7 +6,7 @@ if(SKBUILD)
   install(TARGETS codecs DESTINATION bin/benchmarks)
   # lib/ has the checkout's layout. The records' freshness depends on these sources, and some studies compile them.
   install(DIRECTORY experiments plots DESTINATION lib USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
-  install(FILES requirements.txt DESTINATION lib)
+  install(FILES requirements.txt requirements-ray.txt DESTINATION lib)
   install(FILES benchmarks/micro/codecs.cpp DESTINATION lib/benchmarks/micro)
   install(FILES benchmarks/micro/support/harness.cpp benchmarks/micro/support/harness.hpp
     DESTINATION lib/benchmarks/micro/support)

@@ -93,7 +93,9 @@ if ! set_privilege; then
   exit 1
 fi
 
-command -v ccache >/dev/null || missing+=(ccache) # optional, so only along with others
+# Optional, so only along with others.
+command -v ccache >/dev/null || missing+=(ccache)
+PATH=$PATH:/usr/sbin:/sbin command -v ip >/dev/null || missing+=(iproute2)
 mkdir -p "$(dirname "$log")"
 : >>"$log"
 log_start_bytes=$(stat -c %s "$log")

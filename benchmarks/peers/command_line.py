@@ -14,17 +14,14 @@ from __future__ import annotations
 
 import argparse
 import contextlib
-import json
 import tempfile
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from importlib.metadata import version
 from pathlib import Path
-from typing import Any
 
 from benchmarks.peers.training import GOALS, PUBLISHED, SIMULATORS
-
-Document = dict[str, Any]
+from experiments.subjects.launch import Document as Document
+from experiments.subjects.launch import run_subject
 
 
 @dataclass(frozen=True)
@@ -53,14 +50,10 @@ def run_peer(peer: str, packages: Sequence[str], works: Mapping[str, Work]) -> N
     if arguments.published and peer not in PUBLISHED.get(arguments.environment, ()):
         parser.error(f"{peer} has no settings of its own for {arguments.environment}: leave --published away")
     work = works[arguments.work]
-    # MuJoCo writes a log into the working folder.
-    with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch if arguments.environment in SIMULATORS else "."):
-        measured = work.run(arguments)
-    document = {
-        "kind": "peer",
-        "peer": peer,
-        "versions": {package: version(package) for package in packages},
-        "semantics": work.semantics,
-        **measured,
-    }
-    arguments.output.write_text(json.dumps(document, indent=1) + "\n", encoding="utf-8")
+
+    def measure() -> Document:
+        # MuJoCo writes a log into the working folder.
+        with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch if arguments.environment in SIMULATORS else "."):
+            return {"kind": "peer", "peer": peer, "semantics": work.semantics, **work.run(arguments)}
+
+    run_subject(parser, {arguments.output: measure}, packages)

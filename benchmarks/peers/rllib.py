@@ -10,14 +10,16 @@ import argparse
 import math
 import os
 
-import numpy
-import torch
+from experiments.subjects.launch import RESOURCES
+from experiments.subjects.local_ray import confine, local_ray
 
-# Before ray is imported: no reports to its makers, and no progress bars or advice in our output.
-os.environ.setdefault("RAY_USAGE_STATS_ENABLED", "0")
+# Before ray is imported: no progress bars or advice in our output.
 os.environ.setdefault("PYTHONWARNINGS", "ignore")
+if __name__ == "__main__":
+    confine()
 
-import ray  # noqa: E402
+import numpy  # noqa: E402
+import torch  # noqa: E402
 from ray.rllib.algorithms.algorithm import Algorithm  # noqa: E402
 from ray.rllib.algorithms.ppo import PPOConfig  # noqa: E402
 from ray.rllib.core.rl_module.default_model_config import DefaultModelConfig  # noqa: E402
@@ -37,7 +39,7 @@ def _built(config: PPOConfig, arguments: argparse.Namespace, environments: int) 
     collecting = arguments.threads if arguments.threads > 1 else 0
     config = config.env_runners(num_env_runners=collecting, num_envs_per_env_runner=environments // max(1, collecting))
     config = config.learners(num_learners=0).debugging(seed=arguments.seed, log_level="ERROR")
-    ray.init(num_cpus=1 + collecting, include_dashboard=False, log_to_driver=False, logging_level="ERROR")
+    RESOURCES.enter_context(local_ray(1 + collecting))
     return config.build_algo()
 
 
@@ -128,4 +130,3 @@ _WORKS = {
 
 if __name__ == "__main__":
     run_peer("RLlib", ("ray", "gymnasium", "numpy", "torch"), _WORKS)
-    ray.shutdown()

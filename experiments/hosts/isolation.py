@@ -23,9 +23,20 @@ _NEEDED = (("unshare", "util-linux"), ("nsenter", "util-linux"), ("taskset", "ut
 _ROUTING = (("ip", "iproute2"), ("tc", "iproute2"), ("mpirun", "openmpi-bin"))
 
 
-def _prefix() -> list[str]:
+def _own_network() -> list[str]:
     own = [] if os.geteuid() == 0 else ["--user", "--map-root-user"]
-    return ["unshare", *own, "--net", "--pid", "--mount-proc", "--fork", "--kill-child"]
+    return ["unshare", *own, "--net"]
+
+
+def _prefix() -> list[str]:
+    return [*_own_network(), "--pid", "--mount-proc", "--fork", "--kill-child"]
+
+
+def loopback_prefix() -> list[str]:
+    """Words that run the command after them in a network that has only loopback; none where the system allows no such thing."""
+    prefix = [*_own_network(), "sh", "-c", 'PATH="$PATH:/usr/sbin:/sbin" ip link set lo up && exec "$@"', "sh"]
+    allowed = shutil.which("unshare") and subprocess.run([*prefix, "true"], capture_output=True).returncode == 0
+    return prefix if allowed else []
 
 
 @functools.cache

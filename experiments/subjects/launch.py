@@ -1,0 +1,43 @@
+"""What every subject's program does around its work: a peer of `make compare`, or a document's own program."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import os
+import signal
+import sys
+from collections.abc import Callable, Mapping, Sequence
+from importlib.metadata import version
+from pathlib import Path
+from typing import Any
+
+from experiments.freshness import write_json
+from prl.launcher import stop_by_signals
+
+Document = dict[str, Any]
+# What the program needs until it ends, such as Ray.
+RESOURCES = contextlib.ExitStack()
+
+
+def run_subject(
+    parser: argparse.ArgumentParser, works: Mapping[Path, Callable[[], Document]], packages: Sequence[str]
+) -> None:
+    """Writes what each work returns to its file, with the versions of `packages`.
+
+    Exits with 2 on bad input, and with 130 on a signal.
+    """
+    for output in works:
+        if not output.resolve().parent.is_dir() or output.is_dir():
+            parser.error(f"{output} cannot be written: name a file in a folder that exists")
+    stop_by_signals()
+    # Forked workers are ended by SIGTERM, and have nothing to clear up.
+    os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGTERM, signal.SIG_DFL))
+    try:
+        with RESOURCES:
+            for output, work in works.items():
+                write_json(output, {**work(), "versions": {package: version(package) for package in packages}})
+    except ModuleNotFoundError as error:
+        parser.exit(2, f"{parser.prog}: the package {error.name} is not installed\n")
+    except KeyboardInterrupt:
+        sys.exit(130)
