@@ -12,8 +12,9 @@ with the bootstrap's standard error s_b (Hesterberg 2015, section 5.4),
 
   theta -+ t_{0.975, n-1} * sqrt(n / (n - 1)) * s_b,
 
-of the logarithm where the quantity is above 0, as times, rates, shares and their ratios are. So it is with 5 replicates but for
-medians and interquartile means: percentiles of a mean cover 92 % there. And so it is where an interval of far more than 95 % is
+of the logarithm where the quantity is above 0, as times, rates, shares and their ratios are. So it is with 5 replicates for
+statistics that an outlier moves: percentiles of a mean cover 92 % there. Medians, interquartile means and whatever is computed
+from them keep their percentiles. And so it is where an interval of far more than 95 % is
 asked for, whose tail no resample lies in.
 
 The generator is our own and starts from the same seed for every estimate: the same records give the same bytes.
@@ -107,12 +108,24 @@ def bootstrap(
     drawn = _drawn(tuple(len(group) for group in samples), _RESAMPLES if resamples is None else resamples)
     values = statistic(*(group[replicates] for group, replicates in zip(samples, drawn, strict=True)))
     outside = tail_probability(n, tail)
-    few = n == 5 and statistic not in (median, interquartile_mean) and np.isfinite(values).all()
+    few = n == 5 and np.isfinite(values).all() and not _resists_outliers(samples, statistic, value)
     if few or max(n**-n, 1 / len(values)) > outside:
         return Estimate(value, *_t_interval(value, values, n, tail, positive), n)
     # No interpolation: between a number and infinity there is nothing.
     low, high = np.quantile(values, [outside, 1 - outside], method="inverted_cdf")
     return Estimate(value, float(low), float(high), n)
+
+
+def _resists_outliers(samples: list[NDArray[np.float64]], statistic: Statistic, value: float) -> bool:
+    """Whether the value stays when the largest replicate of any group, or of either side of its pairs, grows."""
+    for at, group in enumerate(samples):
+        for column in np.ndindex(group.shape[1:]):
+            moved, largest = group.copy(), (int(np.argmax(group[(slice(None), *column)])), *column)
+            moved[largest] += 1 + abs(moved[largest])
+            groups = [moved if other == at else one for other, one in enumerate(samples)]
+            if float(statistic(*(one[None] for one in groups))[0]) != value:
+                return False
+    return True
 
 
 def _t_interval(value: float, values: NDArray[np.float64], n: int, tail: float, positive: bool) -> tuple[float, float]:

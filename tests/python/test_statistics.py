@@ -130,3 +130,20 @@ def test_two_that_never_got_there_have_no_ratio() -> None:
     ratio = paired_ratio([math.inf], [math.inf])
     assert math.isnan(ratio.value)
     assert paired_ratio([math.inf], [2.0]).value == math.inf
+
+
+def test_a_wrapped_median_has_the_interval_of_a_median() -> None:
+    slow_launch = [1.0, 1.1, 1.2, 1.3, 9.0]
+    assert bootstrap([slow_launch], lambda own: median(own)) == bootstrap([slow_launch], median)
+    for centre in (median, interquartile_mean):
+        difference = bootstrap([slow_launch, [0.1, 0.2, 0.3, 0.4, 0.5]], lambda a, b, of=centre: of(a) - of(b))
+        assert difference.low > 0
+    with_a_mean = bootstrap([slow_launch, slow_launch], lambda a, b: median(a) - mean(b))
+    assert with_a_mean.high - with_a_mean.value == pytest.approx(with_a_mean.value - with_a_mean.low)
+
+
+def test_a_difference_of_five_medians_covers_the_truth(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(statistics, "_RESAMPLES", 4000)
+    generator = np.random.default_rng(7)
+    estimates = [bootstrap(generator.lognormal(size=(2, 5)), lambda a, b: median(a) - median(b)) for _ in range(200)]
+    assert sum(one.low <= 0 <= one.high for one in estimates) / 200 >= 0.95
