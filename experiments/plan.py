@@ -13,6 +13,9 @@ from experiments.build import Build
 from experiments.freshness import SCHEMA_VERSION, record_name
 from experiments.profile import Profile
 
+# Separates the options of runs that share a launch.
+THEN = "--then"
+
 
 class PlannedCell(Protocol):
     """What planning and running need of a cell, of whichever kind of rule."""
@@ -61,6 +64,7 @@ class Stage:
     runs: tuple[Run, ...]
     study: str = ""
     group: str = ""
+    shared_launch: bool = False  # one process does all runs of a replicate
 
 
 def planned_run(

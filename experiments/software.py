@@ -10,6 +10,15 @@ _MUJOCO_TASKS = ("HalfCheetah", "Hopper", "Walker2d", "Ant-", "InvertedPendulum"
 _BOX2D_TASKS = ("LunarLander", "BipedalWalker")
 
 
+def _needs(package: str, extra: str) -> str:
+    return f"it needs {package}: install prl with the extra [{extra}]"
+
+
+def missing_torch(*_: object) -> str:
+    """For the `unavailable` of a study's PyTorch programs."""
+    return "" if find_spec("torch") else _needs("torch", "torch")
+
+
 def missing_software(options: Mapping[str, str]) -> str:
     """What to install before a run with these options of `prl train`; empty if nothing."""
     environment = options.get("env", "").removeprefix("gym:")
@@ -18,10 +27,11 @@ def missing_software(options: Mapping[str, str]) -> str:
         ("Box2D", "box2d"): environment.startswith(_BOX2D_TASKS),
         ("ale_py", "atari"): environment.startswith("ALE/"),
         ("torch", "torch"): options.get("backpropagation") == "autograd" or environment.startswith("ALE/"),
+        ("ray", "ray"): options.get("collect") == "ray",
     }
     for (package, extra), needed in needs.items():
         if needed and find_spec(package) is None:
-            return f"it needs {package}: install prl with the extra [{extra}]"
+            return _needs(package, extra)
     if "mpi" in (options.get("collect"), options.get("place")) and shutil.which("mpirun") is None:
         return "it needs mpirun: install Open MPI (Debian: openmpi-bin)"
     return ""

@@ -1,0 +1,96 @@
+"""The PPO report's ways to sample a round.
+
+Single process and parallel: the main process chooses the actions for a vector environment, whose environments are in
+that process or in one process each. Distributed: each Ray actor gets the weights and samples its share of the steps.
+"""
+
+from __future__ import annotations
+
+import time
+from functools import cache
+from typing import Any
+
+import gymnasium
+import numpy as np
+import torch
+from gymnasium.vector import AsyncVectorEnv, AutoresetMode, SyncVectorEnv
+
+from experiments.subjects.d4.ppo import ActorCritic, OpenSettings, Rollout
+from experiments.subjects.launch import RESOURCES
+from experiments.subjects.local_ray import local_ray
+from experiments.subjects.record import Blocking
+
+ENVIRONMENT = "Pendulum-v1"
+Transfers = dict[str, float]  # seconds, by purpose
+_FIELDS = ("observations", "actions", "log_probs", "values", "rewards", "successors", "ended")
+
+
+class VectorSampler:
+    def __init__(self, environments: int, seed: int, processes: bool = False):
+        makers: list[Any] = [lambda: Blocking(gymnasium.make(ENVIRONMENT))] * environments
+        vector = AsyncVectorEnv if processes else SyncVectorEnv
+        self._batch = vector(makers, autoreset_mode=AutoresetMode.SAME_STEP)
+        self._observations: Any = self._batch.reset(seed=seed)[0]
+
+    @torch.no_grad()
+    def sample(self, model: ActorCritic, steps: int, step_seconds: float) -> tuple[Rollout, Transfers]:
+        """The pipes' time is not told apart from the steps', so there are no transfers."""
+        self._batch.set_attr("step_seconds", step_seconds)
+        rows = []
+        for _ in range(steps // self._batch.num_envs):
+            before = self._observations
+            distribution, values = model(torch.from_numpy(before))
+            actions = distribution.sample()
+            outcome: Any = self._batch.step(actions.numpy())
+            self._observations, rewards, terminated, truncated, info = outcome
+            ended, successors = terminated | truncated, self._observations.copy()
+            for index in np.flatnonzero(ended):
+                successors[index] = info["final_obs"][index]
+            acted = (actions.numpy(), distribution.log_prob(actions).sum(-1).numpy(), values.numpy())
+            rows.append((before, *acted, rewards.astype(np.float32), successors, ended))
+        return dict(zip(_FIELDS, map(np.stack, zip(*rows, strict=True)), strict=True)), {}
+
+    def close(self) -> None:
+        self._batch.close(terminate=True)
+
+
+class RolloutActor:
+    def begin(self, settings: OpenSettings, seed: int) -> None:
+        torch.set_num_threads(1)
+        torch.manual_seed(seed)
+        self._model, self._sampler = ActorCritic(settings), VectorSampler(1, seed)
+
+    def set_weights(self, weights: dict[str, torch.Tensor]) -> None:
+        self._model.load_state_dict(weights)
+
+    def sample(self, steps: int, step_seconds: float) -> tuple[Rollout, float]:
+        """With the time at which it was complete. All processes of a machine share the monotonic clock."""
+        return self._sampler.sample(self._model, steps, step_seconds)[0], time.monotonic()
+
+
+@cache
+def _actor(index: int) -> Any:
+    """An actor takes seconds to import PyTorch, so later runs of the same launch use it again."""
+    import ray
+
+    if not ray.is_initialized():
+        RESOURCES.enter_context(local_ray(cpus=1))
+    return ray.remote(num_cpus=0)(RolloutActor).remote()
+
+
+class RaySampler:
+    def __init__(self, workers: int, seed: int, settings: OpenSettings):
+        import ray
+
+        self._get, self._actors = ray.get, [_actor(index) for index in range(workers)]
+        ray.get([actor.begin.remote(settings, seed + index) for index, actor in enumerate(self._actors)])
+
+    def sample(self, model: ActorCritic, steps: int, step_seconds: float) -> tuple[Rollout, Transfers]:
+        """Weights count until every actor has loaded them, and trajectories from when the last one is complete."""
+        begin, weights = time.monotonic(), model.state_dict()
+        self._get([actor.set_weights.remote(weights) for actor in self._actors])
+        synchronised = time.monotonic()
+        parts = self._get([actor.sample.remote(steps // len(self._actors), step_seconds) for actor in self._actors])
+        rollout = {name: np.concatenate([part[name] for part, _ in parts], axis=1) for name in _FIELDS}
+        complete = max(at for _, at in parts)
+        return rollout, {"weights": synchronised - begin, "trajectories": time.monotonic() - complete}
