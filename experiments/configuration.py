@@ -48,6 +48,9 @@ class Configuration:
     needs_cores: int = 0
     omit_in: tuple[str, ...] = ()
     first_seed: int = 1
+    shared_launch: bool = False
+    headline_replicates: int | None = None  # later ones run after the three tables are first shown
+    fixed_seeds: bool = False  # the profile's seed_offset is not added
 
     def option(self, name: str, default: str = "") -> str:
         return dict(self.options).get(name, default)
@@ -79,7 +82,8 @@ class Configuration:
     def arguments(self, amounts: Amounts, replicate: int, costs: StepCosts) -> list[str]:
         seed = self.first_seed + replicate - 1
         options = {key: fill(value, {**amounts, "replicate": seed}) for key, value in self.options}
-        options.setdefault("seed", str(seed))
+        offset = 0 if self.fixed_seeds else amounts.get("seed_offset", 0)
+        options["seed"] = str(int(options.get("seed", seed)) + offset)
         for key in options.keys() & _LENGTHS:
             options[key] = str(max(1, round(int(options[key]) * (amounts.get("percent", 100) / 100))))
         if "step-cost" in options:

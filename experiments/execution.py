@@ -8,12 +8,13 @@ import sys
 import time
 from dataclasses import dataclass, field
 from functools import cached_property
+from itertools import groupby
 from pathlib import Path
 from typing import Any
 
 from experiments.build import Build
 from experiments.freshness import RecordError, check_provenance, is_fresh, read_measurement, remove_stale
-from experiments.plan import Run, Stage
+from experiments.plan import THEN, Run, Stage
 from experiments.progress import Progress
 from prl import core_distance
 from prl.core_distance import CoreDistance
@@ -78,6 +79,10 @@ class Execution:
         if not waiting:
             return
         progress.say(f"{stage.title}: {len(waiting)} of {len(stage.runs)} runs to do")
+        if stage.shared_launch:
+            for _, runs in groupby(waiting, lambda run: run.replicate):
+                self._run_in_one_launch([run for run in runs if not self._dropped(run, progress)], progress)
+            return
         if stage.slots > 1:
             self._run_side_by_side(waiting, stage.slots, progress)
             return
@@ -111,6 +116,20 @@ class Execution:
         finally:
             for _, child in active:
                 child.__exit__()
+
+    def _run_in_one_launch(self, runs: list[Run], progress: Progress) -> None:
+        """For a program whose start-up takes longer than its runs. Records that it wrote before a failure count."""
+        if not runs:
+            return
+        command = self.command(runs[0])
+        for run in runs[1:]:
+            command += [THEN, *self.command(run)[len(run.program) :]]
+        estimate = sum(run.estimate_seconds for run in runs)
+        with Child(command, sum(map(self._timeout, runs))) as child:
+            status = child.finish(lambda: progress.running([f"{runs[0].title} and {len(runs) - 1} more ({child.seconds:.0f} s)"]))
+            for run in runs:
+                reason = child.reason() if status and not (self.running / run.record).exists() else self._accept(run, None)
+                self._note(run, reason, child.seconds * run.estimate_seconds / estimate, 1.0, progress)
 
     def _run_alone(self, run: Run, progress: Progress) -> None:
         """With the machine for itself: again where its cores were displaced (python/prl/core_distance.py)."""
@@ -149,6 +168,10 @@ class Execution:
         seconds = child.seconds
         with child:
             reason = child.reason() if child.poll() != 0 else self._accept(run, cores)
+        self._note(run, reason, seconds, share, progress)
+
+    def _note(self, run: Run, reason: str, seconds: float, share: float, progress: Progress) -> None:
+        """`reason`: why the run failed; empty if it did not."""
         if reason:
             self.failures[run.record] = self.failed_cells[run.cell.name] = reason
         progress.finished(run.record, run.title, seconds, share, f"failed: {reason}" if reason else "")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import tomllib
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -33,6 +33,10 @@ class Profile:
     tabular: dict[str, int]
     rules: dict[str, int]
     reinforce: dict[str, int]
+    seed_offset: int = 0  # added to every seed, but for groups that name their first_seed
+    short_cost_steps: int = 0  # of a round that needs no full length with a step cost; 0: cost_steps_per_round
+    best_case_seeds: int = 0  # 0: learning_seeds
+    programs: dict[str, int] = field(default_factory=dict)  # amounts of the documents' own programs
 
     def launches_of(self, regime: str) -> int:
         return self.launches if regime == "as_is" else self.cost_launches
@@ -60,8 +64,13 @@ def load_profile(name: str, path: Path = FOLDER / "profiles.toml") -> Profile:
 
 
 def ppo_amounts(profile: Profile) -> dict[str, Any]:
+    short = profile.short_cost_steps or profile.cost_steps_per_round
     return {
         **profile.as_dict(),
+        **profile.programs,
+        "best_case_seeds": profile.best_case_seeds or profile.learning_seeds,
+        "short_cost_round": short,
+        "short_cost_steps": profile.cost_rounds * short,
         "timing_steps": profile.timing_rounds * profile.timing_steps_per_round,
         "best_case_steps": profile.learning_steps // 5,
         "cost_steps": profile.cost_rounds * profile.cost_steps_per_round,

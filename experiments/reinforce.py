@@ -57,11 +57,11 @@ def amounts(profile: Profile) -> dict[str, Any]:
     return {**profile.reinforce, "paying_epochs": ",".join(map(str, sorted({*timed, held_out})))}
 
 
-def whole_training(study: Study, documents: Documents, build: Build) -> Run:
+def whole_training(study: Study, documents: Documents, build: Build, seed_offset: int = 0) -> Run:
     """The whole serial training without cost, whatever the profile: T is of the document's epochs."""
     serial = next(cell for cell in study.cells if cell.name == "reinforce.as_is-serial")
     epochs = int(documents.tables[TABLE]["setting"]["epochs"])
-    return study.run(replace(serial, name=CALIBRATION_CELL), {"epochs": epochs}, 1, build, StepCosts())
+    return study.run(replace(serial, name=CALIBRATION_CELL), {"epochs": epochs, "seed_offset": seed_offset}, 1, build, StepCosts())
 
 
 def calibrate(record: dict[str, Any], record_name: str, target: float) -> dict[str, Any]:

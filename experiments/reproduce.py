@@ -172,18 +172,23 @@ def execute(task: Task, show_headline: Callable[[Task], None] | None = None) -> 
 
     write_plan()
     headline = {study.name for study in task.all_studies if study.headline}
-    first = [stage for stage in stages if stage.study in headline]
-    rest = [stage for stage in stages if stage.study not in headline]
+
+    def early(stage: Stage, run: Run) -> bool:
+        most = getattr(run.cell, "headline_replicates", None)
+        return stage.study in headline and (most is None or run.replicate <= most)
+
+    first = [replace(stage, runs=tuple(run for run in stage.runs if early(stage, run))) for stage in stages]
+    rest = [replace(stage, runs=tuple(run for run in stage.runs if not early(stage, run))) for stage in stages]
     announced, started = progress.seconds_left(), time.monotonic()
     try:
         for stage in first:
             execution.run_stage(stage, due, progress)
+        if task.optimum_due():
+            run_optimum(task, execution, progress)
         if show_headline and all(any(run.record in due for stage in part for run in stage.runs) for part in (first, rest)):
             write_plan()
             progress.close()
             show_headline(task)
-        if task.optimum_due():
-            run_optimum(task, execution, progress)
         for stage in rest:
             execution.run_stage(stage, due, progress)
     finally:
@@ -235,7 +240,7 @@ def report(task: Task, with_claims: bool = True) -> None:
 
 
 def report_headline(task: Task) -> None:
-    print("\nThe three tables are measured; the other studies follow.\n")
+    print("\nThe three tables are measured; further replicates and the other studies follow.\n")
     report(task, with_claims=False)
     print()
 

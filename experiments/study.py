@@ -24,7 +24,8 @@ from experiments.worker_counts import sweep_sizes, worker_counts
 ROOT = Path(__file__).resolve().parent.parent
 FOLDER = ROOT / "experiments" / "studies"
 # Keys of a group that one of its cells may override. All other keys of a cell are options.
-_OWN_KEYS = ("seconds", "replicates", "program", "near_cores", "when_oversubscribed", "omit_in")
+_OWN_KEYS: tuple[str, ...] = ("seconds", "replicates", "program", "near_cores", "when_oversubscribed", "omit_in")
+_OWN_KEYS += ("record_kind", "unavailable", "sources", "headline_replicates")
 
 
 class StudyCell(Configuration):
@@ -55,7 +56,8 @@ class Study:
         return {experiment.id: experiment for experiment in self.experiments}
 
     def amounts_of(self, profile: Profile) -> Amounts:
-        return named_function(self.amounts_function)(profile) if self.amounts_function else self.amounts.get(profile.name, {})
+        own = named_function(self.amounts_function)(profile) if self.amounts_function else self.amounts.get(profile.name, {})
+        return {**own, "seed_offset": profile.seed_offset}
 
     def cells_on(self, build: Build) -> list[StudyCell]:
         """A cell with {workers} in its name stands for one cell for each worker count of the machine."""
@@ -81,7 +83,7 @@ class Study:
             own = [cell for cell in available if cell.group == group]
             replicates = {cell.name: cell.count(amounts, build.physical_cores) for cell in own}
             runs = tuple(self.run(cell, amounts, replicate, build, costs) for cell, replicate in interleave(own, replicates))
-            stages.append(Stage(own[0].title, 1 if own[0].timed else build.usable_cores, runs, self.name, group))
+            stages.append(Stage(own[0].title, 1 if own[0].timed else build.usable_cores, runs, self.name, group, own[0].shared_launch))
         return [stage for stage in stages if stage.runs]
 
     def seconds(self, cell: StudyCell, amounts: Amounts) -> float:
@@ -111,7 +113,8 @@ def _cell(name: str, group: str, content: dict[str, Any], own: dict[str, Any]) -
     options = {**content.get("options", {}), **own}
     content = {**content, **{key: options.pop(key) for key in _OWN_KEYS if key in options}}
     program = tuple(content.get("program", ()))
-    optional = ("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed")
+    optional: tuple[str, ...] = ("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch")
+    optional += ("headline_replicates",)
     return StudyCell(
         name=name,
         group=group,
@@ -124,6 +127,7 @@ def _cell(name: str, group: str, content: dict[str, Any], own: dict[str, Any]) -
         record_kind=content.get("record_kind", "train") if program else "train",
         sources=_listed(content.get("sources", ())),
         omit_in=_listed(content.get("omit_in", ())),
+        fixed_seeds="first_seed" in content,
         **{key: content[key] for key in optional if key in content},
     )
 

@@ -76,7 +76,9 @@ class Task:
         return study.run(replace(serial, name=calibration.CELL_NAME), amounts, 1, self.build, StepCosts())
 
     def reinforce_calibration_run(self) -> Run:
-        return reinforce.whole_training(study_named("reinforce"), load_documents(), self.build)
+        return reinforce.whole_training(
+            study_named("reinforce"), load_documents(), self.build, self.profile.seed_offset
+        )
 
     def reinforce_calibration(self, run: Run) -> dict[str, Any]:
         record = read_run_record(self.records / run.record)

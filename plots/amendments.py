@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import tomllib
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
-from experiments.definitions import FOLDER
+from experiments.freeze import amendment_entries
 from plots.evidence import Judged
 from plots.material import Material, judge_study
 from plots.summary import summary_table
@@ -34,7 +33,8 @@ Outcomes = Iterator[tuple[str, str, bool]]
 
 def _outcome(earlier: Judged, today: Judged) -> tuple[str, bool]:
     """The earlier verdict with the first figure that gives it, and whether today's verdict is another."""
-    deciding = [one for one in earlier.evidence if one.n and one.verdict.kind is earlier.verdict.kind]
+    kind = Kind.REFUTED if earlier.verdict.kind is Kind.MIXED else earlier.verdict.kind
+    deciding = [one for one in earlier.evidence if one.n and one.verdict.kind is kind]
     deciding.sort(key=lambda one: (one.where != earlier.decided_by, one in today.evidence))
     figures = [f"{one.where}: {one.what}: {one.figure}" for one in deciding[:1]]
     return "; ".join([earlier.verdict.short(), *figures]), earlier.verdict.kind is not today.verdict.kind
@@ -72,7 +72,7 @@ def _by_parameters(material: Material, names: list[str], changes: dict[str, Any]
 def amendments_of(material: Material) -> Amendments:
     """By experiment."""
     found: Amendments = {}
-    for entry in tomllib.loads((FOLDER / "amendments.toml").read_text(encoding="utf-8"))["amendment"]:
+    for entry in amendment_entries():
         if general := "method" in entry:
             outcomes = _by_method(material, entry["method"])
         else:

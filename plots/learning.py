@@ -55,6 +55,11 @@ class Learning:
     def seeds(self, cell: str) -> list[Record]:
         return list(self._records.runs.get(cell, {}).values())
 
+    @property
+    def optimum(self) -> dict[str, float] | None:
+        """Pendulum-v1's best possible `mean_return`, and its `error`."""
+        return self._records.optimum["extrapolated"] if self._records.optimum else None
+
     def why_missing(self, cell: str) -> str:
         return self._records.missing.get(cell, "no such configuration in these records")
 

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from functools import cached_property
 from pathlib import Path
 
 from experiments.definitions import Experiment
 from experiments.documents import Documents, load_documents
+from experiments.freeze import tested_claims
 from experiments.study import Study, load_studies
 from plots.evidence import Judged
 from plots.records import RecordSet, load_records
@@ -23,6 +25,12 @@ class Material:
     experiments: dict[str, Experiment]
     claims: list[Judged]
     studies: tuple[Study, ...]
+
+    @cached_property
+    def tested(self) -> set[str]:
+        """Claims that these records test under a frozen criterion, on unseen seeds."""
+        run = {claim.id for claim in self.claims if claim.verdict.kind is not Kind.NOT_RUN}
+        return run & tested_claims(self.experiments, self.records.profile)
 
     def study_of(self, experiment: str) -> Study:
         return next(study for study in self.studies if experiment in study.by_id)

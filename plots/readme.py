@@ -1,4 +1,4 @@
-"""Writes the three tables of the reference run into README.md, between the comments that name them."""
+"""Writes the first page's tables of the reference run into README.md, between the comments that name them."""
 
 from __future__ import annotations
 
@@ -11,17 +11,20 @@ from experiments.freshness import write_whole
 from plots.material import gather
 from plots.pages.headline import headline_tables
 from plots.render.markdown import render_markdown
+from plots.what_pays import fastest_table
 
 ROOT = Path(__file__).resolve().parent.parent
 REFERENCE = ROOT / "results" / "reference" / "amd-epyc-avx2-2-cores"
 
 
 def with_tables(text: str, records: Path) -> str:
-    for table in headline_tables(gather(records)):
+    material = gather(records)
+    for table in (fastest_table(material.records), *headline_tables(material)):
         place = re.search(rf"<!-- table: {table.id} -->\n(.*?)<!-- end -->", text, re.DOTALL)
         if place is None:
             raise ValueError(f"README.md lacks <!-- table: {table.id} --> and its <!-- end -->")
         body = render_markdown([table]).replace(f" ({table.id})", "", 1)
+        body = body.replace("](studies/", f"]({REFERENCE.relative_to(ROOT)}/studies/")
         text = f"{text[: place.start(1)]}\n{body}\n{text[place.end(1) :]}"
     return text
 

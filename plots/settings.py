@@ -13,6 +13,7 @@ from plots.timing import Timing, rate
 
 # What the document gives (D4.speed's setting); everything else in a record's hyper-parameters was left open.
 _GIVEN = {"learning_rate": "given", "gamma": "given", "gae_lambda": "given", "clip": "given", "hidden": "width given"}
+_GIVEN |= {"trunk": "given: shared", "initial_log_std": "given: 0"}
 
 
 # A serial row further than this from its calibration did not have the machine for itself.

@@ -21,7 +21,9 @@ from plots.render.formats import (
 )
 from plots.studies.ppo.communication_tables import document_rows, judge_share
 from plots.studies.ppo.convergence_tables import judge_row
+from plots.studies.ppo.side_by_side import judged_figures
 from plots.studies.ppo.speed_tables import decisions
+from plots.studies.reinforce.program import program_figure
 from plots.studies.reinforce.tables import reinforce_summary_rows
 from plots.timing import Timing, share
 from plots.verdicts import decide
@@ -44,7 +46,7 @@ def _speed_rows(experiment: Experiment, documents: Documents, records: RecordSet
 def _convergence_rows(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Row]:
     learning, rows = Learning(records), []
     for definition in experiment.parameters["rows"]:
-        if "document" not in definition or definition.get("best_case"):
+        if "document" not in definition or definition.get("deviates"):
             continue
         cell, figures = definition["cell"], documents.row(experiment.id, *definition["document"])
         steps_verdict, final_verdict = judge_row(experiment, documents, learning, definition)
@@ -84,7 +86,9 @@ def summary_table(experiments: dict[str, Experiment], documents: Documents, reco
         *_convergence_rows(experiments["D4.convergence"], documents, records),
         *_speed_rows(experiments["D4.scaling"], documents, records),
         *_communication_rows(experiments["D4.communication"], documents, records),
+        *judged_figures(experiments["D4.programs"], documents, records),
         *reinforce_summary_rows(experiments["D0.reinforce"], documents, records),
+        program_figure(experiments["D0.reinforce"], documents, records),
     ]
     # The speed table and the scaling table share two figures.
     once = {row.cells[1]: row for row in reversed(rows)}

@@ -43,6 +43,11 @@ def rate(record: Record) -> float:
     return float(record["steps_per_second"])
 
 
+def learning_share(record: Record) -> float:
+    """Of the counted rounds: what rollout workers cannot divide."""
+    return float(np.sum([sample["learn"] for sample in record["seconds"]["rounds"]])) / rounds_of(record) / round_seconds(record)
+
+
 def per_round(record: Record, purpose: str, key: str) -> float:
     """`key`: bytes, messages, transfer_seconds or waiting_seconds."""
     return float(record["communication"][purpose][key]) / rounds_of(record)

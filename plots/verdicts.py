@@ -10,11 +10,13 @@ from enum import Enum
 from prl.statistics import Estimate
 
 REPLICATES_AT_LEAST = 3
+_CLEARLY = 1.05
 
 
 class Kind(Enum):
     CONFIRMED = "confirmed"
     REFUTED = "refuted"
+    MIXED = "mixed"
     INCONCLUSIVE = "inconclusive"
     NOT_RUN = "not run"
     NOT_JUDGED = "not judged"
@@ -23,6 +25,7 @@ class Kind(Enum):
     MATCHED = "matched"
     EXCEEDED = "exceeded"
     NOT_REACHED = "not reached"
+    ABOVE_OPTIMUM = "document above optimum"
 
 
 @dataclass(frozen=True)
@@ -49,6 +52,7 @@ def not_judged(reason: str) -> Verdict:
 
 
 OVERSUBSCRIBED = not_judged("oversubscribed")
+BEATS_BOUND = Verdict(Kind.INCONCLUSIVE, "beats its bound")
 NO_FIGURE = not_judged("–")  # the document has none
 
 
@@ -97,15 +101,26 @@ def judge_below(estimate: Estimate, line: float) -> Verdict:
     return judge_above(estimate.scaled(-1.0), -line)
 
 
+def beats_bound(over_bound: Estimate) -> bool:
+    """Whether a speedup, given as a multiple of its bound, is clearly above it. Then something else differed between its runs."""
+    return over_bound.low > 1 and over_bound.value > _CLEARLY
+
+
 def all_of(verdicts: Iterable[Verdict]) -> Verdict:
     """A claim of several parts: refuted with any part, confirmed with all. What was not judged keeps its reason."""
     parts = list(verdicts)
-    for kind in (Kind.REFUTED, Kind.NOT_RUN, Kind.NOT_JUDGED, Kind.NOT_COMPARABLE):
+    for kind in (Kind.REFUTED, Kind.MIXED, Kind.NOT_RUN, Kind.NOT_JUDGED, Kind.NOT_COMPARABLE):
         for part in parts:
             if part.kind is kind:
                 return part
     reasons = dict.fromkeys(part.reason for part in parts if part.kind is Kind.INCONCLUSIVE)
     return Verdict(Kind.INCONCLUSIVE, " and ".join(filter(None, reasons))) if reasons else Verdict(Kind.CONFIRMED)
+
+
+def by_parts(verdicts: Iterable[Verdict]) -> Verdict:
+    """A claim that states several things: mixed when one is confirmed and another refuted, otherwise as all_of()."""
+    parts = list(verdicts)
+    return Verdict(Kind.MIXED) if {Kind.CONFIRMED, Kind.REFUTED} <= {part.kind for part in parts} else all_of(parts)
 
 
 def any_of(verdicts: Iterable[Verdict]) -> Verdict:

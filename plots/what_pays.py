@@ -18,7 +18,8 @@ from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
 from plots.render.drawing import BLACK, GREEN, GREY, VERMILION, style, svg_bytes
-from plots.render.formats import NOTHING, interval, number
+from plots.render.formats import NOTHING, inline, interval, number
+from plots.render.text import Link
 from plots.rules import Rules
 from plots.verdicts import Kind, judge_above
 from prl.statistics import Estimate
@@ -90,6 +91,20 @@ def situations(records: RecordSet) -> list[Situation]:
     """Those in which something has been measured."""
     stated = tomllib.loads(_FILE.read_text(encoding="utf-8"))["situation"]
     return [found for found in (_situation(records, one) for one in stated) if found.ways]
+
+
+def fastest_table(records: RecordSet) -> Table:
+    rows = []
+    for stated in tomllib.loads(_FILE.read_text(encoding="utf-8"))["workload"]:
+        first, every = (_situation(records, stated | {"ways": ways}).ways for ways in (stated["ways"][:1], stated["ways"]))
+        known = (stated["when"], stated["against"])
+        for way in {way.label: way for way in (*first[:1], *every[:1])}.values():
+            gain = inline(number(way.gain.value), interval(way.gain))
+            rows.append(Row((*known, Link(way.label, f"studies/{stated['study']}"), gain), strong=way.label == every[0].label))
+        if not every:
+            rows.append(Row((*known, NOTHING, "not run"), measured=False))
+    title = "The plain and the fastest mode: speedup in steps/s, with 95 % intervals"
+    return Table("real", title, ("workload", "baseline", "parallel mode", "speedup"), tuple(rows), frozenset({3}), frozenset({3}))
 
 
 def what_pays_table(found: list[Situation]) -> Table:

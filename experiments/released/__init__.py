@@ -55,7 +55,7 @@ class View:
 
     @classmethod
     def all(cls) -> list[Self]:
-        cells = [{**cell.as_dict(), "options": cell.options} for cell in built_in(cls.study).cells]
+        cells = [{**cell.as_dict(), "options": cell.options} for cell in built_in(cls.study).cells if not cell.program]
         return [cls(**{field.name: cell[field.name] for field in fields(cls)}) for cell in cells]
 
     @classmethod

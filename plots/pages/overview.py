@@ -1,4 +1,4 @@
-"""The first page: the three tables, real workloads, and one line for each claim. It stays below 1,500 words."""
+"""The first page: real workloads, the three tables, and one line for each claim. It stays below 1,500 words."""
 
 from __future__ import annotations
 
@@ -9,32 +9,19 @@ from plots.amendments import Amendments
 from plots.material import Material
 from plots.pages.headline import brief, headline_tables
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
-from plots.render.formats import NOTHING, interval, milliseconds, number
+from plots.render.formats import milliseconds, number, percent
 from plots.render.text import Link, literal
-from plots.rules import Rules, steps_per_second
-from plots.timing import Timing
+from plots.studies.ppo.amdahl import fit_serial_share
+from plots.timing import Timing, learning_share
+from plots.what_pays import fastest_table
 
 TITLE = "Parallel reinforcement learning, measured"
-# These learn from the same batches as the serial run, so steps/s say all.
-_REAL_MODES = ("threads", "all-reduce")
 
 
 def earlier_release(material: Material) -> list[Block]:
     if all("study" in cell for cell in material.records.plan["cells"].values()):
         return []
     return [Paragraph("**An earlier release made these records.** Its settings may differ; see each study's commands.")]
-
-
-def _real_table(material: Material) -> Table:
-    rules, parameters = Rules(material.records, "real_workloads"), material.experiments["real.speedup"].parameters
-    rows = []
-    for group, name in parameters["workloads"].items():
-        for mode in _REAL_MODES:
-            ratio = rules.paired(f"{group}-{mode}", f"{group}-serial", steps_per_second)
-            shown = (number(ratio.value), interval(ratio)) if ratio else ("not run", NOTHING)
-            rows.append(Row((Link(name, "studies/real_workloads"), parameters["modes"][mode], *shown), bool(ratio)))
-    columns = ("environment", "parallel mode", "speedup", "95 % interval")
-    return Table("real", "PPO without injected cost", columns, tuple(rows), frozenset({2, 3}))
 
 
 def claim_tables(material: Material, amendments: Amendments | None) -> list[Table]:
@@ -45,6 +32,7 @@ def claim_tables(material: Material, amendments: Amendments | None) -> list[Tabl
         text = f"{claim.id} {experiment.summary or claim.text}"
         if amendments is not None:
             amended = any(one.changes_verdict or not one.general for one in amendments.get(claim.id, []))
+            amended &= claim.id not in material.tested
             text += "†" * experiment.depends_on_machine + "‡" * amended
         link = Link(text, f"studies/{material.study_of(claim.id).name}", claim.id)
         verdict = replace(claim.verdict, reason="") if claim.verdict.reason.startswith("n = ") else claim.verdict
@@ -55,11 +43,20 @@ def claim_tables(material: Material, amendments: Amendments | None) -> list[Tabl
 
 def _speedup_text(material: Material) -> str:
     cost = milliseconds(material.records.calibration["step_cost_seconds"], 2)
-    native = Timing(material.records, "as_is").rate_ratio("processes-2", "serial")
+    text = (
+        "Its design is the document's PyTorch and Ray program, written from its description. Workers beyond the cores "
+        f"are emulated with steps that block for {cost} ms."
+    )
+    native, single = Timing(material.records, "as_is"), material.experiments["D4.programs"].parameters["single"]
+    if not native.launches(single):
+        return text
+    theirs = [row for row in material.documents.rows("D4.scaling") if row["workers"] > 1]
+    implied = fit_serial_share([row["workers"] for row in theirs], [row["speedup"] for row in theirs])
+    here = native.typical(single, learning_share)
     return (
-        f"Steps get {cost} ms added, to match the document's serial speed. They are CPU-bound where workers have a "
-        "core each, otherwise blocking."
-    ) + (f" At native cost, two processes give {number(native.value)} {interval(native)}." if native else "")
+        f"{text} Without a GPU, learning takes {percent(here)} of the design's round, which bounds its native speedup "
+        f"at {number(1 / here, 2)}. The document's speedups imply {percent(implied, 1)}."
+    )
 
 
 def overview_blocks(material: Material, amendments: Amendments, figures: Mapping[str, Figure]) -> list[Block]:
@@ -73,36 +70,42 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         f"{records.plan['machine']['cpu']}, {records.usable_cores} cores, profile {records.profile['name']}"
     )
     studies = (Link(study.title.partition(":")[0], f"studies/{study.name}") for study in material.studies)
+    claims = claim_tables(material, amendments)
     failed = [Paragraph(f"**{len(failures)} runs failed.**")] if (failures := records.plan["failures"]) else []
+    marks = any("‡" in str(row.cells[0]) for table in claims for row in table.rows)
+    amended = " ‡ has a criterion or setting that was amended after seeing data, and not yet tested on unseen seeds."
+    frozen = " Criteria were frozen before these seeds were run." if material.tested and not marks else ""
     return [
         Heading(1, TITLE),
-        Paragraph(
-            f"Five documents on parallel RL are measured again here ({machine}). The three tables are those of the "
-            "PPO report, on Pendulum-v1. Matched means within 10 %. Timings and their verdicts depend on the machine."
-        ),
+        Paragraph(f"{machine}. Timings and their verdicts depend on the machine."),
         *earlier_release(material),
         *failed,
+        Heading(2, "Real workloads"),
+        fastest_table(records),
+        Paragraph("Costs are native, but for the straggler: steps block, and one worker's take 8 times as long."),
         Heading(2, "Speedup"),
+        Paragraph("The three tables are those of the PPO report, on Pendulum-v1. Matched means within 10 %."),
         speedup,
         Paragraph(_speedup_text(material)),
         *plot("speedup", "Speedup by workers", "Hollow: more busy workers than cores."),
         Heading(2, "Convergence"),
         convergence,
         Paragraph(
-            "Held means five evaluations in a row. Parallel and distributed runs (4 workers) are bitwise identical. "
-            "The best case tunes what the document leaves open."
+            "Held means five evaluations in a row. The first two rows are preset `d4`, whose value head is linear. "
+            "The best rows have 4 environments and were tuned on other seeds. The faithful one is the document's "
+            "design, and keeps every setting that it gives."
         ),
         *plot("learning-over-steps", "Return over steps", "Interquartile means with 95 % bands."),
         Heading(2, "Communication overhead"),
         communication,
-        Paragraph("The document measures Ray; our MPI ranks share memory."),
+        Paragraph(
+            "The design sends pickled data through Ray, and ours raw buffers through MPI. Waiting for the slowest "
+            "worker is not counted here; the document does not say if it is there, or with how many workers."
+        ),
         *plot("communication", "Communication by workers", "Transfer time, without waiting."),
-        Bullets((Link("Evidence, amendments and commands for the three tables", "studies/ppo"),)),
-        Heading(2, "Real workloads"),
-        _real_table(material),
         Heading(2, "Claims"),
-        Paragraph("† depends on the machine. ‡ has a criterion or setting that was amended after seeing data."),
-        *claim_tables(material, amendments),
+        Paragraph(f"† depends on the machine.{amended * marks}{frozen}"),
+        *claims,
         Heading(2, "Evidence"),
         Bullets((Link("All figures, machine and files", "run"), *studies)),
     ]

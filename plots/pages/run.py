@@ -40,9 +40,10 @@ def run_page(material: Material) -> list[Block]:
         ),
         Heading(2, "Their figures"),
         Paragraph(
-            "Each figure counts once. It is **matched** when our 95 % interval lies within 10 % of it. When the "
-            "interval lies wholly outside, it is **exceeded** on the better side and **not reached** on the worse. "
-            "Timings depend on the machine. Rows with more busy workers than cores are oversubscribed and get no "
+            "A figure is **matched** when our 95 % interval lies within 10 % of it. When the interval lies wholly "
+            "outside, it is **exceeded** on the better side and **not reached** on the worse. Timings get these "
+            "verdicts only from the document's own design at native cost. "
+            "They depend on the machine. Rows with more busy workers than cores are oversubscribed and get no "
             "verdict on speed, except in claim D3.c8."
         ),
         summary_table(material.experiments, documents, material.records),

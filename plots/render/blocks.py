@@ -37,13 +37,14 @@ class Row:
 
 @dataclass(frozen=True)
 class Table:
-    """`numeric`: columns that are set flush right."""
+    """`numeric`: columns that are set flush right. `with_intervals`: those whose figures may be followed by their interval."""
 
     id: str
     title: str
     columns: tuple[str, ...]
     rows: tuple[Row, ...]
     numeric: frozenset[int] = field(default_factory=frozenset)
+    with_intervals: frozenset[int] = field(default_factory=frozenset)
 
 
 @dataclass(frozen=True)

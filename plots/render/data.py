@@ -28,6 +28,12 @@ def bounds_of(text: str) -> tuple[str, str]:
     return (found[1] + found[3], found[2] + found[3]) if found else (text, "")
 
 
+def figure_and_interval(text: str) -> tuple[str, str]:
+    """Of '1.5 [1, 2]'. The interval is empty where there is none."""
+    figure, bracket, rest = text.partition(" [")
+    return figure, bracket.strip() + rest
+
+
 def _field(text: str) -> str:
     if _NUMBER.fullmatch(text.removeprefix("+")):
         return text.replace(",", "")
@@ -40,13 +46,20 @@ def render_csv(table: Table) -> str:
     split = [name.startswith("95 % interval") for name in names]
     header: list[str] = []
     for at, name in enumerate(names):
-        for part in [f"{names[at - 1]} low", f"{names[at - 1]} high"] if split[at] else [name]:
+        parts = [f"{names[at - 1]} low", f"{names[at - 1]} high"] if split[at] else [name]
+        for part in parts + [f"{name} low", f"{name} high"] * (at in table.with_intervals):
             header.append(f"{part} ({at + 1})" if part in header else part)
+
+    def fields(at: int, cell: str) -> tuple[str, ...]:
+        if at not in table.with_intervals:
+            return bounds_of(cell) if split[at] else (cell,)
+        figure, bounds = figure_and_interval(cell)
+        return figure, *bounds_of(bounds)
+
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
     writer.writerow(map(_field, header))
     for row in table.rows:
-        cells = [plain(cell.short() if isinstance(cell, Verdict) else cell) for cell in row.cells]
-        parts = (bounds_of(cell) if two else [cell] for cell, two in zip(cells, split, strict=False))
-        writer.writerow(_field(part) for cell in parts for part in cell)
+        cells = [plain(cell.short() if isinstance(cell, Verdict) else cell) for cell in row.cells[: len(names)]]
+        writer.writerow(_field(part) for at, cell in enumerate(cells) for part in fields(at, cell))
     return text.getvalue()

@@ -42,6 +42,11 @@ def interval(estimate: Estimate, digits: int = 3) -> str:
     return f"[{_fixed(estimate.low, decimals)}, {_fixed(estimate.high, decimals)}]"
 
 
+def inline(figure: str, bounds: str) -> str:
+    """A figure and its interval in one cell, for a table's `with_intervals`."""
+    return figure if bounds == NOTHING else f"{figure} {bounds}"
+
+
 def percent(value: float, digits: int = 2) -> str:
     return f"{number(100 * value, digits)} %"
 

@@ -46,7 +46,7 @@ tr.unmeasured { color: var(--faint); }
 .verdict { border-radius: 1em; padding: .05em .6em; white-space: nowrap; font-size: .95em; }
 .confirmed, .matched, .exceeded { color: var(--confirmed); background: var(--confirmed-bg); }
 .refuted, .not-reached { color: var(--refuted); background: var(--refuted-bg); }
-.inconclusive { color: var(--open); background: var(--open-bg); }
+.inconclusive, .mixed, .document-above-optimum { color: var(--open); background: var(--open-bg); }
 .reason { color: var(--faint); }
 .short { white-space: nowrap; }
 a { color: inherit; text-decoration-color: var(--faint); text-underline-offset: .15em; }

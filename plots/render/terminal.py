@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import textwrap
+from collections.abc import Container
 
 from plots.render.blocks import Table
+from plots.render.data import figure_and_interval
 from plots.render.text import plain
 from plots.verdicts import Verdict
 
@@ -28,8 +30,11 @@ def _fit(widths: list[int], textual: list[int]) -> list[int]:
     return widths
 
 
-def _lines(cells: list[str], widths: list[int], numeric: frozenset[int]) -> list[str]:
-    wrapped = [textwrap.wrap(cell, width) or [""] for cell, width in zip(cells, widths, strict=True)]
+def _lines(cells: list[str], widths: list[int], numeric: frozenset[int], with_intervals: Container[int] = ()) -> list[str]:
+    wrapped = [
+        list(filter(None, figure_and_interval(cell))) if i in with_intervals and len(cell) > width else textwrap.wrap(cell, width) or [""]
+        for i, (cell, width) in enumerate(zip(cells, widths, strict=True))
+    ]
     height = max(len(lines) for lines in wrapped)
     out = []
     for line in range(height):
@@ -46,10 +51,14 @@ def render_table(table: Table) -> str:
     textual = [i for i in range(len(header)) if i not in table.numeric] or [0]
     widths = _fit(natural, textual)
     if sum(widths) + len(_GAP) * (len(widths) - 1) > WIDTH:
-        # Headings of figures may take two lines.
-        widths = _fit([max(map(len, ["", *name.split(), *(row[i] for row in rows)])) for i, name in enumerate(header)], textual)
+        # Headings of figures may take several lines, and an interval may stand below its figure.
+        parts = [
+            [part for row in rows for part in (figure_and_interval(row[i]) if i in table.with_intervals else [row[i]])]
+            for i in range(len(header))
+        ]
+        widths = _fit([max(map(len, ["", *name.split(), *parts[i]])) for i, name in enumerate(header)], textual)
     lines = [*textwrap.wrap(f"{table.id}: {table.title}", WIDTH), *_lines(header, widths, table.numeric)]
     lines.append("-" * min(WIDTH, sum(widths) + len(_GAP) * (len(widths) - 1)))
     for row in rows:
-        lines += _lines(row, widths, table.numeric)
+        lines += _lines(row, widths, table.numeric, table.with_intervals)
     return "\n".join(lines)

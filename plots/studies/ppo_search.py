@@ -1,32 +1,43 @@
-"""The search that chooses the best case of the PPO report's convergence table."""
+"""The searches that choose the best cases of the PPO report's convergence table."""
 
 from __future__ import annotations
 
+from experiments.definitions import Experiment
 from experiments.documents import Documents
 from experiments.study import Study
 from plots.evidence import Judged
 from plots.records import RecordSet
 from plots.render.blocks import Block, Paragraph, Row, Table
 from plots.render.formats import censored, number
-from plots.rules import Rules, mean_over_run
+from plots.rules import Rules, final_return
 from plots.studies import Stated
+
+
+def ranked(experiment: Experiment, rules: Rules, names: list[str]) -> list[str]:
+    """By seeds that hold the target, then by final return. A setting that collapses late loses by its mean."""
+    target = experiment.parameters["threshold_return"]
+    return sorted(names, key=lambda name: (-rules.passage(name, target).reached, -rules.mean(name, final_return).value))
+
+
+def _candidates(study: Study, rules: Rules, group: str) -> Block:
+    experiment = study.experiment("D4.search")
+    title, rows = experiment.parameters["groups"][group], []
+    cells = {cell.name.partition(".")[2]: cell for cell in study.cells if cell.group == group}
+    if why := rules.why_not(list(cells)):
+        return Paragraph(f"{title}: {why}. Run `make reproduce PROFILE=full ONLY={study.name}`.")
+    first = next(iter(cells.values()))
+    for name in ranked(experiment, rules, list(cells)):
+        changes = " ".join(f"--{key} {value}" for key, value in cells[name].options if first.option(key) != value)
+        passage = rules.passage(name, experiment.parameters["threshold_return"])
+        steps, final = censored(passage.steps.value, passage.steps_budget), rules.mean(name, final_return).value
+        rows.append(Row((changes or "none", f"{passage.reached}/{passage.n}", number(final), steps)))
+    columns = ("changed settings", "held", "final return", "steps")
+    return Table(experiment.id, f"{title}; the best first", columns, tuple(rows), frozenset(range(1, 4)))
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     rules, experiment = Rules(records, study.name), study.experiment("D4.search")
-    cells = {cell.name.partition(".")[2]: cell for cell in study.cells}
-    if why := rules.why_not(list(cells)):
-        return [stated(experiment), Paragraph(f"{why}. Run `make reproduce PROFILE=full ONLY={study.name}`.")]
-    scores, rows = {name: rules.mean(name, mean_over_run).value for name in cells}, []
-    for name in sorted(cells, key=lambda name: -scores[name]):
-        changes = [f"--{key} {value}" for key, value in cells[name].options if study.cells[0].option(key) != value]
-        passage = rules.passage(name, experiment.parameters["threshold_return"])
-        steps, final = censored(passage.steps.value, passage.steps_budget), number(rules.final(name).value)
-        label = " ".join(["d4", *changes])
-        rows.append(Row((label, number(scores[name]), f"{passage.reached}/{passage.n}", steps, final)))
-    columns = ("settings", "return over the run", "held", "steps", "final return")
-    table = Table(experiment.id, "Candidates, the best first", columns, tuple(rows), frozenset(range(1, 5)))
-    return [stated(experiment), table]
+    return [stated(experiment), *(_candidates(study, rules, group) for group in experiment.parameters["groups"])]
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

@@ -16,6 +16,7 @@ from experiments.documents import load_documents
 from experiments.plan import Planner, estimate_seconds, interleave, launches_of, plan_document
 from experiments.profile import load_profile, profile_names
 from experiments.released.cell import Cell, load_cells, run_arguments
+from experiments.study import study_named
 
 BUILD = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
 CELLS = {cell.name: cell for cell in load_cells()}
@@ -43,8 +44,8 @@ def test_rows_without_verdict_run_once_where_they_take_long() -> None:
 
 def test_workers_share_the_cost_of_steps_where_they_wait_or_have_cores() -> None:
     profile = load_profile("default")
-    charged = profile.cost_rounds * profile.cost_steps_per_round * 0.004
     for name, at_once in (("wait.mpi-4", 4), ("busy.mpi-4", 2), ("as_is.mpi-4", math.inf)):
+        charged = profile.cost_rounds * (profile.short_cost_steps if "busy" in name else profile.cost_steps_per_round) * 0.004
         with_cost, without = (estimate_seconds(CELLS[name], profile, cost, 2) for cost in (0.004, 0.0))
         assert with_cost - without == pytest.approx(charged / at_once), name
 
@@ -110,7 +111,7 @@ def test_experiments_name_cells_and_document_rows_that_exist() -> None:
             if row.document:
                 documents.row(experiment.id, *row.document)
     for row in experiments["D4.convergence"].parameters["rows"]:
-        assert row["cell"] in CELLS
+        assert row["cell"] in {cell.name for cell in study_named("ppo").cells}
         for regime, cell in row.get("rounds", {}).items():
             assert f"{regime}.{cell}" in CELLS
 

@@ -47,7 +47,7 @@ def test_the_three_tables_are_shown_before_other_studies_run(tmp_path):
     with mock.patch("experiments.execution.Child", FinishedChild):
         for _ in range(2):
             execute(task, lambda task: seen.append(set(load_records(task.records).runs)))
-    assert seen == [set(FEW_CELLS)]
+    assert seen == [set(FEW_CELLS) - {"busy.serial"}]  # no table of the three has it
     assert "rules.learning-a2c" in load_records(task.records).runs
 
 

@@ -85,8 +85,8 @@ def test_curve_has_the_evaluations_that_all_seeds_have() -> None:
     [
         ([-900.0, -100.0, -100.0], -150.0, "confirmed"),
         ([-900.0, -900.0, -100.0], -150.0, "inconclusive"),
-        ([-900.0, -900.0, -900.0, -900.0], -150.0, "refuted"),
-        ([-900.0, -100.0, -100.0], -250.0, "refuted"),
+        ([-900.0, -900.0, -900.0, -900.0], -150.0, "mixed"),
+        ([-900.0, -100.0, -100.0], -250.0, "mixed"),
     ],
 )
 def test_more_environments_have_to_need_fewer_steps_and_to_end_higher(

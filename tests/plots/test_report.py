@@ -6,7 +6,7 @@ import json
 import shutil
 import subprocess
 import sys
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
@@ -112,7 +112,7 @@ def test_model_machine_is_found_again(records: RecordSet) -> None:
     mpi = next(row for row in rows if row.definition.cell == "mpi-4")
     assert mpi.speedup is not None and mpi.speed is not None
     assert mpi.speedup.value == pytest.approx((1 / 245) / ((1 / 245 - 50e-6) / 4 + 50e-6), rel=0.05)
-    assert mpi.verdict.kind is Kind.EXCEEDED  # the document says 2.9
+    assert float(mpi.verdict.reason.split()[-1]) == pytest.approx(mpi.speedup.value, rel=0.02)  # its Amdahl bound
 
 
 def test_rows_with_more_workers_than_cores_get_no_verdict(records: RecordSet) -> None:
@@ -131,7 +131,8 @@ def test_every_claim_of_the_documents_has_a_verdict(results: Path) -> None:
 
 
 def test_claims_of_the_model_machine(records: RecordSet) -> None:
-    claims = {claim.id: claim for claim in judge_claims(load_experiments(), load_documents(), records)}
+    ours = {name: replace(one, parameters=one.parameters | {"ours_decides": True}) for name, one in load_experiments().items()}
+    claims = {claim.id: claim for claim in judge_claims(ours, load_documents(), records)}
     kinds = {name: claim.verdict.kind for name, claim in claims.items()}
     assert kinds["D4.c2"] is Kind.CONFIRMED  # 7.4 at 8, and less efficient at 16
     assert kinds["D4.c4"] is Kind.CONFIRMED  # transfer grows with W - 1
@@ -189,8 +190,9 @@ def test_a_figure_that_is_measured_in_several_ways_or_stands_in_two_tables_is_on
         for row in documents.rows(table)
         if row.get("speedup", 1) != 1
     }
-    others = {(row.cells[0], row.cells[1]) for row in summary.rows if not str(row.cells[1]).startswith("speedup")}
-    assert distinct_figures(summary) == len(speedups) + len(others) == len(summary.rows)
+    # Steps and return of three rows, milliseconds and shares of two rows and their sum, two returns and the minutes.
+    assert distinct_figures(summary) == len(speedups) + 6 + 6 + 3
+    assert len({row.cells[1] for row in summary.rows}) == len(summary.rows)
 
 
 def test_the_summary_has_the_figures_of_the_regime_that_decides(records: RecordSet) -> None:
@@ -225,8 +227,10 @@ def test_different_bits_are_shown(report: Report, copied: Path, tmp_path: Path) 
 
 @pytest.fixture
 def no_studies(monkeypatch: pytest.MonkeyPatch) -> None:
-    """These records have no runs of the other studies."""
-    monkeypatch.setattr("experiments.check_report.load_studies", lambda: [study_named(name) for name in ("ppo", "reinforce", "rules")])
+    """These records have no runs of the other studies, or of the documents' own programs."""
+    studies = [study_named(name) for name in ("ppo", "reinforce", "rules")]
+    studies = [replace(one, tables=tuple(name for name in one.tables if ".program" not in name)) for one in studies]
+    monkeypatch.setattr("experiments.check_report.load_studies", lambda: studies)
 
 
 @pytest.mark.usefixtures("no_studies")
@@ -256,8 +260,8 @@ def test_check_is_not_content_with_tables_that_were_not_run(copied: Path, tmp_pa
 def test_claims_about_ray_are_not_refuted_by_mpi(report: Report) -> None:
     data = json.loads((report.folder / "verdicts.json").read_text(encoding="utf-8"))
     claim = next(claim for claim in data["claims"] if claim["id"] == "D4.c6")
-    assert claim["verdict"] == "not comparable" and claim["depends_on_machine"]
-    assert claim["amendments"][-1]["outcome"].startswith("refuted")
+    assert claim["verdict"] == "not run" and claim["depends_on_machine"]
+    assert any(one["outcome"].startswith("refuted") for one in claim["amendments"] if not one["general"])
     assert not {"confirmed", "refuted"} & {figure["verdict"] for figure in data["figures"]}
 
 

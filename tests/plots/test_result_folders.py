@@ -36,14 +36,14 @@ def test_a_released_folder_opens_whole_and_is_judged_by_both_criteria(tmp_path, 
     assert [name for name in names if re.search(r"\.\d+-\w+\.json", name) and name not in listed] == []
     data = json.loads((tmp_path / "verdicts.json").read_text())
     hybrid = next(claim for claim in data["claims"] if claim["id"] == "D0.c6")
-    assert hybrid["verdict"] == "refuted"
+    assert hybrid["verdict"] == "mixed"
     assert any("0.88" in one["outcome"] for one in hybrid["amendments"] if one["general"])
     assert any(one["changes_verdict"] for one in hybrid["amendments"] if not one["general"])
 
 
 def test_the_readme_has_the_tables_of_the_reference():
     readme = (ROOT / "README.md").read_text()
-    assert with_tables(readme.replace("| exceeded |", "| stale |"), REFERENCE / "records") == readme
+    assert with_tables(readme.replace("| emulated |", "| stale |"), REFERENCE / "records") == readme
 
 
 def test_the_first_page_is_short_and_no_link_is_broken():
@@ -65,7 +65,7 @@ def test_amendments_name_experiments_and_judge_those_of_41c9800a_again(reference
     amendments = amendments_of(reference)
     for claim in ("D0.c5", "D0.c6", "D3.c5", "D3.c7", "D4.c2"):
         (one,) = [one for one in amendments[claim] if one.commit == "41c9800a"]
-        assert one.then and one.outcome.startswith(("confirmed", "refuted", "inconclusive"))
+        assert one.then and one.outcome.startswith(("confirmed", "refuted", "mixed", "inconclusive"))
 
 
 def test_schedules_are_compared_at_equal_numbers_of_updates(reference):

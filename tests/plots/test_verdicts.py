@@ -11,6 +11,7 @@ from plots.verdicts import (
     Kind,
     Verdict,
     all_of,
+    by_parts,
     decide,
     judge_above,
     judge_below,
@@ -90,3 +91,9 @@ def test_the_first_regime_that_can_be_judged_decides() -> None:
 def test_reasons_are_said() -> None:
     assert str(not_run("no mpirun")) == "not run: no mpirun"
     assert OVERSUBSCRIBED.short() == "oversubscribed"
+
+
+def test_a_claim_that_holds_in_one_part_and_fails_in_another_is_mixed() -> None:
+    mixed = by_parts([CONFIRMED, INCONCLUSIVE, REFUTED])
+    assert mixed.kind is Kind.MIXED and all_of([CONFIRMED, mixed]) == mixed
+    assert [by_parts([INCONCLUSIVE, part]) for part in (REFUTED, CONFIRMED)] == [REFUTED, INCONCLUSIVE]

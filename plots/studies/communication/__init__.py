@@ -26,7 +26,7 @@ from plots.studies import Stated
 from plots.studies.communication.meetings import meetings_figure, meetings_table
 from plots.time_to_target import passage_table
 from plots.timing import ALL_PURPOSES, per_round, share
-from plots.verdicts import OVERSUBSCRIBED, Verdict, all_of, judge_below, not_judged, not_run
+from plots.verdicts import OVERSUBSCRIBED, Verdict, by_parts, judge_below, not_judged, not_run
 from prl.statistics import Estimate, bootstrap, mean
 
 _FAMILY = "communication"
@@ -341,7 +341,7 @@ def _judge(experiment: Experiment, documents: Documents, records: RecordSet, qua
         if pair["decides"]:
             with_waiting = {**pair, "what": f"{pair['what']}, moving and waiting", "decides": False}
             evidence.append(_evidence(experiment, with_waiting, rules, overhead_seconds)[0])
-    return conclude(experiment, documents, all_of(verdicts), evidence)
+    return conclude(experiment, documents, by_parts(verdicts), evidence)
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

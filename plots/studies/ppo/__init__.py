@@ -14,6 +14,7 @@ from plots.studies.ppo.audit import audit_blocks
 from plots.studies.ppo.claims import judge_claims
 from plots.studies.ppo.communication_tables import communication_tables
 from plots.studies.ppo.convergence_tables import convergence_tables
+from plots.studies.ppo.programs import curves_table, programs_table
 from plots.studies.ppo.speed_tables import speed_tables
 
 
@@ -23,7 +24,12 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     speed, convergence, scaling, communication = (
         study.experiment(f"D4.{name}") for name in ("speed", "convergence", "scaling", "communication")
     )
+    programs = study.experiment("D4.programs")
     found: list[Block | None] = [
+        Heading(3, "The document's own programs"),
+        stated(programs),
+        programs_table(programs, records),
+        curves_table(programs, records),
         Heading(3, "Training speed"),
         stated(speed),
         *speed_tables(speed, documents, records),
@@ -36,7 +42,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         Heading(3, "Convergence"),
         stated(convergence),
         *convergence_tables(convergence, documents, records),
-        learning_figures.curves_over_steps(convergence, records),
+        learning_figures.curves_over_steps(convergence, records, documents),
         learning_figures.curves_over_seconds(convergence, records),
         Heading(3, "Do all modes learn the same?"),
         Bullets(tuple(bits.sentence(agreement) for agreement in bits.agreements(records))),

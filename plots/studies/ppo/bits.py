@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from plots.records import RecordSet
+from plots.records import Record, RecordSet
 
 
 @dataclass(frozen=True)
@@ -17,21 +17,25 @@ class Agreement:
 
 
 def _compare(records: RecordSet, what: str, prefix: str) -> Agreement:
-    """Cells of this prefix with one learner, against the serial one, launch by launch (a launch is a seed)."""
-    reference = records.runs.get(f"{prefix}.serial", {})
+    """prl's cells of this prefix with one learner, launch by launch (a launch is a seed). Each is compared with the first
+    cell of its environments and length, which is the serial one unless that runs shorter rounds."""
+    references: dict[tuple[object, ...], dict[int, Record]] = {}
     compared, differing = 0, set()
-    for name, runs in records.runs.items():
+    for name, runs in sorted(records.runs.items(), key=lambda item: item[0] != f"{prefix}.serial"):
         cell = records.cell(name)
-        if cell is None or not name.startswith(f"{prefix}.") or cell["agreement"] != "none" or name == f"{prefix}.serial":
+        if cell is None or not name.startswith(f"{prefix}.") or cell["agreement"] != "none" or "environments" not in cell:
             continue
-        if cell["environments"] != records.plan["cells"][f"{prefix}.serial"]["environments"]:
-            continue
+        reference = references.setdefault((cell["environments"], _length(next(iter(runs.values())))), runs)
         for replicate, record in runs.items():
-            if replicate in reference:
+            if reference is not runs and replicate in reference:
                 compared += 1
                 if record["parameters_digest"] != reference[replicate]["parameters_digest"]:
                     differing.add(name)
     return Agreement(what, compared, tuple(sorted(differing)))
+
+
+def _length(record: Record) -> object:
+    return record.get("counts", {}).get("environment_steps")
 
 
 def agreements(records: RecordSet) -> list[Agreement]:
@@ -48,4 +52,4 @@ def sentence(agreement: Agreement) -> str:
         return f"{agreement.what}: not run"
     if agreement.differing:
         return f"{agreement.what}: **different parameters** in {', '.join(agreement.differing)}"
-    return f"{agreement.what}: {agreement.compared} runs are bitwise identical to the serial one"
+    return f"{agreement.what}: {agreement.compared} runs are bitwise identical to the first mode with their seed and length"

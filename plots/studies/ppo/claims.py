@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 
 import numpy as np
 from numpy.typing import NDArray
@@ -14,9 +15,12 @@ from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.learning import Learning
 from plots.records import RecordSet
 from plots.render.formats import interval, number, percent, percent_interval, whole
-from plots.timing import POLICY_PURPOSES, Timing, phases, rate, round_seconds, share
-from plots.verdicts import OVERSUBSCRIBED, Verdict, all_of, decide, judge_above, judge_below, not_run
+from plots.studies.ppo.programs import mode_name
+from plots.timing import POLICY_PURPOSES, Timing, learning_share, rate, round_seconds, share
+from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, by_parts, decide, judge_above, judge_below, not_judged, not_run
 from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean
+
+_NO_PAIRS = not_run("no launches to compare")
 
 
 def _missing(timing: Timing, cells: list[str]) -> Verdict | None:
@@ -35,24 +39,22 @@ def _overall(experiment: Experiment, documents: Documents, by_regime: dict[str, 
 
 
 def judge_c1(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
-    by_regime: dict[str, Verdict] = {}
+    parameters = experiment.parameters
+    verdicts: dict[str, Verdict] = {}
     evidence = []
     for timing in (Timing(records, regime) for regime in REGIMES):
-        for pair in experiment.parameters["pairs"]:
-            cells = [pair["parallel"], pair["distributed"]]
+        for pair in parameters["pairs"]:
+            cells, where = [pair["parallel"], pair["distributed"]], REGIME_NAMES[timing.regime]
             if not all(timing.exists(cell) for cell in cells):
                 continue
-            what = f"processes / MPI, {pair['workers']} workers"
-            missing = _missing(timing, cells)
+            what = f"{' / '.join(map(mode_name, cells))}, {pair['workers']} workers"
             ratio = timing.rate_ratio(*cells)
-            verdict = missing or judge_above(ratio, experiment.parameters["line"])  # type: ignore[arg-type]
-            if ratio is None:
-                evidence.append(no_evidence(REGIME_NAMES[timing.regime], what, verdict))
-            else:
-                evidence.append(evidence_of(REGIME_NAMES[timing.regime], what, ratio, verdict))
-            if pair["workers"] == experiment.parameters["workers"]:
-                by_regime[timing.regime] = verdict
-    return _overall(experiment, documents, by_regime, evidence)
+            verdict = _missing(timing, cells) or (judge_above(ratio, parameters["line"]) if ratio else _NO_PAIRS)
+            evidence.append(evidence_of(where, what, ratio, verdict))
+            verdicts[f"{where}, {pair['workers']} workers"] = verdict
+    counts = np.atleast_1d(parameters["workers"])
+    where, verdict = decide(verdicts, [f"{REGIME_NAMES[r]}, {n} workers" for r in parameters["decides"] for n in counts])
+    return conclude(experiment, documents, verdict if where else _NO_PAIRS, evidence, where)
 
 
 def _efficiency_change(timing: Timing, at_8: str, at_16: str) -> Estimate | None:
@@ -78,7 +80,7 @@ def judge_c2(experiment: Experiment, documents: Documents, records: RecordSet) -
         where = REGIME_NAMES[timing.regime]
         evidence.append(evidence_of(where, f"speedup at 8 workers (threshold {number(line, 2)})", speedup, parts[0]))
         evidence.append(evidence_of(where, "efficiency at 16 / at 8 workers (threshold 1)", change, parts[1]))
-        by_regime[timing.regime] = all_of(parts)
+        by_regime[timing.regime] = by_parts(parts)
     return _overall(experiment, documents, by_regime, evidence)
 
 
@@ -113,7 +115,7 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
             Evidence(where, f"steps to -200, difference ({reached} held it)", whole(steps.value), bounds, steps.n, parts[0])
         )
         evidence.append(Evidence(where, "final return, difference", number(final.value), interval(final), final.n, parts[1]))
-        verdicts[cell] = all_of(parts)
+        verdicts[cell] = by_parts(parts)
     decides = parameters["decides"]
     where = f"{records.plan['cells'][decides]['environments']} environments"
     return conclude(experiment, documents, verdicts[decides], evidence, where)
@@ -157,14 +159,16 @@ def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -
             evidence.append(no_evidence(where, "loss explained by communication", by_regime[timing.regime]))
             continue
         workers = timing.workers(cell)
-        samples = [(round_seconds(a), round_seconds(b), share(a, POLICY_PURPOSES) * round_seconds(a)) for a, b in pairs]
-        losses = [ours - serial_round / workers for ours, serial_round, _ in samples]
-        explained = records.method.ratio([moved for _, _, moved in samples], losses)
+        # The serial run's rounds may be shorter, so its seconds are taken for as many steps.
+        rounds = [(round_seconds(a), round_seconds(a) * rate(a) / rate(b)) for a, b in pairs]
+        losses = [own - alone / workers for own, alone in rounds]
+        explained = records.method.ratio([share(a, POLICY_PURPOSES) * round_seconds(a) for a, _ in pairs], losses)
         verdict = by_regime[timing.regime] = missing or judge_above(explained, parameters["line"])
         loss = float(np.median(losses))
-        learned = float(np.median([phases(a).learn - phases(b).learn / workers for a, b in pairs]))
+        learning = [own * learning_share(a) for (own, _), (a, _) in zip(rounds, pairs, strict=True)]
+        learned = float(np.median(learning)) * (1 - 1 / workers)
         what = (
-            f"{workers} workers: loss {number(1e3 * loss)} ms a round, of it {number(1e3 * learned)} ms learning that "
+            f"{workers} {mode_name(cell)}: loss {number(1e3 * loss)} ms a round, of it {number(1e3 * learned)} ms learning that "
             "is not divided; part that communication explains"
         )
         evidence.append(Evidence(where, what, percent(explained.value), percent_interval(explained), explained.n, verdict))
@@ -177,23 +181,20 @@ def _fastest(timing: Timing, cells: list[str]) -> str:
 
 def judge_c7(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
     parameters = experiment.parameters
-    timing = Timing(records, parameters["decides"][0])
-    parts = []
+    by_regime: dict[str, Verdict] = {}
     evidence = []
-    for key, judge in (("many", judge_above), ("few", judge_below)):
-        setting = parameters[key]
-        other = _fastest(timing, setting["parallel"])
-        missing = _missing(timing, [setting["distributed"], *setting["parallel"]])
-        ratio = timing.rate_ratio(setting["distributed"], other)
-        line = parameters["line"] if key == "many" else 1 / parameters["line"]
-        what = f"MPI / {other.partition('-')[0]} at {setting['workers']} workers (threshold {number(line, 3)})"
-        if ratio is None:
-            parts.append(missing or not_run("no launches to compare"))
-            evidence.append(no_evidence(REGIME_NAMES[timing.regime], what, parts[-1]))
-            continue
-        parts.append(missing or judge(ratio, line))
-        evidence.append(evidence_of(REGIME_NAMES[timing.regime], what, ratio, parts[-1]))
-    return conclude(experiment, documents, all_of(parts), evidence, REGIME_NAMES[timing.regime])
+    for timing in (Timing(records, regime) for regime in parameters["decides"]):
+        parts = []
+        for key, judge, line in (("many", judge_above, parameters["line"]), ("few", judge_below, 1 / parameters["line"])):
+            setting = parameters[key]
+            cells = [setting["distributed"], _fastest(timing, setting["parallel"])]
+            ratio = timing.rate_ratio(*cells)
+            what = f"{' / '.join(map(mode_name, cells))} at {setting['workers']} workers (threshold {number(line, 3)})"
+            parts.append(_missing(timing, [cells[0], *setting["parallel"]]) or (judge(ratio, line) if ratio else _NO_PAIRS))
+            evidence.append(evidence_of(REGIME_NAMES[timing.regime], what, ratio, parts[-1]))
+        unjudged = [part for part in parts if part.kind in (Kind.NOT_RUN, Kind.NOT_JUDGED)]
+        by_regime[timing.regime] = unjudged[0] if unjudged else by_parts(parts)
+    return _overall(experiment, documents, by_regime, evidence)
 
 
 _JUDGES = {
@@ -212,5 +213,20 @@ def not_measured(experiments: dict[str, Experiment], documents: Documents, judge
     return [conclude(experiments[name], documents, not_run(experiments[name].parameters["why"]), []) for name in sorted(left)]
 
 
+def _with_ours(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
+    """A claim about Ray is judged on the document's program. The same figures of ours stand beside, unjudged."""
+    judge, parameters = _JUDGES[experiment.id], experiment.parameters
+    if "ours" not in parameters:
+        return judge(experiment, documents, records)
+    ours = judge(replace(experiment, parameters=parameters | parameters["ours"]), documents, records)
+    if parameters.get("ours_decides"):
+        return ours
+    claim = judge(experiment, documents, records)
+    beside = tuple(replace(one, verdict=not_judged("beside it")) for one in ours.evidence if one.n)
+    emulated = not claim.verdict.reason and not claim.decided_by.startswith(REGIME_NAMES["as_is"])
+    verdict = replace(claim.verdict, reason="emulated") if emulated else claim.verdict
+    return replace(claim, verdict=verdict, evidence=claim.evidence + beside)
+
+
 def judge_claims(experiments: dict[str, Experiment], documents: Documents, records: RecordSet) -> list[Judged]:
-    return [judge(experiments[name], documents, records) for name, judge in _JUDGES.items()]
+    return [_with_ours(experiments[name], documents, records) for name in _JUDGES]

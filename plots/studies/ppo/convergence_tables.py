@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
@@ -10,11 +11,11 @@ import numpy as np
 from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.documents import Documents
 from plots.learning import Crossing, Learning
-from plots.records import RecordSet
+from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, interval, number, seconds, whole
 from plots.timing import Timing, rate, round_seconds
-from plots.verdicts import NO_FIGURE, Verdict, judge_figure, not_run
+from plots.verdicts import NO_FIGURE, Kind, Verdict, judge_figure, not_run
 
 
 def _figures(documents: Documents, row: dict[str, Any]) -> tuple[float, float]:
@@ -35,42 +36,69 @@ def judge_row(experiment: Experiment, documents: Documents, learning: Learning, 
     tolerance = experiment.parameters["tolerance"]
     crossing = learning.crossing(row["cell"], experiment.parameters["threshold_return"])
     of_steps = judge_figure(crossing.steps, steps, tolerance, higher_is_better=False)
-    return of_steps, judge_figure(learning.final_return(row["cell"]), final, tolerance)
+    of_final = judge_figure(learning.final_return(row["cell"]), final, tolerance)
+    if row.get("deviates"):
+        of_steps = of_final = Verdict(Kind.NOT_COMPARABLE)
+    optimum = learning.optimum
+    beyond = optimum is not None and final > optimum["mean_return"] + optimum["error"]
+    return of_steps, Verdict(Kind.ABOVE_OPTIMUM) if beyond else of_final
 
 
-def _steps_row(experiment: Experiment, documents: Documents, learning: Learning, row: dict[str, Any]) -> Row:
-    figure, _ = _figures(documents, row)
-    verdict, _ = judge_row(experiment, documents, learning, row)
-    cell = row["cell"]
-    if not learning.seeds(cell):
-        return Row((row["label"], whole(figure), NOTHING, NOTHING, NOTHING, verdict), measured=False)
-    crossing = learning.crossing(cell, experiment.parameters["threshold_return"])
+def deviations(record: Record) -> list[str]:
+    """Of a run of prl from the network that the document gives."""
+    used = record["configuration"]["hyperparameters"]
+    log_std = used.get("initial_log_std", 0)
+    trunk = [] if used["trunk"] == "shared" else ["separate networks"]
+    return [*trunk, *([f"log std {log_std:g}"] if log_std else []), "linear value head"]
+
+
+@dataclass(frozen=True)
+class Runs:
+    """The experiment's rows that are the same runs, as one."""
+
+    label: str
+    cell: str
+    steps: str  # the document's, of each row
+    final: str
+    verdicts: tuple[Verdict, Verdict]
+    first: dict[str, Any]
+
+
+def distinct_runs(experiment: Experiment, documents: Documents, learning: Learning) -> list[Runs]:
+    by_cell: dict[str, list[dict[str, Any]]] = {}
+    for row in experiment.parameters["rows"]:
+        by_cell.setdefault(row["cell"], []).append(row)
+    found = []
+    for cell, rows in by_cell.items():
+        label = " and ".join(row["label"].partition(",")[0] for row in rows) if len(rows) > 1 else rows[0]["label"]
+        if rows[0].get("deviates") and learning.seeds(cell):
+            label += f", with {', '.join(deviations(learning.seeds(cell)[0]))}"
+        steps, finals = zip(*(_figures(documents, row) for row in rows), strict=True)
+        judged = zip(*(judge_row(experiment, documents, learning, row) for row in rows), strict=True)
+        of_steps, of_final = (each[0] if len(set(each)) == 1 else Verdict(Kind.MIXED) for each in judged)
+        theirs = ("; ".join(map(whole, steps)), "; ".join(number(final, 4) for final in finals))
+        found.append(Runs(label, cell, *theirs, (of_steps, of_final), rows[0]))
+    return found
+
+
+def _steps_row(experiment: Experiment, learning: Learning, runs: Runs) -> Row:
+    if not learning.seeds(runs.cell):
+        return Row((runs.label, runs.steps, NOTHING, NOTHING, NOTHING, runs.verdicts[0]), measured=False)
+    crossing = learning.crossing(runs.cell, experiment.parameters["threshold_return"])
     cells = (
-        whole(figure),
         censored(crossing.steps.value, crossing.budget),
         censored_interval(crossing.steps, crossing.budget),
         f"{crossing.reached}/{crossing.steps.n}",
-        verdict,
     )
-    return Row((row["label"], *cells), strong="document" in row)
+    return Row((runs.label, runs.steps, *cells, runs.verdicts[0]), strong="document" in runs.first)
 
 
-def _final_row(experiment: Experiment, documents: Documents, learning: Learning, row: dict[str, Any]) -> Row:
-    _, figure = _figures(documents, row)
-    _, verdict = judge_row(experiment, documents, learning, row)
-    cell = row["cell"]
-    if not learning.seeds(cell):
-        return Row((row["label"], number(figure, 4), NOTHING, NOTHING, "0", NOTHING, verdict), measured=False)
-    final = learning.final_return(cell)
-    cells = (
-        number(figure, 4),
-        number(final.value, 4),
-        interval(final, 4),
-        str(final.n),
-        whole(learning.final_episodes(cell)),
-        verdict,
-    )
-    return Row((row["label"], *cells), strong="document" in row)
+def _final_row(learning: Learning, runs: Runs) -> Row:
+    if not learning.seeds(runs.cell):
+        return Row((runs.label, runs.final, NOTHING, NOTHING, "0", NOTHING, runs.verdicts[1]), measured=False)
+    final = learning.final_return(runs.cell)
+    cells = (number(final.value, 4), interval(final, 4), str(final.n), whole(learning.final_episodes(runs.cell)))
+    return Row((runs.label, runs.final, *cells, runs.verdicts[1]), strong="document" in runs.first)
 
 
 def composed_seconds(crossing: Crossing, steps_per_second: float) -> str:
@@ -122,8 +150,9 @@ def convergence_tables(experiment: Experiment, documents: Documents, records: Re
     definitions = experiment.parameters["rows"]
     threshold = number(experiment.parameters["threshold_return"])
     title = documents.tables[experiment.id]["title"]
-    steps = tuple(_steps_row(experiment, documents, learning, row) for row in definitions)
-    final = tuple(_final_row(experiment, documents, learning, row) for row in definitions)
+    distinct = distinct_runs(experiment, documents, learning)
+    steps = tuple(_steps_row(experiment, learning, runs) for runs in distinct)
+    final = tuple(_final_row(learning, runs) for runs in distinct)
     composed = tuple(_composed_row(experiment, records, row) for row in definitions if "rounds" in row)
     tables = [
         Table(

@@ -7,20 +7,23 @@ from typing import Any
 import numpy as np
 from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
+from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 
 from experiments.definitions import REGIME_NAMES, Experiment
+from experiments.documents import Documents, load_documents
 from plots.learning import Curve, Learning
 from plots.records import RecordSet
 from plots.render.blocks import Figure
-from plots.render.drawing import BLUE, GREEN, GREY, ORANGE, PURPLE, VERMILION, label_ends, style, svg_bytes
+from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
 from plots.timing import Timing, rate
 
 _CURVES = (
-    ("learning.d4-n1", "PPO report, 1 environment", BLUE),
-    ("learning.d4-n4", "PPO report, 4 environments", ORANGE),
-    ("learning.d4-n16", "PPO report, 16 environments", VERMILION),
-    ("learning.best-n4", "best case, 4 environments", PURPLE),
-    ("learning.tuned-n16", "tuned, 16 environments", GREEN),
+    ("learning.d4-n1", "preset d4, 1 environment", BLUE),
+    ("learning.d4-n4", "preset d4, 4 environments", ORANGE),
+    ("learning.d4-n16", "preset d4, 16 environments", VERMILION),
+    ("learning.faithful-n4", "best faithful (the document's design)", SKY),
+    ("learning.best-n4", "best with deviations", PURPLE),
+    ("learning.tuned-n16", "preset tuned, 16 environments", GREEN),
 )
 # The last two lie on each other where processes and ranks are equally fast: dashes show both.
 _LINES = ((BLUE, "solid"), (ORANGE, "solid"), (VERMILION, (0, (3, 3))))
@@ -38,7 +41,7 @@ def _threshold(axes: Axes, value: float, text: str) -> None:
                   color="#59636e", fontsize=8.5)  # fmt: skip
 
 
-def curves_over_steps(experiment: Experiment, records: RecordSet) -> Figure | None:
+def curves_over_steps(experiment: Experiment, records: RecordSet, documents: Documents | None = None) -> Figure | None:
     learning = Learning(records)
     curves = [(learning.curve(cell), label, colour) for cell, label, colour in _CURVES]
     shown = [(curve, label, colour) for curve, label, colour in curves if curve is not None and len(curve.steps)]
@@ -47,24 +50,32 @@ def curves_over_steps(experiment: Experiment, records: RecordSet) -> Figure | No
     name = "learning-over-steps"
     with style(name):
         drawing, axes = plt.subplots(figsize=(8.2, 4.4))
-        ends = []
         for curve, label, colour in shown:
             _draw(axes, curve.steps / 1e3, curve, colour)
-            ends.append((curve.steps[-1] / 1e3, curve.value[-1], label, colour))
-        threshold = experiment.parameters["threshold_return"]
+            axes.plot([], [], color=colour, label=label)
+        threshold, theirs = experiment.parameters["threshold_return"], (documents or load_documents()).rows(experiment.id)
         _threshold(axes, threshold, "")
-        axes.set_xlabel("environment steps (thousands)")
+        first, last = min(curve.steps[0] for curve, _, _ in shown) / 1e3, max(curve.steps[-1] for curve, _, _ in shown) / 1e3
+        axes.plot([row["steps_to_minus_200"] / 1e3 for row in theirs], [threshold] * len(theirs), "x", color=BLACK,
+                  markersize=8, label="document: steps to −200")  # fmt: skip
+        axes.plot([last] * len(theirs), [row["final_mean_reward"] for row in theirs], "<", color=BLACK, clip_on=False,
+                  label="document: final returns, steps not stated")  # fmt: skip
+        if learning.optimum:
+            axes.axhline(learning.optimum["mean_return"], color=BLACK, linewidth=0.8, label="best possible mean return")
+        axes.set_xscale("log")
+        axes.xaxis.set_major_locator(FixedLocator([step * 10**power for power in range(4) for step in (1, 2, 5)]))
+        axes.xaxis.set_minor_locator(NullLocator())
+        axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}"))
+        axes.set_xlim(first, last)
+        axes.set_xlabel("environment steps (thousands, logarithmic)")
         axes.set_ylabel("mean return of an evaluation")
-        last = max(end[0] for end in ends)
-        axes.set_xlim(0, last)
-        label_ends(axes, [*((last, *end[1:]) for end in ends), (last, threshold, "threshold −200", "#59636e")], 0.055)
-        seeds = len(learning.seeds("learning.d4-n1"))
+        axes.legend(loc="upper center", bbox_to_anchor=(0.5, -0.15), ncols=2, fontsize=9)
         return Figure(
             name,
             svg_bytes(drawing),
-            f"Learning curves: interquartile mean over seeds (n = {seeds}) with its 95 % band, mean action. All collection "
+            "Learning curves: interquartile mean over seeds with its 95 % band, mean action. All collection "
             "modes with the same number of environments follow the same curve.",
-            "Return of evaluations over environment steps for 1, 4 and 16 environments and for the tuned preset.",
+            "Return of evaluations over environment steps for preset d4, the best cases and the tuned preset, with the document's points.",
         )
 
 

@@ -1,4 +1,4 @@
-"""D4.speed and D4.scaling: speeds and speedups by regime, each held against the document's."""
+"""D4.speed and D4.scaling: our speeds and speedups by regime, beside the document's."""
 
 from __future__ import annotations
 
@@ -11,8 +11,9 @@ from experiments.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, whole
-from plots.timing import Timing, rate
-from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, decide, judge_figure, not_judged, not_run
+from plots.studies.ppo import amdahl
+from plots.timing import Timing, learning_share, rate
+from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, beats_bound, decide, not_judged, not_run
 from prl.statistics import Estimate
 
 
@@ -43,16 +44,28 @@ def _document_figures(experiment: Experiment, documents: Documents, row: Definit
     return float(figures["fps"]), float(figures["speedup"])
 
 
-def _verdict(timing: Timing, row: Definition, workers: int, speedup: Estimate, figure: float, tolerance: float) -> Verdict:
+def amdahl_bound(timing: Timing, cell: str, baseline: str) -> tuple[str, bool]:
+    """The most that the cell's rollout workers can gain on the baseline, and whether its speedup clearly beats that."""
+    pairs = timing.pairs(cell, baseline)
+    if not pairs:
+        return NOTHING, False
+    bounds = [amdahl.speedup(timing.workers(cell), learning_share(serial)) for _, serial in pairs]
+    over_bound = timing.method.ratio([rate(own) / rate(serial) for own, serial in pairs], bounds)
+    return number(timing.method.estimate(bounds).value), beats_bound(over_bound)
+
+
+def _verdict(timing: Timing, row: Definition, workers: int, baseline: str, figure: float) -> Verdict:
+    """Never matched or exceeded: only the document's own program is like for like (side_by_side.py)."""
     if row.baseline:
         return not_judged("base" if timing.regime == "as_is" else "calibrated")
     if timing.oversubscribed(row.cell):
         return OVERSUBSCRIBED
+    if timing.regime != "as_is" and workers > 1 and not row.cell.endswith("-split"):
+        bound, beaten = amdahl_bound(timing, row.cell, baseline)
+        return not_judged(f"{'beats its' if beaten else 'emulated,'} Amdahl bound {bound}")
     if math.isnan(figure):
         return NO_FIGURE
-    if timing.regime == "as_is" and workers > 1:
-        return Verdict(Kind.NOT_COMPARABLE, "cheaper steps")
-    return not_judged("base") if workers == 1 else judge_figure(speedup, figure, tolerance)
+    return not_judged("base") if workers == 1 else Verdict(Kind.NOT_COMPARABLE, "cheaper steps")
 
 
 def speed_rows(experiment: Experiment, documents: Documents, records: RecordSet, regime: str) -> list[SpeedRow]:
@@ -73,7 +86,7 @@ def speed_rows(experiment: Experiment, documents: Documents, records: RecordSet,
         if speedup is None:
             verdict = not_run(f"no serial launch to hold it against: {timing.why_missing(baseline)}")
         else:
-            verdict = _verdict(timing, row, workers, speedup, figures[1], experiment.parameters["tolerance"])
+            verdict = _verdict(timing, row, workers, baseline, figures[1])
         rows.append(SpeedRow(row, workers, *figures, speed, speedup, verdict))
     return rows
 

@@ -16,16 +16,22 @@ from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
 from plots.render.formats import number
-from plots.timing import Timing, phases, round_seconds, share
+from plots.timing import Timing, phases, rate, share
 
 _WORKERS = (1, 2, 4, 8, 16)
-# Label, cells, colour, marker, and how far to the side it is drawn (in doublings), so that equal rows do not hide.
+# Label, cells, their baseline, colour, marker and its size. Later markers are smaller, so that equal rows do not hide.
 _FAMILIES = (
-    ("MPI", "mpi-{}", VERMILION, "o", -0.12),
-    ("MPI, split gradients", "mpi-{}-split", PURPLE, "s", -0.04),
-    ("processes", "processes-{}", BLUE, "^", 0.04),
-    ("threads", "threads-{}", GREEN, "v", 0.12),
+    ("its design: Ray actors", "torch-ray-{}", "torch-single", ORANGE, "D", 7.0),
+    ("its design: vector processes", "torch-parallel-{}", "torch-single", SKY, "P", 7.0),
+    ("ours: MPI", "mpi-{}", "serial", VERMILION, "o", 9.5),
+    ("ours: MPI, all-reduce", "mpi-{}-split", "serial", PURPLE, "s", 5.5),
+    ("ours: processes", "processes-{}", "serial", BLUE, "^", 6.5),
+    ("ours: threads", "threads-{}", "serial", GREEN, "v", 4.0),
 )
+
+
+def _title(regime: str) -> str:
+    return REGIME_NAMES[regime] + ("" if regime == "as_is" else " steps (emulated)")
 
 
 def _doubling_axis(axes: Axes) -> None:
@@ -36,20 +42,20 @@ def _doubling_axis(axes: Axes) -> None:
     axes.set_xlabel("workers W")
 
 
-def _speedup_line(axes: Axes, timing: Timing, family: tuple[str, str, str, str, float]) -> None:
-    label, pattern, colour, marker, aside = family
+def _speedup_line(axes: Axes, timing: Timing, family: tuple[str, str, str, str, str, float]) -> None:
+    label, pattern, baseline, colour, marker, size = family
     points = []
     for workers in _WORKERS:
         cell = pattern.format(workers)
-        speedup = timing.rate_ratio(cell, "serial") if timing.launches(cell) else None
+        speedup = timing.rate_ratio(cell, baseline) if timing.launches(cell) else None
         if speedup is not None:
-            points.append((workers * 2.0**aside, speedup, timing.oversubscribed(cell)))
+            points.append((workers, speedup, timing.oversubscribed(cell)))
     axes.plot([w for w, _, _ in points], [s.value for _, s, _ in points], color=colour, linewidth=1.2, zorder=2)
     for workers, speedup, over in points:
         bars = [[max(0.0, speedup.value - speedup.low)], [max(0.0, speedup.high - speedup.value)]]
         axes.errorbar(
             [workers], [speedup.value], yerr=None if np.isnan(speedup.low) else bars, fmt=marker, color=colour,
-            markerfacecolor="white" if over else colour, capsize=3, zorder=3,
+            markerfacecolor="white" if over else colour, markersize=size, capsize=3, zorder=3,
         )  # fmt: skip
     axes.plot([], [], color=colour, marker=marker, label=label)
 
@@ -69,14 +75,14 @@ def speedup_figure(documents: Documents, records: RecordSet) -> Figure | None:
                 _speedup_line(axes, Timing(records, regime), family)
             _doubling_axis(axes)
             axes.set_yscale("log", base=2)
-            axes.set_title(REGIME_NAMES[regime])
+            axes.set_title(_title(regime))
         ticks = [2.0**power for power in range(-8, 6)]
         panels[0].yaxis.set_major_locator(FixedLocator(ticks))
         panels[0].yaxis.set_minor_locator(NullLocator())
         panels[0].yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}"))
-        panels[0].set_ylabel("speedup over the serial code")
+        panels[0].set_ylabel("speedup over the single process")
         handles, labels = panels[2].get_legend_handles_labels()
-        drawing.legend(handles, labels, loc="lower center", ncols=3, bbox_to_anchor=(0.5, -0.16), fontsize=9)
+        drawing.legend(handles, labels, loc="lower center", ncols=4, bbox_to_anchor=(0.5, -0.16), fontsize=9)
         return Figure(
             name,
             svg_bytes(drawing),
@@ -90,34 +96,35 @@ def communication_figure(experiment: Experiment, documents: Documents, records: 
     if records.any_record is None:
         return None
     name = "communication"
-    purposes = (("weights", BLUE, "o", 0), ("trajectories", VERMILION, "s", 1))
+    purposes = (("weights", BLUE, 0), ("trajectories", VERMILION, 1))
     document = documents.rows("D4.communication")
     with style(name):
-        drawing, panels = plt.subplots(1, 3, figsize=(9.6, 3.9), sharey=True, gridspec_kw={"wspace": 0.08})
-        for axes, regime in zip(panels, REGIMES, strict=True):
+        drawing, panels = plt.subplots(1, 2, figsize=(8.6, 3.9), sharey=True, gridspec_kw={"wspace": 0.08})
+        for axes, regime in zip(panels, ("as_is", "wait"), strict=True):
             timing = Timing(records, regime)
-            for purpose, colour, marker, row in purposes:
-                cells = [(w, f"mpi-{w}") for w in _WORKERS[1:] if timing.launches(f"mpi-{w}")]
-                shares = [100 * timing.typical(cell, partial(share, purposes=(purpose,))) for _, cell in cells]
-                over = [timing.oversubscribed(cell) for _, cell in cells]
-                axes.plot([w for w, _ in cells], shares, color=colour, marker=marker, label=f"{purpose}, measured")
-                axes.plot([w for (w, _), o in zip(cells, over, strict=True) if o],
-                          [s for s, o in zip(shares, over, strict=True) if o],
-                          color=colour, marker=marker, markerfacecolor="white", linestyle="none")  # fmt: skip
+            for purpose, colour, row in purposes:
+                for mode, label, marker in (("torch-ray", "its design (Ray)", "D"), ("mpi", "ours (MPI, shared memory)", "o")):
+                    cells = [(w, f"{mode}-{w}") for w in _WORKERS[1:] if timing.launches(f"{mode}-{w}")]
+                    shares = [100 * timing.typical(cell, partial(share, purposes=(purpose,))) for _, cell in cells]
+                    over = [timing.oversubscribed(cell) for _, cell in cells]
+                    axes.plot([w for w, _ in cells], shares, color=colour, marker=marker, label=f"{purpose}, {label}")
+                    axes.plot([w for (w, _), o in zip(cells, over, strict=True) if o],
+                              [s for s, o in zip(shares, over, strict=True) if o],
+                              color=colour, marker=marker, markerfacecolor="white", linestyle="none")  # fmt: skip
                 axes.axhline(100 * document[row]["share_of_total"], color=colour, linestyle=(0, (4, 3)), linewidth=1.1,
                              label=f"{purpose}, document (W not stated)")  # fmt: skip
             _doubling_axis(axes)
             axes.set_xlim(1.8, 17.8)
             axes.set_yscale("log")
             axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g} %"))
-            axes.set_title(REGIME_NAMES[regime])
+            axes.set_title(_title(regime))
         panels[0].set_ylabel("share of the round")
         handles, labels = panels[0].get_legend_handles_labels()
-        drawing.legend(handles, labels, loc="lower center", ncols=2, bbox_to_anchor=(0.5, -0.15), fontsize=9)
+        drawing.legend(handles, labels, loc="lower center", ncols=2, bbox_to_anchor=(0.5, -0.21), fontsize=9)
         return Figure(
             name,
             svg_bytes(drawing),
-            "Share of a round that rank 0 spends transferring weights and trajectories (MPI, central learner), logarithmic. "
+            "Share of a round that the learner spends transferring weights and trajectories, logarithmic. "
             "Waiting for a peer is not part of it. Hollow: more workers than usable cores.",
             "Communication shares by workers and regime, beside the document's two figures.",
         )
@@ -135,8 +142,7 @@ def _phase_bars(axes: Axes, timing: Timing, rows: list[tuple[str, str]]) -> None
             width = 100 * float(np.mean([getattr(part, phase) for part in parts])) / total
             axes.barh(position, width, left=left, color=colour, height=0.72)
             left += width
-        seconds = timing.typical(cell, round_seconds)
-        text = f"{number(1e3 * seconds)} ms" if seconds < 1 else f"{number(seconds)} s"
+        text = f"{number(timing.typical(cell, rate))} steps/s"
         axes.annotate(text, (100, position), xytext=(4, 0), textcoords="offset points", va="center", fontsize=8)
     axes.set_yticks(range(len(rows)), [f"{label}, W = {timing.workers(cell)}" for label, cell in rows], fontsize=8.5)
     axes.invert_yaxis()
@@ -165,7 +171,7 @@ def phase_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
             axes.set_title(REGIME_NAMES[timing.regime])
         for axes in panels[:-1]:
             axes.set_xticks([])
-        panels[-1].set_xlabel("share of a round on rank 0 (%), its length to the right")
+        panels[-1].set_xlabel("share of a round on rank 0 (%), its speed to the right")
         handles = [Rectangle((0, 0), 1, 1, color=colour) for _, colour in _PHASES]
         names = ["collect", "wait for a peer", "transfer", "learn"]
         drawing.legend(handles, names, loc="upper center", ncols=4, bbox_to_anchor=(0.5, 0.925), fontsize=9)

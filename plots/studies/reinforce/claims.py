@@ -14,7 +14,7 @@ from plots.records import Record, RecordSet
 from plots.rules import final_return
 from plots.studies.reinforce.runs import Reinforce, Trainings, training_returns
 from plots.studies.reinforce.tables import short_of, trainings, why_not_judged
-from plots.verdicts import Kind, Verdict, all_of, decide, judge_above, judge_below, judge_between, not_judged, not_run
+from plots.verdicts import Kind, Verdict, by_parts, decide, judge_above, judge_below, judge_between, not_judged, not_run
 from prl.statistics import bootstrap, mean
 
 _BESIDE = not_judged("beside it")
@@ -77,7 +77,7 @@ def judge_d0_c2(experiment: Experiment, table: Experiment, documents: Documents,
     names = [half["what"] for half in experiment.parameters["halves"]]
     decided = "; ".join(f"{name}: {where}" for name, (_, where, _) in zip(names, halves, strict=True))
     evidence = [one for _, _, found in halves for one in found]
-    return conclude(experiment, documents, all_of(verdict for verdict, _, _ in halves), evidence, decided)
+    return conclude(experiment, documents, by_parts(verdict for verdict, _, _ in halves), evidence, decided)
 
 
 def spread(record: Record, last_share: float) -> float:
@@ -117,7 +117,7 @@ def judge_d0_c7(experiment: Experiment, table: Experiment, documents: Documents,
         evidence.append(evidence_of(where, "final return, less that of 1 environment", gain, shown[0]))
         evidence.append(evidence_of(where, "spread over the last epochs / that of 1 environment", ratio, shown[1]))
     where = f"{parameters['many'].rpartition('-n')[2]} environments"
-    return conclude(experiment, documents, all_of(verdicts), evidence, where)
+    return conclude(experiment, documents, by_parts(verdicts), evidence, where)
 
 
 _JUDGES = {"D0.c1": judge_d0_c1, "D0.c2": judge_d0_c2, "D0.c7": judge_d0_c7}

@@ -2,7 +2,7 @@
 
 With e an epoch, s_e its seconds, n_e its steps and w_e the steps of its busiest worker, for whom the others wait:
 
-  a_e   = s_e where the epoch did not pay, n_e (sum of s / sum of n over those that did not) where it did
+  a_e   = s_e where the epoch did not pay, n_e (s / n of the nearest epochs that did not) where it did
   k     = sum over timed epochs of (s_e - a_e)  /  (T sum over timed epochs of w_e)
   total = sum of a_e  +  k T sum of w_e                 over all epochs
 
@@ -67,7 +67,7 @@ def compose(record: Record, held_out: int) -> Composition:
     seconds, steps, waited = epoch_seconds(record), epoch_steps(record), busiest_worker_steps(record)
     free = np.ones(len(seconds), dtype=bool)
     free[paid] = False
-    without_cost = np.where(free, seconds, steps * (seconds[free].sum() / steps[free].sum()))
+    without_cost = np.where(free, seconds, steps * np.interp(range(len(free)), np.flatnonzero(free), (seconds / steps)[free]))
     cost = step_cost_seconds(record)
     timed = paid[paid != held_out - 1]
     factor = float((seconds - without_cost)[timed].sum() / (cost * waited[timed].sum()))

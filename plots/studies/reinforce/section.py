@@ -9,8 +9,9 @@ from plots.render.blocks import Block, Bullets, Figure, Paragraph, Table
 from plots.render.formats import number, seconds, whole
 from plots.studies.reinforce.claims import bits_evidence
 from plots.studies.reinforce.figures import curve_figure, pool_figure
+from plots.studies.reinforce.program import program_table
 from plots.studies.reinforce.runs import Reinforce
-from plots.studies.reinforce.tables import break_evens, python_break_even, reinforce_tables
+from plots.studies.reinforce.tables import break_evens, reinforce_tables
 from plots.verdicts import Kind
 
 
@@ -52,12 +53,6 @@ def _break_even_texts(experiment: Experiment, records: RecordSet) -> list[str]:
             texts.append(f"{what} whatever a step costs, by the median; the interval reaches to {number(cost.high, 2)} µs")
         else:
             texts.append(f"{what} whatever a step costs")
-    figures = experiment.parameters["python"]
-    texts.append(
-        f"the document's program in Python (measured elsewhere, on 2 cores: {whole(figures['serial'])} steps/s serial, "
-        f"{whole(figures['pool'])} with a pool of {figures['workers']}): by the same equation a pool is faster once a step waits "
-        f"for {number(1e6 * python_break_even(experiment), 2)} µs or more"
-    )
     return texts
 
 
@@ -78,6 +73,7 @@ def reinforce_section(experiment: Experiment, documents: Documents, records: Rec
         pays,
         Bullets(tuple(_break_even_texts(experiment, records))),
         *pool,
+        program_table(experiment, documents, records),
     ]
 
 

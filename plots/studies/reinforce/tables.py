@@ -14,8 +14,9 @@ from experiments.reinforce import epoch_at
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, seconds, whole
+from plots.studies.ppo import amdahl
 from plots.studies.reinforce.runs import Reinforce, Trainings, busiest_worker_steps, training_returns, training_seconds
-from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, decide, judge_figure, not_judged, not_run
+from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, beats_bound, decide, judge_figure, not_judged, not_run
 from prl.statistics import Estimate
 
 
@@ -57,9 +58,11 @@ def short_of(reinforce: Reinforce, cell: str, documents: Documents) -> Verdict |
 
 
 def trainings(experiment: Experiment, records: RecordSet, regime: str) -> Trainings:
-    """The rows of one regime; the held-out epoch is that of the records' own length."""
+    """The rows of one regime. The held-out epoch is the last that paid in the records, whichever release planned them."""
     reinforce = Reinforce(records)
-    return Trainings(reinforce, regime, epoch_at(experiment.parameters["held_out_epoch"], reinforce.planned_epochs))
+    paid = (run["configuration"]["cost_rounds"] for run in reinforce.runs(f"{regime}-serial").values())
+    planned = epoch_at(experiment.parameters["held_out_epoch"], reinforce.planned_epochs)
+    return Trainings(reinforce, regime, max(next(paid, []), default=planned))
 
 
 def why_not_judged(experiment: Experiment, documents: Documents, rows: Trainings, cells: list[str]) -> Verdict | None:
@@ -79,7 +82,7 @@ def why_not_judged(experiment: Experiment, documents: Documents, rows: Trainings
 
 
 def _time_row(experiment: Experiment, documents: Documents, rows: Trainings, row: dict[str, Any]) -> TimeRow:
-    cell, serial, tolerance = row["cell"], _serial_of(row), experiment.parameters["tolerance"]
+    cell, serial = row["cell"], _serial_of(row)
     workers = int(rows.reinforce.definition(rows.cell(cell))["workers"])
     if not rows.reinforce.runs(rows.cell(cell)):
         verdict = not_run(rows.reinforce.why_missing(rows.cell(cell)))
@@ -95,8 +98,11 @@ def _time_row(experiment: Experiment, documents: Documents, rows: Trainings, row
     elif rows.regime == "as_is":
         verdicts = (Verdict(Kind.NOT_COMPARABLE, "cheaper steps"),) * 2
     else:
-        of_minutes = judge_figure(minutes, _figure(documents, row, "minutes"), tolerance, higher_is_better=False)
-        verdicts = (of_minutes, judge_figure(speedup, _figure(documents, row, "speedup"), tolerance))
+        runs = rows.reinforce.runs(rows.cell(serial)).values()
+        learning = np.median([sum(one["learn"] for one in run["seconds"]["rounds"]) / rows.seconds(run) for run in runs])
+        bound = amdahl.speedup(workers, float(learning))
+        beaten = beats_bound(speedup.scaled(1 / bound))
+        verdicts = (not_judged("emulated"), not_judged(f"{'beats its' if beaten else 'emulated,'} Amdahl bound {number(bound)}"))
     return TimeRow(rows.regime, row, workers, minutes, speedup, rows.held_out_error(cell), *verdicts)
 
 
@@ -225,7 +231,7 @@ def _break_even_cells(records: RecordSet, found: BreakEven) -> Row:
 
 
 def python_break_even(experiment: Experiment) -> float:
-    """The same for the document's own program in Python, from its steps/s serial and with a pool: seconds."""
+    """The same for a Python program with the steps/s that the experiment names: seconds. The report does not use it."""
     figures = experiment.parameters["python"]
     return float((1 / figures["pool"] - 1 / figures["serial"]) / (1 - 1 / figures["workers"]))
 

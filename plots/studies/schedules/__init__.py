@@ -18,7 +18,20 @@ from plots.rules import Rules, steps_per_second, steps_taken
 from plots.studies import Stated
 from plots.studies.schedules.figures import phase_seconds, phases_figure, stragglers_figure
 from plots.time_to_target import passage_table
-from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, judge_above, judge_below, not_judged, not_run
+from plots.verdicts import (
+    BEATS_BOUND,
+    OVERSUBSCRIBED,
+    Kind,
+    Verdict,
+    all_of,
+    any_of,
+    beats_bound,
+    by_parts,
+    judge_above,
+    judge_below,
+    not_judged,
+    not_run,
+)
 from prl.statistics import Estimate, bootstrap, mean
 
 _BESIDE = not_judged("beside it")
@@ -50,15 +63,18 @@ class Pair:
 
     def allowed(self) -> float:
         """What lock-step's round is over its longer phase: the speedup of a pipeline that costs nothing."""
-        whole, longer = (
-            np.median([of(r) for r in self.lock_step]) for of in (lambda r: phase_seconds(r, "total"), longer_phase)
-        )
-        return float(whole / longer)
+        return float(np.median([phase_seconds(r, "total") / longer_phase(r) for r in self.lock_step]))
 
     def verdict(self, line: float) -> Verdict:
         if self.why or not self.lock_step:
             return self.why or not_run("no launches to compare")
-        return OVERSUBSCRIBED if self.oversubscribed else judge_below(self.over_longer_phase(), line)
+        if self.oversubscribed:
+            return OVERSUBSCRIBED
+        # The bound is that of the synchronous launch. A pipelined launch beats it where its learner happened to be faster.
+        over_bound = self._method.ratio(
+            [longer_phase(r, self._last) for r in self.lock_step], [phase_seconds(r, "total", self._last) for r in self.pipelined]
+        )
+        return BEATS_BOUND if beats_bound(over_bound) else judge_below(self.over_longer_phase(), line)
 
 
 def _table(identity: str, title: str, columns: tuple[str, ...], rows: list[Row]) -> Table:
@@ -73,14 +89,14 @@ def pipeline_table(experiment: Experiment, rules: Rules) -> Table:
         pair = Pair(rules, row["cells"], experiment.parameters.get("with_last_round", False))
         verdict = pair.verdict(experiment.parameters["line"])
         if pair.why or not pair.lock_step:
-            rows.append(Row((row["label"], *[NOTHING] * 8, verdict), measured=False))
+            rows.append(Row((row["label"], *[NOTHING] * 9, verdict), measured=False))
             continue
         phases = [np.median([phase_seconds(r, phase) for r in pair.lock_step]) for phase in ("collect", "learn")]
-        own = [np.median([phase_seconds(r, phase) for r in pair.pipelined]) for phase in ("total", "overlap")]
+        own = [np.median([phase_seconds(r, phase) for r in pair.pipelined]) for phase in ("total", "learn", "overlap")]
         ratio, saved = pair.over_longer_phase(), pair.over_lock_step()
         shown = (number(ratio.value), interval(ratio), number(saved.value), number(pair.allowed()))
         rows.append(Row((row["label"], *map(milliseconds, (*phases, *own)), *shown, verdict)))
-    times = ("collect", "learn", "pipelined round", "overlap")
+    times = ("collect", "learn", "pipelined round", "its learning", "overlap")
     columns = ("workers", *times, "over longer phase", "95 % interval", "speedup", "phases allow", "verdict")
     title = "Synchronous and pipelined rounds in milliseconds; the speedup and its bound"
     return _table("D0.pipeline", title, columns, rows)
@@ -118,6 +134,11 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         Heading(3, "D0.c5: a pipeline of sampling and learning"),
         stated(pipeline),
         pipeline_table(pipeline, rules),
+        Paragraph(
+            "The bound comes from the synchronous launches, and assumes that learning takes as long in the pipelined ones. On "
+            "virtual cores the same updates can take a third longer in one launch than in the next: compare `learn` with `its "
+            "learning`. A row that clearly beats its bound has measured that difference too, and is inconclusive."
+        ),
         *[figure for figure in figures[:1] if figure is not None],
         Heading(3, "D4.f1: what PPO learns in each schedule"),
         stated(study.experiment("D4.f1")),
@@ -183,7 +204,7 @@ def judge_held_back(experiment: Experiment, documents: Documents, rules: Rules) 
             evidence.append(no_evidence(entry["label"], what, reason))
         else:
             evidence.append(evidence_of(entry["label"], what, own, _BESIDE))
-    return conclude(experiment, documents, all_of([held_back, newest]), evidence)
+    return conclude(experiment, documents, by_parts([held_back, newest]), evidence)
 
 
 def _convergence(rules: Rules, cells: dict[str, str], threshold: float, comparisons: int) -> Estimate:
@@ -224,7 +245,7 @@ def judge_slowest(experiment: Experiment, documents: Documents, rules: Rules) ->
         effects.append(effect)
         evidence.append(evidence_of(cells["label"], what, cost, effect))
     verdicts.append((any_of if parameters["either_direction"] else all_of)(effects))
-    return conclude(experiment, documents, all_of(verdicts), evidence)
+    return conclude(experiment, documents, by_parts(verdicts), evidence)
 
 
 def judge_asynchronous(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:

@@ -19,7 +19,7 @@ from plots.render.formats import NOTHING, interval, number, whole
 from plots.rules import Rules
 from plots.studies import Stated
 from plots.studies.task_parallelism.figures import search_figure
-from plots.verdicts import Verdict, all_of, judge_above, not_judged, not_run
+from plots.verdicts import Verdict, by_parts, judge_above, not_judged, not_run
 from prl.statistics import Estimate, bootstrap, median
 
 _REGIMES = ("wait", "busy")
@@ -239,7 +239,7 @@ def judge_tasks(experiment: Experiment, documents: Documents, rules: Rules) -> J
     for what, quantity in (("steps", steps_taken), ("seconds", seconds_total)):
         ratio = _ratio(rules, p["halving"], p["two"], quantity)
         evidence.append(evidence_of("native cost", f"{what} of successive halving of 18 trials / random search of 8", ratio, beside))
-    return conclude(experiment, documents, all_of(verdicts), evidence, "native cost")
+    return conclude(experiment, documents, by_parts(verdicts), evidence, "native cost")
 
 
 def _best(rules: Rules, cells: list[str]) -> str:
@@ -257,7 +257,7 @@ def judge_hybrid(experiment: Experiment, documents: Documents, rules: Rules) -> 
             what = f"steps/s: {_label(experiment, best)} / {_label(experiment, alone)}"
         verdicts.append(_above(rules, [*single, *hybrid], ratio, p["line"]))
         evidence.append(evidence_of(REGIME_NAMES[regime], what, ratio, verdicts[-1]))
-    return conclude(experiment, documents, all_of(verdicts), evidence, "wait and busy")
+    return conclude(experiment, documents, by_parts(verdicts), evidence, "wait and busy")
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

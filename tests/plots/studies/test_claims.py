@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import astuple
+from dataclasses import astuple, replace
 from typing import Any
 
 import pytest
@@ -19,6 +19,8 @@ from plots.timing import POLICY_PURPOSES, Timing, phases, rate, share
 from plots.verdicts import OVERSUBSCRIBED
 
 EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()
+# The claims about Ray, with our own modes in its place.
+EXPERIMENTS |= {name: replace(one, parameters=one.parameters | one.parameters["ours"]) for name, one in EXPERIMENTS.items() if "ours" in one.parameters}
 
 
 def launch(speed: float, weights: float = 0.0, trajectories: float = 0.0) -> dict[str, Any]:
@@ -49,7 +51,7 @@ def records_of(speeds: dict[str, float], moving: float = 0.0, launches: int = 5)
 def test_processes_are_held_against_ranks_at_the_documents_number_of_workers() -> None:
     speeds = {"wait.processes-4": 1050.0, "wait.mpi-4": 1000.0, "wait.processes-2": 500.0, "wait.mpi-2": 1000.0}
     judged = judge_c1(EXPERIMENTS["D4.c1"], DOCUMENTS, records_of(speeds))
-    assert (judged.verdict.kind.value, judged.decided_by) == ("confirmed", "blocking")
+    assert (judged.verdict.kind.value, judged.decided_by) == ("confirmed", "blocking, 4 workers")
     assert [evidence.verdict.kind.value for evidence in judged.evidence] == ["confirmed", "refuted"]
     judged = judge_c1(EXPERIMENTS["D4.c1"], DOCUMENTS, records_of({**speeds, "wait.processes-4": 1010.0}))
     assert judged.verdict.kind.value == "refuted"
@@ -90,7 +92,7 @@ def test_communication_has_to_explain_half_of_what_is_lost(moving: float, verdic
 
 @pytest.mark.parametrize(
     ("many", "few", "verdict"),
-    [(1.1, 0.9, "confirmed"), (1.0, 0.9, "refuted"), (1.1, 0.99, "refuted")],
+    [(1.1, 0.9, "confirmed"), (1.0, 0.9, "mixed"), (1.1, 0.99, "mixed"), (1.0, 0.99, "refuted")],
 )
 def test_ranks_have_to_win_with_many_workers_and_to_lose_with_few(many: float, few: float, verdict: str) -> None:
     """Against the faster one of processes and threads."""
@@ -99,11 +101,12 @@ def test_ranks_have_to_win_with_many_workers_and_to_lose_with_few(many: float, f
     assert judge_c7(EXPERIMENTS["D4.c7"], DOCUMENTS, records_of(speeds)).verdict.kind.value == verdict
 
 
-@pytest.mark.parametrize(("speedup", "verdict"), [(2.9, "matched"), (3.5, "exceeded"), (2.0, "not reached")])
-def test_a_speedup_is_held_against_the_documents(speedup: float, verdict: str) -> None:
+@pytest.mark.parametrize(("speedup", "flagged"), [(2.9, False), (3.1, False), (3.5, True)])
+def test_an_emulated_speedup_shows_its_amdahl_bound_and_no_verdict(speedup: float, flagged: bool) -> None:
     records = records_of({"wait.serial": 245.0, "wait.mpi-4": 245.0 * speedup})
-    rows = speed_rows(EXPERIMENTS["D4.speed"], DOCUMENTS, records, "wait")
-    assert [row.verdict.kind.value for row in rows if row.speed] == ["not judged", verdict]
+    rows = [row for row in speed_rows(EXPERIMENTS["D4.speed"], DOCUMENTS, records, "wait") if row.speed]
+    assert [row.verdict.kind.value for row in rows] == ["not judged", "not judged"]
+    assert "3.08" in rows[1].verdict.reason and ("beats" in rows[1].verdict.reason) == flagged  # 4 / (1 + 0.1 * 3)
 
 
 def test_seconds_that_were_measured_directly_stand_over_composed_ones() -> None:

@@ -87,9 +87,9 @@ def test_both_halves_of_a_claim_decide_it() -> None:
     less = {"plain": 0.4, "every-1": 0.08, "every-8": 0.01, "fp16": 0.6, "ranks-central": 0.01, "ranks-free": 0.001}
     link = {"direct": 9e-3, "fp16": 5e-3}
     assert kinds(less, "", link) == {"D4.c5": Kind.CONFIRMED, "D3.c7": Kind.CONFIRMED}
-    assert kinds({**less, "every-8": 0.1}, "", link) == {"D4.c5": Kind.REFUTED, "D3.c7": Kind.CONFIRMED}
+    assert kinds({**less, "every-8": 0.1}, "", link) == {"D4.c5": Kind.MIXED, "D3.c7": Kind.CONFIRMED}
     assert kinds(less) == {"D4.c5": Kind.CONFIRMED, "D3.c7": Kind.NOT_RUN}  # shared memory refutes no codec
-    assert kinds({**less, "ranks-free": 0.1}, "", link) == {"D4.c5": Kind.REFUTED, "D3.c7": Kind.REFUTED}
+    assert kinds({**less, "ranks-free": 0.1}, "", link) == {"D4.c5": Kind.MIXED, "D3.c7": Kind.MIXED}
     assert kinds(less, "ranks-free", link) == {"D4.c5": Kind.NOT_JUDGED, "D3.c7": Kind.NOT_JUDGED}
 
 
@@ -97,8 +97,8 @@ def test_codecs_are_judged_between_hosts_where_there_are_some() -> None:
     """In shared memory they cost more than they save, between hosts they don't."""
     here = {"plain": 0.4, "every-8": 0.01, "fp16": 0.6, "ranks-central": 0.01, "ranks-free": 0.001}
     assert kinds(here, exchanges={"direct": 9e-3, "fp16": 5e-3})["D3.c7"] is Kind.CONFIRMED
-    assert kinds({**here, "fp16": 0.2}, exchanges={"direct": 9e-3, "fp16": 10e-3})["D3.c7"] is Kind.REFUTED
-    assert kinds({**here, "ranks-free": 0.1}, exchanges={"direct": 9e-3, "fp16": 5e-3})["D3.c7"] is Kind.REFUTED
+    assert kinds({**here, "fp16": 0.2}, exchanges={"direct": 9e-3, "fp16": 10e-3})["D3.c7"] is Kind.MIXED
+    assert kinds({**here, "ranks-free": 0.1}, exchanges={"direct": 9e-3, "fp16": 5e-3})["D3.c7"] is Kind.MIXED
 
 
 def test_both_sides_of_a_ratio_move_bytes_in_the_same_way() -> None:

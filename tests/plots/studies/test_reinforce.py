@@ -198,7 +198,9 @@ def test_verdicts_on_a_known_machine(runs: Runs) -> None:
     assert claims["D0.c7"].verdict.kind is not Kind.CONFIRMED  # the model's returns do not depend on the environments
     rows = time_rows(TABLE, DOCUMENTS, record_set(runs, load_profile("default")))
     by_place = {(row.regime, row.definition["cell"]): row for row in rows}
-    assert by_place["wait", "processes-4"].speedup_verdict.kind is Kind.MATCHED  # 3.85 of 3.75
+    emulated = by_place["wait", "processes-4"]
+    assert emulated.speedup_verdict.kind is Kind.NOT_JUDGED
+    assert emulated.speedup.value < float(emulated.speedup_verdict.reason.split()[-1]) <= 4  # its Amdahl bound
     assert by_place["as_is", "processes-4"].speedup_verdict == OVERSUBSCRIBED
     assert by_place["wait", "processes-4-split"].speedup_verdict == OVERSUBSCRIBED
     assert by_place["busy", "processes-4"].speedup_verdict.kind is Kind.NOT_RUN
@@ -210,11 +212,11 @@ def test_what_would_refute_does(runs: Runs) -> None:
     slow = {seed: slowed(run, 2.0) for seed, run in runs["reinforce.wait-processes-4"].items()}
     assert judged({**runs, "reinforce.wait-processes-4": slow})["D0.c1"].verdict.kind is Kind.REFUTED
     split = {seed: slowed(run, 3.0) for seed, run in runs["reinforce.as_is-processes-2-split"].items()}
-    assert judged({**runs, "reinforce.as_is-processes-2-split": split})["D0.c2"].verdict.kind is Kind.REFUTED
+    assert judged({**runs, "reinforce.as_is-processes-2-split": split})["D0.c2"].verdict.kind is Kind.MIXED
 
 
 @pytest.mark.parametrize(
-    ("gain", "spread", "kind"), [(20.0, 0.3, Kind.CONFIRMED), (0.0, 0.3, Kind.REFUTED), (20.0, 3.0, Kind.REFUTED)]
+    ("gain", "spread", "kind"), [(20.0, 0.3, Kind.CONFIRMED), (0.0, 0.3, Kind.MIXED), (20.0, 3.0, Kind.MIXED), (0.0, 3.0, Kind.REFUTED)]
 )
 def test_number_of_environments_decides_by_return_and_spread(runs: Runs, gain: float, spread: float, kind: Kind) -> None:
     for cell, more, factor in (("learning-n1", 0.0, 1.0), ("learning-n64", gain, spread)):

@@ -54,21 +54,23 @@ def verdicts(
 def test_a_pipelined_round_takes_as_long_as_the_longer_phase_in_every_row() -> None:
     assert verdicts()["D0.c5"] == "confirmed"
     assert verdicts(rounds={"phases-busy-threads-pipelined": 1.1})["D0.c5"] == "refuted"
+    assert verdicts(rounds={"phases-busy-threads-pipelined": 0.99})["D0.c5"] == "confirmed"
+    assert verdicts(rounds={"phases-busy-threads-pipelined": 0.8})["D0.c5"] == "inconclusive"  # it beats its bound
     assert verdicts(oversubscribed="phases-busy-threads-pipelined")["D0.c5"] == "not judged"
 
 
 def test_lock_step_is_held_back_by_a_slow_worker_and_learns_from_the_newest_parameters() -> None:
     assert verdicts()["D2.c4"] == "confirmed"
-    assert verdicts({"stragglers-lock-step-slow-4": 600.0})["D2.c4"] == "refuted"
-    assert verdicts(late="stragglers-lock-step-slow-4")["D2.c4"] == "refuted"
+    assert verdicts({"stragglers-lock-step-slow-4": 600.0})["D2.c4"] == "mixed"
+    assert verdicts(late="stragglers-lock-step-slow-4")["D2.c4"] == "mixed"
 
 
 @pytest.mark.parametrize(
     ("speeds", "steps", "verdict"),
     [
         ({}, {}, "confirmed"),
-        ({"stragglers-lock-step-slow-8": 300.0}, {}, "refuted"),
-        ({"stragglers-free-slow-8": 680.0}, {}, "refuted"),  # 0.87 of what all can take
+        ({"stragglers-lock-step-slow-8": 300.0}, {}, "mixed"),
+        ({"stragglers-free-slow-8": 680.0}, {}, "mixed"),  # 0.87 of what all can take
         ({}, {"convergence-lock-step-small": 8000}, "confirmed"),  # fewer steps are an effect too
         ({}, {"convergence-lock-step-small": 6000}, "inconclusive"),  # the batch size explains it all
         ({}, {"convergence-free-even": 1 << 30}, "confirmed"),  # the whole run counts

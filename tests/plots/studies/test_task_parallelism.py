@@ -52,8 +52,8 @@ def verdicts(made: RecordSet) -> dict[str, str]:
 def test_tasks_at_once_are_judged_by_their_ratios() -> None:
     sooner = {"search-one": 8.0, "search-two": 4.4, "evaluate-one": 2.0, "evaluate-two": 1.1}
     assert verdicts(records(sooner))["D0.c4"] == "confirmed"
-    assert verdicts(records({**sooner, "search-one": 4.0}))["D0.c4"] == "refuted"
-    assert verdicts(records({**sooner, "evaluate-two": 2.2}))["D0.c4"] == "refuted"
+    assert verdicts(records({**sooner, "search-one": 4.0}))["D0.c4"] == "mixed"
+    assert verdicts(records({**sooner, "evaluate-two": 2.2}))["D0.c4"] == "mixed"
     assert verdicts(records(sooner, launches=2))["D0.c4"] == "inconclusive"
 
 
@@ -73,9 +73,10 @@ def test_policies_are_trained_with_the_options_of_the_cell() -> None:
 def test_a_hybrid_is_held_against_the_best_single_kind_in_both_regimes() -> None:
     better = {"wait-tasks-data": 2.0, "wait-tasks": 3.0, "busy-stages": 2.0, "busy-tasks": 3.0}
     assert verdicts(records(better))["D0.c6"] == "confirmed"
-    assert verdicts(records({**better, "busy-data": 1.5}))["D0.c6"] == "refuted"
-    assert verdicts(records({**better, "busy-tasks": 1.5}))["D0.c6"] == "refuted"
-    assert verdicts(records({**better, "wait-data": 1.5}))["D0.c6"] == "refuted"
+    assert verdicts(records({**better, "busy-data": 1.5}))["D0.c6"] == "mixed"
+    assert verdicts(records({**better, "busy-tasks": 1.5}))["D0.c6"] == "mixed"
+    assert verdicts(records({**better, "wait-data": 1.5}))["D0.c6"] == "mixed"
+    assert verdicts(records({**better, "wait-data": 1.5, "busy-data": 1.5}))["D0.c6"] == "refuted"
 
 
 def test_a_set_is_there_when_its_last_model_is() -> None:

@@ -1,0 +1,69 @@
+"""Freezes the criteria of all claims, so that a run on unseen seeds tests them.
+
+    python -m experiments.freeze
+
+First give profiles default and full a `seed_offset` beyond all seeds used so far, then commit frozen.json before the
+run. A claim counts as tested while its parameters and amendments stay as frozen, in records with those seeds.
+"""
+
+from __future__ import annotations
+
+import argparse
+import hashlib
+import json
+import sys
+import tomllib
+from pathlib import Path
+from typing import Any
+
+from experiments.definitions import FOLDER, Experiment, load_experiments
+from experiments.documents import load_documents
+from experiments.freshness import write_json
+from experiments.profile import load_profile
+
+FILE = FOLDER / "frozen.json"
+
+
+def amendment_entries() -> list[dict[str, Any]]:
+    return list(tomllib.loads((FOLDER / "amendments.toml").read_text(encoding="utf-8"))["amendment"])
+
+
+def digests(experiments: dict[str, Experiment]) -> dict[str, str]:
+    """By claim. A changed parameter or a further amendment gives another digest."""
+    entries, found = amendment_entries(), {}
+    for name in load_documents().claims.keys() & experiments.keys():
+        amendments = sum(name in entry.get("of", [name]) for entry in entries)
+        criterion = json.dumps([experiments[name].parameters, amendments], sort_keys=True)
+        found[name] = hashlib.sha256(criterion.encode()).hexdigest()[:12]
+    return found
+
+
+def tested_claims(experiments: dict[str, Experiment], profile: dict[str, Any], file: Path = FILE) -> set[str]:
+    """Those whose criteria were frozen before the seeds of `profile`, a plan's, were first run."""
+    frozen = json.loads(file.read_text(encoding="utf-8"))
+    if not frozen["seed_offset"] or profile.get("seed_offset") != frozen["seed_offset"]:
+        return set()
+    return {name for name, digest in digests(experiments).items() if frozen["criteria"].get(name) == digest}
+
+
+def freeze(experiments: dict[str, Experiment], seed_offset: int, file: Path = FILE) -> None:
+    """Raises ValueError if criteria have changed and the seeds are not new."""
+    frozen, criteria = json.loads(file.read_text(encoding="utf-8")), digests(experiments)
+    changed = sorted(name for name in criteria if frozen["criteria"].get(name) != criteria[name])
+    if changed and seed_offset <= frozen["seed_offset"]:
+        raise ValueError(f"{', '.join(changed)} changed: raise seed_offset in profiles.toml above the seeds run so far")
+    write_json(file, {"seed_offset": seed_offset, "criteria": criteria})
+
+
+def main() -> int:
+    argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
+    try:
+        freeze(load_experiments(), load_profile("default").seed_offset)
+    except (ValueError, OSError) as error:
+        print(f"freeze: {error}", file=sys.stderr)
+        return 2
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,52 @@
+"""The PPO report's own programs, measured here: speed by phase, and their learning beside preset d4's."""
+
+from __future__ import annotations
+
+from experiments.definitions import Experiment
+from plots.learning import Learning
+from plots.records import RecordSet
+from plots.render.blocks import Row, Table
+from plots.render.formats import NOTHING, censored, censored_interval, inline
+from plots.rules import mean_over_run
+from plots.studies.ppo.speed_tables import amdahl_bound
+from plots.subjects import Subject, subject_table, with_interval
+from plots.timing import Timing
+from plots.verdicts import NO_FIGURE, not_judged
+from prl.statistics import bootstrap, mean
+
+_MODES = {"torch-single": "single process", "torch-parallel": "vector processes", "torch-ray": "Ray actors"}
+
+
+def mode_name(cell: str) -> str:
+    """Of a timing cell without its regime, as in 'mpi-4'."""
+    mode = cell.rstrip("0123456789").removesuffix("-")
+    return {**_MODES, "mpi": "MPI ranks"}.get(mode, mode)
+
+
+def programs_table(experiment: Experiment, records: RecordSet) -> Table:
+    single, subjects = experiment.parameters["single"], []
+    cells = {name: cell for name, cell in records.plan["cells"].items() if ".torch-" in name}
+    for name in sorted(cells, key=lambda name: (name.startswith("wait"), "ray" in name, cells[name]["workers"])):
+        regime, _, cell = name.partition(".")
+        bound, beaten = amdahl_bound(Timing(records, regime), cell, single)
+        verdict = NO_FIGURE if cell == single else not_judged(f"{'beats its ' * beaten}Amdahl bound {bound}")
+        subjects.append(Subject(mode_name(cell), name, f"{regime}.{single}", verdict))
+    return subject_table(experiment.id, "The document's design in PyTorch", records, subjects)
+
+
+def curves_table(experiment: Experiment, records: RecordSet) -> Table | None:
+    """None in profiles that do not run it."""
+    learning, cells = Learning(records), experiment.parameters["curves"]
+    if not all(learning.seeds(cell) for cell in cells.values()):
+        return None
+    areas, rows = [[mean_over_run(run) for run in learning.seeds(cell)] for cell in cells.values()], []
+    for (label, cell), area in zip(cells.items(), areas, strict=True):
+        held = learning.crossing(cell, experiment.parameters["threshold_return"])
+        steps = inline(censored(held.steps.value, held.budget), censored_interval(held.steps, held.budget))
+        returns = (bootstrap([area], mean), learning.final_return(cell))
+        rows.append(Row((label, *map(with_interval, returns), steps, f"{held.reached}/{held.steps.n}")))
+    difference = bootstrap(areas, lambda ours, theirs: mean(ours) - mean(theirs))
+    rows.append(Row(("difference", with_interval(difference), *[NOTHING] * 3)))
+    columns = ("program", "mean return over the run", "final return", "steps until held", "held")
+    title = "Learning curves of preset d4 with 4 environments in both programs, with 95 % intervals"
+    return Table("D4.curves", title, columns, tuple(rows), frozenset(range(1, 5)), frozenset(range(1, 4)))

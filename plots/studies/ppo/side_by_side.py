@@ -1,0 +1,130 @@
+"""The document's speedups and communication beside its design run here and ours.
+
+Only its design at native cost, with a core for each worker, is like for like. Nothing else gets a verdict.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+
+from experiments.definitions import REGIME_NAMES, Experiment
+from experiments.documents import Documents
+from plots import hosts
+from plots.records import Record, RecordSet
+from plots.render.blocks import Row
+from plots.render.formats import interval, number, percent, percent_interval
+from plots.studies.ppo.communication_tables import TOTAL, document_rows
+from plots.studies.ppo.speed_tables import amdahl_bound
+from plots.subjects import summary_row
+from plots.timing import Timing, per_round, round_seconds
+from plots.verdicts import Verdict, judge_figure, not_judged, not_run
+from prl.statistics import Estimate
+
+
+@dataclass(frozen=True)
+class Comparison:
+    """One figure of the document. An estimate is None where its runs are missing."""
+
+    table: str
+    label: str
+    workers: int
+    regime: str
+    document: float
+    design: Estimate | None
+    ours: Estimate | None
+    link: Estimate | None
+    verdict: Verdict
+
+
+def _regime(records: RecordSet, workers: int) -> str:
+    return "as_is" if workers <= records.usable_cores else "wait"
+
+
+def _bounds(timing: Timing, baselines: dict[str, str]) -> Verdict:
+    """In the order of the cells."""
+    bounds = [amdahl_bound(timing, cell, baseline) for cell, baseline in baselines.items()]
+    return not_judged("bounds " + ", ".join(bound + " (beaten)" * beaten for bound, beaten in bounds))
+
+
+def speedups(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Comparison]:
+    parameters, found = experiment.parameters, []
+    for row in parameters["speedups"]:
+        theirs = documents.row(row["table"], *row["document"])
+        workers, figure = int(theirs["workers"]), float(theirs["speedup"])
+        timing = Timing(records, _regime(records, workers))
+        design = timing.rate_ratio(row["design"], parameters["single"])
+        if timing.regime != "as_is":
+            verdict = _bounds(timing, {row["design"]: parameters["single"], row["ours"]: "serial"})
+        elif design is None:
+            verdict = not_run(timing.why_missing(row["design"]))
+        else:
+            verdict = judge_figure(design, figure, parameters["tolerance"])
+        ours, link = (timing.rate_ratio(row.get(side, ""), "serial") for side in ("ours", "link"))
+        found.append(
+            Comparison(row["table"], row["label"], workers, timing.regime, figure, design, ours, link, verdict)
+        )
+    return found
+
+
+def _transfer_seconds(record: Record, purposes: tuple[str, ...]) -> float:
+    return sum(per_round(record, purpose, "transfer_seconds") for purpose in purposes)
+
+
+def _link_seconds(record: Record, purposes: tuple[str, ...]) -> float:
+    """TCP takes a message over before it has crossed, so only the total can be measured. A part is projected from the
+    bytes of the ranks on the other host."""
+    if len(purposes) > 1:
+        return hosts.communication_seconds(record)
+    workers = record["configuration"]["workers"]
+    crossing = per_round(record, purposes[0], "bytes") * (workers // 2) / (workers - 1)
+    return float(8 * crossing / record["link"]["bits_per_second"])
+
+
+def _transfer(timing: Timing, cell: str, seconds: Callable[[Record], float], as_share: bool) -> Estimate | None:
+    if not timing.launches(cell):
+        return None
+    return timing.estimate(cell, lambda run: seconds(run) / round_seconds(run) if as_share else 1e3 * seconds(run))
+
+
+def transfers(experiment: Experiment, documents: Documents, records: RecordSet, as_share: bool) -> list[Comparison]:
+    """Milliseconds or shares of a round: the document's two rows, then their sum."""
+    counts = experiment.parameters["communication_workers"]
+    workers = next((count for count in counts if count <= records.usable_cores), counts[0])
+    timing, found = Timing(records, _regime(records, workers)), []
+    for name, purposes, milliseconds, share in document_rows(documents):
+        figure = share if as_share else milliseconds
+        design, ours, link = (
+            _transfer(timing, f"{cell}-{workers}", partial(seconds, purposes=purposes), as_share)
+            for cell, seconds in (("torch-ray", _transfer_seconds), ("mpi", _transfer_seconds), ("link", _link_seconds))
+        )
+        if design is None:
+            verdict = not_run(timing.why_missing(f"torch-ray-{workers}"))
+        elif timing.regime != "as_is":
+            verdict = not_judged("emulated")
+        else:
+            verdict = judge_figure(design, figure, experiment.parameters["tolerance"], higher_is_better=False)
+        found.append(Comparison("D4.communication", name, workers, timing.regime, figure, design, ours, link, verdict))
+    return found
+
+
+def is_projected(comparison: Comparison) -> bool:
+    """Whether its figure for the link is."""
+    return comparison.table == "D4.communication" and comparison.label != TOTAL
+
+
+def judged_figures(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Row]:
+    """The design's figures, for the table of all figures."""
+    rows = []
+    for what, comparisons, show, bounds in (
+        ("speedup", speedups(experiment, documents, records), number, interval),
+        ("milliseconds", transfers(experiment, documents, records, as_share=False), number, interval),
+        ("share of the round", transfers(experiment, documents, records, as_share=True), percent, percent_interval),
+    ):
+        for one in comparisons:
+            name = f"{what}, the document's design, {one.label}, W = {one.workers}"
+            measured = (show(one.design.value), bounds(one.design), one.design.n) if one.design else None
+            theirs = show(one.document, {"speedup": 2, "milliseconds": 4}.get(what, 3))
+            rows.append(summary_row(one.table, name, theirs, measured, one.verdict, REGIME_NAMES[one.regime]))
+    return rows

@@ -1,0 +1,127 @@
+"""The document, its design and ours: which rows get a verdict, for launches whose figures are known."""
+
+import csv
+import io
+from dataclasses import replace
+
+import pytest
+
+from experiments.definitions import load_experiments
+from experiments.documents import load_documents
+from plots.learning import Learning
+from plots.material import Material
+from plots.pages.headline import communication_table, speedup_table
+from plots.records import RecordSet
+from plots.render.data import render_csv
+from plots.rules import Rules
+from plots.studies.ppo.claims import judge_claims
+from plots.studies.ppo.convergence_tables import distinct_runs
+from plots.studies.ppo.side_by_side import speedups, transfers
+from plots.studies.ppo_search import ranked
+from plots.verdicts import Kind
+
+EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()
+PROGRAMS = EXPERIMENTS["D4.programs"]
+
+
+def launch(speed, weights=0.0, steps=2000):
+    """Learning takes 0.5 ms a step."""
+    total, moved = steps / speed, {"weights": weights, "trajectories": 0.0}
+    return {
+        "steps_per_second": speed,
+        "seconds": {"rounds": [{"total": total, "learn": 0.5e-3 * steps}]},
+        "communication": {purpose: {"transfer_seconds": seconds} for purpose, seconds in moved.items()},
+    }
+
+
+def records_of(launches, cores=2):
+    cells = {name: {"workers": int(name.rpartition("-")[2]) if name[-1].isdigit() else 1} for name in launches}
+    cells = {name: cell | {"agreement": "none"} for name, cell in cells.items()}
+    cells |= {f"learning.d4-n{count}": {"environments": count} for count in (1, 4, 16)}
+    runs = {name: dict.fromkeys(range(1, 6), one) for name, one in launches.items()}
+    return RecordSet({"cells": cells, "machine": {"usable_cores": cores}}, {}, runs, {}, None)
+
+
+def four_actors(records):
+    return next(one for one in speedups(PROGRAMS, DOCUMENTS, records) if (one.label, one.workers) == ("distributed", 4))
+
+
+@pytest.mark.parametrize(
+    ("speedup", "kind"), [(2.9, Kind.MATCHED), (3.5, Kind.EXCEEDED), (2.0, Kind.NOT_REACHED)], ids=str
+)
+def test_with_enough_cores_the_native_design_takes_the_emulated_rows_place(speedup, kind):
+    launches = {"as_is.torch-single": launch(100), "as_is.torch-ray-4": launch(100 * speedup)}
+    launches |= {"wait.torch-single": launch(200, steps=250), "wait.torch-ray-4": launch(200 * 2.9)}
+    native, emulated = four_actors(records_of(launches, cores=4)), four_actors(records_of(launches))
+    assert (native.regime, native.design.value, native.verdict.kind) == ("as_is", pytest.approx(speedup), kind)
+    # A tenth of the emulated round is learning: 4 / (1 + 0.1 * 3).
+    assert emulated.verdict.kind is Kind.NOT_JUDGED and "3.08" in emulated.verdict.reason
+    assert "beaten" not in emulated.verdict.reason
+
+
+def test_a_speedup_above_its_bound_is_flagged_and_ours_is_never_judged():
+    launches = {"wait.torch-single": launch(200), "wait.torch-ray-4": launch(200 * 3.5)}
+    assert "beaten" in four_actors(records_of(launches)).verdict.reason
+    ours = four_actors(records_of({"as_is.serial": launch(100), "as_is.mpi-4": launch(290)}, cores=4))
+    assert (ours.ours.value, ours.verdict.kind) == (pytest.approx(2.9), Kind.NOT_RUN)
+
+
+def test_communication_is_judged_on_ray_and_the_links_parts_are_projected():
+    link = launch(1000) | {"configuration": {"workers": 2, "agreement": "none"}, "link": {"bits_per_second": 1e9}}
+    link |= {"counts": {"rounds": 1}, "seconds": link["seconds"] | {"collect": 1.005, "workers": [{"collect": 1.0}]}}
+    link["communication"] = {"weights": {"bytes": 250_000}, "trajectories": {"bytes": 125_000}}
+    launches = {"as_is.torch-ray-2": launch(1000, 0.058), "as_is.mpi-2": launch(1000, 1e-4), "as_is.link-2": link}
+    weights, trajectories, together = transfers(PROGRAMS, DOCUMENTS, records_of(launches), as_share=False)
+    assert [one.verdict.kind for one in (weights, together)] == [Kind.MATCHED, Kind.EXCEEDED]
+    assert [one.link.value for one in (weights, trajectories, together)] == pytest.approx([2.0, 1.0, 5.0])
+    rows = communication_table(Material(records_of(launches), DOCUMENTS, EXPERIMENTS, [], ())).rows
+    assert ["projected" in row.cells[4] for row in rows] == [True, True, False, False]
+
+
+def test_a_figure_and_its_interval_become_three_numbers_in_csv():
+    records = records_of({"as_is.torch-single": launch(1000), "as_is.torch-ray-2": launch(1500)})
+    table = speedup_table(Material(records, DOCUMENTS, EXPERIMENTS, [], ()))
+    rows = list(csv.DictReader(io.StringIO(render_csv(table))))
+    found = [[row[f"its design{end}"] for end in ("", " low", " high")] for row in rows]
+    assert ["1000"] * 3 in found and ["1.50"] * 3 in found
+
+
+def test_claims_about_ray_are_decided_by_ray_whatever_mpi_does():
+    launches = {"as_is.torch-parallel-2": launch(1100), "as_is.torch-ray-2": launch(1000)}
+    launches |= {"wait.processes-4": launch(900), "wait.mpi-4": launch(1000)}
+    # 2,000 steps take 8 s alone and 1 s with 16 actors, not 0.5 s. Weights explain 0.3 s of that.
+    launches |= {"wait.torch-single": launch(250, steps=250), "wait.torch-ray-16": launch(2000, weights=0.3)}
+    claims = {claim.id: claim for claim in judge_claims(EXPERIMENTS, DOCUMENTS, records_of(launches))}
+    assert [claims[name].verdict.kind for name in ("D4.c1", "D4.c6")] == [Kind.CONFIRMED] * 2
+    assert claims["D4.c1"].evidence[-1].verdict.kind is Kind.NOT_JUDGED
+    assert (claims["D4.c6"].evidence[-1].measured, claims["D4.c6"].verdict.reason) == ("60 %", "emulated")
+
+
+def curve(returns, final, **used):
+    points = [{"steps": 24_000 + at, "seconds": at, "evaluation_return": one} for at, one in enumerate(returns)]
+    used = {"trunk": "shared", "initial_log_std": 0.0} | used
+    record = {"curve": points, "counts": {"environment_steps": 30_000}, "final_evaluation": {"mean": final}}
+    return record | {"configuration": {"hyperparameters": used}}
+
+
+def test_equal_runs_are_one_row_and_deviations_and_impossible_returns_are_named():
+    held = curve([-150] * 5, -120)
+    runs = {"learning.d4-n4": held, "learning.best-n4": curve([-150] * 5, -120, initial_log_std=0.7)}
+    records = replace(records_of({}), runs={name: dict.fromkeys(range(5), run) for name, run in runs.items()})
+    for optimum, of_return in ((-136.9, Kind.ABOVE_OPTIMUM), (-100.0, Kind.MATCHED)):
+        known = replace(records, optimum={"extrapolated": {"mean_return": optimum, "error": 0.3}})
+        rows = distinct_runs(EXPERIMENTS["D4.convergence"], DOCUMENTS, Learning(known))
+        (merged,), (best,) = ([row for row in rows if row.cell == cell] for cell in runs)
+        assert [verdict.kind for verdict in merged.verdicts] == [Kind.MATCHED, of_return]
+        assert "24,200" in merged.steps and "23,800" in merged.steps
+        assert "0.7" in best.label and best.verdicts[0].kind is Kind.NOT_COMPARABLE
+
+
+def test_the_search_prefers_a_setting_that_holds_to_one_that_collapses():
+    runs = {
+        "collapses": curve([-140] * 9 + [-400], -400),
+        "never holds": curve([-900] * 9 + [-140], -140),
+        "slow": curve([-900] * 5 + [-160] * 5, -160),
+    }
+    records = replace(records_of({}), runs={f"rules.{name}": {1: run} for name, run in runs.items()})
+    assert ranked(EXPERIMENTS["D4.search"], Rules(records), list(runs)) == ["slow", "collapses", "never holds"]
