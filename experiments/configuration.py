@@ -97,7 +97,8 @@ class Configuration:
         if cores < self.needs_cores:
             return f"its group needs {self.needs_cores} cores, and this machine has {cores} cores"
         if self.when_oversubscribed == 0 and self.oversubscribed(cores):
-            return f"{self.workers} workers that burn CPU time and learn on {cores} cores"
+            learn = self.option("agreement", "none") != "none"
+            return f"{self.workers} workers that burn CPU time{' and learn' * learn} on {cores} cores"
         if reason := missing_software(dict(self.options)):
             return reason
         if self.unavailable:

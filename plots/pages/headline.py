@@ -12,8 +12,6 @@ from plots.render.formats import (
     inline,
     interval,
     number,
-    percent,
-    percent_interval,
     whole,
 )
 from plots.studies.ppo.convergence_tables import distinct_runs
@@ -80,10 +78,8 @@ def communication_table(material: Material) -> Table:
         label = f"{_TRANSFERS.get(one.label, one.label)}, ms"
         rows.append(Row((label, *figures, brief(one.verdict)), bool(one.design or one.ours)))
     one = transfers(*given, as_share=True)[-1]
-    shares = (
-        inline(percent(e.value), percent_interval(e)) if e else "not run" for e in (one.design, one.ours, one.link)
-    )
-    rows.append(Row(("share of a round", percent(one.document, 3), *shares, brief(one.verdict)), rows[-1].measured))
+    shares = (with_interval(share and share.scaled(100), 2) for share in (one.design, one.ours, one.link))
+    rows.append(Row(("% of a round", f"{100 * one.document:.1f}", *shares, brief(one.verdict)), rows[-1].measured))
     title = f"Communication in a round, with 95 % intervals: {one.workers} workers, {_COSTS[one.regime]} step cost"
     columns = ("transfer", *_SIDES, "verdict")
     return Table("communication", title, columns, tuple(rows), frozenset(range(1, 5)), frozenset(range(2, 5)))

@@ -92,7 +92,7 @@ def test_profiles_say_how_much_is_run(example: Study) -> None:
     assert [(run.cell.name, run.replicate) for run in others.runs] == [("example.others-link", n) for n in (1, 2, 3)]
     assert Counter(run.cell.name for run in learning.runs) == {"example.learning-plain": 5, "example.learning-free": 3}
     assert (learning.slots, others.slots) == (2, 1)
-    assert learning.runs[0].arguments == ("train", "--algorithm", "ppo", "--steps", "1000", "--envs", "16", "--seed", "1")
+    assert learning.runs[0].arguments == ("train", "--algorithm", "ppo", "--steps", "1000", "--envs", "16", "--seed", str(load_profile("default").seed_offset + 1))
     assert {run.estimate_seconds for run in learning.runs} == {2.0, 4.0}
     short = example.stages(load_profile("smoke"), build(), StepCosts())[0]
     assert short.runs[0].arguments[4] == "100"

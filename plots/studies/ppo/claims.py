@@ -153,6 +153,8 @@ def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -
     by_regime: dict[str, Verdict] = {}
     evidence = []
     for timing in (Timing(records, regime) for regime in REGIMES):
+        if not timing.exists(cell) and timing.regime not in parameters["decides"]:
+            continue
         where, missing, pairs = REGIME_NAMES[timing.regime], _missing(timing, [cell, serial]), timing.pairs(cell, serial)
         if not pairs:
             by_regime[timing.regime] = missing or not_run("no launches to compare")

@@ -107,7 +107,7 @@ def test_rows_of_equal_shards_differ_in_their_mode_alone() -> None:
         assert len({line[line.index(option) + 1] for line in lines}) == 1, option
     paying = [line for line in lines if "--cost-rounds" in line]
     assert len({line[line.index("--cost-rounds") + 1] for line in paying}) == 1
-    assert len(paying) == 2 * 3 * 5 and all(line[line.index("--step-cost") + 1].endswith(":280.00us") for line in paying)
+    assert len(paying) == 2 * 3 * load_profile("default").reinforce["launches"] and all(line[line.index("--step-cost") + 1].endswith(":280.00us") for line in paying)
 
 
 def test_busy_processes_without_cores_are_left_out_with_the_reason() -> None:
