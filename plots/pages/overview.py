@@ -55,7 +55,7 @@ def _speedup_text(material: Material) -> str:
     here = native.typical(single, learning_share)
     return (
         f"{text} Without a GPU, learning takes {percent(here)} of the design's round, which bounds its native speedup "
-        f"at {number(1 / here, 2)}. The document's speedups imply {percent(implied, 1)}."
+        f"at {number(1 / here, 2)} for any number of workers. The document's speedups imply {percent(implied, 1)}."
     )
 
 
@@ -82,7 +82,10 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         *failed,
         Heading(2, "Real workloads"),
         fastest_table(records),
-        Paragraph("Costs are native, but for the straggler: steps block, and one worker's take 8 times as long."),
+        Paragraph(
+            "PPO runs at native cost, in modes that keep the serial run's batches. The straggler's steps block 8 times "
+            "as long."
+        ),
         Heading(2, "Speedup"),
         Paragraph("The three tables are those of the PPO report, on Pendulum-v1. Matched means within 10 %."),
         speedup,

@@ -18,6 +18,7 @@ from plots.report import write_report
 from plots.rules import Rules
 from plots.time_to_target import updates
 from plots.verdict_data import verdict_data
+from plots.verdicts import BEATS_BOUND
 
 RELEASED = ROOT / "tests/released/f21396c9/records"
 
@@ -39,6 +40,13 @@ def test_a_released_folder_opens_whole_and_is_judged_by_both_criteria(tmp_path, 
     assert hybrid["verdict"] == "mixed"
     assert any("0.88" in one["outcome"] for one in hybrid["amendments"] if one["general"])
     assert any(one["changes_verdict"] for one in hybrid["amendments"] if not one["general"])
+
+
+def test_records_of_the_second_release_get_the_corrected_verdicts():
+    claims = {claim.id: claim for claim in gather(ROOT / "tests/released/1ba96ee3/records").claims}
+    # The share rises in every launch. REINFORCE's held-out epoch was a later one than today's.
+    assert [claims[name].verdict.kind.value for name in ("D4.c4", "D0.c1")] == ["confirmed", "confirmed"]
+    assert [one.verdict for one in claims["D0.c5"].evidence if one.n] == [BEATS_BOUND]
 
 
 def test_the_readme_has_the_tables_of_the_reference():
