@@ -22,7 +22,7 @@ from typing import Any
 
 from benchmarks.ending import end_with
 from benchmarks.programs import BenchmarkError
-from benchmarks.regress.machine_load import LoadWatch
+from prl.machine_load import LoadWatch
 from prl.interleave import interleaved_passes
 from benchmarks.targets.rows import OUTPUT, Row, Sample
 from experiments.build import Build, BuildError, describe_build

@@ -19,7 +19,7 @@ from typing import Any
 from benchmarks.ending import end_with
 from benchmarks.limits.shares import Shares
 from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, launches, run_launch
-from benchmarks.regress.machine_load import Load, LoadWatch
+from prl.machine_load import Load, LoadWatch
 from benchmarks.repetitions import REPETITIONS, fastest, in_order, is_measurement, repeated
 from benchmarks.table import render, short_name
 from experiments.freshness import write_json, write_whole

@@ -18,7 +18,7 @@ from typing import Any
 
 from benchmarks.ending import end_with
 from benchmarks.programs import BenchmarkError
-from benchmarks.regress.machine_load import LoadWatch
+from prl.machine_load import LoadWatch
 from benchmarks.targets import (
     agreement,
     busy,

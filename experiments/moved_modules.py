@@ -10,6 +10,7 @@ from importlib.machinery import ModuleSpec
 from types import CodeType, ModuleType
 
 MOVED = {
+    "benchmarks.regress.machine_load": "prl.machine_load",
     "benchmarks.targets.interleave": "prl.interleave",
     "experiments.cell": "experiments.released.cell",
     "experiments.codec_costs": "experiments.programs.codec_costs",

@@ -13,7 +13,7 @@ from benchmarks.compare.lines import Line, missing
 from benchmarks.compare.passes import launch_all
 from benchmarks.compare.reaching import CARTPOLE, PENDULUM
 from benchmarks.compare.report import Measured
-from benchmarks.regress.machine_load import LoadWatch
+from prl.machine_load import LoadWatch
 from benchmarks.targets.setting import Setting
 from experiments.build import Build
 from experiments.freshness import SCHEMA_VERSION, read_json, write_json

@@ -18,7 +18,7 @@ from typing import Any
 from benchmarks.ending import end_with
 from benchmarks.limits.document import FILE, Limits, Sample, machine_of, machine_text, read_limits, samples_of
 from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, launches, run_launch
-from benchmarks.regress.machine_load import LoadWatch
+from prl.machine_load import LoadWatch
 from benchmarks.regress.revisions import ROOT
 from benchmarks.repetitions import repeated
 from benchmarks.run_all import select

@@ -3,7 +3,7 @@
   kind, schema_version   "limits", 1
   machine                cpu, usable_cores, instruction_set, caches
   provenance             by sample, what its program said of its build: commit, source_digest, compiler, flags, library versions
-  busy                   whether the machine did other things, too (benchmarks/regress/machine_load.py)
+  busy                   whether the machine did other things, too (python/prl/machine_load.py)
   samples                by name: seconds of an iteration, and where it has one its rate with unit; a value a repetition
 """
 

@@ -15,7 +15,7 @@ from benchmarks.regress.counting import count_side, count_tree
 from benchmarks.regress.counts import EXPECTED, CountRow, compare_counts, read_expected, write_expected
 from benchmarks.regress.decision import LEAST_ROUNDS
 from benchmarks.regress.history import append_line, file_of
-from benchmarks.regress.machine_load import Load, LoadWatch, speed_note
+from prl.machine_load import Load, LoadWatch, speed_note
 from benchmarks.regress.record import Check, SavedBase, read_base, write_record
 from benchmarks.regress.report import Outcome, as_markdown, as_text
 from benchmarks.regress.revisions import ROOT, Revision, check_out, default_base, git, is_modified, named_base, named_head

@@ -24,7 +24,7 @@ from benchmarks.regress.batches import LOOKS, Batches, MeasureSetting, run_batch
 from benchmarks.regress.building import FOLDER, BuildSetting, Side, build_side
 from benchmarks.regress.decision import LEAST_ROUNDS, compare
 from benchmarks.regress.interleaving import Sides
-from benchmarks.regress.machine_load import Load, LoadWatch
+from prl.machine_load import Load, LoadWatch
 from benchmarks.regress.planted import PLANTS, plant_slowdown
 from benchmarks.regress.quick_set import QUICK_SET
 from benchmarks.regress.record import Check, read_record, write_record

@@ -108,7 +108,10 @@ int run_profile(const TrainOptions& options) {
                                     {"gradient_bytes", layout.parameter_count * sizeof(float)},
                                     {"rollout_bytes", segment_layout(c).block_bytes() * area(c.environments, 1)},
                                     {"rounds", c.rounds},
-                                    {"networks", gradient_parts_of(c.rule, c.network)}});
+                                    {"networks", gradient_parts_of(c.rule, c.network)},
+                                    {"simulator", environment.info().software},
+                                    {"configuration", configuration_json(c)},
+                                    {"machine", machine_json(describe_machine())}});
   if (options.record.empty()) {
     fmt::print("{}", text);
   } else {

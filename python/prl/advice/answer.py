@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import shutil
 import textwrap
 
@@ -23,41 +24,95 @@ def _ratio(estimate: Record) -> str:
     return f"{estimate['value']:.2f}{bounds}"
 
 
+def _spread(times: Record | None) -> str:
+    """A reset's time is what a step with it takes beyond a usual one, which may be nothing."""
+    if not times:
+        return "not seen"
+    if not times["median"]:
+        return "too short to time"
+    return f"{_time(times['median'])} (99th percentile {_time(times['p99'])})"
+
+
 def _bottleneck(found: Record) -> Section:
     work = found["workload"]
     profile, collect, learn = work["profile"], work["collect_seconds"], work["learn_seconds"]
-    step, reset = (
-        f"{_time(times['median'])} (99th percentile {_time(times['p99'])})" if times else "not seen"
-        for times in (profile["step_seconds"], profile["reset_seconds"])
-    )
+    step, reset = _spread(profile["step_seconds"]), _spread(profile["reset_seconds"])
     update = f", {_time(learn / work['updates'])} an update" if work["updates"] else ""
-    whole = collect + learn
-    return f"Bottleneck: {found['bottleneck']}. A serial round of {work['steps']:,.0f} steps takes {_time(whole)}.", [
-        f"collection {collect / whole:.0%}, learning {learn / whole:.0%}{update}",
+    whole, short = collect + learn, work.get("shortened_to")
+    length = f"A serial round of {work['steps']:,.0f} steps takes {_time(whole)}."
+    shares = f"collection {collect / whole:.0%}, learning {learn / whole:.0%}{update}"
+    if short is not None:
+        source = f"a round of {short:,} steps" if short else "single steps"
+        length = f"Scaled from {source}, a serial round of {work['steps']:,.0f} steps would take {_time(whole)}."
+        shares = shares if work["updates"] else "learning was not timed"
+    return f"Bottleneck: {found['bottleneck']}. {length}", [
+        shares,
         f"step {step}, {profile['cpu_share']:.0%} on the CPU",
         f"reset {reset}, inference {_time(profile['inference_seconds']['median'])}",
         f"weights {profile['weight_bytes'] / 1e3:,.1f} kB, rollouts {profile['rollout_bytes'] / 1e3:,.1f} kB a round",
     ]
 
 
+def _sameness(found: Record) -> list[str]:
+    """What the digests of the launches say."""
+    checked, shards = found.get("reproducibility") or {}, found["advised"].get("shards", 1)
+    serial = "the serial run" + f" with --shards {shards}" * (shards > 1)
+    if checked.get("deterministic") is False:
+        return ["The environment is not deterministic: launches of one mode and seed end in different parameters."]
+    if found["advised"]["mode"] == "serial":
+        return []
+    return {
+        True: [f"In the timed rounds, its parameters were bitwise identical to those of {serial}."],
+        False: [f"Its parameters differ from those of {serial}: check that the environment depends on its seed alone."],
+        None: [f"Its result was not compared with that of {serial}."],
+    }[checked.get("equals_serial")]
+
+
+def _notes(found: Record, mode: Record) -> list[str]:
+    work, lines = found["workload"], []
+    if work["profile"].get("simulator", "").startswith("Python") and "threads," in mode["mode"]:
+        lines.append(f"Each thread steps its environments in a Python process of its own, {mode['workers']} in all.")
+    if work["environments"] == 1:
+        lines.append("Workers cannot share one environment: ask again with --envs 8.")
+    return lines
+
+
+def _rival(row: Record, best: Record) -> str:
+    """Over the passes that both were in. Speedups over the serial run are of fewer, and may rank them otherwise."""
+    own = row.get("speed_over_leader")
+    ratio = own["value"] if own else row["speedup"]["value"] / best["speedup"]["value"]
+    tie = ", a tie" if round(ratio, 2) >= 1 else ""
+    return f"also timed: {row['mode']}, {ratio:.2f} of its steps/s{tie}"
+
+
 def _advice(found: Record) -> Section:
     best = found["advised"]
     if best is None:
         best = found["this_machine"]["best"]
-        return f"Predicted, not measured: {best['mode']}, {best['speedup']:.2f} times serial.", [best["command"]]
+        title = f"Predicted, not measured: {best['mode']}, {best['speedup']:.2f} times serial."
+        return title, [best["command"], *_notes(found, best)]
+    others = [row for row in found["measured"] if row["mode"] not in (best["mode"], "serial")]
     lines = [best["command"]]
     if best["mode"] == "serial":
-        title = "Serial is best: no mode that learns the same was faster."
+        title = "Serial is the fastest of the modes that were timed." if others else "Only the serial mode can run."
     else:
-        title = f"Fastest with the serial run's learning: {best['mode']}, {_ratio(best['speedup'])} times serial."
+        title = f"Fastest with the serial run's batches: {best['mode']}, {_ratio(best['speedup'])} times serial."
         if (best["speedup"]["low"] or 0) <= 1:
             lines.append("These launches do not prove it faster than serial.")
-        if best["shards"] > 1:
-            lines.append(f"Its result equals that of the serial run with --shards {best['shards']}.")
-    if found["workload"]["environments"] == 1:
-        lines.append("Workers cannot share one environment: ask again with --envs 8.")
-    others = [row for row in found["measured"] if row["mode"] not in (best["mode"], "serial")]
-    return title, lines + [f"also timed: {row['mode']}, {row['speedup']['value']:.2f}" for row in others[:3]]
+    return title, [*lines, *_sameness(found), *_notes(found, best), *(_rival(row, best) for row in others[:3])]
+
+
+def _doubts(found: Record) -> list[Section]:
+    made: list[Section] = []
+    if (load := found.get("machine_load")) and load["busy"]:
+        share = load["other_processes"]
+        made.append(
+            (f"The machine is busy: other processes took {share:.0%} of its cores. Ask again when it is idle.", [])
+        )
+    if impossible := [row for row in found["measured"] if row.get("impossible")]:
+        figure = f"{impossible[0]['speedup']['value']:.2f} times serial ({impossible[0]['mode']})"
+        made.append((f"{figure} is more than the cores and workers allow: something slowed the serial run.", []))
+    return made
 
 
 def _to_target(result: Record | None) -> str:
@@ -119,9 +174,13 @@ def heading(found: Record) -> str:
 
 
 def sections(found: Record) -> list[Section]:
-    made = [_bottleneck(found), _advice(found)]
+    made = [*_doubts(found), _bottleneck(found), _advice(found)]
     if found["budget_too_small"]:
-        made.append(("The budget was too small for three launches of each mode: give a larger --budget.", []))
+        seconds = found.get("confirming_seconds")
+        remedy = (
+            f"--budget {math.ceil(seconds / 60)}m is predicted to be enough" if seconds else "give a larger --budget"
+        )
+        made.append((f"The budget was too small for three launches of each mode: {remedy}.", []))
     if found["changing_learning"] or found["advised_to_target"]:
         made.append(_changing_learning(found))
     if found["other_machine"]:

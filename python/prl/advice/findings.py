@@ -5,16 +5,16 @@ from __future__ import annotations
 import math
 import shlex
 import statistics
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from prl.advice import learning
+from prl.advice import checks, learning
 from prl.advice import workload as workloads
 from prl.advice.candidates import SERIAL, Candidate, candidates
 from prl.advice.model import Machine, speedup
 from prl.advice.problem import Budget, OutOfTime, Problem
-from prl.advice.race import Race, by_promise, race_exact
+from prl.advice.race import Race, by_promise, confirming_seconds, race_exact
 from prl.advice.workload import Workload
 from prl.errors import Error
 from prl.modes import ASYNCHRONOUS, FEWEST_LAUNCHES, PIPELINED
@@ -55,12 +55,12 @@ def _bottleneck(workload: Workload) -> str:
     return "inference" if inference > step else "CPU-bound steps"
 
 
-def _scaling(question: Question, workload: Workload, machine: Machine) -> Record:
+def _scaling(question: Question, workload: Workload, machine: Machine, failed: Container[Candidate] = ()) -> Record:
     """The best exact mode that the model finds for each worker count."""
     best: dict[int, tuple[float, Candidate]] = {}
     for one in candidates(workload, machine.cores, question.workers, "--shards" in question.problem.names()):
         gain = speedup(workload, one, machine)
-        if one.exact and gain > best.get(one.workers, (0.0, one))[0]:
+        if one.exact and one not in failed and gain > best.get(one.workers, (0.0, one))[0]:
             best[one.workers] = gain, one
     curve = [{**_named(question, one), "speedup": gain} for _, (gain, one) in sorted(best.items())]
     return {"machine": asdict(machine), "curve": curve, "best": max(curve, key=lambda point: point["speedup"])}
@@ -72,6 +72,8 @@ def _measured(question: Question, workload: Workload, race: Race) -> list[Record
             **_named(question, one),
             "steps_per_second": statistics.fmean(speeds),
             "speedup": _estimate(race.ratio(one, SERIAL)),
+            "speed_over_leader": _estimate(race.ratio(one, race.leader())),
+            "impossible": checks.is_impossible(workload, one, race.ratio(one, SERIAL).value),
             "predicted_speedup": speedup(workload, one, Machine(workload.cores)),
             "shards": race.configurations[one]["shards"],
         }
@@ -100,16 +102,21 @@ def advise(question: Question) -> Record:
     """Raises Error."""
     question.problem.check()
     budget = Budget(question.seconds)
+    loads = [checks.other_load()]
     try:
-        workload = workloads.measure(question.problem, budget)
+        workload = workloads.measure_or_shorten(question.problem, budget)
     except OutOfTime:
-        raise Error(f"{budget.seconds:g} s were too few for two serial rounds: give a larger --budget", 1) from None
+        raise Error(f"{budget.seconds:g} s were too few to time the serial run: give a larger --budget", 1) from None
     modes = candidates(workload, workload.cores, question.workers, "--shards" in question.problem.names())
-    exact = [one for one in modes if one.exact]
-    race = race_exact(
-        question.problem.without_length(), workload, exact, budget, 0.85 if question.target is None else 0.3
-    )
+    exact, share = [one for one in modes if one.exact], 0.85 if question.target is None else 0.3
+    race = Race(question.problem, "", budget)
+    if workload.shortened_to is None:
+        race = race_exact(question.problem.without_length(), workload, exact, budget, share)
+    loads.append(checks.other_load())
     measured = _measured(question, workload, race)
+    # The serial run alone decides only where no other mode can run.
+    decided = len(measured) > 1 or (bool(measured) and set(exact) - race.failures.keys() == {SERIAL})
+    too_small = len(race.speeds.get(SERIAL, ())) < FEWEST_LAUNCHES
     errors = [
         abs(row["predicted_speedup"] / row["speedup"]["value"] - 1) for row in measured if row["mode"] != "serial"
     ]
@@ -119,13 +126,18 @@ def advise(question: Question) -> Record:
         "workload": asdict(workload),
         "bottleneck": _bottleneck(workload),
         "target_return": question.target,
-        "advised": next((row for row in measured if row["mode"] == race.leader().mode.label), None),
+        "advised": next(row for row in measured if row["mode"] == race.leader().mode.label) if decided else None,
         "measured": sorted(measured, key=lambda row: -row["speedup"]["value"]),
-        "budget_too_small": len(race.speeds.get(SERIAL, ())) < FEWEST_LAUNCHES,
+        "budget_too_small": too_small,
+        "confirming_seconds": max(confirming_seconds(workload, exact, share), 1.5 * budget.seconds)
+        if too_small
+        else None,
+        "reproducibility": checks.reproducibility(race) if decided else None,
+        "machine_load": checks.machine_load(loads),
         "model_error": {"median": statistics.median(errors), "largest": max(errors), "modes": len(errors)}
         if errors
         else None,
-        "this_machine": _scaling(question, workload, Machine(workload.cores)),
+        "this_machine": _scaling(question, workload, Machine(workload.cores), race.failures),
         "other_machine": None,
         "advised_to_target": None,
         "changing_learning": [],
@@ -135,6 +147,6 @@ def advise(question: Question) -> Record:
         found["other_machine"] = _scaling(
             question, workload, Machine(question.cores or workload.cores, question.hosts or 1, link)
         )
-    if measured:
+    if decided:
         found |= _inexact(question, workload, modes, race)
     return {**found, "not_run": {one.mode.label: why for one, why in race.failures.items()}, "seconds": budget.used()}

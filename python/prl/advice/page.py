@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 from html import escape
+from itertools import cycle
 
 import matplotlib
 from matplotlib.figure import Figure
@@ -21,19 +22,23 @@ _STYLE = (
 
 def _scaling_curve(found: Record) -> str:
     with matplotlib.rc_context(STYLE):
-        figure = Figure((6.4, 3.6), layout="constrained")
+        figure = Figure((6.4, 3.8 + 0.2 * len(found["measured"])), layout="constrained")
         axes = figure.subplots()
         labels = {"this_machine": "predicted, this machine", "other_machine": "predicted, the other machine"}
         for colour, (name, label) in zip(COLOURS, labels.items(), strict=False):
             if found[name]:
                 workers, gains = ([point[key] for point in found[name]["curve"]] for key in ("workers", "speedup"))
                 axes.plot(workers, gains, "--", color=colour, label=label)
-        rows = found["measured"]
-        axes.plot([row["workers"] for row in rows], [row["speedup"]["value"] for row in rows], "ko", label="measured")
+        # As in the text, rivals are placed by their speed over the advised mode's.
+        advised = found["advised"] and found["advised"]["speedup"]["value"]
+        for marker, row in zip(cycle("osD^v<>PX"), found["measured"]):
+            rival = row.get("speed_over_leader") if row["mode"] != "serial" else None
+            gain = advised * rival["value"] if advised and rival else row["speedup"]["value"]
+            axes.plot(row["workers"], gain, marker, color="black", fillstyle="none", label=f"measured: {row['mode']}")
         axes.set_xscale("log", base=2)
         axes.set_xticks(workers, [str(count) for count in workers])
         axes.set(xlabel="rollout workers", ylabel="speedup over the serial run", ylim=(0, None))
-        axes.legend(frameon=False)
+        figure.legend(frameon=False, loc="outside lower left", fontsize="small")
         content = io.StringIO()
         figure.savefig(content, format="svg", metadata={"Date": None})
     return "<svg" + content.getvalue().partition("<svg")[2]
@@ -49,5 +54,5 @@ def page(found: Record) -> str:
         parts.append(f"<h2>{escape(sentence)}</h2>")
         parts += [("<pre>{}</pre>" if line.startswith("prl ") else "<p>{}</p>").format(escape(line)) for line in lines]
     return "\n".join(
-        [*parts, "<h2>Scaling of the modes that learn what the serial run does</h2>", _scaling_curve(found), "</html>"]
+        [*parts, "<h2>Scaling of the modes with the serial run's batches</h2>", _scaling_curve(found), "</html>"]
     )

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from itertools import accumulate, zip_longest
 
 from prl.advice.candidates import SERIAL, Candidate
-from prl.advice.model import Machine, speedup
+from prl.advice.model import Machine, round_seconds, speedup
 from prl.advice.problem import Budget, OutOfTime, Problem
-from prl.advice.workload import Workload, launch_seconds
+from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds
 from prl.errors import Error
 from prl.interleave import order_of_pass
 from prl.modes import FEWEST_LAUNCHES, times_as_fast
@@ -34,6 +34,7 @@ class Race:
     speeds: dict[Candidate, list[float]] = field(default_factory=dict)
     configurations: dict[Candidate, Record] = field(default_factory=dict)
     failures: dict[Candidate, str] = field(default_factory=dict)
+    digests: dict[Candidate, list[str]] = field(default_factory=dict)
     _seconds: dict[Candidate, float] = field(default_factory=dict)
 
     def run_pass(self, modes: Sequence[Candidate], share: float) -> bool:
@@ -57,6 +58,7 @@ class Race:
                 self.failures[one] = str(error)
                 continue
             taken[one], self.configurations[one] = record["steps_per_second"], record["configuration"]
+            self.digests.setdefault(one, []).append(record["parameters_digest"])
             self._seconds[one] = self.budget.used() - before
         for one, speed in taken.items():
             self.speeds.setdefault(one, []).append(speed)
@@ -115,13 +117,29 @@ def survivors(race: Race, running: Sequence[Candidate], passes: int) -> list[Can
     return [one for one in running if one in kept or (one == SERIAL and passes < _SERIAL_PASSES)]
 
 
+def _least_launch_seconds(workload: Workload, one: Candidate, counted: float = 0.0) -> float:
+    """Every worker starts up, and they share the cores. A launch has at least one counted round."""
+    start_up = workload.start_up_seconds * max(1, one.workers / workload.cores)
+    return start_up + max(counted, round_seconds(workload, one, Machine(workload.cores)))
+
+
+def confirming_seconds(workload: Workload, modes: Sequence[Candidate], share: float) -> float:
+    """A predicted budget for three passes, with a quarter to spare. The race has that share of it."""
+    raced = [SERIAL, *contenders(workload, modes)[:_MOST_CONTENDERS]]
+    launches = [_least_launch_seconds(workload, one, 1.0) for one in raced]
+    if workload.shortened_to is not None:
+        # Its start-up has no warm-up round in it.
+        warm_ups = (round_seconds(workload, one, Machine(workload.cores)) for one in raced)
+        launches = [seconds + warm_up for seconds, warm_up in zip(launches, warm_ups, strict=True)]
+    return 1.25 * max((launches[0] + FEWEST_LAUNCHES * sum(launches)) / share, 2 * workload.seconds / SERIAL_SHARE)
+
+
 def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate], budget: Budget, share: float) -> Race:
     waiting = contenders(workload, modes)
     race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), budget), budget)
-    # The first pass may take half of the time. Every worker starts up, and they share the cores.
+    # The first pass may take half of the time.
     costs = accumulate(
-        workload.start_up_seconds * max(1, one.workers / workload.cores) + launch_seconds(budget)
-        for one in [SERIAL, *waiting[:_MOST_CONTENDERS]]
+        _least_launch_seconds(workload, one, launch_seconds(budget)) for one in [SERIAL, *waiting[:_MOST_CONTENDERS]]
     )
     count = max(2, sum(cost < budget.left(share) / 2 for cost in costs) - 1)
     running, waiting = [SERIAL, *waiting[:count]], waiting[count:]

@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from prl.advice.problem import Budget, Problem
+from prl.advice.problem import Budget, OutOfTime, Problem
+from prl.errors import Error
 from prl.records import Record
+
+# Two whole serial rounds may take this part of the budget. Slower steps are timed in shortened rounds.
+SERIAL_SHARE = 0.3
+_SHORT_ROUND_SECONDS = 5.0
+_STEADY = "--evaluate-every 0 --final-episodes 0 --warmup-rounds 1"
 
 
 @dataclass(frozen=True)
@@ -22,6 +28,7 @@ class Workload:
     profile: Record
     start_up_seconds: float = 0.0  # of a launch, warm-up included
     steady: str = ""  # options with which the first counted round is like any later one
+    shortened_to: int | None = None  # steps of the round that the seconds are scaled from; 0: only single steps
 
     @property
     def seconds(self) -> float:
@@ -38,12 +45,83 @@ def launch_seconds(budget: Budget) -> float:
     return min(1.0, max(0.08, budget.seconds / 120))
 
 
-def measure(problem: Problem, budget: Budget) -> Workload:
-    """Raises Error and OutOfTime."""
+def _profile(problem: Problem, budget: Budget) -> Record:
     budget.say("profiling steps, resets and a serial round")
-    profile = problem.launch("", budget.left(), "profile")
-    problem = problem.without_length()
-    steady = "--evaluate-every 0 --final-episodes 0 --warmup-rounds 1"
+    return problem.launch("", budget.left(), "profile")
+
+
+def _workload(record: Record, profile: Record, start_up: float, steady: str) -> Workload:
+    configuration, counts, seconds = record["configuration"], record["counts"], record["seconds"]
+    return Workload(
+        f"{configuration['algorithm']} on {configuration['environment']}",
+        configuration["environments"],
+        counts["environment_steps"] / counts["rounds"],
+        seconds["collect"] / counts["rounds"],
+        seconds["learn"] / counts["rounds"],
+        counts["updates"] / counts["rounds"],
+        record["machine"]["physical_cores"],
+        profile,
+        start_up,
+        steady,
+    )
+
+
+def _step_seconds(profile: Record) -> float:
+    return float(profile["step_seconds"]["mean"] + profile["inference_seconds"]["mean"])
+
+
+def _from_single_steps(profile: Record) -> Workload:
+    steps = profile["configuration"]["steps_per_round"]
+    counts, seconds = (
+        {"rounds": 1, "environment_steps": steps, "updates": 0},
+        {"collect": steps * _step_seconds(profile)},
+    )
+    made_up = {**profile, "counts": counts, "seconds": {**seconds, "learn": 0.0}}
+    return replace(_workload(made_up, profile, 0.0, _STEADY), shortened_to=0)
+
+
+def _from_a_short_round(problem: Problem, budget: Budget, profile: Record) -> Workload:
+    """Fewer steps, and if need be fewer environments. Where the options forbid that, single steps have to do."""
+    whole = _from_single_steps(profile)
+    steps = max(2, int(min(_SHORT_ROUND_SECONDS, budget.left() / 6) / _step_seconds(profile)))
+    environments = min(whole.environments, steps)
+    steps -= steps % environments
+    before = budget.used()
+    try:
+        options = f"{_STEADY} --rounds 1 --envs {environments} --steps-per-round {steps}"
+        record = problem.without_length().launch(options, budget.left())
+    except (Error, OutOfTime):
+        return whole
+    seconds, scale = record["seconds"], whole.steps / steps
+    return replace(
+        whole,
+        collect_seconds=scale * seconds["collect"],
+        learn_seconds=scale * seconds["learn"],
+        updates=scale * record["counts"]["updates"],
+        start_up_seconds=max(0.0, budget.used() - before - 2 * record["curve"][-1]["seconds"]),
+        shortened_to=steps,
+    )
+
+
+def measure_or_shorten(problem: Problem, budget: Budget) -> Workload:
+    """Raises Error, and OutOfTime where not even single steps were timed or where the steps are not to blame."""
+    profile = _profile(problem, budget)
+    configuration = profile["configuration"]
+    if 2 * configuration["steps_per_round"] * _step_seconds(profile) <= SERIAL_SHARE * budget.seconds:
+        return measure(problem, budget, profile)
+    if "episodes" not in configuration["hyperparameters"]:
+        return _from_a_short_round(problem, budget, profile)
+    try:
+        # A round of whole episodes cannot be shortened, and is often far below its most steps.
+        return measure(problem, budget, profile)
+    except OutOfTime:
+        return _from_single_steps(profile)
+
+
+def measure(problem: Problem, budget: Budget, profile: Record | None = None) -> Workload:
+    """From whole rounds. Raises Error and OutOfTime."""
+    profile = profile or _profile(problem, budget)
+    problem, steady = problem.without_length(), _STEADY
     before = budget.used()
     record = problem.launch(f"{steady} --rounds 1", budget.left())
     start_up = budget.used() - before - record["curve"][-1]["seconds"]
@@ -60,16 +138,4 @@ def measure(problem: Problem, budget: Budget) -> Workload:
         rounds = min(4000, round(4 * launch_seconds(budget) / record["curve"][-1]["seconds"]))
     if rounds > record["counts"]["rounds"]:
         record = problem.launch(f"{steady} --rounds {rounds}", budget.left())
-    counts, seconds = record["counts"], record["seconds"]
-    return Workload(
-        f"{configuration['algorithm']} on {configuration['environment']}",
-        configuration["environments"],
-        counts["environment_steps"] / counts["rounds"],
-        seconds["collect"] / counts["rounds"],
-        seconds["learn"] / counts["rounds"],
-        counts["updates"] / counts["rounds"],
-        record["machine"]["physical_cores"],
-        profile,
-        start_up,
-        steady,
-    )
+    return _workload(record, profile, start_up, steady)

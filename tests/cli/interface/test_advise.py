@@ -37,11 +37,24 @@ def test_advice_for_blocking_steps_is_many_workers_and_a_command_that_learns_the
     assert run([*shlex.split(advised["command"])[1:], "--record", "r.json"], tmp_path).status == 0
     serial = digest(tmp_path, SMALL_ROUNDS, f"--steps 320 --shards {advised['shards']}")
     assert read_json(tmp_path / "r.json")["parameters_digest"] == serial
+    assert found["reproducibility"] == {"deterministic": True, "equals_serial": True}
     assert "<svg" in (tmp_path / "a.html").read_text()
 
 
+@pytest.mark.parametrize("algorithm", ["ppo", "dqn"])
+def test_slow_steps_get_a_prediction_from_a_short_round_and_the_budget_to_confirm_it(tmp_path, algorithm):
+    options = f"--algorithm {algorithm} --env CartPole-v1 --envs 16 --steps-per-round 2048 --step-cost wait:50ms"
+    outcome = run(["advise", *options.split(), "--budget", "5s", "--json"], tmp_path)
+    assert outcome.status == 0, outcome.errors
+    found = json.loads(outcome.output)
+    assert (found["bottleneck"], found["advised"], found["measured"]) == ("blocking steps", None, [])
+    assert 0 < found["workload"]["shortened_to"] < 2048 and found["workload"]["collect_seconds"] > 2048 * 0.045
+    assert found["this_machine"]["best"]["workers"] == 16
+    assert found["confirming_seconds"] > 3 * 2 * 2048 * 0.045  # three serial launches of two rounds
+
+
 def test_a_budget_that_is_too_small_is_said_to_be(tmp_path):
-    outcome = run(["advise", *SMALL[:-2], "--step-cost", "wait:50ms", "--budget", "1s"], tmp_path)
+    outcome = run(["advise", *SMALL[:-2], "--step-cost", "wait:500ms", "--budget", "1s"], tmp_path)
     assert outcome.status == 1 and "--budget" in outcome.own_errors[-1]
 
 

@@ -1,0 +1,51 @@
+"""Whether the race's result can be trusted: equal digests, an idle machine and possible ratios."""
+
+from __future__ import annotations
+
+import time
+
+from prl.advice.candidates import SERIAL, Candidate
+from prl.advice.problem import OutOfTime
+from prl.advice.race import Race
+from prl.advice.workload import Workload
+from prl.errors import Error
+from prl.machine_load import LoadWatch
+from prl.records import Record
+
+_LOOK_SECONDS = 0.25
+_BUSY_SHARE = 0.2  # of all cores
+_NOISE = 1.05
+
+
+def other_load() -> float:
+    """The share of all cores that other processes take now. Nothing of ours may be running."""
+    watch = LoadWatch()
+    time.sleep(_LOOK_SECONDS)
+    return min(1.0, watch.load().others)
+
+
+def machine_load(looks: list[float]) -> Record:
+    return {"other_processes": max(looks), "busy": max(looks) > _BUSY_SHARE}
+
+
+def is_impossible(workload: Workload, one: Candidate, speedup: float) -> bool:
+    """No mode beats the cores, unless its workers overlap steps that block."""
+    return speedup > _NOISE * max(workload.cores, one.workers if workload.blocks else 1)
+
+
+def reproducibility(race: Race) -> Record:
+    """All launches have one seed. A value is None where there was nothing to compare."""
+    leader, digests = race.leader(), race.digests
+    shards = race.configurations[leader]["shards"]
+    serial = digests[SERIAL] if shards == race.configurations[SERIAL]["shards"] else []
+    if not serial:
+        try:
+            options = f"{race.options} {SERIAL.mode.options} --shards {shards}"
+            serial = [race.problem.launch(options, race.budget.left())["parameters_digest"]]
+        except (Error, OutOfTime):
+            serial = []
+    repeated = [len(set(own)) == 1 for own in digests.values() if len(own) > 1]
+    return {
+        "deterministic": all(repeated) if repeated else None,
+        "equals_serial": len({*serial, *digests[leader]}) == 1 if serial and leader != SERIAL else None,
+    }

@@ -1,0 +1,77 @@
+"""Advice says no more than its launches showed. The launches are made up, so the truth is known."""
+
+import itertools
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from test_advice_model import workload
+
+from prl.advice import answer, checks, findings, page
+from prl.advice.problem import OutOfTime, Problem
+from prl.modes import value_of
+
+
+@pytest.fixture
+def advise(monkeypatch):
+    def advise(parallel_speed=150.0, digest=lambda words: "same", launches=1000, load=0.0):
+        count = itertools.count()
+
+        def launch(self, options, seconds, command="train"):
+            if next(count) >= launches:
+                raise OutOfTime
+            words = options.split()
+            alone = value_of("--collect", words) == "serial" and "--learner-threads" not in words
+            shards = int(value_of("--shards", words) or (1 if alone else 2))
+            record = {"steps_per_second": 100.0 if alone else parallel_speed, "configuration": {"shards": shards}}
+            return record | {"parameters_digest": f"{shards} {digest(words)}"}
+
+        work = workload(1.0, 1.0)
+        work.profile["inference_seconds"]["mean"] = 0.0
+        monkeypatch.setattr(Problem, "launch", launch)
+        monkeypatch.setattr(findings.workloads, "measure_or_shorten", lambda *_: work)
+        monkeypatch.setattr(checks, "other_load", lambda: load)
+        return findings.advise(findings.Question(Problem(Path("prl"), ()), 1000.0))
+
+    return advise
+
+
+def test_the_serial_run_alone_is_no_winner(advise):
+    found = advise(launches=1)
+    assert [row["mode"] for row in found["measured"]] == ["serial"] and found["advised"] is None
+    assert found["this_machine"]["best"]["command"] in answer.text(found) and found["confirming_seconds"] > 1000
+    assert advise(parallel_speed=90.0)["advised"]["mode"] == "serial"
+
+
+def test_digests_are_compared_with_the_serial_run_of_as_many_shards(advise):
+    assert advise()["reproducibility"] == {"deterministic": True, "equals_serial": True}
+    by_mode = advise(digest=lambda words: "--learner-threads" in words or "--workers" in words)
+    assert by_mode["reproducibility"] == {"deterministic": True, "equals_serial": False}
+    launch = itertools.count()
+    random = advise(digest=lambda words: next(launch))
+    assert random["reproducibility"] == {"deterministic": False, "equals_serial": False}
+    assert "identical" in answer.text(advise()) and "identical" not in answer.text(random) + answer.text(by_mode)
+
+
+def test_other_load_and_impossible_ratios_are_said_first(advise):
+    usual, busy, impossible = advise(), advise(load=0.5), advise(parallel_speed=219.0)
+    assert not usual["advised"]["impossible"] and not usual["machine_load"]["busy"]
+    assert "50%" in answer.sections(busy)[0][0] and "2.19" in answer.sections(impossible)[0][0]
+
+
+def test_a_process_that_spins_is_other_load():
+    with subprocess.Popen(
+        [sys.executable, "-c", "print(flush=True)\nwhile True: pass"], stdout=subprocess.PIPE
+    ) as other:
+        other.stdout.readline()
+        load = checks.other_load()
+        other.kill()
+    assert load * os.cpu_count() > 0.25
+
+
+def test_every_measured_point_has_its_mode_as_label(advise):
+    found = advise()
+    curve = page.page(found).partition("<svg")[2]
+    assert all(row["mode"] in curve for row in found["measured"])
