@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import json
 import os
 import signal
 import sys
@@ -18,6 +19,14 @@ from prl.launcher import stop_by_signals
 Document = dict[str, Any]
 # What the program needs until it ends, such as Ray.
 RESOURCES = contextlib.ExitStack()
+
+
+def _write(output: Path, document: Document) -> None:
+    """A link, a pipe or a device such as /dev/stdout is written through, not replaced."""
+    if output.is_symlink() or (output.exists() and not output.is_file()):
+        output.write_text(json.dumps(document, indent=1) + "\n", encoding="utf-8")
+    else:
+        write_json(output, document)
 
 
 def run_subject(
@@ -36,7 +45,7 @@ def run_subject(
     try:
         with RESOURCES:
             for output, work in works.items():
-                write_json(output, {**work(), "versions": {package: version(package) for package in packages}})
+                _write(output, {**work(), "versions": {package: version(package) for package in packages}})
     except ModuleNotFoundError as error:
         parser.exit(2, f"{parser.prog}: the package {error.name} is not installed\n")
     except KeyboardInterrupt:

@@ -137,6 +137,14 @@ def test_without_a_namespace_of_its_own_ray_still_connects_only_to_loopback(tmp_
     assert min(transfers) > 0 and sum(transfers) < ray["seconds"]["collect"]
 
 
+def test_an_output_that_is_a_link_is_written_through(tmp_path):
+    (tmp_path / "link").symlink_to(tmp_path / "target")
+    script = "import pathlib, sys; from experiments.subjects.launch import run_subject;"
+    script += "run_subject(None, {pathlib.Path(sys.argv[1]): lambda: {'steps': 1}}, [])"
+    subprocess.run([sys.executable, "-c", script, tmp_path / "link"], cwd=ROOT, check=True)
+    assert json.loads((tmp_path / "target").read_text())["steps"] == 1
+
+
 def test_nothing_else_starts_ray():
     folders = ("benchmarks", "examples", "experiments", "plots", "python", "tools")
     sources = [path for folder in folders for path in (ROOT / folder).rglob("*.py")]
