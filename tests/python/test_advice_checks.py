@@ -75,3 +75,12 @@ def test_every_measured_point_has_its_mode_as_label(advise):
     found = advise()
     curve = page.page(found).partition("<svg")[2]
     assert all(row["mode"] in curve for row in found["measured"])
+
+
+def test_threads_of_a_python_environment_are_explained_and_no_time_reads_zero(advise):
+    found = advise()
+    found["advised"] |= {"mode": "2 threads, synchronous", "workers": 2}
+    assert "Python" not in answer.text(found)
+    found["workload"]["profile"] |= {"simulator": "Python 3.11", "reset_seconds": {"median": 0.0, "p99": 0.0}}
+    found["workload"]["profile"]["inference_seconds"]["median"] = 1e-6
+    assert "Python" in answer.text(found) and "0.0 ns" not in answer.text(found)
