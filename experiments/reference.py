@@ -10,6 +10,7 @@ from __future__ import annotations
 import argparse
 import io
 import json
+import lzma
 import sys
 import tarfile
 from pathlib import Path
@@ -57,7 +58,7 @@ def thinned(record: dict[str, Any]) -> dict[str, Any]:
 
 
 def write_archive(path: Path, files: dict[str, str]) -> None:
-    with tarfile.open(path, "w:xz", preset=9) as archive:
+    with tarfile.open(path, "w:xz", preset=9 | lzma.PRESET_EXTREME) as archive:
         for name, text in sorted(files.items()):
             member = tarfile.TarInfo(name)
             member.size = len(content := text.encode())
