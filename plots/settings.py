@@ -115,4 +115,4 @@ def profile_text(records: RecordSet) -> str:
         f"launches a timing row ({profile['cost_launches']} with a step cost), {profile['learning_seeds']} seeds a learning row, budget "
         f"{whole(profile['learning_steps'])} steps, rounds of {profile['timing_steps_per_round']} steps at native cost and "
         f"{profile['cost_steps_per_round']} with a step cost."
-    )
+    ) + (f" Short rounds have {profile['short_cost_steps']} steps." if profile.get("short_cost_steps") else "")
