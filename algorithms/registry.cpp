@@ -30,6 +30,19 @@ float discount_of(RuleSetting setting) {
   return 1.0F;
 }
 
+// What preset zoo is for an environment that the zoo does not have.
+std::optional<RulePreset> sb3_defaults(const RuleSetting& algorithm, ActionKind actions) {
+  std::optional<RulePreset> preset = zoo_preset(algorithm, "");
+  for (const RulePreset& own : descriptor_of(algorithm).presets("", actions)) {
+    if (own.name == "zoo") preset = own;
+  }
+  if (!preset) return preset;
+  preset->name = "sb3-defaults";
+  preset->description = "Stable-Baselines3's defaults, network included";
+  preset->caveat = {};
+  return preset;
+}
+
 }  // namespace
 
 std::vector<std::string_view> rule_names() {
@@ -83,6 +96,7 @@ std::vector<RulePreset> presets_of(std::string_view rule, std::string_view envir
   }
   for (const RulePreset& stable : stable_presets(presets, environment)) presets.push_back(stable);
   for (const RulePreset& atari : atari_presets(defaults)) presets.push_back(atari);
+  if (const auto library = sb3_defaults(defaults, actions)) presets.push_back(*library);
   return presets;
 }
 

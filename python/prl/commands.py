@@ -11,7 +11,7 @@ from typing import NoReturn
 
 from prl.errors import Error
 from prl.launcher import stop_by_signals
-from prl.program import program
+from prl.program import become, program
 
 _MODULES = {"advise": "prl.advice.command", "plot": "prl.plot", "export": "prl.export"}
 # The checkout, or its image in a wheel.
@@ -41,13 +41,17 @@ def main() -> None:
     command, *words = sys.argv[1:]
     stop_by_signals()
     try:
+        if command in ("train", "profile"):
+            from prl.zoo import expanded
+
+            become(program(), [command, *expanded(words)], dict(os.environ))
         if command not in _MODULES:
             _run_suite(command, words)
         sys.exit(import_module(_MODULES[command]).main(words))
     except Error as error:
         message, status = str(error), error.status
     except ModuleNotFoundError as error:
-        package = str(error.name).partition(".")[0]
+        package = str(error.name).partition(".")[0].replace("yaml", "PyYAML")
         message, status = f"{command} needs {package}: {sys.executable} -m pip install {package}", 1
     except OSError as error:
         message, status = f"{error.filename or 'writing'}: {error.strerror or error}", 1

@@ -8,6 +8,7 @@ import subprocess
 import sys
 from importlib.util import find_spec
 from pathlib import Path
+from typing import NoReturn
 
 from prl.errors import Error
 
@@ -34,6 +35,13 @@ def program() -> Path:
 def _folder_of(package: str) -> Path | None:
     spec = find_spec(package)
     return Path(spec.origin).parent if spec and spec.origin else None
+
+
+def interpreter(given: str) -> str:
+    """Of Python environments, chosen as envs/external/python_request.cpp does. `given` is --python."""
+    conda = os.environ.get("CONDA_DEFAULT_ENV") != "base" and os.environ.get("CONDA_PREFIX")
+    chosen = given or os.environ.get("PRL_PYTHON") or os.environ.get("VIRTUAL_ENV") or conda or sys.executable
+    return f"{chosen}/bin/python" if Path(chosen, "bin", "python").exists() else chosen
 
 
 def variables() -> dict[str, str]:
@@ -63,13 +71,17 @@ def checked_program() -> Path:
     return path
 
 
+def become(path: Path, words: list[str], environment: dict[str, str]) -> NoReturn:
+    # Python ignores these, and the program would inherit that.
+    for number in (signal.SIGPIPE, signal.SIGXFSZ):
+        signal.signal(number, signal.SIG_DFL)
+    os.execve(path, [str(path), *words], environment)
+
+
 def main() -> None:
     try:
         path = checked_program()
     except Error as error:
         print(f"prl: {error}", file=sys.stderr)
         sys.exit(error.status)
-    # Python ignores these, and the program would inherit that.
-    for number in (signal.SIGPIPE, signal.SIGXFSZ):
-        signal.signal(number, signal.SIG_DFL)
-    os.execve(path, [str(path), *sys.argv[1:]], variables())
+    become(path, sys.argv[1:], variables())

@@ -13,11 +13,35 @@ constexpr std::size_t kNameColumns = 26;
 constexpr std::size_t kAllColumns = 80;
 
 // What --help shows of a command that also has --help-all.
-constexpr std::array kCommonOptions = {
-    "--help-all",       "--algorithm",  "--env",         "--env-arg", "--preset",      "--steps",    "--seed",
-    "--config",         "--collect",    "--workers",     "--envs",    "--agreement",   "--schedule", "--learning-rate",
-    "--hidden",         "--record",     "--save-policy", "--resume",  "--tensorboard", "--trace",    "--evaluate-every",
-    "--final-episodes", "--checkpoint", "--step-size",   "--epsilon", "--experience",  "--gamma",    "--look-every"};
+constexpr std::array kCommonOptions = {"--help-all",
+                                       "--algorithm",
+                                       "--env",
+                                       "--env-arg",
+                                       "--preset",
+                                       "--steps",
+                                       "--seed",
+                                       "--config",
+                                       "--collect",
+                                       "--workers",
+                                       "--envs",
+                                       "--agreement",
+                                       "--schedule",
+                                       "--learning-rate",
+                                       "--hidden",
+                                       "--record",
+                                       "--save-policy",
+                                       "--resume",
+                                       "--tensorboard",
+                                       "--trace",
+                                       "--evaluate-every",
+                                       "--final-episodes",
+                                       "--checkpoint",
+                                       "--step-size",
+                                       "--epsilon",
+                                       "--experience",
+                                       "--gamma",
+                                       "--look-every",
+                                       "--zoo"};
 
 // `name` on the left, `description` on the right, below it where the name is too long.
 std::string two_columns(const std::string& name, const std::string& description) {

@@ -111,6 +111,7 @@ int run_profile(const TrainOptions& options) {
                                     {"networks", gradient_parts_of(c.rule, c.network)},
                                     {"simulator", environment.info().software},
                                     {"configuration", configuration_json(c)},
+                                    {"warnings", c.warnings},
                                     {"machine", machine_json(describe_machine())}});
   if (options.record.empty()) {
     fmt::print("{}", text);

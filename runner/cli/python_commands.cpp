@@ -11,13 +11,19 @@
 
 #include "core/installed_file.hpp"
 #include "envs/external/python_request.hpp"
+#include "runner/cli/spelling.hpp"
 #include "runner/launch/processor_level.hpp"
 
 namespace prl {
 
 void hand_over_to_python(const std::vector<std::string>& arguments) {
   const auto named = [&](const PythonCommand& command) { return arguments.front() == command.name; };
-  if (arguments.empty() || std::ranges::none_of(kPythonCommands, named)) return;
+  const auto is_zoo = [](const std::string& word) {
+    return word.starts_with("--") && known_spelling(word.substr(0, word.find('=')), {"--zoo"}) == "--zoo";
+  };
+  if (arguments.empty()) return;
+  const bool trains = arguments.front() == "train" || arguments.front() == "profile";
+  if (trains ? std::ranges::none_of(arguments, is_zoo) : std::ranges::none_of(kPythonCommands, named)) return;
   setenv("PRL_PROGRAM", general_program().c_str(), 1);
   std::vector<std::string> words = {
       own_python(), "-P", "-c",

@@ -20,7 +20,8 @@ inline constexpr std::array<PythonCommand, 5> kPythonCommands = {{
     {"report", "Write the report again from its records."},
 }};
 
-// Replaces this process by Python if `arguments` name such a command. Throws std::runtime_error.
+// Replaces this process by Python if `arguments` name such a command, or a --zoo file for it to read.
+// Throws std::runtime_error.
 void hand_over_to_python(const std::vector<std::string>& arguments);
 
 }  // namespace prl

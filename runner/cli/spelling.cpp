@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <numeric>
 #include <regex>
@@ -17,12 +16,35 @@ namespace {
 constexpr std::size_t kLongestText = 256;
 
 std::string folded(std::string_view word) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kShortForms = {
-      {{"lr", "learningrate"},
-       {"sync", "lockstep"},
-       {"synchronous", "lockstep"},
-       {"async", "freerunning"},
-       {"asynchronous", "freerunning"}}};
+  constexpr std::pair<std::string_view, std::string_view> kShortForms[] = {
+      {"lr", "learningrate"},
+      {"sync", "lockstep"},
+      {"synchronous", "lockstep"},
+      {"async", "freerunning"},
+      {"asynchronous", "freerunning"},
+      // Stable-Baselines3's names.
+      {"algo", "algorithm"},
+      {"totaltimesteps", "steps"},
+      {"ntimesteps", "steps"},
+      {"nepochs", "epochs"},
+      {"ncriticupdates", "epochs"},
+      {"cliprange", "clip"},
+      {"vfcoef", "valuecoefficient"},
+      {"maxgradnorm", "maxgradientnorm"},
+      {"normaliseadvantage", "normaliseadvantages"},
+      {"normobs", "normaliseobservations"},
+      {"normreward", "normaliserewards"},
+      {"usesde", "sde"},
+      {"sdesamplefreq", "sdeinterval"},
+      {"buffersise", "replaycapacity"},
+      {"explorationinitialeps", "epsilonstart"},
+      {"explorationfinaleps", "epsilonend"},
+      {"cgmaxsteps", "cgsteps"},
+      {"linesearchmaxiter", "linesearchsteps"},
+      {"linesearchshrinkingfactor", "linesearchshrink"},
+      {"netarch", "hidden"},
+      {"activationfn", "activation"},
+      {"logstdinit", "initiallogstd"}};
   std::string text;
   for (const char character : word) {
     const auto lower = static_cast<char>(std::tolower(static_cast<unsigned char>(character)));

@@ -9,7 +9,7 @@
 namespace prl {
 
 // The one of `known` that `word` spells: in any letter case, with or without - and _, with -ize for -ise, or as a
-// usual short form such as lr or async.
+// usual short form such as lr or async, or by Stable-Baselines3's name.
 std::string known_spelling(std::string_view word, const std::vector<std::string>& known);
 
 // "did you mean X?" for the nearest of `known`, or `otherwise` if none is near.

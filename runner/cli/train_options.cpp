@@ -24,7 +24,6 @@ constexpr const char* kWhole = "N";
 // Above it the number of steps so far would not fit its type in a run with warm-up rounds.
 constexpr long kMostSteps = 1'000'000'000'000'000;
 constexpr long kMostStepsOfRound = 1'000'000'000;
-constexpr long kDefaultSteps = 100'000;
 constexpr double kMostSlowness = 1000.0;
 
 void add_run_options(CLI::App& command, TrainOptions& o) {
@@ -131,6 +130,8 @@ void add_output_options(CLI::App& command, TrainOptions& o) {
   add_value(command, "--evaluation-episodes", evaluation.episodes, kWhole, "episodes per evaluation");
   add_value(command, "--final-episodes", evaluation.final_episodes, kWhole, "evaluation episodes at the end");
   add_value(command, "--evaluation-threads", evaluation.threads, kWhole, "threads that share an evaluation's episodes");
+  add_value(command, "--stop-at-return", evaluation.stop_at_return, "X",
+            "end the run once five evaluations in a row have reached X");
   add_value(command, "--solved-return", o.base.solved_return, "X",
             "record when the first training episode had a return above X");
   add_choice<EvaluationAction>(command, "--evaluation-action", evaluation.action,
@@ -267,6 +268,7 @@ void add_train_options(CLI::App& command, TrainOptions& options) {
   add_run_options(command, options);
   add_mode_options(command, options);
   add_rule_options(command, options.settings);
+  add_sb3_options(command, options.sb3);
   add_output_options(command, options);
   add_shared_options(command, options, options.base.seed, options.base.merge_rate);
   accept_usual_spellings(command);
@@ -277,7 +279,7 @@ void add_train_options(CLI::App& command, TrainOptions& options) {
 }
 
 RunConfiguration configure(const TrainOptions& typed) {
-  const TrainOptions options = without_shorthand(typed);
+  TrainOptions options = without_shorthand(typed);
   RunConfiguration c = options.base;
   const auto names = rule_names();
   if (std::find(names.begin(), names.end(), options.algorithm) == names.end()) {
@@ -296,7 +298,12 @@ RunConfiguration configure(const TrainOptions& typed) {
   c.preset = preset.name;
   c.network = info.fitted(preset.network);
   c.network.device = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kHost ? Device::kEmulated : c.device;
-  if (preset.environments > 0 && !options.given.contains("--envs")) c.environments = preset.environments;
+  translate_sb3_options(preset, options, c.warnings);
+  if (options.given.contains("--envs")) {
+    c.environments = options.base.environments;
+  } else if (preset.environments > 0) {
+    c.environments = preset.environments;
+  }
   c.rule = preset.setting;
   apply_rule_options(options.settings, c);
   if (info.image) choose_autograd(options, c);

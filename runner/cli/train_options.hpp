@@ -11,6 +11,7 @@
 #include "envs/registry.hpp"
 #include "runner/cli/progress.hpp"
 #include "runner/cli/rule_options.hpp"
+#include "runner/cli/sb3_options.hpp"
 #include "runner/config/run_configuration.hpp"
 
 namespace CLI {
@@ -18,6 +19,8 @@ class App;
 }
 
 namespace prl {
+
+inline constexpr long kDefaultSteps = 100'000;
 
 // As given. An empty optional leaves the preset's value.
 struct TrainOptions {
@@ -34,6 +37,7 @@ struct TrainOptions {
   std::optional<std::string> cost_rounds;
 
   GivenSettings settings;
+  Sb3Options sb3 = {};
 
   std::string config_file;
   std::filesystem::path record;

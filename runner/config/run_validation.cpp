@@ -37,6 +37,9 @@ void validate_counts(const RunConfiguration& c) {
   require_positive("evaluation-threads", c.evaluation.threads);
   require(c.warmup_rounds >= 0, "--warmup-rounds is negative: give 0 or more");
   require(c.evaluation.every_rounds >= 0, "--evaluate-every is negative: give 0 (never) or a number of rounds");
+  require(
+      !c.evaluation.stop_at_return || (c.evaluation.every_rounds > 0 && std::isfinite(*c.evaluation.stop_at_return)),
+      "--stop-at-return needs a finite number, and evaluations: give --evaluate-every");
   require(c.evaluation.final_episodes >= 0, "--final-episodes is negative: give 0 (none) or more");
   require(!c.solved_return || std::isfinite(*c.solved_return),
           fmt::format("--solved-return is {}: give a number", c.solved_return.value_or(0.0)));

@@ -24,6 +24,18 @@ void check_finite(std::span<const float> parameters, long round) {
                   round));
 }
 
+// As `prl advise` and the studies count it.
+bool holds(const std::vector<CurvePoint>& curve, double target) {
+  constexpr int kInARow = 5;
+  int reached = 0;
+  for (auto point = curve.rbegin(); point != curve.rend() && reached < kInARow; ++point) {
+    if (!point->evaluation) continue;
+    if (!(point->evaluation->mean() >= target)) break;
+    ++reached;
+  }
+  return reached == kInARow;
+}
+
 // Workers wait for as many rounds as the run has: they learn that it ends before.
 void dismiss_workers(RoundRunner& rounds) {
   const std::atomic<bool> stop{true};
@@ -75,6 +87,8 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
     limit_curve(result, c.record_points);
     statistics.refresh();
     listener(++rounds_done, result);
+    const std::optional<double>& target = c.evaluation.stop_at_return;
+    if (target && c.evaluates_after(round) && holds(result.curve, *target)) break;
   }
   if (!stop.load() && !result.environment_failed) {
     rounds.pause();  // of a run that is cut short the workers would go on

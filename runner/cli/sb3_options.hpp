@@ -1,0 +1,35 @@
+// Stable-Baselines3's options whose meaning depends on the algorithm or on other options. Those that only have another
+// name here, such as n_epochs, are spellings (spelling.hpp).
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace CLI {
+class App;
+}
+
+namespace prl {
+
+struct RulePreset;
+struct TrainOptions;
+
+struct Sb3Options {
+  std::optional<int> n_envs;
+  std::optional<int> n_steps;
+  std::optional<int> batch_size;
+  std::optional<int> train_freq;
+  std::optional<int> gradient_steps;
+  std::optional<int> target_update_interval;
+  std::optional<double> exploration_fraction;
+  std::optional<std::string> ent_coef;
+  std::string zoo;  // Python reads the file before the options are parsed (python_commands.hpp)
+};
+
+void add_sb3_options(CLI::App& command, Sb3Options& options);
+
+// Sets prl's own options from them. One that was given stays, with a warning if they disagree. Throws UsageError.
+void translate_sb3_options(const RulePreset& preset, TrainOptions& options, std::vector<std::string>& warnings);
+
+}  // namespace prl
