@@ -23,7 +23,8 @@ from benchmarks.peers.command_line import Document, Work, run_peer
 from benchmarks.peers.evaluation import Evaluation
 from benchmarks.peers.fast_preset import FAST, FastPreset
 from benchmarks.peers.stepping import random_actions, time_stepping
-from benchmarks.peers.training import GOALS, STEPS_PER_ROUND, CountedRounds, Search
+from benchmarks.peers.training import GOALS, STEPS_PER_ROUND, Search
+from prl.trainers.sb3 import RoundCallback
 
 _WIDTH = 256
 _ZOO_STEPS = 100_000
@@ -45,23 +46,6 @@ _NETWORKS: dict[str, dict[str, Any]] = {
     "": {"features_extractor_class": SharedTrunk, "net_arch": []},
     "separate": {"net_arch": [_WIDTH, _WIDTH]},
 }
-
-
-class RoundCallback(BaseCallback):
-    """Notes the end of each round of collecting and learning."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.rounds: CountedRounds | None = None
-
-    def _on_rollout_start(self) -> None:
-        if self.rounds is None:
-            self.rounds = CountedRounds()
-        else:
-            self.rounds.end_round()
-
-    def _on_step(self) -> bool:
-        return True
 
 
 class SearchCallback(BaseCallback):

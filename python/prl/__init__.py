@@ -13,12 +13,13 @@ if TYPE_CHECKING:
     from prl.errors import Error
     from prl.policy import Policy, load_policy
     from prl.records import load_record
-    from prl.training import train
+    from prl.training import advise, train
 
-__all__ = ["Error", "Policy", "load_policy", "load_record", "train"]
+__all__ = ["Error", "Policy", "advise", "load_policy", "load_record", "train"]
 _MODULES = {
     "Error": "errors",
     "Policy": "policy",
+    "advise": "training",
     "load_policy": "policy",
     "load_record": "records",
     "train": "training",

@@ -30,6 +30,7 @@ def advise(monkeypatch):
 
         work = workload(1.0, 1.0)
         work.profile["inference_seconds"]["mean"] = 0.0
+        work.profile.update(simulator="", configuration={"steps_per_round": 1000, "hyperparameters": {}})
         monkeypatch.setattr(Problem, "launch", launch)
         monkeypatch.setattr(findings.workloads, "measure_or_shorten", lambda *_: work)
         monkeypatch.setattr(checks, "other_load", lambda: load)

@@ -73,7 +73,7 @@ def _notes(found: Record, mode: Record) -> list[str]:
     if work["profile"].get("simulator", "").startswith("Python") and "threads," in mode["mode"]:
         lines.append(f"Each thread steps its environments in a Python process of its own, {mode['workers']} in all.")
     if work["environments"] == 1:
-        lines.append("Workers cannot share one environment: ask again with --envs 8.")
+        lines.append("Workers cannot share one environment.")
     return lines
 
 
@@ -85,12 +85,23 @@ def _rival(row: Record, best: Record) -> str:
     return f"also timed: {row['mode']}, {ratio:.2f} of its steps/s{tie}"
 
 
+def _tested_errors(found: Record, *kinds: str) -> list[str]:
+    errors = found.get("prediction_errors") or {}
+    figures = [
+        f"{errors[kind]['median']:.0%} for {kind} (largest {errors[kind]['largest']:.0%})"
+        for kind in kinds
+        if kind in errors
+    ]
+    return [f"In the project's own tests, its median error was {' and '.join(figures)}."] if figures else []
+
+
 def _advice(found: Record) -> Section:
     best = found["advised"]
     if best is None:
         best = found["this_machine"]["best"]
         title = f"Predicted, not measured: {best['mode']}, {best['speedup']:.2f} times serial."
-        return title, [best["command"], *_notes(found, best)]
+        kind = "blocking workers" if found["bottleneck"] == "blocking steps" else "one core predicting two"
+        return title, [best["command"], *_notes(found, best), *_tested_errors(found, kind)]
     others = [row for row in found["measured"] if row["mode"] not in (best["mode"], "serial")]
     lines = [best["command"]]
     if best["mode"] == "serial":
@@ -119,7 +130,7 @@ def _to_target(result: Record | None) -> str:
     if not result or not result["seeds"]:
         return "untested for learning"
     median = f", median {_time(result['median_seconds'])}" if result["median_seconds"] is not None else ""
-    cut = f", {result['cut']} cut by the budget" if result["cut"] else ""
+    cut = f", {result['cut']} cut short" if result["cut"] else ""
     return f"held in {result['held']} of {result['seeds']} seeds{median}{cut}" + f"; {result['failure']}" * bool(
         result["failure"]
     )
@@ -134,25 +145,49 @@ def _changing_learning(found: Record) -> Section:
             f"{row['speed_over_advised']['value']:.2f} times its steps/s" if row["speed_over_advised"] else "not timed"
         )
         lines.append(f"{row['mode']}: {speed}, {_to_target(row.get('to_target'))}")
+    for row in found.get("more_environments", ()):
+        speed = row["speed_over_advised"]
+        ratio = f"{speed['value']:.2f}" if speed else f"predicted {row['predicted_speed_over_advised']:.2f}"
+        lines.append(f"{row['options']}: {ratio} times its steps/s")
     if target is None:
-        return "Modes that change learning, beside the mode above. --target-return tests them.", lines
+        return "These change learning, and are set beside the mode above. --target-return tests them.", lines
     own = found["advised_to_target"]
     sooner = [
         row
         for row in found["changing_learning"]
-        if (seconds := row["to_target"]["median_seconds"]) is not None
+        if "search" not in found
+        and (seconds := row["to_target"]["median_seconds"]) is not None
         and row["to_target"]["held"] >= own["held"]
         and (own["median_seconds"] is None or seconds < own["median_seconds"])
     ]
     if sooner:
         best = min(sooner, key=lambda row: row["to_target"]["median_seconds"])
         lines += ["Soonest at the target in these seeds:", best["command"]]
-    elif not own["held"]:
+    elif not own["held"] and "search" not in found:
         lines.append("To judge them, give more --steps or a larger --budget.")
     return (
         f"Modes that change learning, by time until a return of {target:g} is held {IN_A_ROW} evaluations in a row:",
         lines,
     )
+
+
+def _soonest(found: Record) -> Section:
+    search, target = found["search"], found["target_return"]
+    best, own, tried = search["best"], search["own"], len(search["tried"])
+    remedy = "give more --steps or a larger --budget"
+    if best is None:
+        return f"None of {tried} settings held a higher return than it began with: {remedy}.", []
+    missed = "" if search["return"] == target else f"A return of {target:g} was out of reach: {remedy}. "
+    varied = ", ".join([*search["varied"], "mode"])
+    title = f"{missed}Soonest to hold {search['return']:.4g}, of {tried} settings of {varied}:"
+    figure = f"{_to_target(best)} with start-up, on the seeds that chose it"
+    if own and best["options"] == own["options"]:
+        return title, [f"the fastest mode with the serial run's batches, above: {figure}"]
+    lines = [f"{best['mode']}. This changes learning.", best["command"], figure]
+    if "learned_in" in best:
+        ratio = best["speed_over_learned"]["value"]
+        lines.append(f"Those seeds ran at {1 / ratio:.2f} of this mode's steps/s ({best['learned_in']}).")
+    return title, [*lines, f"with your batches: {_to_target(own)}"]
 
 
 def _prediction(found: Record) -> Section:
@@ -163,17 +198,55 @@ def _prediction(found: Record) -> Section:
     lines = [best["command"], "No mode was timed here, so the model's error is unknown."]
     if error:
         lines[1] = f"The model's median error here was {error['median']:.0%}, and its largest {error['largest']:.0%}."
+    kinds = ["two hosts"] if machine["hosts"] > 1 else ["one core predicting two"]
+    lines += _tested_errors(found, *kinds, "blocking workers")
     if machine["cores"] * machine["hosts"] > found["workload"]["environments"]:
         lines.append(f"At most {found['workload']['environments']} workers have an environment: raise --envs.")
     return f"Prediction for {where}: {best['mode']}, {best['speedup']:.1f} times serial.", lines
 
 
+def _setup(row: Record) -> list[str]:
+    shares = ", ".join(f"{phase} {share:.0%}" for phase, share in row["phases"].items())
+    return [f"{row['steps_per_second']:,.0f} steps/s; time: {shares}"]
+
+
+def _for_trainer(found: Record) -> list[Section]:
+    best, own, usual, beside = (found[name] for name in ("advised", "with_own_batches", "usual", "prl"))
+    versions = " and ".join(f"{package} {version}" for package, version in found["versions"].items())
+    made: list[Section] = [(f"As you would run it, with {versions}: {usual['mode']}.", _setup(usual))] if usual else []
+    for row in [own, best] if own and own != best else [best]:
+        title = "Fastest with your batches" if row == own else "Fastest with more environments, which changes learning"
+        gain = f", {_ratio(row['speedup'])} times as fast" if row["speedup"] and row != usual else ""
+        made.append((f"{title}: {row['mode']}{gain}.", _setup(row) + [row["code"]] * (row == best)))
+    if found["left_out"]:
+        made.append((f"These settings cannot be expressed, and are left out: {', '.join(found['left_out'])}.", []))
+    if beside:
+        ratio = beside["steps_per_second"] / best["steps_per_second"]
+        speed = f"{beside['steps_per_second']:,.0f} steps/s, {ratio:.1f} times that"
+        made.append((f"prl, timed afterwards with the same batches: {speed}.", [beside["command"]]))
+    else:
+        made.append(("prl was not timed: the budget ended, or it cannot run these batches.", []))
+    if found["budget_too_small"]:
+        made.append(("The budget was too small for three launches of each: give a larger --budget.", []))
+    if found["not_run"]:
+        made.append(("Some set-ups failed:", list({row["failure"]: 0 for row in found["not_run"]})[:3]))
+    return made
+
+
+def is_code(line: str) -> bool:
+    return line.startswith(("prl ", "import "))
+
+
 def heading(found: Record) -> str:
     work = found["workload"]
-    return f"{work['title']}, {work['environments']} environments, {work['cores']} cores"
+    return (
+        f"{work['title']}, {work['environments']} environment{'s' * (work['environments'] > 1)}, {work['cores']} cores"
+    )
 
 
 def sections(found: Record) -> list[Section]:
+    if found.get("kind") == "trainer advice":
+        return [*_doubts(found), *_for_trainer(found)]
     made = [*_doubts(found), _bottleneck(found), _advice(found)]
     if found["budget_too_small"]:
         seconds = found.get("confirming_seconds")
@@ -181,8 +254,10 @@ def sections(found: Record) -> list[Section]:
             f"--budget {math.ceil(seconds / 60)}m is predicted to be enough" if seconds else "give a larger --budget"
         )
         made.append((f"The budget was too small for three launches of each mode: {remedy}.", []))
-    if found["changing_learning"] or found["advised_to_target"]:
+    if found["changing_learning"] or found["advised_to_target"] or found.get("more_environments"):
         made.append(_changing_learning(found))
+    if found.get("search"):
+        made.append(_soonest(found))
     if found["other_machine"]:
         made.append(_prediction(found))
     if found["not_run"]:
@@ -191,9 +266,9 @@ def sections(found: Record) -> list[Section]:
 
 
 def _wrapped(line: str, indent: str) -> str:
-    """Commands stay whole, for pasting."""
-    if line.startswith("prl "):
-        return indent + line
+    """Commands stay whole and Python is not indented, for pasting."""
+    if is_code(line):
+        return f"\n{line}" if "\n" in line else indent + line
     width = shutil.get_terminal_size((120, 24)).columns
     return textwrap.fill(line, width, initial_indent=indent, subsequent_indent=indent * 2, break_on_hyphens=False)
 

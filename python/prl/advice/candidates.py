@@ -12,6 +12,21 @@ _MOST_WORKERS = 256
 
 
 @dataclass(frozen=True)
+class Batches:
+    """`options` set what differs from the user's."""
+
+    environments: int
+    steps: int  # of a round
+    minibatch: int  # 0 where the algorithm has none
+    options: str = ""
+
+    @property
+    def label(self) -> str:
+        minibatch = f", minibatch {self.minibatch:,}" if self.minibatch else ""
+        return f"{self.environments} environment{'s' * (self.environments > 1)}, rounds of {self.steps:,}{minibatch}"
+
+
+@dataclass(frozen=True)
 class Candidate:
     """Each of a central learner's threads takes a shard of a batch, or with `by_network` one of two networks."""
 
@@ -20,15 +35,18 @@ class Candidate:
     form: Form = SYNCHRONOUS
     learners: int = 1
     by_network: bool = False
+    batches: Batches | None = None  # None for the user's own
 
     @property
     def exact(self) -> bool:
-        """Whether it learns the bits of the serial run with as many shards."""
+        """Whether it learns the bits of the serial run with the same batches and as many shards."""
         return self.form in (SYNCHRONOUS, ALL_REDUCE)
 
     @property
     def mode(self) -> Mode:
         base = Mode("serial", "--collect serial") if self.workers == 1 else mode_of(self.workers, self.place, self.form)
+        if self.batches:
+            base = Mode(f"{self.batches.label}; {base.label}", f"{self.batches.options} {base.options}")
         if self.learners == 1:
             return base
         label = "a learner thread for each network" if self.by_network else f"{self.learners} learner threads"

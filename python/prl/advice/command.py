@@ -15,13 +15,15 @@ from prl.advice.answer import text
 from prl.advice.findings import Question, advise
 from prl.advice.problem import Problem
 from prl.errors import Error
-from prl.modes import value_of, worker_counts
+from prl.modes import worker_counts
+from prl.options import given, typed
 from prl.output_file import check_output, write_output
 from prl.program import program
 
 _EXAMPLES = """All other options are those of prl train. Examples:
   prl advise --env py:my_env.py:MyEnv --target-return 200 --budget 5m
-  prl advise --env gym:LunarLander-v3 --preset cleanrl --envs 32 --cores 32"""
+  prl advise --env gym:LunarLander-v3 --preset cleanrl --envs 32 --cores 32
+  prl advise --env py:my_env.py:MyEnv --for sb3 --python .venv"""
 _SECONDS = {"": 1.0, "s": 1.0, "m": 60.0, "min": 60.0, "h": 3600.0}
 _BYTES = {
     prefix + unit: size * bytes_each
@@ -35,10 +37,10 @@ class _Parser(argparse.ArgumentParser):
         raise Error(f"{message}; see prl advise --help")
 
 
-def _amount(option: str, given: str, units: Mapping[str, float], example: str) -> float:
-    match = re.fullmatch(r"(\d{1,9}\.?\d*) ?([a-z/]*)", given.strip().replace("B/s", "byte/s").lower())
+def _amount(option: str, amount: str, units: Mapping[str, float], example: str) -> float:
+    match = re.fullmatch(r"(\d{1,9}\.?\d*) ?([a-z/]*)", amount.strip().replace("B/s", "byte/s").lower())
     if not match or match[2] not in units or float(match[1]) == 0:
-        raise Error(f"{option} cannot be '{given}': give one like {example}")
+        raise Error(f"{option} cannot be '{amount}': give one like {example}")
     return float(match[1]) * units[match[2]]
 
 
@@ -47,7 +49,8 @@ def _parser() -> argparse.ArgumentParser:
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     add = parser.add_argument
     add("--budget", default="2m", metavar="TIME", help="the longest it may take, like 90s or 5m [2m]")
-    add("--target-return", type=float, metavar="X", help="also judge modes that change learning, within --steps")
+    add("--target-return", type=float, metavar="X", help="search batches and modes by seconds to this return")
+    add("--for", dest="trainer", type=str.lower, choices=["prl", "sb3", "gymnasium"], help="who trains [prl]")
     add("--workers", metavar="N,...", help="worker counts to consider [powers of two up to --envs]")
     add("--cores", type=int, metavar="N", help="also predict a machine with N cores in each host")
     add("--hosts", type=int, metavar="N", help="also predict N hosts")
@@ -73,16 +76,27 @@ def main(words: list[str]) -> int:
         workers = [] if options.workers is None else worker_counts(options.workers)
     except ValueError as error:
         raise Error(str(error)) from None
+    trainer, own = options.trainer or "prl", given(problem)
+    if trainer != "prl" and (workers or options.cores or options.hosts or options.target_return is not None):
+        raise Error(f"--for {trainer} compares steps/s here: leave out --target-return, --workers, --cores and --hosts")
     if options.html:
-        source = (value_of("--env", problem) or "").removeprefix("py:").rpartition(":")[0]
-        check_output(
-            options.html,
-            map(Path, [source, *(value_of(name, problem) or "" for name in ("--config", "--initial-policy"))]),
-        )
+        source = own.get("--env", "").removeprefix("py:").rpartition(":")[0]
+        inputs = [source, *(own.get(name, "") for name in ("--config", "--initial-policy", "--zoo"))]
+        check_output(options.html, map(Path, inputs))
+    if "--zoo" in typed(problem):
+        from prl.zoo import expanded
+
+        problem = expanded(problem)
     seconds = _amount("--budget", options.budget, _SECONDS, "90s or 5m")
     link = None if options.bandwidth is None else _amount("--bandwidth", options.bandwidth, _BYTES, "100mbit or 10gbit")
     machine = options.cores, options.hosts, link
-    found = advise(Question(Problem(program(), tuple(problem)), seconds, options.target_return, workers, *machine))
+    question = Question(Problem(program(), tuple(problem)), seconds, options.target_return, workers, *machine)
+    if trainer == "prl":
+        found = advise(question)
+    else:
+        from prl.advice.other_trainers import advise_for  # it imports Gymnasium
+
+        found = advise_for(question, trainer)
     print(json.dumps(found, indent=1) if options.json else f"\n{text(found)}", flush=True)
     if options.html:
         from prl.advice.page import page  # matplotlib takes half a second

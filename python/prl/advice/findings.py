@@ -2,48 +2,22 @@
 
 from __future__ import annotations
 
-import math
-import shlex
 import statistics
-from collections.abc import Container, Sequence
-from dataclasses import asdict, dataclass
-from typing import Any
+from collections.abc import Container
+from dataclasses import asdict
 
-from prl.advice import checks, learning
+from prl.advice import checks, soonest
 from prl.advice import workload as workloads
 from prl.advice.candidates import SERIAL, Candidate, candidates
-from prl.advice.model import Machine, speedup
-from prl.advice.problem import Budget, OutOfTime, Problem
-from prl.advice.race import Race, by_promise, confirming_seconds, race_exact
+from prl.advice.model import Machine, published_errors, speedup
+from prl.advice.problem import Budget, OutOfTime
+from prl.advice.question import Question as Question
+from prl.advice.question import estimate, named
+from prl.advice.race import Race, confirming_seconds, race_exact
 from prl.advice.workload import Workload
 from prl.errors import Error
-from prl.modes import ASYNCHRONOUS, FEWEST_LAUNCHES, PIPELINED
+from prl.modes import FEWEST_LAUNCHES
 from prl.records import Record
-from prl.statistics import Estimate
-
-
-@dataclass(frozen=True)
-class Question:
-    problem: Problem
-    seconds: float
-    target: float | None = None
-    workers: Sequence[int] = ()
-    cores: int | None = None  # these three describe another machine
-    hosts: int | None = None
-    bytes_per_second: float | None = None
-
-
-def _finite(value: float) -> float | None:
-    return value if math.isfinite(value) else None
-
-
-def _estimate(ratio: Estimate) -> Record:
-    return {"value": ratio.value, "low": _finite(ratio.low), "high": _finite(ratio.high), "launches": ratio.n}
-
-
-def _named(question: Question, one: Candidate) -> Record:
-    command = f"prl train {shlex.join([*question.problem.words, *one.mode.options.split()])}"
-    return {"mode": one.mode.label, "workers": one.workers, "options": one.mode.options, "command": command}
 
 
 def _bottleneck(workload: Workload) -> str:
@@ -62,17 +36,17 @@ def _scaling(question: Question, workload: Workload, machine: Machine, failed: C
         gain = speedup(workload, one, machine)
         if one.exact and one not in failed and gain > best.get(one.workers, (0.0, one))[0]:
             best[one.workers] = gain, one
-    curve = [{**_named(question, one), "speedup": gain} for _, (gain, one) in sorted(best.items())]
+    curve = [{**named(question, one), "speedup": gain} for _, (gain, one) in sorted(best.items())]
     return {"machine": asdict(machine), "curve": curve, "best": max(curve, key=lambda point: point["speedup"])}
 
 
 def _measured(question: Question, workload: Workload, race: Race) -> list[Record]:
     return [
         {
-            **_named(question, one),
+            **named(question, one),
             "steps_per_second": statistics.fmean(speeds),
-            "speedup": _estimate(race.ratio(one, SERIAL)),
-            "speed_over_leader": _estimate(race.ratio(one, race.leader())),
+            "speedup": estimate(race.ratio(one, SERIAL)),
+            "speed_over_leader": estimate(race.ratio(one, race.leader())),
             "impossible": checks.is_impossible(workload, one, race.ratio(one, SERIAL).value),
             "predicted_speedup": speedup(workload, one, Machine(workload.cores)),
             "shards": race.configurations[one]["shards"],
@@ -81,21 +55,17 @@ def _measured(question: Question, workload: Workload, race: Race) -> list[Record
     ]
 
 
-def _inexact(question: Question, workload: Workload, modes: Sequence[Candidate], exact: Race) -> dict[str, Any]:
-    leader, ranked = exact.leader(), by_promise(workload, modes)
-    others = [one for form in (PIPELINED, ASYNCHRONOUS) for one in [one for one in ranked if one.form == form][:1]]
-    race = learning.race_inexact(exact, others, 1.0 if question.target is None else 0.4)
-    exact.failures |= race.failures
-    others = [one for one in others if one not in race.failures]
-    rows = {one: _named(question, one) for one in (leader, *others)}
-    for one in others:
-        rows[one]["speed_over_advised"] = _estimate(race.ratio(one, leader)) if one in race.speeds else None
-    if question.target is not None:
-        times = learning.times_to_target(question.problem, workload, list(rows), question.target, exact.budget)
-        for one, result in times.items():
-            seeds = {"seeds": len(result.seconds), "held": result.held, "cut": result.cut, "failure": result.failure}
-            rows[one]["to_target"] = {**seeds, "median_seconds": _finite(result.median)}
-    return {"advised_to_target": rows.pop(leader).get("to_target"), "changing_learning": list(rows.values())}
+def exact_race(question: Question, budget: Budget, share: float) -> tuple[Workload, list[Candidate], Race]:
+    """The serial profile, all modes, and the race of the exact ones where rounds are short enough. Raises Error."""
+    try:
+        workload = workloads.measure_or_shorten(question.problem, budget)
+    except OutOfTime:
+        raise Error(f"{budget.seconds:g} s were too few to time the serial run: give a larger --budget", 1) from None
+    modes = candidates(workload, workload.cores, question.workers, "--shards" in question.problem.names())
+    if workload.shortened_to is not None:
+        return workload, modes, Race(question.problem, "", budget)
+    exact = [one for one in modes if one.exact]
+    return workload, modes, race_exact(question.problem.without_length(), workload, exact, budget, share)
 
 
 def advise(question: Question) -> Record:
@@ -103,15 +73,9 @@ def advise(question: Question) -> Record:
     question.problem.check()
     budget = Budget(question.seconds)
     loads = [checks.other_load()]
-    try:
-        workload = workloads.measure_or_shorten(question.problem, budget)
-    except OutOfTime:
-        raise Error(f"{budget.seconds:g} s were too few to time the serial run: give a larger --budget", 1) from None
-    modes = candidates(workload, workload.cores, question.workers, "--shards" in question.problem.names())
-    exact, share = [one for one in modes if one.exact], 0.85 if question.target is None else 0.3
-    race = Race(question.problem, "", budget)
-    if workload.shortened_to is None:
-        race = race_exact(question.problem.without_length(), workload, exact, budget, share)
+    share = 0.7 if question.target is None else soonest.EXACT_SHARE
+    workload, modes, race = exact_race(question, budget, share)
+    exact = [one for one in modes if one.exact]
     loads.append(checks.other_load())
     measured = _measured(question, workload, race)
     # The serial run alone decides only where no other mode can run.
@@ -141,6 +105,9 @@ def advise(question: Question) -> Record:
         "other_machine": None,
         "advised_to_target": None,
         "changing_learning": [],
+        "more_environments": [],
+        "search": None,
+        "prediction_errors": published_errors(),
     }
     if question.cores or question.hosts or question.bytes_per_second:
         link = question.bytes_per_second or Machine.bytes_per_second
@@ -148,5 +115,8 @@ def advise(question: Question) -> Record:
             question, workload, Machine(question.cores or workload.cores, question.hosts or 1, link)
         )
     if decided:
-        found |= _inexact(question, workload, modes, race)
+        found |= soonest.changing_learning(question, workload, modes, race)
+    if steps := found.get("steps_to_target"):
+        for row in measured:
+            row["predicted_seconds_to_target"] = steps / row["steps_per_second"]
     return {**found, "not_run": {one.mode.label: why for one, why in race.failures.items()}, "seconds": budget.used()}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import statistics
+import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
@@ -13,11 +14,12 @@ from prl.advice.race import Race
 from prl.advice.workload import Workload
 from prl.errors import Error
 from prl.modes import FEWEST_LAUNCHES
-from prl.records import held_from
+from prl.records import Record, held_from
 
 IN_A_ROW = 5
 _SEEDS = 5
 _EVALUATIONS = 40
+_EPISODES = 10  # of an evaluation
 
 
 @dataclass
@@ -37,6 +39,77 @@ class Learned:
         return statistics.median(self.seconds) if self.seconds else math.inf
 
 
+@dataclass(frozen=True)
+class Curve:
+    """One seed's run. Without a record, it ended before its first round."""
+
+    wall_seconds: float
+    record: Record | None = None
+    cut: bool = False  # by the budget
+
+    @property
+    def returns(self) -> list[float]:
+        points = self.record["curve"] if self.record else []
+        return [point["evaluation_return"] for point in points if point.get("evaluation_return") is not None]
+
+    @property
+    def level(self) -> float:
+        """The highest return that was held."""
+        returns = self.returns
+        windows = (returns[first : first + IN_A_ROW] for first in range(len(returns) - IN_A_ROW + 1))
+        return max(map(min, windows), default=-math.inf)
+
+    @property
+    def start_up_seconds(self) -> float:
+        return float(self.record["seconds"]["start_up"]) if self.record else 0.0
+
+    def held_from(self, level: float, axis: str = "seconds") -> float:
+        return held_from(self.record, level, IN_A_ROW, axis) if self.record else math.inf
+
+    def spent(self, level: float) -> float:
+        """Seconds of start-up and training, until the level is held or the run ends."""
+        if not self.record or not self.record["curve"]:
+            return self.wall_seconds
+        return self.start_up_seconds + min(self.held_from(level), float(self.record["curve"][-1]["seconds"]))
+
+
+def expected_seconds(curves: Sequence[Curve], level: float) -> float:
+    """Until the level is held, if a run that misses it is followed by another seed."""
+    held = sum(curve.level >= level for curve in curves)
+    return sum(curve.spent(level) for curve in curves) / held if held else math.inf
+
+
+@dataclass(frozen=True)
+class Trainer:
+    """Evaluates every setting at the same steps, as far as its rounds allow."""
+
+    problem: Problem
+    workload: Workload
+    target: float
+    reachable_steps: float = math.inf
+
+    def curve(self, one: Candidate, seed: int, seconds: float) -> Curve:
+        """Raises Error."""
+        configuration = self.workload.profile["configuration"]
+        steps = one.batches.steps if one.batches else configuration["steps_per_round"]
+        every = max(1, round(min(configuration["steps"], self.reachable_steps) / _EVALUATIONS / steps))
+        threads = min(_EPISODES, one.workers if self.workload.blocks else min(one.workers, self.workload.cores))
+        options = f"--seed {seed} --evaluate-every {every} --stop-at-return={self.target} --final-episodes 0"
+        options += f" --steps {configuration['steps']} --evaluation-threads {threads} {one.mode.options}"
+        if "--evaluation-episodes" not in self.problem.names():
+            options += f" --evaluation-episodes {_EPISODES}"
+        begin = time.monotonic()
+        try:
+            record = self.problem.without_length().launch(options, seconds)
+        except OutOfTime as cut:
+            return Curve(time.monotonic() - begin, cut.record, cut=True)
+        return Curve(time.monotonic() - begin, record)
+
+    def learned(self, curves: Sequence[Curve], failure: str = "") -> Learned:
+        cut = sum(curve.cut and curve.level < self.target for curve in curves)
+        return Learned([curve.held_from(self.target) for curve in curves], cut, failure)
+
+
 def race_inexact(exact: Race, modes: Sequence[Candidate], share: float) -> Race:
     race = Race(exact.problem, exact.options, exact.budget)
     exact.budget.say("timing the modes that change learning")
@@ -50,26 +123,11 @@ def times_to_target(
     problem: Problem, workload: Workload, modes: Sequence[Candidate], target: float, budget: Budget
 ) -> dict[Candidate, Learned]:
     """Every mode gets the same seeds, and the same time for each."""
-    learned = {one: Learned() for one in modes}
-    every = max(1, round(workload.profile["rounds"] / _EVALUATIONS))
-    seconds = budget.left() / (FEWEST_LAUNCHES * len(modes))
-    needed = 0.0
-    for seed in range(1, _SEEDS + 1):
-        if budget.left() < needed or seconds <= 0:
-            break
-        before = budget.used()
-        budget.say(f"training to a return of {target:g}, seed {seed}")
-        for one, result in learned.items():
-            try:
-                record = problem.launch(
-                    f"--seed {seed} --evaluate-every {every} {one.mode.options}", min(seconds, budget.left())
-                )
-                result.seconds.append(held_from(record, target, IN_A_ROW, "seconds"))
-            except OutOfTime as cut:
-                result.seconds.append(held_from(cut.record, target, IN_A_ROW, "seconds") if cut.record else math.inf)
-                result.cut += math.isinf(result.seconds[-1])
-            except Error as error:
-                result.seconds.append(math.inf)
-                result.failure = str(error)
-        needed = 0.95 * (budget.used() - before)
+    trainer, learned = Trainer(problem, workload, target), {}
+    seconds = budget.left() / (_SEEDS * len(modes))
+    for one in modes:
+        try:
+            learned[one] = trainer.learned([trainer.curve(one, seed + 1, seconds) for seed in range(_SEEDS)])
+        except Error as error:
+            learned[one] = Learned([math.inf], failure=str(error))
     return learned

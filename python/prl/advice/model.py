@@ -12,11 +12,14 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
+from pathlib import Path
 
 from prl.advice.candidates import Candidate
 from prl.advice.workload import Workload
 from prl.modes import ALL_REDUCE, ASYNCHRONOUS
+from prl.records import Record, read_json
 
+ERRORS = Path(__file__).with_name("prediction_errors.json")
 _SERIAL_SHARE = 0.1  # f
 _MEMORY_BYTES_PER_SECOND = 5e9
 _HAND_OVER_SECONDS = {"serial": 1e-6, "threads": 1e-6, "processes": 1.5e-6, "mpi": 4e-6}
@@ -86,3 +89,8 @@ def round_seconds(workload: Workload, one: Candidate, machine: Machine) -> float
 
 def speedup(workload: Workload, one: Candidate, machine: Machine) -> float:
     return workload.seconds / round_seconds(workload, one, machine)
+
+
+def published_errors() -> Record:
+    """Of predicted against measured speedups, by kind. `benchmarks.advice_quality --part predictions` writes them."""
+    return read_json(ERRORS)

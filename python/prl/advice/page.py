@@ -9,7 +9,7 @@ from itertools import cycle
 import matplotlib
 from matplotlib.figure import Figure
 
-from prl.advice.answer import heading, sections
+from prl.advice.answer import heading, is_code, sections
 from prl.plot import COLOURS, STYLE
 from prl.records import Record
 
@@ -52,7 +52,7 @@ def page(found: Record) -> str:
     ]
     for sentence, lines in sections(found):
         parts.append(f"<h2>{escape(sentence)}</h2>")
-        parts += [("<pre>{}</pre>" if line.startswith("prl ") else "<p>{}</p>").format(escape(line)) for line in lines]
-    return "\n".join(
-        [*parts, "<h2>Scaling of the modes with the serial run's batches</h2>", _scaling_curve(found), "</html>"]
-    )
+        parts += [("<pre>{}</pre>" if is_code(line) else "<p>{}</p>").format(escape(line)) for line in lines]
+    if "this_machine" in found:
+        parts += ["<h2>Scaling of the modes with the serial run's batches</h2>", _scaling_curve(found)]
+    return "\n".join([*parts, "</html>"])

@@ -5,17 +5,15 @@ from __future__ import annotations
 import sys
 import tempfile
 import time
-import tomllib
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 from prl.errors import Error
 from prl.launcher import Child
-from prl.modes import MODE_OPTIONS, TABULAR, value_of
+from prl.modes import MODE_OPTIONS, TABULAR
+from prl.options import given, without
 from prl.records import Record, load_record
 
-_LENGTHS = ("--steps", "--rounds")
 # Dozens of short trial runs would write over these.
 _FILES = ("--save-policy", "--checkpoint", "--resume", "--trace", "--tensorboard", "--stop-after")
 
@@ -27,10 +25,6 @@ class OutOfTime(Exception):
         self.record = record
 
 
-def _name(word: str) -> str:
-    return word.partition("=")[0].lower().replace("_", "-")
-
-
 @dataclass(frozen=True)
 class Problem:
     program: Path
@@ -38,25 +32,16 @@ class Problem:
 
     def names(self) -> set[str]:
         """Of the options that are typed or stand in the --config file. The program reports a bad file."""
-        names = {_name(word) for word in self.words if word.startswith("--")}
-        if config := value_of("--config", self.words):
-            with suppress(OSError, ValueError, RecursionError), open(config, "rb") as file:
-                # The parser takes quadratic time over a key of very many parts.
-                content = file.read(1 << 20)
-                if content.count(b".") < 2000:
-                    names |= {_name(f"--{key}") for key in tomllib.loads(content.decode("utf-8-sig"))}
-        return names
+        return set(given(self.words))
 
     def check(self) -> None:
         for name in sorted(self.names() & {*MODE_OPTIONS, "--learner-threads", *_FILES}):
             raise Error(f"advise makes its own short runs and chooses their modes: leave {name} out")
-        if (value_of("--algorithm", self.words) or "").lower() in TABULAR:
+        if given(self.words).get("--algorithm", "").lower() in TABULAR:
             raise Error("a table has other modes than advise knows: give an algorithm with a network")
 
     def without_length(self) -> Problem:
-        pairs = zip(("", *self.words), self.words, strict=False)
-        kept = (word for before, word in pairs if _name(word) not in _LENGTHS and before.lower() not in _LENGTHS)
-        return Problem(self.program, tuple(kept))
+        return Problem(self.program, tuple(without(self.words, "--steps", "--rounds")))
 
     def launch(self, options: str, seconds: float, command: str = "train") -> Record:
         """`options` override the user's. Raises Error and OutOfTime."""

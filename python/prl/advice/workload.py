@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+import sys
 from dataclasses import dataclass, replace
 
 from prl.advice.problem import Budget, OutOfTime, Problem
@@ -47,7 +49,10 @@ def launch_seconds(budget: Budget) -> float:
 
 def _profile(problem: Problem, budget: Budget) -> Record:
     budget.say("profiling steps, resets and a serial round")
-    return problem.launch("", budget.left(), "profile")
+    profile = problem.launch("", budget.left(), "profile")
+    for warning in profile["warnings"]:
+        print(f"prl: warning: {warning}", file=sys.stderr)
+    return profile
 
 
 def _workload(record: Record, profile: Record, start_up: float, steady: str) -> Workload:
@@ -80,10 +85,10 @@ def _from_single_steps(profile: Record) -> Workload:
     return replace(_workload(made_up, profile, 0.0, _STEADY), shortened_to=0)
 
 
-def _from_a_short_round(problem: Problem, budget: Budget, profile: Record) -> Workload:
+def _from_a_short_round(problem: Problem, budget: Budget, profile: Record, seconds: float) -> Workload:
     """Fewer steps, and if need be fewer environments. Where the options forbid that, single steps have to do."""
     whole = _from_single_steps(profile)
-    steps = max(2, int(min(_SHORT_ROUND_SECONDS, budget.left() / 6) / _step_seconds(profile)))
+    steps = max(2, int(min(seconds, budget.left() / 6) / _step_seconds(profile)))
     environments = min(whole.environments, steps)
     steps -= steps % environments
     before = budget.used()
@@ -92,25 +97,27 @@ def _from_a_short_round(problem: Problem, budget: Budget, profile: Record) -> Wo
         record = problem.without_length().launch(options, budget.left())
     except (Error, OutOfTime):
         return whole
-    seconds, scale = record["seconds"], whole.steps / steps
+    phases, scale = record["seconds"], whole.steps / steps
     return replace(
         whole,
-        collect_seconds=scale * seconds["collect"],
-        learn_seconds=scale * seconds["learn"],
+        collect_seconds=scale * phases["collect"],
+        learn_seconds=scale * phases["learn"],
         updates=scale * record["counts"]["updates"],
         start_up_seconds=max(0.0, budget.used() - before - 2 * record["curve"][-1]["seconds"]),
         shortened_to=steps,
     )
 
 
-def measure_or_shorten(problem: Problem, budget: Budget) -> Workload:
+def measure_or_shorten(problem: Problem, budget: Budget, most_seconds: float = math.inf) -> Workload:
     """Raises Error, and OutOfTime where not even single steps were timed or where the steps are not to blame."""
     profile = _profile(problem, budget)
     configuration = profile["configuration"]
-    if 2 * configuration["steps_per_round"] * _step_seconds(profile) <= SERIAL_SHARE * budget.seconds:
+    if configuration["steps_per_round"] * _step_seconds(profile) <= min(
+        most_seconds, SERIAL_SHARE * budget.seconds / 2
+    ):
         return measure(problem, budget, profile)
     if "episodes" not in configuration["hyperparameters"]:
-        return _from_a_short_round(problem, budget, profile)
+        return _from_a_short_round(problem, budget, profile, min(most_seconds, _SHORT_ROUND_SECONDS))
     try:
         # A round of whole episodes cannot be shortened, and is often far below its most steps.
         return measure(problem, budget, profile)

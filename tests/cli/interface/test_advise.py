@@ -6,6 +6,8 @@ import shlex
 import pytest
 from program import ROOT, SMALL, digest, expect_usage_error, read_json, run
 
+from prl.records import held_from
+
 SLEEPER = f"py:{ROOT}/tests/support/user_envs.py:sleeper"
 SMALL_ROUNDS = "--algorithm a2c --env CartPole-v1 --hidden 16 --envs 8 --steps-per-round 32"
 
@@ -25,7 +27,7 @@ def test_the_profile_tells_blocking_steps_from_busy_ones_and_steps_from_resets(t
 
 
 def test_advice_for_blocking_steps_is_many_workers_and_a_command_that_learns_the_same(tmp_path):
-    options = f"{SMALL_ROUNDS} --step-cost wait:2ms --steps 320 --target-return 1 --budget 40s --workers 2,8"
+    options = f"{SMALL_ROUNDS} --step-cost wait:2ms --steps 320 --target-return 1 --budget 20s --workers 2,8"
     outcome = run(["advise", *options.split(), "--hosts", "2", "--json", "--html", "a.html"], tmp_path)
     assert outcome.status == 0, outcome.errors
     found = json.loads(outcome.output)
@@ -33,6 +35,7 @@ def test_advice_for_blocking_steps_is_many_workers_and_a_command_that_learns_the
     assert (found["bottleneck"], advised["workers"]) == ("blocking steps", 8)
     assert found["advised_to_target"]["held"] == found["advised_to_target"]["seeds"] > 0
     assert all(row["to_target"]["seeds"] for row in found["changing_learning"]) and found["changing_learning"]
+    assert found["search"]["return"] == 1 and found["search"]["varied"] == [] and found["search"]["best"]["held"] > 0
     assert found["other_machine"]["machine"]["hosts"] == 2
     assert run([*shlex.split(advised["command"])[1:], "--record", "r.json"], tmp_path).status == 0
     serial = digest(tmp_path, SMALL_ROUNDS, f"--steps 320 --shards {advised['shards']}")
@@ -74,3 +77,11 @@ def test_a_budget_that_is_too_small_is_said_to_be(tmp_path):
 def test_bad_input_is_named(tmp_path, options, named):
     (tmp_path / "c.toml").write_text('checkpoint = "precious"')
     expect_usage_error(run(["advise", *options.split()], tmp_path), named)
+
+
+@pytest.mark.parametrize("mode", ["", "--collect processes --workers 2 --schedule pipelined"])
+def test_a_run_stops_at_the_fifth_evaluation_in_a_row_that_reaches_the_return(tmp_path, mode):
+    options = f"--env CartPole-v1 --preset cleanrl --evaluate-every 1 --stop-at-return 150 --record r.json {mode}"
+    assert run(["train", *options.split()], tmp_path).status == 0
+    record = read_json(tmp_path / "r.json")
+    assert held_from(record, 150, 5, "round") == record["counts"]["rounds"] - 4 and not record["interrupted"]

@@ -1,0 +1,102 @@
+"""Other numbers of environments, round sizes and minibatches than the user's. They change what is learned."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from prl.advice.candidates import Batches, Candidate, candidates
+from prl.advice.model import Machine, speedup
+from prl.advice.workload import Workload
+from prl.modes import PIPELINED
+
+# Factors of environments, round and minibatch, the most promising first.
+_WHEN_STEPS_BLOCK = [(4, 1, 1), (1, 1 / 4, 1), (1, 1, 1 / 4), (2, 1, 1), (1, 1, 4), (4, 4, 4), (1, 1 / 4, 1 / 4)]
+_OTHERWISE = [(1, 1 / 4, 1), (1, 1, 4), (1, 1, 1 / 4), (4, 1, 1), (1, 1 / 4, 1 / 4), (4, 4, 4), (1 / 4, 1 / 4, 1)]
+_FINER = [(1, 1 / 2, 1), (1, 1, 2), (1, 1, 1 / 2), (1, 4, 1), (1 / 4, 1, 1)]
+_SHORTEST_ROLLOUT = 8
+_SMALLEST_MINIBATCH = 16
+_MOST_ENVIRONMENTS = 256
+_MOST_PYTHON_ENVIRONMENTS = 64  # each may get an interpreter
+
+
+class Space:
+    """The batches that can be reached from the user's without changing an option in `fixed`."""
+
+    def __init__(self, workload: Workload, fixed: set[str], counts: tuple[int, ...] = ()) -> None:
+        self._workload, self._fixed, self._counts = workload, fixed, counts
+        configuration = workload.profile["configuration"]
+        settings = configuration["hyperparameters"]
+        self._minibatch = next((name for name in ("minibatch", "batch") if name in settings), "")
+        self._episodes = settings.get("episodes")
+        self._follows_environments = ("--train-freq" if self._minibatch == "batch" else "--n-steps") in fixed
+        self.own = Batches(workload.environments, configuration["steps_per_round"], settings.get(self._minibatch, 0))
+        self.free = {
+            "environments": not fixed & {"--envs", "--n-envs"},
+            "round": not (self._episodes or self._follows_environments or "--steps-per-round" in fixed),
+            "minibatch": bool(self._minibatch) and not fixed & {"--minibatch", "--batch", "--batch-size"},
+        }
+
+    def scaled(self, start: Batches, factors: tuple[float, float, float]) -> Batches | None:
+        """The round grows where more environments would leave each too few steps."""
+        own, count = self.own, int(start.environments * factors[0])
+        shortest = max(1, min(_SHORTEST_ROLLOUT, own.steps // own.environments))
+        steps, minibatch = int(start.steps * factors[1]), int(start.minibatch * factors[2])
+        if self._follows_environments:
+            steps = count * (own.steps // own.environments)
+        elif self.free["round"] and factors[0] > 1:
+            steps = max(steps, count * shortest)
+        python = self._workload.profile["simulator"].startswith("Python")
+        most = self._episodes or (_MOST_PYTHON_ENVIRONMENTS if python else _MOST_ENVIRONMENTS)
+        if self._minibatch == "minibatch" and self.free["minibatch"]:
+            minibatch = min(minibatch, steps)
+        too_small = steps < count * shortest or minibatch < min(_SMALLEST_MINIBATCH, own.minibatch)
+        if too_small or not 1 <= count <= max(most, own.environments):
+            return None
+        words = [f"--envs {count}"] * (count != own.environments)
+        if steps != own.steps and not self._follows_environments:
+            words.append(f"--steps-per-round {steps}")
+        words += [f"--{self._minibatch} {minibatch}"] * (minibatch != own.minibatch)
+        return Batches(count, steps, minibatch, " ".join(words))
+
+    def workload(self, batches: Batches) -> Workload:
+        """Predicted: a step and a sample cost what they did."""
+        work, growth = self._workload, batches.steps / self.own.steps
+        size = batches.minibatch / self.own.minibatch if self._minibatch else 1.0
+        learning, updates = {"minibatch": (growth, growth / size), "batch": (growth * size, growth)}.get(
+            self._minibatch, (growth, 1.0)
+        )
+        return replace(
+            work,
+            environments=batches.environments,
+            steps=work.steps * growth,
+            collect_seconds=work.collect_seconds * growth,
+            learn_seconds=work.learn_seconds * learning,
+            updates=work.updates * updates,
+        )
+
+    def gain(self, one: Candidate) -> float:
+        """As in the race, twice the workers must gain 2 %."""
+        work = self.workload(one.batches or self.own)
+        return float(speedup(work, one, Machine(work.cores)) / one.workers**0.03)
+
+    def modes(self, batches: Batches) -> list[Candidate]:
+        """The most promising first."""
+        work = self.workload(batches)
+        counts = [count for count in self._counts if count <= batches.environments]
+        made = candidates(work, work.cores, counts, "--shards" in self._fixed)
+        return sorted((replace(one, batches=batches if batches.options else None) for one in made), key=self.gain)[::-1]
+
+    def fastest(self, batches: Batches) -> Candidate:
+        """Ranks are left out: on one host they only add start-up."""
+        return next(one for one in self.modes(batches) if one.exact and one.place != "mpi")
+
+    def neighbours(self, one: Candidate) -> Iterator[Candidate]:
+        batches = one.batches or self.own
+        for factors in (*(_WHEN_STEPS_BLOCK if self._workload.blocks else _OTHERWISE), *_FINER):
+            allowed = all(free or factor == 1 for free, factor in zip(self.free.values(), factors, strict=True))
+            if allowed and (other := self.scaled(batches, factors)) and other != self.own:
+                yield self.fastest(other)
+        pipelined = next((other for other in self.modes(batches) if other.form == PIPELINED), None)
+        if pipelined and one.batches and self.gain(pipelined) > 1.1 * self.gain(one):
+            yield pipelined

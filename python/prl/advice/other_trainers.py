@@ -1,0 +1,257 @@
+"""Races the vector environments, environment counts and torch threads of another trainer, in the user's interpreter."""
+
+from __future__ import annotations
+
+import json
+import math
+import os
+import statistics
+import tempfile
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass, field, replace
+from pathlib import Path
+
+import prl
+from prl.advice import checks
+from prl.advice import workload as workloads
+from prl.advice.batches import Space
+from prl.advice.candidates import Batches
+from prl.advice.problem import Budget, OutOfTime, Problem
+from prl.advice.question import Question, estimate, named
+from prl.advice.race import Race
+from prl.advice.workload import Workload
+from prl.env_host import pickled
+from prl.errors import Error
+from prl.interleave import order_of_pass
+from prl.launcher import Child
+from prl.modes import FEWEST_LAUNCHES, times_as_fast
+from prl.options import given, without
+from prl.program import interpreter
+from prl.records import Record
+from prl.trainers import snippets
+from prl.trainers.snippets import Setup
+
+TRAINERS = {"sb3": ("ppo", "a2c", "dqn", "sac"), "gymnasium": ("ppo",)}
+_PRESETS = {"sb3": "sb3-defaults", "gymnasium": "cleanrl"}
+# Only prl comes from the path that is put first, so the user's own versions of other packages stay.
+_BOOTSTRAP = (
+    "import sys; sys.path[:] = [sys.argv.pop(1), *filter(None, sys.path)]; import prl; del sys.path[0]; "
+    "from prl.trainers.subject import main; main()"
+)
+_MOST_ENVIRONMENTS = 32
+_SHARE = 0.85  # of the budget; the rest is for prl
+_KEPT_AFTER_PASS = (3, 3, 2, 2, 2)
+
+
+@dataclass
+class Subject:
+    """The other trainer on the problem, and what each pass measured."""
+
+    trainer: str
+    problem: Problem
+    workload: Workload
+    budget: Budget
+    description: Record = field(default_factory=dict)
+    keywords: dict[str, str] = field(default_factory=dict)
+    left_out: list[str] = field(default_factory=list)
+    trials: dict[Setup, dict[int, Record]] = field(default_factory=dict)
+    failures: dict[Setup, str] = field(default_factory=dict)
+    passes: int = 0
+
+    def __post_init__(self) -> None:
+        """Raises Error."""
+        self.configuration = self.workload.profile["configuration"]
+        self.space = Space(self.workload, self.problem.names())
+        imports, made = snippets.factory(self.configuration)
+        (self.description,) = self._launch(["\n".join([*imports, f"env = {made}"])], 0.0) or [{"failure": "no time"}]
+        if "failure" in self.description:
+            raise Error(f"--for {self.trainer}: {self.description['failure']}", 1)
+        if self.trainer == "sb3":
+            algorithm = self.configuration["algorithm"]
+            plain = f"--algorithm {algorithm} --preset sb3-defaults" + " --env CartPole-v1" * (algorithm == "dqn")
+            defaults = Problem(self.problem.program, ()).launch(plain, 60, "profile")["configuration"]
+            self.keywords, self.left_out = snippets.sb3_keywords(self.configuration, defaults)
+
+    def code(self, setup: Setup, **keywords: str) -> str:
+        if self.trainer == "gymnasium":
+            return snippets.gymnasium_snippet(self.configuration, self.description["observations"], setup)
+        keywords = self.keywords | keywords
+        return snippets.sb3_snippet(self.configuration, keywords, self.description["observations"], setup)
+
+    def batches(self) -> list[Batches]:
+        """The user's first."""
+        most = _MOST_ENVIRONMENTS if self.space.free["environments"] else 0
+        factors = [2**power for power in range(5, 0, -1) if self.space.own.environments * 2**power <= most]
+        return [self.space.own, *filter(None, (self.space.scaled(self.space.own, (each, 1, 1)) for each in factors))]
+
+    def setups(self, threads: Sequence[int]) -> list[Setup]:
+        return [
+            Setup(one.environments, one.steps - one.steps % one.environments, one.minibatch, subprocesses, count)
+            for one in self.batches()
+            for subprocesses in (False, True)[: one.environments]
+            for count in threads
+        ]
+
+    def _shortened(self, setup: Setup) -> Setup:
+        """PPO's work is the same for every minibatch, so a few of them show a whole round's steps/s."""
+        if self.configuration["algorithm"] != "ppo":
+            return setup
+        wanted = max(2 * setup.environments, min(256, 0.25 / self.workload.profile["step_seconds"]["mean"]))
+        unit = math.lcm(setup.environments, setup.minibatch)
+        return replace(setup, steps=min(setup.steps, math.ceil(wanted / unit) * unit))
+
+    def _launch(self, codes: list[str], seconds: float) -> list[Record]:
+        """A result for each snippet that ended within the budget."""
+        place, _, name = self.configuration["environment"].removeprefix("py:").rpartition(":")
+        prelude = f"from {place} import {name}\n" if place == pickled.SOURCE else ""
+        job = {"trainer": self.trainer, "prelude": prelude, "snippets": codes, "seconds": seconds}
+        python = interpreter(given(self.problem.words).get("--python", ""))
+        with tempfile.TemporaryDirectory() as folder:
+            job_file, output = Path(folder, "job.json"), Path(folder, "results")
+            job_file.write_text(json.dumps({**job, "settings": self.configuration["hyperparameters"]}), "utf-8")
+            output.touch()
+            command = [python, "-c", _BOOTSTRAP, os.path.dirname(prl.__path__[0]), str(job_file), str(output)]
+            with Child(command, self.budget.left(_SHARE)) as child:
+                crashed = child.finish() != 0 and not child.timed_out
+                results = [json.loads(line) for line in output.read_text("utf-8").split("\n")[:-1]]
+                return [*results, *[{"failure": child.reason()}] * crashed][: len(codes)]
+
+    def run_pass(self, setups: Sequence[Setup], seconds: float, shorten: bool = True) -> bool:
+        """False if the budget ended it."""
+        waiting = order_of_pass([one for one in setups if one not in self.failures], self.passes)
+        self.passes += 1
+        steady = {"learning_starts": "0"} if "learning_starts" in self.configuration["hyperparameters"] else {}
+        while waiting:
+            timed = [self._shortened(one) if shorten else one for one in waiting]
+            results = self._launch([self.code(one, **steady) for one in timed], seconds)
+            for one, short, result in zip(waiting, timed, results, strict=False):
+                if "failure" in result:
+                    self.failures[one] = result["failure"]
+                    continue
+                result["steps_per_second"] = result["rounds"] * short.steps / result["seconds"]
+                self.trials.setdefault(one, {})[self.passes] = result
+            waiting = waiting[len(results) :]
+            # After a crash, the others get a new interpreter.
+            if waiting and self.budget.left(_SHARE) <= 0:
+                return False
+        return True
+
+    def speeds(self, one: Setup, other: Setup) -> list[float]:
+        """In the passes that both were in."""
+        return [trial["steps_per_second"] for index, trial in self.trials[one].items() if index in self.trials[other]]
+
+    def ranked(self, setups: Sequence[Setup]) -> list[Setup]:
+        """As with prl's workers, twice the environments or threads must gain 2 %."""
+        timed = [one for one in setups if one in self.trials and one not in self.failures]
+        return sorted(
+            timed, key=lambda one: -statistics.median(self.speeds(one, one)) / (one.environments * one.threads) ** 0.03
+        )
+
+
+def _race(subject: Subject, usual: Setup) -> tuple[list[Setup], list[Setup]]:
+    """The survivors, and those of them with the user's batches, each with the best first."""
+    seconds = min(1.0, max(0.05, subject.budget.seconds / 120))
+    threads = sorted({1, min(4, usual.threads), usual.threads})
+
+    def own(setups: Sequence[Setup]) -> list[Setup]:
+        return [one for one in subject.ranked(setups) if one.environments == usual.environments]
+
+    running = list(dict.fromkeys([usual, *subject.setups([1])]))
+    for index, kept in enumerate(_KEPT_AFTER_PASS):
+        subject.budget.say(f"pass {index + 1}: timing {len(running)} set-ups of {subject.trainer}")
+        before = subject.budget.used()
+        finished = subject.run_pass(running, seconds)
+        each = (subject.budget.used() - before) / len(running)
+        leaders = [*subject.ranked(running)[:kept], *own(running)[:1]]
+        # Threads change the update, which costs the same whatever steps the environments, so only leaders try them.
+        more = [replace(one, threads=count) for one in leaders for count in threads if index == 0]
+        running = list(dict.fromkeys([usual, *leaders, *more]))
+        if not finished or not leaders or 1.2 * each * len(running) > subject.budget.left(_SHARE):
+            break
+    return subject.ranked(running), own(running)
+
+
+def _row(subject: Subject, one: Setup, usual: Setup) -> Record:
+    trials = subject.trials[one].values()
+    whole = sum(trial["seconds"] for trial in trials)
+    phases = {name: sum(trial[name] for trial in trials) / whole for name in ("environments", "learning")}
+    vectors = ("DummyVecEnv", "SubprocVecEnv") if subject.trainer == "sb3" else ("SyncVectorEnv", "AsyncVectorEnv")
+    threads = f"{one.threads} torch thread{'s' * (one.threads > 1)}"
+    paired = usual in subject.trials and subject.speeds(one, usual)
+    steps = subject.configuration["steps"] if subject.problem.names() & {"--steps", "--rounds"} else 100_000
+    learn = f"\nmodel.learn({steps:_})" * (subject.trainer == "sb3")
+    return {
+        **asdict(one),
+        "mode": f"{vectors[one.subprocesses]} of {one.environments}, {threads}",
+        "steps_per_second": statistics.median(subject.speeds(one, one)),
+        "launches": len(trials),
+        "speedup": estimate(times_as_fast(paired, subject.speeds(usual, one), len(subject.trials))) if paired else None,
+        "phases": {**phases, "inference": max(0.0, 1 - sum(phases.values()))},
+        "code": subject.code(one) + learn,
+    }
+
+
+def _beside(question: Question, subject: Subject, best: Setup) -> Record | None:
+    """prl with the same batches, in the mode that the model expects to be fastest."""
+    batches = next(one for one in subject.batches() if one.environments == best.environments)
+    mode, workload = subject.space.fastest(batches), subject.workload
+    steps = workloads.launch_seconds(subject.budget) * workload.steps / workload.seconds * subject.space.gain(mode)
+    race = Race(question.problem.without_length(), f"{workload.steady} --steps {math.ceil(steps)}", subject.budget)
+    subject.budget.say("timing prl on the same problem")
+    for _ in range(FEWEST_LAUNCHES):
+        if not race.run_pass([mode], 1.0):
+            break
+    speeds = race.speeds.get(mode)
+    return (
+        {**named(question, mode), "steps_per_second": statistics.median(speeds), "launches": len(speeds)}
+        if speeds
+        else None
+    )
+
+
+def subject_of(problem: Problem, trainer: str, budget: Budget) -> Subject:
+    """Raises Error."""
+    problem.check()
+    own = given(problem.words)
+    for name in sorted(own.keys() & {"--step-cost", "--reset-cost", "--initial-policy"}):
+        raise Error(f"{name} works only in prl: leave it out with --for")
+    if own.get("--algorithm", "ppo").lower() not in TRAINERS[trainer]:
+        raise Error(f"--for {trainer} takes --algorithm {', '.join(TRAINERS[trainer])}")
+    environment = own.get("--env", "Pendulum-v1")
+    if environment.upper().startswith("ALE/"):
+        raise Error("--for needs the game with your own wrappers: give py:FILE:CALLABLE")
+    words = ["--env", environment if ":" in environment else f"gym:{environment}", *without(problem.words, "--env")]
+    problem = Problem(problem.program, (*words, *["--preset", _PRESETS[trainer]] * ("--preset" not in own)))
+    return Subject(trainer, problem, workloads.measure_or_shorten(problem, budget, most_seconds=0.25), budget)
+
+
+def advise_for(question: Question, trainer: str) -> Record:
+    """Raises Error."""
+    budget, loads = Budget(question.seconds), [checks.other_load()]
+    too_short = Error(f"{budget.seconds:g} s were too few to time {trainer}: give a larger --budget", 1)
+    try:
+        subject = subject_of(question.problem, trainer, budget)
+    except OutOfTime:
+        raise too_short from None
+    usual = subject.setups([subject.workload.cores])[0]
+    survivors, own = _race(subject, usual)
+    if not survivors:
+        raise Error(f"--for {trainer}: {next(iter(subject.failures.values()))}", 1) if subject.failures else too_short
+    rows = {one: _row(subject, one, usual) for one in subject.ranked(list(subject.trials))}
+    return {
+        "schema_version": 1,
+        "kind": "trainer advice",
+        "trainer": trainer,
+        "versions": subject.description["versions"],
+        "workload": asdict(subject.workload),
+        "usual": rows.get(usual),
+        "with_own_batches": rows[own[0]] if own else None,
+        "advised": rows[survivors[0]],
+        "measured": list(rows.values()),
+        "left_out": subject.left_out,
+        "not_run": [{**asdict(one), "failure": why} for one, why in subject.failures.items()],
+        "budget_too_small": rows[survivors[0]]["launches"] < FEWEST_LAUNCHES,
+        "prl": _beside(replace(question, problem=subject.problem), subject, survivors[0]),
+        "machine_load": checks.machine_load([*loads, checks.other_load()]),
+        "seconds": budget.used(),
+    }

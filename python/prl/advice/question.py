@@ -1,0 +1,45 @@
+"""What the user asks, and how a mode and a figure stand in the findings."""
+
+from __future__ import annotations
+
+import math
+import shlex
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from prl.advice.candidates import Candidate
+from prl.advice.problem import Problem
+from prl.options import typed
+from prl.records import Record
+from prl.statistics import Estimate
+
+
+@dataclass(frozen=True)
+class Question:
+    problem: Problem
+    seconds: float
+    target: float | None = None
+    workers: Sequence[int] = ()
+    cores: int | None = None  # these three describe another machine
+    hosts: int | None = None
+    bytes_per_second: float | None = None
+
+
+def finite(value: float) -> float | None:
+    return value if math.isfinite(value) else None
+
+
+def estimate(ratio: Estimate) -> Record:
+    return {"value": ratio.value, "low": finite(ratio.low), "high": finite(ratio.high), "launches": ratio.n}
+
+
+def named(question: Question, one: Candidate) -> Record:
+    """`keywords` are the options for prl.train."""
+    words = one.mode.options.split()
+    return {
+        "mode": one.mode.label,
+        "workers": one.workers,
+        "options": one.mode.options,
+        "keywords": {name[2:].replace("-", "_"): value for name, value in typed(words).items()},
+        "command": f"prl train {shlex.join([*question.problem.words, *words])}",
+    }

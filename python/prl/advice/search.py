@@ -1,0 +1,130 @@
+"""Searches batches and modes by the seconds until a return is held.
+
+The first rung tries neighbours of the best setting so far. Then successive halving (Jamieson and Talwalkar, 2016) gives
+the better half more seeds, or longer runs while none holds the target. Settings are ranked by expected running time:
+the seconds of all seeds over the number that held the return (Auger and Hansen, 2005).
+"""
+
+from __future__ import annotations
+
+import math
+import statistics
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from itertools import chain, islice
+
+from prl.advice.batches import Space
+from prl.advice.candidates import Candidate
+from prl.advice.learning import Curve, Trainer, expected_seconds
+from prl.advice.problem import Budget
+from prl.errors import Error
+
+_FIRST_RUNG = 0.45  # of the search's time
+_PATIENCE = 0.12  # likewise, for one run of that rung
+_MOST_SETTINGS = 24
+_MOST_SURVIVORS = 8
+_SEEDS_A_RUNG = 3
+_MOST_SEEDS = 14
+_TOO_SLOW = 2.5  # times the leader's run
+_WORTH_A_CHANGE = 0.9
+
+
+@dataclass
+class Search:
+    trainer: Trainer
+    space: Space
+    own: Candidate
+    budget: Budget
+    share: float
+    curves: dict[Candidate, list[Curve]] = field(default_factory=dict)
+    failures: dict[Candidate, str] = field(default_factory=dict)
+
+    def compared_return(self, settings: Sequence[Candidate]) -> float | None:
+        """The target, or else most of the best progress that was held in most seeds. None if there was none."""
+        best = max((statistics.median_low(c.level for c in self.curves[one]) for one in settings), default=-math.inf)
+        if best >= self.trainer.target:
+            return self.trainer.target
+        first = min((c.returns[0] for c in chain(*self.curves.values()) if c.returns), default=math.inf)
+        return first + 0.8 * (best - first) if best > first else None
+
+    def ranked(self, settings: Sequence[Candidate]) -> list[Candidate]:
+        level = self.compared_return(settings)
+
+        def rank(one: Candidate) -> tuple[bool, float, float]:
+            curves = self.curves[one]
+            held = statistics.median_low(curve.level for curve in curves)
+            seconds = math.inf if level is None else expected_seconds(curves, level)
+            return level is None or held < level, seconds * (_WORTH_A_CHANGE if one == self.own else 1), -held
+
+        return sorted(settings, key=rank)
+
+    def _wall_seconds(self, one: Candidate) -> float:
+        return statistics.fmean(curve.wall_seconds for curve in self.curves[one])
+
+    def _limit(self, settings: Sequence[Candidate], patience: float) -> float:
+        """Once the leader holds the target, a run that takes much longer cannot win."""
+        if self.compared_return(settings) != self.trainer.target:
+            return patience
+        return max(_TOO_SLOW * self._wall_seconds(self.ranked(settings)[0]), 0.02 * self.budget.seconds)
+
+    def _train(self, one: Candidate, seconds: float) -> None:
+        seed = len(self.curves.get(one, ())) + 1
+        try:
+            curve = self.trainer.curve(one, seed, min(seconds, self.budget.left()))
+        except Error as error:
+            self.failures[one] = str(error)
+            if seed == 1:
+                return
+            curve = Curve(seconds)
+        self.curves.setdefault(one, []).append(curve)
+
+    def _untried(self) -> Iterator[Candidate]:
+        while True:
+            neighbours = chain.from_iterable(map(self.space.neighbours, self.ranked(list(self.curves))))
+            if not (one := next((one for one in neighbours if one not in {*self.curves, *self.failures}), None)):
+                return
+            yield one
+
+    def explore(self, others: Sequence[Candidate]) -> None:
+        """`others` are modes that change learning, with the user's batches."""
+        whole = self.budget.left(self.share)
+        untried, seeds = self._untried(), 1
+        for one in islice(chain([self.own], islice(untried, 3), others, untried), _MOST_SETTINGS):
+            if self.budget.left(self.share) <= (1 - _FIRST_RUNG) * whole:
+                break
+            self.budget.say(f"training: {one.mode.label}")
+            limit = min(self._limit(list(self.curves), _PATIENCE * whole), 2 * _PATIENCE * whole)
+            self._train(one, limit)
+            if one not in self.curves:
+                continue
+            if one == self.own:
+                seeds = min(_SEEDS_A_RUNG, int(_FIRST_RUNG * whole / 16 / self._wall_seconds(one)))
+            # A first seed that was far too slow is enough.
+            while len(self.curves[one]) < seeds and not self.curves[one][0].cut:
+                self._train(one, limit)
+
+    def halve(self) -> list[Candidate]:
+        """The last survivors, the best first."""
+        running = self.ranked(list(self.curves))
+        while len(running) > 1:
+            count = min(_MOST_SURVIVORS, max(2, math.ceil(len(running) / 2)))
+            seconds = self.budget.left(self.share) / math.ceil(math.log2(count))
+            while count > 2 and sum(map(self._wall_seconds, running[:count])) > seconds:
+                count -= 1
+            # The user's own setting is the one to beat, so it stays until it is cut.
+            own = [one for one in running[count:] if one == self.own and not self.curves[one][-1].cut]
+            running, end = running[:count] + own, self.budget.used() + seconds
+            wanted = _MOST_SEEDS if count == 2 else len(self.curves[running[0]]) + _SEEDS_A_RUNG
+            self.budget.say(f"more seeds for {len(running)} settings; {running[0].mode.label} leads")
+            while min(len(self.curves[one]) for one in running) < wanted:
+                left = end - self.budget.used()
+                if sum(map(self._wall_seconds, running)) > left:
+                    break
+                limit, fewest = self._limit(running, left / len(running)), min(len(self.curves[one]) for one in running)
+                for one in [one for one in running if len(self.curves[one]) == fewest]:
+                    self._train(one, limit)
+            running = self.ranked(running)
+            if count == 2:
+                break
+            running = running[:count] + [one for one in running[count:] if one == self.own]
+        return running

@@ -1,0 +1,35 @@
+"""A class or factory that was given to prl.train or prl.advise as an object, under any name in this module."""
+
+from __future__ import annotations
+
+import os
+import pickle
+import sys
+from typing import Any
+
+from prl.env_host.errors import ContractError
+
+SOURCE = "prl.env_host.pickled"
+VARIABLE = "PRL_PICKLED_ENV"
+
+
+def write(factory: Any, path: str) -> None:
+    """With this interpreter's search path, on which the modules lie that it refers to."""
+    import cloudpickle
+
+    with open(path, "wb") as file:
+        pickle.dump(([os.path.abspath(folder) for folder in sys.path], sys.version_info[:2]), file)
+        cloudpickle.dump(factory, file)
+
+
+def __getattr__(name: str) -> Any:
+    if name.startswith("__"):
+        raise AttributeError(name)
+    if not (path := os.environ.get(VARIABLE)):
+        raise ContractError(f"{name} was given to prl.train as an object: do so again, or give py:FILE:{name}")
+    with open(path, "rb") as file:
+        folders, version = pickle.load(file)
+        if version != sys.version_info[:2]:
+            raise ContractError(f"{name} is an object of another version of Python: give py:FILE:{name}")
+        sys.path += [folder for folder in folders if folder not in sys.path]
+        return globals().setdefault(name, pickle.load(file))

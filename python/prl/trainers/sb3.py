@@ -1,0 +1,40 @@
+"""Times the rounds of a Stable-Baselines3 model."""
+
+from __future__ import annotations
+
+import math
+from functools import partial
+from typing import Any
+
+from stable_baselines3.common.callbacks import BaseCallback
+
+from prl.trainers.rounds import CountedRounds
+
+
+class RoundCallback(BaseCallback):  # type: ignore[misc]
+    """Notes the end of each round of collecting and learning, and ends training after `seconds` of counted ones."""
+
+    def __init__(self, seconds: float = math.inf) -> None:
+        super().__init__()
+        self.rounds: CountedRounds | None = None
+        self._seconds = seconds
+
+    def _on_rollout_start(self) -> None:
+        if self.rounds is not None:
+            self.rounds.end_round()
+            return
+        self.rounds = CountedRounds()
+        if self._seconds < math.inf:
+            self.model.env.step = partial(self.rounds.timed, "environments", self.model.env.step)
+            self.model.train = partial(self.rounds.timed, "learning", self.model.train)
+
+    def _on_step(self) -> bool:
+        return self.rounds is None or self.rounds.seconds < self._seconds
+
+
+def run(names: dict[str, Any], job: dict[str, Any]) -> CountedRounds:
+    """`names` are those that the snippet defines."""
+    callback = RoundCallback(job["seconds"])
+    names["model"].learn(10**9, callback=callback)
+    assert callback.rounds is not None
+    return callback.rounds

@@ -1,0 +1,94 @@
+"""prl advise --for, with the real libraries: the code that it prints is run."""
+
+import json
+import runpy
+import sys
+
+import pytest
+from program import PRL, ROOT, expect_usage_error, run
+
+import prl
+from prl.advice import command, other_trainers
+from prl.advice.answer import text
+from prl.advice.other_trainers import subject_of
+from prl.advice.page import page
+from prl.advice.problem import Budget, Problem
+
+sb3 = pytest.importorskip("stable_baselines3")
+ENVIRONMENTS = f"py:{ROOT}/tests/support/user_envs.py"
+
+
+def pasted(folder, code):
+    (folder / "pasted.py").write_text(code)
+    return runpy.run_path(str(folder / "pasted.py"))
+
+
+@pytest.mark.parametrize("trainer", ["sb3", "gymnasium"])
+def test_blocking_steps_get_subprocesses_and_code_that_runs(tmp_path, monkeypatch, capsys, trainer):
+    # One pass is enough, and the budget then never ends on a busy machine.
+    monkeypatch.setattr(other_trainers, "_KEPT_AFTER_PASS", (1,))
+    monkeypatch.setenv("PRL_PROGRAM", str(PRL))
+    options = f"--env {ENVIRONMENTS}:sleeper --n_envs 8 --n_steps 8 --n_epochs 1 --steps 128 --budget 60s --json"
+    assert command.main(["--for", trainer, *options.split(), "--python", sys.executable]) == 0
+    found = json.loads(capsys.readouterr().out)
+    best = found["advised"]
+    assert best["subprocesses"] and best["environments"] == 8
+    (in_turn,) = (row["phases"] for row in found["measured"] if not row["subprocesses"] and row["threads"] == 1)
+    assert max(in_turn, key=in_turn.get) == "environments" and "--envs" not in found["prl"]["options"]
+    assert f"\n{best['code']}\n" in text(found) and "<pre>import" in page(found)
+    names = pasted(tmp_path, best["code"])
+    if trainer == "sb3":
+        assert names["model"].num_timesteps == 128 and names["model"].n_epochs == 1
+    assert names["env" if trainer == "sb3" else "envs"].num_envs == 8
+    names["env" if trainer == "sb3" else "envs"].close()
+
+
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [
+        ("--env CartPole-v1 --preset zoo", {"n_envs": 8, "n_steps": 32, "n_epochs": 20, "gae_lambda": 0.8}),
+        ("--algorithm dqn --env CartPole-v1 --preset zoo", {"gradient_steps": 128, "exploration_final_eps": 0.04}),
+        ("--algorithm sac --ent_coef 0.25 --net_arch 8", {"ent_coef": 0.25, "gradient_steps": 1}),
+    ],
+)
+def test_the_model_has_the_problems_settings(tmp_path, options, expected):
+    subject = subject_of(Problem(PRL, (*options.split(), "--python", sys.executable)), "sb3", Budget(10))
+    model = pasted(tmp_path, subject.code(subject.setups([1])[0]))["model"]
+    assert {name: getattr(model, name) for name in expected} == expected and not subject.left_out
+
+
+def test_the_users_text_stays_text_in_the_code(tmp_path):
+    source = tmp_path / "my env's.py"
+    source.write_text("import gymnasium\ndef make(**given):\n    return gymnasium.make('CartPole-v1')\n")
+    words = ("--env", f"py:{source}:make", "--env-arg", "class=')+1/0#", "--python", sys.executable)
+    subject = subject_of(Problem(PRL, words), "gymnasium", Budget(10))
+    assert pasted(tmp_path, subject.code(subject.setups([1])[0]))["envs"].single_action_space.n == 2
+
+
+@pytest.mark.parametrize("options", ["--step-cost wait:1ms", "--target-return 5", "--algorithm vtrace"])
+def test_what_only_prl_can_do_is_refused(tmp_path, options):
+    expect_usage_error(run(["advise", "--for", "sb3", *options.split()], tmp_path), options.split()[0])
+
+
+def test_a_class_of_the_callers_own_trains_and_gets_advice(monkeypatch):
+    import gymnasium
+
+    monkeypatch.setenv("PRL_PROGRAM", str(PRL))
+    reward = 0.25
+
+    class Local(gymnasium.Env):
+        observation_space = action_space = gymnasium.spaces.Discrete(2)
+
+        def reset(self, seed=None, options=None):
+            return 0, {}
+
+        def step(self, action):
+            return 0, reward, True, False, {}
+
+    small = {"env": Local, "preset": "cleanrl", "steps_per_round": 128}
+    found = prl.advise(**small, budget=10)
+    assert found["more_environments"][0]["environments"] > found["workload"]["environments"]
+    for row in found["advised"], {"keywords": {"collect": "mpi", "workers": 2}}:
+        assert prl.train(**small, **row["keywords"], rounds=1)["curve"][-1]["training_return"] == reward
+    with pytest.raises(prl.Error, match="Local"):
+        prl.train(env=Local())
