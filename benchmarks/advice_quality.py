@@ -1,27 +1,34 @@
-"""How near `prl advise` comes to an exhaustive sweep, with a fifth of the sweep's time as its budget.
+"""How good `prl advise` is, beside the rule of thumb and exhaustive sweeps.
 
-    python -m benchmarks.advice_quality [--only N ...]
+    python -m benchmarks.advice_quality [--part modes|targets|sb3|predictions] [--only N ...] [--python VENV]
 
-The sweep launches every mode that learns what the serial run does, three times. The best of so many noisy figures is
-too high. Where the advice differs, both are therefore launched 15 more times in turns, and the median ratio counts.
+The part `modes` is here, and the others state their criteria in benchmarks/advice/. The advice gets a fifth of the time
+of a sweep, which launches every mode that learns what the serial run does three times. The best of so many noisy
+figures is too high. It is therefore launched 15 more times, in turns with the advice and the rule, and the median
+ratios count.
 """
 
 from __future__ import annotations
 
 import argparse
 import statistics
+import sys
 import time
 from pathlib import Path
 from typing import Any
 
+from benchmarks.advice import predictions, sb3, targets
+from benchmarks.advice.rule_of_thumb import rule_of_thumb
 from benchmarks.ending import end_with
 from experiments.freshness import write_json
 from prl.advice import workload as workloads
-from prl.advice.candidates import candidates
+from prl.advice.candidates import Candidate, candidates
 from prl.advice.findings import Question, advise
+from prl.advice.model import ERRORS
 from prl.advice.problem import Budget, Problem
 from prl.advice.race import Race, by_promise, length_of_launch
 from prl.errors import Error
+from prl.launcher import BenchmarkError
 
 ROOT = Path(__file__).resolve().parents[1]
 # None of these was used to build the model or the race. All have 8 environments.
@@ -49,6 +56,7 @@ WORKLOADS = (
 )
 _NEAR = 0.9
 _PAIRS = 15
+_PARTS = {"targets": targets, "sb3": sb3, "predictions": predictions}
 
 
 def judge(problem: Problem) -> dict[str, Any]:
@@ -65,14 +73,22 @@ def judge(problem: Problem) -> dict[str, Any]:
     advised = next(one for one in modes if one.mode.label == label)
     best = max(sweep.speeds, key=lambda one: statistics.fmean(sweep.speeds[one]))
     final = Race(problem, length, Budget(3600))
-    for _ in range(_PAIRS * (advised != best)):
-        final.run_pass([advised, best], 1.0)
-    ratios = [a / b for a, b in zip(final.speeds[advised], final.speeds[best], strict=True)] if final.speeds else [1.0]
+    rule = rule_of_thumb(workload)
+    rivals = list(dict.fromkeys([advised, rule, best]))
+    for _ in range(_PAIRS * (len(rivals) > 1)):
+        final.run_pass(rivals, 1.0)
+
+    def over_best(one: Candidate) -> list[float]:
+        return [a / b for a, b in zip(final.speeds[one], final.speeds[best], strict=True)] if one != best else [1.0]
+
+    ratios = over_best(advised)
     return {
         "workload": " ".join(problem.words),
         "advised": label,
         "best": best.mode.label,
         "share_of_best": statistics.median(ratios),
+        "rule_of_thumb": rule.mode.label,
+        "rule_share_of_best": statistics.median(over_best(rule)),
         "ratios": [round(ratio, 3) for ratio in ratios],
         "share_within_sweep": sweep.ratio(advised, best).value,
         "advice_seconds": found["seconds"],
@@ -82,21 +98,46 @@ def judge(problem: Problem) -> dict[str, Any]:
     }
 
 
+def _run_part(options: argparse.Namespace) -> int:
+    part, rows = _PARTS[options.part], []
+    for index in options.only or range(len(part.WORKLOADS)):
+        rows.append(row := part.judge(index, options.build.resolve() / "prl", options.python))
+        print(f"{index:2} {row['figure']:.2f} {row['workload']}", flush=True)
+        write_json(options.output, {"schema_version": 1, "kind": f"advice quality: {options.part}", "workloads": rows})
+    print(part.summary(rows))
+    if options.publish:
+        write_json(ERRORS, predictions.errors_by_kind(rows))
+    return 0
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="benchmarks.advice_quality", description=__doc__.splitlines()[0])
-    parser.add_argument("--only", type=int, nargs="+", choices=range(len(WORKLOADS)), metavar="N", help="from 0")
+    parser.add_argument("--part", choices=["modes", *_PARTS], default="modes")
+    parser.add_argument("--only", type=int, nargs="+", metavar="N", help="workloads, from 0")
+    parser.add_argument("--python", default=sys.executable, help="with benchmarks/advice/requirements.txt, and sb3")
+    parser.add_argument("--publish", action="store_true", help="make these the errors that predictions are shown with")
     parser.add_argument("--build", type=Path, default=ROOT / "build")
-    parser.add_argument("--output", type=Path, default=ROOT / "results" / "bench" / "advice.json")
+    parser.add_argument("--output", type=Path, help="[results/bench/advice.json, or advice-PART.json]")
     options, rows = parser.parse_args(), []
+    count = len(_PARTS[options.part].WORKLOADS if options.part in _PARTS else WORKLOADS)
+    if not all(0 <= index < count for index in options.only or ()):
+        parser.error(f"--only takes numbers from 0 to {count - 1}")
+    if options.publish and (options.part != "predictions" or options.only):
+        parser.error("--publish needs all of --part predictions")
+    name = f"advice-{options.part}.json" if options.part in _PARTS else "advice.json"
+    options.output = options.output or ROOT / "results" / "bench" / name
     options.output.parent.mkdir(parents=True, exist_ok=True)
+    if options.part in _PARTS:
+        return _run_part(options)
     for index in options.only or range(len(WORKLOADS)):
         rows.append(row := judge(Problem(options.build.resolve() / "prl", (*WORKLOADS[index].split(), "--envs", "8"))))
         times = f"{row['advice_seconds']:.1f} of {row['sweep_seconds']:.1f} s"
         print(f"{index:2} {row['share_of_best']:.2f} in {times}: {row['advised']} | best: {row['best']}", flush=True)
         write_json(options.output, {"schema_version": 1, "kind": "advice quality", "workloads": rows})
-    print(f"within 10 % of the best: {sum(row['share_of_best'] >= _NEAR for row in rows)} of {len(rows)}")
+    for who, key in (("advice", "share_of_best"), ("rule of thumb", "rule_share_of_best")):
+        print(f"{who} within 10 % of the best: {sum(row[key] >= _NEAR for row in rows)} of {len(rows)}")
     return 0
 
 
 if __name__ == "__main__":
-    end_with("advice_quality", main, (Error,), "finished workloads are written")
+    end_with("advice_quality", main, (Error, BenchmarkError), "finished workloads are written")
