@@ -42,6 +42,7 @@ WORKLOADS = (
 _BUDGET_SECONDS = 60
 _SEEDS = range(1001, 1006)
 _LIMIT_SECONDS = 30
+_EPISODES = 10
 
 
 @dataclass(frozen=True)
@@ -73,14 +74,16 @@ def judge(index: int, program: Path, python: str) -> Record:
     )
     found = advise(Question(problem, _BUDGET_SECONDS, target))
     workload, search = Workload(**found["workload"]), found["search"] or {}
-    row = search.get("best") or found["advised"] or found["this_machine"]["best"]
+    row = search.get("best") or search.get("predicted") or found["advised"] or found["this_machine"]["best"]
     advised = _Advised(workers=row["workers"], options=row["options"])
     if steps := row["keywords"].get("steps_per_round"):
         advised = replace(advised, batches=Batches(0, int(steps), 0))
     curves: dict[Candidate, list[Curve]] = {advised: [], rule_of_thumb(workload): []}
+    workload.profile["configuration"]["evaluation"]["episodes"] = _EPISODES
+    trainer = Trainer(Problem(program, (*problem.words, f"--evaluation-episodes={_EPISODES}")), workload, target)
     for seed in _SEEDS:
         for one in order_of_pass(list(curves), seed):
-            curves[one].append(Trainer(problem, workload, target).curve(one, seed, _LIMIT_SECONDS))
+            curves[one].append(trainer.curve(one, seed, _LIMIT_SECONDS))
     advice, rule = (_side(one, own, target) for one, own in curves.items())
     return {
         "workload": options,

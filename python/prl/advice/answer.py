@@ -131,8 +131,9 @@ def _to_target(result: Record | None) -> str:
         return "untested for learning"
     median = f", median {_time(result['median_seconds'])}" if result["median_seconds"] is not None else ""
     cut = f", {result['cut']} cut short" if result["cut"] else ""
-    return f"held in {result['held']} of {result['seeds']} seeds{median}{cut}" + f"; {result['failure']}" * bool(
-        result["failure"]
+    return (
+        f"held in {result['held']} of {result['seeds']} seed{'s' * (result['seeds'] > 1)}{median}{cut}"
+        + f"; {result['failure']}" * bool(result["failure"])
     )
 
 
@@ -163,7 +164,7 @@ def _changing_learning(found: Record) -> Section:
     if sooner:
         best = min(sooner, key=lambda row: row["to_target"]["median_seconds"])
         lines += ["Soonest at the target in these seeds:", best["command"]]
-    elif not own["held"] and "search" not in found:
+    elif not (own and own["held"]) and not found.get("search"):
         lines.append("To judge them, give more --steps or a larger --budget.")
     return (
         f"Modes that change learning, by time until a return of {target:g} is held {IN_A_ROW} evaluations in a row:",
@@ -176,7 +177,13 @@ def _soonest(found: Record) -> Section:
     best, own, tried = search["best"], search["own"], len(search["tried"])
     remedy = "give more --steps or a larger --budget"
     if best is None:
-        return f"None of {tried} settings held a higher return than it began with: {remedy}.", []
+        guess = search["predicted"]
+        lines = (
+            [f"Predicted to give {guess['speed']:.1f} times the steps/s, and to change learning:", guess["command"]]
+            if guess
+            else []
+        )
+        return f"None of {tried} settings held a higher return than it began with: {remedy}.", lines
     missed = "" if search["return"] == target else f"A return of {target:g} was out of reach: {remedy}. "
     varied = ", ".join([*search["varied"], "mode"])
     title = f"{missed}Soonest to hold {search['return']:.4g}, of {tried} settings of {varied}:"
@@ -201,7 +208,9 @@ def _prediction(found: Record) -> Section:
     kinds = ["two hosts"] if machine["hosts"] > 1 else ["one core predicting two"]
     lines += _tested_errors(found, *kinds, "blocking workers")
     if machine["cores"] * machine["hosts"] > found["workload"]["environments"]:
-        lines.append(f"At most {found['workload']['environments']} workers have an environment: raise --envs.")
+        lines.append(
+            f"Each worker needs an environment, and you have {found['workload']['environments']}: raise --envs."
+        )
     return f"Prediction for {where}: {best['mode']}, {best['speedup']:.1f} times serial.", lines
 
 

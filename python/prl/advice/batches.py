@@ -16,6 +16,7 @@ _OTHERWISE = [(1, 1 / 4, 1), (1, 1, 4), (1, 1, 1 / 4), (4, 1, 1), (1, 1 / 4, 1 /
 _FINER = [(1, 1 / 2, 1), (1, 1, 2), (1, 1, 1 / 2), (1, 4, 1), (1 / 4, 1, 1)]
 _SHORTEST_ROLLOUT = 8
 _SMALLEST_MINIBATCH = 16
+_BLOCKING_ENVIRONMENTS = 16
 _MOST_ENVIRONMENTS = 256
 _MOST_PYTHON_ENVIRONMENTS = 64  # each may get an interpreter
 
@@ -46,8 +47,7 @@ class Space:
             steps = count * (own.steps // own.environments)
         elif self.free["round"] and factors[0] > 1:
             steps = max(steps, count * shortest)
-        python = self._workload.profile["simulator"].startswith("Python")
-        most = self._episodes or (_MOST_PYTHON_ENVIRONMENTS if python else _MOST_ENVIRONMENTS)
+        most = self._episodes or (_MOST_PYTHON_ENVIRONMENTS if self._workload.in_python else _MOST_ENVIRONMENTS)
         if self._minibatch == "minibatch" and self.free["minibatch"]:
             minibatch = min(minibatch, steps)
         too_small = steps < count * shortest or minibatch < min(_SMALLEST_MINIBATCH, own.minibatch)
@@ -90,6 +90,16 @@ class Space:
     def fastest(self, batches: Batches) -> Candidate:
         """Ranks are left out: on one host they only add start-up."""
         return next(one for one in self.modes(batches) if one.exact and one.place != "mpi")
+
+    def first_guess(self, own: Candidate) -> Candidate:
+        """Workers that wait cost little, so blocking steps begin with more environments and the same round."""
+        factor = _BLOCKING_ENVIRONMENTS // self.own.environments
+        wanted = self._workload.blocks and self.free["environments"] and factor > 1
+        return self.fastest(more) if wanted and (more := self.scaled(self.own, (factor, 1, 1))) else own
+
+    def steps_per_second(self, one: Candidate) -> float:
+        """Predicted."""
+        return self.gain(one) * self._workload.steps / self._workload.seconds
 
     def neighbours(self, one: Candidate) -> Iterator[Candidate]:
         batches = one.batches or self.own

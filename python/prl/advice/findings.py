@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import statistics
 from collections.abc import Container
 from dataclasses import asdict
@@ -57,8 +58,10 @@ def _measured(question: Question, workload: Workload, race: Race) -> list[Record
 
 def exact_race(question: Question, budget: Budget, share: float) -> tuple[Workload, list[Candidate], Race]:
     """The serial profile, all modes, and the race of the exact ones where rounds are short enough. Raises Error."""
+    # Timing the serial run and racing it once take four of its rounds, and a search needs the rest of the budget.
+    most_seconds = math.inf if question.target is None else share * budget.seconds / 5
     try:
-        workload = workloads.measure_or_shorten(question.problem, budget)
+        workload = workloads.measure_or_shorten(question.problem, budget, most_seconds)
     except OutOfTime:
         raise Error(f"{budget.seconds:g} s were too few to time the serial run: give a larger --budget", 1) from None
     modes = candidates(workload, workload.cores, question.workers, "--shards" in question.problem.names())
@@ -114,8 +117,7 @@ def advise(question: Question) -> Record:
         found["other_machine"] = _scaling(
             question, workload, Machine(question.cores or workload.cores, question.hosts or 1, link)
         )
-    if decided:
-        found |= soonest.changing_learning(question, workload, modes, race)
+    found |= soonest.changing_learning(question, workload, modes, race, decided)
     if steps := found.get("steps_to_target"):
         for row in measured:
             row["predicted_seconds_to_target"] = steps / row["steps_per_second"]

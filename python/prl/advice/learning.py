@@ -20,6 +20,7 @@ IN_A_ROW = 5
 _SEEDS = 5
 _EVALUATIONS = 40
 _EPISODES = 10  # of an evaluation
+_PYTHON_EPISODES = 4  # more would take longer than the training between two evaluations
 
 
 @dataclass
@@ -93,11 +94,13 @@ class Trainer:
         configuration = self.workload.profile["configuration"]
         steps = one.batches.steps if one.batches else configuration["steps_per_round"]
         every = max(1, round(min(configuration["steps"], self.reachable_steps) / _EVALUATIONS / steps))
-        threads = min(_EPISODES, one.workers if self.workload.blocks else min(one.workers, self.workload.cores))
+        episodes = _PYTHON_EPISODES if self.workload.in_python else _EPISODES
+        if "--evaluation-episodes" in self.problem.names():
+            episodes = configuration["evaluation"]["episodes"]
+        threads = min(episodes, _EPISODES if self.workload.blocks else self.workload.cores)
         options = f"--seed {seed} --evaluate-every {every} --stop-at-return={self.target} --final-episodes 0"
         options += f" --steps {configuration['steps']} --evaluation-threads {threads} {one.mode.options}"
-        if "--evaluation-episodes" not in self.problem.names():
-            options += f" --evaluation-episodes {_EPISODES}"
+        options += f" --evaluation-episodes {episodes}"
         begin = time.monotonic()
         try:
             record = self.problem.without_length().launch(options, seconds)

@@ -195,7 +195,7 @@ def _beside(question: Question, subject: Subject, best: Setup) -> Record | None:
     """prl with the same batches, in the mode that the model expects to be fastest."""
     batches = next(one for one in subject.batches() if one.environments == best.environments)
     mode, workload = subject.space.fastest(batches), subject.workload
-    steps = workloads.launch_seconds(subject.budget) * workload.steps / workload.seconds * subject.space.gain(mode)
+    steps = workloads.launch_seconds(subject.budget) * subject.space.steps_per_second(mode)
     race = Race(question.problem.without_length(), f"{workload.steady} --steps {math.ceil(steps)}", subject.budget)
     subject.budget.say("timing prl on the same problem")
     for _ in range(FEWEST_LAUNCHES):

@@ -19,8 +19,8 @@ from prl.advice.learning import Curve, Trainer, expected_seconds
 from prl.advice.problem import Budget
 from prl.errors import Error
 
-_FIRST_RUNG = 0.45  # of the search's time
-_PATIENCE = 0.12  # likewise, for one run of that rung
+_FIRST_RUNG = 0.5  # of the search's time
+_PATIENCE = 0.22  # likewise, for one run of that rung
 _MOST_SETTINGS = 24
 _MOST_SURVIVORS = 8
 _SEEDS_A_RUNG = 3
@@ -88,16 +88,20 @@ class Search:
     def explore(self, others: Sequence[Candidate]) -> None:
         """`others` are modes that change learning, with the user's batches."""
         whole = self.budget.left(self.share)
-        untried, seeds = self._untried(), 1
-        for one in islice(chain([self.own], islice(untried, 3), others, untried), _MOST_SETTINGS):
+        untried, seeds, first = self._untried(), 1, self.space.first_guess(self.own)
+        for one in islice(chain(dict.fromkeys([first, self.own]), islice(untried, 3), others, untried), _MOST_SETTINGS):
             if self.budget.left(self.share) <= (1 - _FIRST_RUNG) * whole:
                 break
+            # Where runs are costly, none goes to the user's batches if they are predicted to be far slower.
+            far_slower = not one.batches and self.space.gain(first) > 2 * _TOO_SLOW * self.space.gain(one)
+            if far_slower and first in self.curves and self._wall_seconds(first) > 0.05 * whole:
+                continue
             self.budget.say(f"training: {one.mode.label}")
-            limit = min(self._limit(list(self.curves), _PATIENCE * whole), 2 * _PATIENCE * whole)
+            limit = min(self._limit(list(self.curves), _PATIENCE * whole), _PATIENCE * whole)
             self._train(one, limit)
             if one not in self.curves:
                 continue
-            if one == self.own:
+            if one == first:
                 seeds = min(_SEEDS_A_RUNG, int(_FIRST_RUNG * whole / 16 / self._wall_seconds(one)))
             # A first seed that was far too slow is enough.
             while len(self.curves[one]) < seeds and not self.curves[one][0].cut:

@@ -12,38 +12,38 @@ from prl.advice.candidates import Candidate
 from prl.advice.question import Question, estimate, finite, named
 from prl.advice.race import Race, by_promise
 from prl.advice.search import Search
-from prl.advice.workload import Workload
+from prl.advice.workload import Workload, launch_seconds
 from prl.modes import ASYNCHRONOUS, FEWEST_LAUNCHES, PIPELINED
-from prl.options import typed, without
 from prl.records import Record
 
 # Parts of the budget by which each stage ends, when there is a target.
 EXACT_SHARE, _INEXACT_SHARE, _SEARCH_SHARE = 0.17, 0.23, 0.94
 
 
-def _race_at_equal_steps(exact: Race, workload: Workload, modes: Sequence[Candidate]) -> Race:
+def _race_at_equal_steps(exact: Race, workload: Workload, space: Space, modes: Sequence[Candidate]) -> Race:
     """Rounds differ in size here, so a launch's length is given in steps."""
-    words = exact.options.split()
-    steps = int(typed(words)["--rounds"]) * workload.profile["configuration"]["steps_per_round"]
-    race = Race(exact.problem, " ".join([*without(words, "--rounds"), f"--steps {steps}"]), exact.budget)
+    steps = math.ceil(launch_seconds(exact.budget) * space.steps_per_second(modes[0]))
+    race = Race(exact.problem.without_length(), f"{workload.steady} --steps {steps}", exact.budget)
     for _ in range(FEWEST_LAUNCHES):
         if not race.run_pass(modes, 1.0):
             break
     return race
 
 
-def _more_environments(question: Question, workload: Workload, space: Space, exact: Race) -> list[Record]:
+def _more_environments(
+    question: Question, workload: Workload, space: Space, exact: Race, leader: Candidate
+) -> list[Record]:
     modes = [space.fastest(more) for factor in (4, 16) if (more := space.scaled(space.own, (factor, 1, 1)))]
-    if not modes:
-        return []
-    exact.budget.say("timing more environments")
-    race = _race_at_equal_steps(exact, workload, [exact.leader(), *modes])
+    race = Race(exact.problem, "", exact.budget)
+    if modes and leader in exact.speeds:
+        exact.budget.say("timing more environments")
+        race = _race_at_equal_steps(exact, workload, space, [leader, *modes])
     return [
         {
             **named(question, one),
             "environments": (one.batches or space.own).environments,
-            "speed_over_advised": estimate(race.ratio(one, exact.leader())) if one in race.speeds else None,
-            "predicted_speed_over_advised": space.gain(one) / space.gain(exact.leader()),
+            "speed_over_advised": estimate(race.ratio(one, leader)) if one in race.speeds else None,
+            "predicted_speed_over_advised": space.gain(one) / space.gain(leader),
         }
         for one in modes
         if one not in race.failures
@@ -75,7 +75,9 @@ def _soonest(question: Question, workload: Workload, search: Search, exact: Race
     rows = {one: _setting(question, search, one, search.trainer.target if level is None else level) for one in order}
     found |= {"own": rows.get(search.own), "tried": list(rows.values()), "best": None}
     if level is None:
-        return found
+        guess = search.space.first_guess(search.own)
+        gain = search.space.gain(guess) / search.space.gain(search.own)
+        return {**found, "predicted": {**named(question, guess), "speed": gain} if guess != search.own else None}
     best = survivors[0]
     found["best"] = rows[best]
     if best.exact and best.batches:
@@ -83,7 +85,7 @@ def _soonest(question: Question, workload: Workload, search: Search, exact: Race
         modes = [one for one in search.space.modes(best.batches) if one.exact and one.place != "mpi"]
         kinds = {(one.form, one.learners, one.by_network): one for one in reversed(modes)}
         rivals = [one for one in modes if one in kinds.values() and one != best][:2]
-        race = _race_at_equal_steps(exact, workload, [best, *rivals])
+        race = _race_at_equal_steps(exact, workload, search.space, [best, *rivals])
         if len(race.speeds.get(best, ())) == FEWEST_LAUNCHES:
             faster = race.leader()
             if (ratio := race.ratio(faster, best)).value > 1.1:
@@ -92,11 +94,17 @@ def _soonest(question: Question, workload: Workload, search: Search, exact: Race
     return found
 
 
-def changing_learning(question: Question, workload: Workload, modes: Sequence[Candidate], exact: Race) -> Record:
-    leader, ranked = exact.leader(), by_promise(workload, modes)
-    others = [one for form in (PIPELINED, ASYNCHRONOUS) for one in [one for one in ranked if one.form == form][:1]]
-    race = learning.race_inexact(exact, others, 0.85 if question.target is None else _INEXACT_SHARE)
-    exact.failures |= race.failures
+def changing_learning(
+    question: Question, workload: Workload, modes: Sequence[Candidate], exact: Race, decided: bool
+) -> Record:
+    """Where the race has not `decided`, the model's choice takes the winner's place."""
+    space, ranked = Space(workload, question.problem.names(), tuple(question.workers)), by_promise(workload, modes)
+    leader, others, race = space.fastest(space.own), [], exact
+    if decided:
+        leader = exact.leader()
+        others = [one for form in (PIPELINED, ASYNCHRONOUS) for one in [one for one in ranked if one.form == form][:1]]
+        race = learning.race_inexact(exact, others, 0.85 if question.target is None else _INEXACT_SHARE)
+        exact.failures |= race.failures
     rows = {
         one: {
             **named(question, one),
@@ -106,11 +114,10 @@ def changing_learning(question: Question, workload: Workload, modes: Sequence[Ca
         if one not in race.failures
     }
     found: Record = {"changing_learning": list(rows.values())}
-    space = Space(workload, question.problem.names(), tuple(question.workers))
-    if question.target is None:
-        return {**found, "more_environments": _more_environments(question, workload, space, exact)}
     # A run that the budget cuts short still needs its evaluations.
-    reachable = statistics.fmean(exact.speeds[leader]) * 0.2 * exact.budget.seconds
+    reachable = space.steps_per_second(space.first_guess(leader)) * 0.2 * exact.budget.seconds
+    if question.target is None or reachable < learning.IN_A_ROW * space.own.steps:
+        return {**found, "more_environments": _more_environments(question, workload, space, exact, leader)}
     trainer = learning.Trainer(question.problem, workload, question.target, reachable)
     search = Search(trainer, space, leader, exact.budget, _SEARCH_SHARE)
     search.explore(list(rows))

@@ -37,6 +37,10 @@ class Workload:
         return self.collect_seconds + self.learn_seconds
 
     @property
+    def in_python(self) -> bool:
+        return bool(self.profile["simulator"].startswith("Python"))
+
+    @property
     def blocks(self) -> bool:
         """A single Python environment is off the CPU for a part of every step, while its interpreter wakes up."""
         return bool(self.profile["cpu_share"] < 0.7)
