@@ -1,7 +1,7 @@
 """`prl advise --for sb3` against an exhaustive sweep.
 
 Criterion. The sweep times every set-up once, on whole rounds. The advice gets 40 s. Where it differs from the sweep's
-best, both are launched five more times in turns, and the median ratio of their steps/s counts. The goal is 0.9 in 5 of
+best, both are timed five more times in turns, and the median ratio of their steps/s counts. The goal is 0.9 in 5 of
 6.
 """
 
@@ -36,12 +36,12 @@ def judge(index: int, program: Path, python: str) -> Record:
     problem = Problem(program, (*WORKLOADS[index].split(), "--python", python))
     row = advise_for(Question(problem, _BUDGET_SECONDS), "sb3")["advised"]
     advised = Setup(*(row[field.name] for field in fields(Setup)))
-    subject = subject_of(problem, "sb3", Budget(3600))
-    subject.run_pass(subject.setups(sorted({1, subject.workload.cores})), _TRIAL_SECONDS, shorten=False)
-    sweep = {one: subject.speeds(one, one)[0] for one in subject.trials}
-    best = max(sweep, key=sweep.__getitem__)
-    for _ in range(_PAIRS * (advised != best)):
-        subject.run_pass([advised, best], 2 * _TRIAL_SECONDS, shorten=False)
+    with subject_of(problem, "sb3", Budget(3600)) as subject:
+        subject.run_pass(subject.setups(sorted({1, subject.workload.cores})), _TRIAL_SECONDS, shorten=False)
+        sweep = {one: subject.speeds(one, one)[0] for one in subject.trials}
+        best = max(sweep, key=sweep.__getitem__)
+        for _ in range(_PAIRS * (advised != best)):
+            subject.run_pass([advised, best], 2 * _TRIAL_SECONDS, shorten=False)
     pairs = zip(subject.speeds(advised, best)[1:], subject.speeds(best, advised)[1:], strict=True)
     ratios = [round(one / other, 3) for one, other in pairs]
     return {

@@ -3,13 +3,16 @@
 from dataclasses import asdict, replace
 
 import pytest
+from program import ROOT
 
+from benchmarks.advice.predictions import errors_by_kind
 from prl.advice import answer, page
 from prl.advice.candidates import SERIAL, Candidate, candidates
-from prl.advice.model import Machine, round_seconds, speedup
+from prl.advice.model import Machine, published_errors, round_seconds, speedup
 from prl.advice.race import Race, contenders, survivors
 from prl.advice.workload import Workload
 from prl.modes import ALL_REDUCE, PIPELINED
+from prl.records import read_json
 
 
 def workload(collect, learn, cpu_share=1.0, deviation=0.0):
@@ -95,3 +98,8 @@ def test_a_faster_mode_is_recommended_only_if_as_many_seeds_hold_the_target():
 def test_the_users_text_stays_text_on_the_page():
     html = page.page(findings(held=5))
     assert "&lt;b&gt;" in html and "<b>" not in html and "<i>" not in html
+
+
+def test_the_errors_that_predictions_are_shown_with_are_those_of_the_kept_samples():
+    samples = read_json(ROOT / "results/reference/bench-amd-epyc-avx2-2-cores/advice-predictions.json")
+    assert published_errors() == errors_by_kind(samples["workloads"]) != {}

@@ -131,6 +131,8 @@ def _to_target(result: Record | None) -> str:
         return "untested for learning"
     median = f", median {_time(result['median_seconds'])}" if result["median_seconds"] is not None else ""
     cut = f", {result['cut']} cut short" if result["cut"] else ""
+    if result.get("cut_after_seconds"):
+        cut += f" after {_time(result['cut_after_seconds'])}"
     return (
         f"held in {result['held']} of {result['seeds']} seed{'s' * (result['seeds'] > 1)}{median}{cut}"
         + f"; {result['failure']}" * bool(result["failure"])
@@ -236,7 +238,7 @@ def _for_trainer(found: Record) -> list[Section]:
     else:
         made.append(("prl was not timed: the budget ended, or it cannot run these batches.", []))
     if found["budget_too_small"]:
-        made.append(("The budget was too small for three launches of each: give a larger --budget.", []))
+        made.append(("The budget was too small for three timings of each: give a larger --budget.", []))
     if found["not_run"]:
         made.append(("Some set-ups failed:", list({row["failure"]: 0 for row in found["not_run"]})[:3]))
     return made

@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-import json
 import math
-import os
 import statistics
-import tempfile
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field, replace
-from pathlib import Path
 
-import prl
 from prl.advice import checks
 from prl.advice import workload as workloads
 from prl.advice.batches import Space
 from prl.advice.candidates import Batches
+from prl.advice.interpreter import Interpreter
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.advice.question import Question, estimate, named
 from prl.advice.race import Race
@@ -23,7 +20,6 @@ from prl.advice.workload import Workload
 from prl.env_host import pickled
 from prl.errors import Error
 from prl.interleave import order_of_pass
-from prl.launcher import Child
 from prl.modes import FEWEST_LAUNCHES, times_as_fast
 from prl.options import given, without
 from prl.program import interpreter
@@ -33,14 +29,9 @@ from prl.trainers.snippets import Setup
 
 TRAINERS = {"sb3": ("ppo", "a2c", "dqn", "sac"), "gymnasium": ("ppo",)}
 _PRESETS = {"sb3": "sb3-defaults", "gymnasium": "cleanrl"}
-# Only prl comes from the path that is put first, so the user's own versions of other packages stay.
-_BOOTSTRAP = (
-    "import sys; sys.path[:] = [sys.argv.pop(1), *filter(None, sys.path)]; import prl; del sys.path[0]; "
-    "from prl.trainers.subject import main; main()"
-)
 _MOST_ENVIRONMENTS = 32
-_SHARE = 0.85  # of the budget; the rest is for prl
-_KEPT_AFTER_PASS = (3, 3, 2, 2, 2)
+_SHARE = 0.88  # of the budget; the rest is for prl
+_KEPT_AFTER_PASS = (3, 4, 3, 3, 2, 2, 2)
 
 
 @dataclass
@@ -51,6 +42,7 @@ class Subject:
     problem: Problem
     workload: Workload
     budget: Budget
+    python: Interpreter
     description: Record = field(default_factory=dict)
     keywords: dict[str, str] = field(default_factory=dict)
     left_out: list[str] = field(default_factory=list)
@@ -59,11 +51,11 @@ class Subject:
     passes: int = 0
 
     def __post_init__(self) -> None:
-        """Raises Error."""
+        """Raises Error and OutOfTime."""
         self.configuration = self.workload.profile["configuration"]
         self.space = Space(self.workload, self.problem.names())
         imports, made = snippets.factory(self.configuration)
-        (self.description,) = self._launch(["\n".join([*imports, f"env = {made}"])], 0.0) or [{"failure": "no time"}]
+        self.description = self._run("\n".join([*imports, f"env = {made}"]), 0.0)
         if "failure" in self.description:
             raise Error(f"--for {self.trainer}: {self.description['failure']}", 1)
         if self.trainer == "sb3":
@@ -100,40 +92,28 @@ class Subject:
         unit = math.lcm(setup.environments, setup.minibatch)
         return replace(setup, steps=min(setup.steps, math.ceil(wanted / unit) * unit))
 
-    def _launch(self, codes: list[str], seconds: float) -> list[Record]:
-        """A result for each snippet that ended within the budget."""
+    def _run(self, code: str, seconds: float) -> Record:
+        """Raises OutOfTime."""
         place, _, name = self.configuration["environment"].removeprefix("py:").rpartition(":")
         prelude = f"from {place} import {name}\n" if place == pickled.SOURCE else ""
-        job = {"trainer": self.trainer, "prelude": prelude, "snippets": codes, "seconds": seconds}
-        python = interpreter(given(self.problem.words).get("--python", ""))
-        with tempfile.TemporaryDirectory() as folder:
-            job_file, output = Path(folder, "job.json"), Path(folder, "results")
-            job_file.write_text(json.dumps({**job, "settings": self.configuration["hyperparameters"]}), "utf-8")
-            output.touch()
-            command = [python, "-c", _BOOTSTRAP, os.path.dirname(prl.__path__[0]), str(job_file), str(output)]
-            with Child(command, self.budget.left(_SHARE)) as child:
-                crashed = child.finish() != 0 and not child.timed_out
-                results = [json.loads(line) for line in output.read_text("utf-8").split("\n")[:-1]]
-                return [*results, *[{"failure": child.reason()}] * crashed][: len(codes)]
+        job = {"trainer": self.trainer, "code": prelude + code, "seconds": seconds}
+        return self.python.run({**job, "settings": self.configuration["hyperparameters"]}, self.budget.left(_SHARE))
 
     def run_pass(self, setups: Sequence[Setup], seconds: float, shorten: bool = True) -> bool:
         """False if the budget ended it."""
-        waiting = order_of_pass([one for one in setups if one not in self.failures], self.passes)
         self.passes += 1
         steady = {"learning_starts": "0"} if "learning_starts" in self.configuration["hyperparameters"] else {}
-        while waiting:
-            timed = [self._shortened(one) if shorten else one for one in waiting]
-            results = self._launch([self.code(one, **steady) for one in timed], seconds)
-            for one, short, result in zip(waiting, timed, results, strict=False):
-                if "failure" in result:
-                    self.failures[one] = result["failure"]
-                    continue
-                result["steps_per_second"] = result["rounds"] * short.steps / result["seconds"]
-                self.trials.setdefault(one, {})[self.passes] = result
-            waiting = waiting[len(results) :]
-            # After a crash, the others get a new interpreter.
-            if waiting and self.budget.left(_SHARE) <= 0:
+        for one in order_of_pass([one for one in setups if one not in self.failures], self.passes - 1):
+            timed = self._shortened(one) if shorten else one
+            try:
+                result = self._run(self.code(timed, **steady), seconds)
+            except OutOfTime:
                 return False
+            if "failure" in result:
+                self.failures[one] = result["failure"]
+                continue
+            result["steps_per_second"] = result["rounds"] * timed.steps / result["seconds"]
+            self.trials.setdefault(one, {})[self.passes] = result
         return True
 
     def speeds(self, one: Setup, other: Setup) -> list[float]:
@@ -156,17 +136,18 @@ def _race(subject: Subject, usual: Setup) -> tuple[list[Setup], list[Setup]]:
     def own(setups: Sequence[Setup]) -> list[Setup]:
         return [one for one in subject.ranked(setups) if one.environments == usual.environments]
 
-    running = list(dict.fromkeys([usual, *subject.setups([1])]))
+    # In one process more environments never cost steps/s, so there the few largest counts stand for the rest.
+    counts = {usual.environments, *sorted(one.environments for one in subject.batches())[-2:]}
+    first = [one for one in subject.setups([1]) if one.subprocesses or one.environments in counts]
+    running = list(dict.fromkeys([usual, *first]))
     for index, kept in enumerate(_KEPT_AFTER_PASS):
         subject.budget.say(f"pass {index + 1}: timing {len(running)} set-ups of {subject.trainer}")
-        before = subject.budget.used()
         finished = subject.run_pass(running, seconds)
-        each = (subject.budget.used() - before) / len(running)
         leaders = [*subject.ranked(running)[:kept], *own(running)[:1]]
         # Threads change the update, which costs the same whatever steps the environments, so only leaders try them.
         more = [replace(one, threads=count) for one in leaders for count in threads if index == 0]
-        running = list(dict.fromkeys([usual, *leaders, *more]))
-        if not finished or not leaders or 1.2 * each * len(running) > subject.budget.left(_SHARE):
+        running = list(dict.fromkeys([*leaders, *more, usual]))
+        if not finished or not leaders:
             break
     return subject.ranked(running), own(running)
 
@@ -184,7 +165,7 @@ def _row(subject: Subject, one: Setup, usual: Setup) -> Record:
         **asdict(one),
         "mode": f"{vectors[one.subprocesses]} of {one.environments}, {threads}",
         "steps_per_second": statistics.median(subject.speeds(one, one)),
-        "launches": len(trials),
+        "passes": len(trials),
         "speedup": estimate(times_as_fast(paired, subject.speeds(usual, one), len(subject.trials))) if paired else None,
         "phases": {**phases, "inference": max(0.0, 1 - sum(phases.values()))},
         "code": subject.code(one) + learn,
@@ -209,8 +190,9 @@ def _beside(question: Question, subject: Subject, best: Setup) -> Record | None:
     )
 
 
-def subject_of(problem: Problem, trainer: str, budget: Budget) -> Subject:
-    """Raises Error."""
+@contextmanager
+def subject_of(problem: Problem, trainer: str, budget: Budget) -> Iterator[Subject]:
+    """Raises Error and OutOfTime."""
     problem.check()
     own = given(problem.words)
     for name in sorted(own.keys() & {"--step-cost", "--reset-cost", "--initial-policy"}):
@@ -222,7 +204,9 @@ def subject_of(problem: Problem, trainer: str, budget: Budget) -> Subject:
         raise Error("--for needs the game with your own wrappers: give py:FILE:CALLABLE")
     words = ["--env", environment if ":" in environment else f"gym:{environment}", *without(problem.words, "--env")]
     problem = Problem(problem.program, (*words, *["--preset", _PRESETS[trainer]] * ("--preset" not in own)))
-    return Subject(trainer, problem, workloads.measure_or_shorten(problem, budget, most_seconds=0.25), budget)
+    workload = workloads.measure_or_shorten(problem, Budget(min(30.0, budget.seconds)), most_seconds=0.25)
+    with Interpreter(interpreter(own.get("--python", ""))) as python:
+        yield Subject(trainer, problem, workload, budget, python)
 
 
 def advise_for(question: Question, trainer: str) -> Record:
@@ -230,11 +214,11 @@ def advise_for(question: Question, trainer: str) -> Record:
     budget, loads = Budget(question.seconds), [checks.other_load()]
     too_short = Error(f"{budget.seconds:g} s were too few to time {trainer}: give a larger --budget", 1)
     try:
-        subject = subject_of(question.problem, trainer, budget)
+        with subject_of(question.problem, trainer, budget) as subject:
+            usual = subject.setups([subject.workload.cores])[0]
+            survivors, own = _race(subject, usual)
     except OutOfTime:
         raise too_short from None
-    usual = subject.setups([subject.workload.cores])[0]
-    survivors, own = _race(subject, usual)
     if not survivors:
         raise Error(f"--for {trainer}: {next(iter(subject.failures.values()))}", 1) if subject.failures else too_short
     rows = {one: _row(subject, one, usual) for one in subject.ranked(list(subject.trials))}
@@ -250,7 +234,7 @@ def advise_for(question: Question, trainer: str) -> Record:
         "measured": list(rows.values()),
         "left_out": subject.left_out,
         "not_run": [{**asdict(one), "failure": why} for one, why in subject.failures.items()],
-        "budget_too_small": rows[survivors[0]]["launches"] < FEWEST_LAUNCHES,
+        "budget_too_small": rows[survivors[0]]["passes"] < FEWEST_LAUNCHES,
         "prl": _beside(replace(question, problem=subject.problem), subject, survivors[0]),
         "machine_load": checks.machine_load([*loads, checks.other_load()]),
         "seconds": budget.used(),

@@ -136,10 +136,12 @@ def confirming_seconds(workload: Workload, modes: Sequence[Candidate], share: fl
 
 def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate], budget: Budget, share: float) -> Race:
     waiting = contenders(workload, modes)
-    race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), budget), budget)
+    # A race with a small share of the budget has shorter launches.
+    own = Budget(budget.seconds * min(1.0, 2 * share))
+    race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), own), budget)
     # The first pass may take half of the time.
     costs = accumulate(
-        _least_launch_seconds(workload, one, launch_seconds(budget)) for one in [SERIAL, *waiting[:_MOST_CONTENDERS]]
+        _least_launch_seconds(workload, one, launch_seconds(own)) for one in [SERIAL, *waiting[:_MOST_CONTENDERS]]
     )
     count = max(2, sum(cost < budget.left(share) / 2 for cost in costs) - 1)
     running, waiting = [SERIAL, *waiting[:count]], waiting[count:]

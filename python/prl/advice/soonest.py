@@ -58,10 +58,11 @@ def _to_target(result: learning.Learned) -> Record:
 def _setting(question: Question, search: Search, one: Candidate, level: float) -> Record:
     curves = search.curves[one]
     seconds = [curve.start_up_seconds + curve.held_from(level) for curve in curves]
-    cut = sum(curve.cut and curve.level < level for curve in curves)
+    cut = [curve.spent(level) for curve in curves if curve.cut and curve.level < level]
     return {
         **named(question, one),
-        **_to_target(learning.Learned(seconds, cut, search.failures.get(one, ""))),
+        **_to_target(learning.Learned(seconds, len(cut), search.failures.get(one, ""))),
+        "cut_after_seconds": min(cut, default=None),
         "expected_seconds": finite(learning.expected_seconds(curves, level)),
         "median_steps": finite(statistics.median(curve.held_from(level, "steps") for curve in curves)),
     }

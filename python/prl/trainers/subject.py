@@ -1,6 +1,6 @@
-"""Runs a job's snippets one after another, and appends a line of JSON for each to a file.
+"""Runs the snippet of each line of JSON that is appended to one file, and appends its result to another.
 
-One launch times many, since importing torch takes longer than a trial. What is timed is the code that the user gets.
+One process times them all, since importing torch takes longer than a trial. The timed code is what the user gets.
 """
 
 from __future__ import annotations
@@ -10,9 +10,9 @@ import gc
 import json
 import os
 import sys
+import time
 from importlib import import_module
 from importlib.metadata import version
-from pathlib import Path
 from typing import Any
 
 from prl.env_host.errors import explain
@@ -37,7 +37,7 @@ def _time(names: dict[str, Any], job: dict[str, Any]) -> dict[str, Any]:
 def _trial(code: str, job: dict[str, Any]) -> dict[str, Any]:
     names: dict[str, Any] = {}
     try:
-        exec(job["prelude"] + code, names)
+        exec(code, names)
         return (_time if job["seconds"] else _describe)(names, job)
     except (Exception, SystemExit) as error:
         return {"failure": explain(error).splitlines()[0]}
@@ -50,11 +50,16 @@ def _trial(code: str, job: dict[str, Any]) -> dict[str, Any]:
 
 
 def main() -> None:
-    job, output = json.loads(Path(sys.argv[1]).read_text(encoding="utf-8")), Path(sys.argv[2])
+    jobs_path, results_path = sys.argv[1:]
     del sys.argv[1:]
     sys.path.insert(0, os.getcwd())
     keep_mujoco_log_off_disk()
-    for code in job["snippets"]:
-        line = json.dumps(_trial(code, job))
-        with output.open("a", encoding="utf-8") as file:
-            print(line, file=file)
+    parent, line = os.getppid(), ""
+    with open(jobs_path, encoding="utf-8") as jobs, open(results_path, "w", encoding="utf-8") as results:
+        while os.getppid() == parent:
+            line += jobs.readline()
+            if not line.endswith("\n"):
+                time.sleep(0.01)
+                continue
+            job, line = json.loads(line), ""
+            print(json.dumps(_trial(job["code"], job)), file=results, flush=True)

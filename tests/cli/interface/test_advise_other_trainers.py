@@ -52,8 +52,8 @@ def test_blocking_steps_get_subprocesses_and_code_that_runs(tmp_path, monkeypatc
     ],
 )
 def test_the_model_has_the_problems_settings(tmp_path, options, expected):
-    subject = subject_of(Problem(PRL, (*options.split(), "--python", sys.executable)), "sb3", Budget(10))
-    model = pasted(tmp_path, subject.code(subject.setups([1])[0]))["model"]
+    with subject_of(Problem(PRL, (*options.split(), "--python", sys.executable)), "sb3", Budget(600)) as subject:
+        model = pasted(tmp_path, subject.code(subject.setups([1])[0]))["model"]
     assert {name: getattr(model, name) for name in expected} == expected and not subject.left_out
 
 
@@ -61,8 +61,8 @@ def test_the_users_text_stays_text_in_the_code(tmp_path):
     source = tmp_path / "my env's.py"
     source.write_text("import gymnasium\ndef make(**given):\n    return gymnasium.make('CartPole-v1')\n")
     words = ("--env", f"py:{source}:make", "--env-arg", "class=')+1/0#", "--python", sys.executable)
-    subject = subject_of(Problem(PRL, words), "gymnasium", Budget(10))
-    assert pasted(tmp_path, subject.code(subject.setups([1])[0]))["envs"].single_action_space.n == 2
+    with subject_of(Problem(PRL, words), "gymnasium", Budget(600)) as subject:
+        assert pasted(tmp_path, subject.code(subject.setups([1])[0]))["envs"].single_action_space.n == 2
 
 
 @pytest.mark.parametrize("options", ["--step-cost wait:1ms", "--target-return 5", "--algorithm vtrace"])
