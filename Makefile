@@ -9,6 +9,7 @@
 ## make modes [OPTIONS="--env ..."]             which parallel mode is the fastest for a problem like yours (docs/advise.md)
 ## make compare [ONLY=name,...]                 other libraries doing the same work beside ours (docs/benchmarks.md)
 ## make regress [BASE=commit|record]            is this tree slower than its base, does it count something else?
+## make prl                                     only build/prl, without what images and autograd need: the quickest start
 ## make build [PRESET=release]                  only build (presets: release dev portable asan-ubsan tsan)
 ## make install [PREFIX=/usr/local]             install the runner, and the libraries for find_package(prl)
 ## make prerequisites                           only the set-up that the others do first (see below)
@@ -28,7 +29,7 @@ MAKEFLAGS += --no-builtin-rules --no-print-directory
 .SUFFIXES:
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
-.PHONY: help reproduce test plots difference bench limits bench-targets modes compare regress build install prerequisites peers format check lint tidy clean distclean FORCE
+.PHONY: help reproduce test plots difference bench limits bench-targets modes compare regress prl build install prerequisites peers format check lint tidy clean distclean FORCE
 
 PROFILE ?= default
 PRESET ?= release
@@ -118,6 +119,9 @@ regress: build $(python_packages)
 
 build: $(build_dir)/configured.stamp
 	@ninja -C $(build_dir) -j $(JOBS)
+
+prl: $(build_dir)/configured.stamp
+	@ninja -C $(build_dir) -j $(JOBS) prl
 
 install: build
 	@cmake --install $(build_dir) --prefix "$(PREFIX)"

@@ -3,13 +3,10 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
 list(FILTER sources EXCLUDE REGEX "^(tabular|tensor)/|autograd_network")
 add_library(prl_algorithms STATIC ${sources} tensor/tensor_learner.cpp tensor/torch_library.cpp)
 target_link_libraries(prl_algorithms PUBLIC prl_core)
-# Found there when it is first asked for (core/torch_symbol.hpp).
-if(NOT PRL_LEVEL)
-  add_dependencies(prl_algorithms prl_torch_library)
-endif()
 
 # What includes LibTorch's C++ frontend: the network by autograd, and rules on tensors for rollouts that lie in a GPU's
-# memory. It is loaded, not linked, and has its own copy of what it needs from prl_algorithms.
+# memory. It is loaded when first needed (core/torch_symbol.hpp), so prl can be built without it. It has its own copy of
+# what it needs from prl_algorithms.
 add_library(prl_torch_library SHARED
   networks/autograd_network.cpp
   ppo/minibatch_plan.cpp
@@ -31,6 +28,7 @@ set_target_properties(prl_torch_library PROPERTIES
   OUTPUT_NAME prl_torch
   LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib
   DEFINE_SYMBOL "" # or the precompiled header would not fit others
+  BUILD_WITH_INSTALL_RPATH ON
   INSTALL_RPATH ${prl_torch_root}/lib)
 if(SKBUILD)
   # From prl/_native/lib to the torch that is installed beside the package.

@@ -9,6 +9,7 @@ set_source_files_properties(micro/support/thread_timing.cpp PROPERTIES COMPILE_D
 target_link_libraries(prl_benchmark
   PUBLIC prl_envs prl_simulators prl_algorithms prl_parallel benchmark::benchmark
   PRIVATE prl_build_info)
+add_dependencies(prl_benchmark prl_torch_library)
 
 add_library(prl_torch_policy STATIC micro/support/torch_policy.cpp)
 target_precompile_headers(prl_torch_policy REUSE_FROM prl_torch_library)

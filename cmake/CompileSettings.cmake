@@ -31,3 +31,12 @@ if(PRL_SANITIZE)
   target_compile_options(prl_settings INTERFACE -fsanitize=${PRL_SANITIZE} -fno-omit-frame-pointer -O1 -g1)
   target_link_options(prl_settings INTERFACE -fsanitize=${PRL_SANITIZE})
 endif()
+
+# For code whose speed does not matter. Link it after prl_settings, since of two -O the last one counts.
+add_library(prl_cold_code INTERFACE)
+target_compile_options(prl_cold_code INTERFACE $<$<CONFIG:Release>:-Og>)
+
+# For targets that are installed. CMake would pad their RUNPATH with an empty entry, which is the working folder.
+function(prl_keep_runpath)
+  set_target_properties(${ARGN} PROPERTIES BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH_USE_LINK_PATH ON)
+endfunction()

@@ -1,14 +1,15 @@
 # GPU kernels: CUDA's compiler and its runtime library, no other part of the toolkit and nothing of LibTorch's CUDA.
 include_guard(GLOBAL)
 
-set(PRL_CUDA AUTO CACHE STRING "GPU kernels: AUTO (where nvcc is found and works), ON, or OFF")
+set(PRL_CUDA AUTO CACHE STRING "GPU kernels: AUTO (where there is a device and nvcc works), ON, or OFF")
 set_property(CACHE PRL_CUDA PROPERTY STRINGS AUTO ON OFF)
 set(PRL_CUDA_ARCHITECTURES "" CACHE STRING
     "Compute capabilities to build kernels for, e.g. 80;90; all: 80, 90 and the newest that nvcc knows; empty: a form of 80 \
 that the driver compiles for the device it finds")
 
 set(prl_cuda_version "")
-if(NOT PRL_CUDA STREQUAL "OFF")
+# The second is WSL's. Naming architectures asks for kernels too.
+if(PRL_CUDA STREQUAL "ON" OR (NOT PRL_CUDA STREQUAL "OFF" AND (EXISTS /dev/nvidiactl OR EXISTS /dev/dxg OR PRL_CUDA_ARCHITECTURES)))
   include(CheckLanguage)
   check_language(CUDA)
   if(CMAKE_CUDA_COMPILER)
@@ -56,5 +57,5 @@ if(prl_cuda_version)
     -std=c++20 --expt-relaxed-constexpr --fmad=false -Xcompiler=-Wall,-Wextra)
   message(STATUS "GPU kernels: CUDA ${prl_cuda_version}, compute capabilities ${prl_cuda_target_names}")
 else()
-  message(STATUS "GPU kernels: none (no working nvcc of version 12 or later, or PRL_CUDA=OFF)")
+  message(STATUS "GPU kernels: none (they need nvcc 12 or later, and a device or PRL_CUDA=ON)")
 endif()

@@ -1,7 +1,7 @@
 # What is installed beside the program: in a wheel what `prl reproduce` needs, elsewhere the libraries for find_package(prl).
 if(SKBUILD)
   set(helpers pendulum_optimum gossip_mixing delay_relay exchange_seconds core_distance)
-  set_target_properties(${helpers} codecs PROPERTIES INSTALL_RPATH_USE_LINK_PATH ON)
+  prl_keep_runpath(${helpers} codecs)
   install(TARGETS ${helpers})
   install(TARGETS codecs DESTINATION bin/benchmarks)
   # lib/ has the checkout's layout. The records' freshness depends on these sources, and some studies compile them.

@@ -21,8 +21,6 @@ function(prl_add_levels)
       list(APPEND settings "-D${name}=${${name}}")
     endif()
   endforeach()
-  # They are installed as they are built, and a build's own RUNPATH has an empty entry, which is the current folder.
-  list(APPEND settings -DCMAKE_BUILD_WITH_INSTALL_RPATH=ON)
   foreach(level IN LISTS prl_levels)
     set(folder ${CMAKE_BINARY_DIR}/lib/${level})
     ExternalProject_Add(prl_${level}

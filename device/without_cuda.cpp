@@ -10,7 +10,7 @@ namespace prl {
 namespace {
 
 constexpr const char* kNoKernels =
-    "no CUDA device: this build has no GPU kernels; put nvcc 12 or later on the PATH and build again";
+    "no CUDA device: this build has no GPU kernels; put nvcc 12 or later on the PATH and build with -DPRL_CUDA=ON";
 
 }  // namespace
 

@@ -27,4 +27,4 @@ add_subdirectory(gpu)
 add_custom_target(reproduce_programs)
 list(TRANSFORM prl_levels PREPEND prl_ OUTPUT_VARIABLE level_builds)
 add_dependencies(reproduce_programs
-  prl ${level_builds} pendulum_optimum gossip_mixing delay_relay exchange_seconds core_distance codecs)
+  prl prl_torch_library ${level_builds} pendulum_optimum gossip_mixing delay_relay exchange_seconds core_distance codecs)

@@ -2,34 +2,52 @@
 add_library(prl_atomic_file STATIC io/atomic_file.cpp)
 target_link_libraries(prl_atomic_file PUBLIC prl_settings PRIVATE fmt::fmt)
 
-# Puts cells together. The library is apart from the program, so that tests and benchmarks can run cells in process.
+# Most of a file's compile time goes to CLI11, JSON and toml++, so the files of a group are compiled as one. Their private
+# names must differ.
+function(prl_group name)
+  file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${ARGN})
+  set_source_files_properties(${files} PROPERTIES UNITY_GROUP ${name})
+endfunction()
+prl_group(commands cli/*.cpp config/*.cpp tune/*.cpp)
+prl_group(files io/*.cpp tabular/tabular_checkpoint.cpp tabular/tabular_command.cpp tabular/tabular_record.cpp)
+prl_group(parsers cli/help_format.cpp cli/option_spellings.cpp cli/option_values.cpp cli/program.cpp cli/*_options.cpp
+  config/environment_options.cpp tabular/tabular_options.cpp tune/study.cpp tune/trial_threads.cpp tune/trial_words.cpp
+  tune/tune_command.cpp)
+prl_group(launch launch/*.cpp)
+prl_group(trainers trainers/*.cpp)
+# It changes with every commit.
+set_source_files_properties(io/run_record.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
 file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*.cpp)
 list(REMOVE_ITEM sources io/atomic_file.cpp)
-add_library(prl_runner STATIC ${sources})
-target_link_libraries(prl_runner
-  PUBLIC prl_atomic_file prl_envs prl_simulators prl_device prl_algorithms prl_tabular prl_parallel prl_mpi
-         nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt
-  PRIVATE $<BUILD_INTERFACE:prl_build_info>)
-# What takes longer to read than the runner's own sources.
-target_precompile_headers(prl_runner PRIVATE
-  <algorithm> <atomic> <chrono> <filesystem> <functional> <map> <memory> <optional> <random> <span> <string> <thread>
-  <variant> <vector> <fmt/format.h> <nlohmann/json.hpp>)
+set(cold_sources ${sources})
+set(cold "^(cli|config|io|tune)/|tabular_(checkpoint|command|options|record)")
+list(FILTER cold_sources INCLUDE REGEX ${cold})
+list(FILTER sources EXCLUDE REGEX ${cold})
+set(libraries prl_atomic_file prl_envs prl_simulators prl_device prl_algorithms prl_tabular prl_parallel prl_mpi
+  nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt)
+
+# What runs before and after the rounds. Optimising it fully would take longer than it ever saves.
+add_library(prl_runner_cold OBJECT ${cold_sources})
+target_link_libraries(prl_runner_cold PRIVATE prl_settings ${libraries} prl_cold_code prl_build_info)
+target_compile_definitions(prl_runner_cold PRIVATE PRL_VERSION="${PROJECT_VERSION}")
+
+# Puts cells together. The library is apart from the program, so that tests and benchmarks can run cells in process.
+add_library(prl_runner STATIC ${sources} $<TARGET_OBJECTS:prl_runner_cold>)
+target_link_libraries(prl_runner PUBLIC ${libraries})
+set_target_properties(prl_runner prl_runner_cold PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 if(tomlplusplus_FOUND)
+  target_link_libraries(prl_runner_cold PRIVATE tomlplusplus::tomlplusplus)
   target_link_libraries(prl_runner PRIVATE tomlplusplus::tomlplusplus)
 else()
-  target_include_directories(prl_runner SYSTEM PRIVATE ${PRL_TOMLPLUSPLUS_INCLUDE})
+  target_include_directories(prl_runner_cold SYSTEM PRIVATE ${PRL_TOMLPLUSPLUS_INCLUDE})
 endif()
-
-# These read options once. Optimising the parsers that they include doubles their compile time.
-set_source_files_properties(cli/program.cpp cli/option_values.cpp cli/rule_options.cpp cli/train_options.cpp tabular/tabular_options.cpp
-  cli/option_spellings.cpp cli/spelling.cpp tune/study.cpp tune/trial_words.cpp tune/tune_command.cpp
-  PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O1>)
 
 add_executable(prl main.cpp)
 target_link_libraries(prl PRIVATE prl_runner)
-set_source_files_properties(cli/program.cpp PROPERTIES COMPILE_DEFINITIONS PRL_VERSION="${PROJECT_VERSION}")
 # README and experiments call it build/prl.
-set_target_properties(prl PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} INSTALL_RPATH_USE_LINK_PATH ON)
+set_target_properties(prl PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+prl_keep_runpath(prl)
 install(TARGETS prl)
 if(prl_levels)
   set_source_files_properties(launch/processor_level.cpp PROPERTIES COMPILE_DEFINITIONS PRL_CHOOSES_LEVEL)

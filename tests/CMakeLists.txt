@@ -1,6 +1,6 @@
 # Catch2 programs, one a subject; MPI programs under mpirun; Python tests through pytest.
 add_library(prl_test_main STATIC support/catch2_main.cpp)
-target_link_libraries(prl_test_main PUBLIC prl_settings Catch2::Catch2)
+target_link_libraries(prl_test_main PUBLIC prl_settings Catch2::Catch2 PRIVATE prl_cold_code)
 # g++ 12 sees an uninitialised value in Catch2 2's header when a sanitizer is on.
 target_compile_options(prl_test_main PRIVATE -Wno-maybe-uninitialized)
 
@@ -19,7 +19,7 @@ function(prl_add_program path)
   target_link_libraries(${name} PRIVATE prl_test_main ${ARGN})
   file(STRINGS ${path}.cpp includes_torch REGEX "#include <torch/")
   if(includes_torch)
-    target_link_libraries(${name} PRIVATE prl_torch)
+    target_link_libraries(${name} PRIVATE prl_torch prl_cold_code)
     target_precompile_headers(${name} REUSE_FROM prl_torch_library)
   else()
     target_precompile_headers(${name} REUSE_FROM prl_test_headers)
@@ -125,7 +125,7 @@ endforeach()
 # The program itself and the Python side.
 add_test(NAME include_layers
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_include_layers.py ${CMAKE_SOURCE_DIR})
-# Most tests of the program wait for its start-up and its messages, and hold no times against each other: two files at a
+# Most tests of the program wait for its start-up and its messages, and hold no times against each other: several files at a
 # time, but for the one that limits how many processes its user may have.
 function(prl_add_pytest name)
   add_test(NAME pytest_${name} COMMAND ${Python3_EXECUTABLE} -m pytest -q -p no:cacheprovider ${ARGN}
@@ -134,7 +134,7 @@ function(prl_add_pytest name)
 endfunction()
 set(prl_alone tests/cli/faults/test_process_limit.py)
 prl_add_pytest(python -n 2 --dist loadfile tests/python tests/experiments tests/plots tests/tools)
-prl_add_pytest(cli -n 2 --dist loadfile --ignore ${prl_alone} tests/cli)
+prl_add_pytest(cli -n 3 --dist loadfile --ignore ${prl_alone} tests/cli)
 prl_add_pytest(process_limit ${prl_alone})
 prl_add_pytest(benchmarks tests/benchmarks)
 if(PRL_NATIVE AND CMAKE_BUILD_TYPE STREQUAL "Release")

@@ -56,6 +56,16 @@ def tidy_commands(files: Sequence[str], database: Path) -> list[list[str]]:
     return [["clang-tidy", *options, unit] for unit in units]
 
 
+def for_clang(units: Sequence[dict[str, str]]) -> list[dict[str, str]]:
+    """Each file of a unity build gets that build's command."""
+    made = []
+    for unit in units:
+        file, command = unit["file"], GCC_ONLY.sub("", unit["command"])
+        parts = re.findall(r'#include "(.*)"', Path(file).read_text(encoding="utf-8")) if "/Unity/" in file else [file]
+        made += [{**unit, "file": part, "command": command.replace(file, part)} for part in parts]
+    return made
+
+
 def commands_for(files: Sequence[str], database: Path) -> list[list[str]]:
     python = [name for name in files if name.endswith(".py")]
     checks = [
@@ -88,8 +98,7 @@ def main() -> int:
     except OSError as error:
         parser.exit(2, f"lint: {error}: run make lint\n")
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        for_clang = [{**unit, "command": GCC_ONLY.sub("", unit["command"])} for unit in units]
-        Path(folder, "compile_commands.json").write_text(json.dumps(for_clang), encoding="utf-8")
+        Path(folder, "compile_commands.json").write_text(json.dumps(for_clang(units)), encoding="utf-8")
         results = list(pool.map(passes, commands_for(files, Path(folder))))
     print(f"lint: {sum(results)} of {len(results)} checks passed")
     return 0 if all(results) else 1

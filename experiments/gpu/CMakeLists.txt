@@ -11,5 +11,6 @@ set_target_properties(gpu_kernels PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BI
 if(TARGET prl_algorithms)
   add_executable(gpu_learning ../programs/gpu_learning.cpp)
   target_link_libraries(gpu_learning PRIVATE prl_gpu_rows prl_algorithms)
+  add_dependencies(gpu_learning prl_torch_library)
   set_target_properties(gpu_learning PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endif()

@@ -12,11 +12,11 @@
 namespace prl {
 namespace {
 
-constexpr long kMost = 1'000'000'000;
+constexpr long kLargestCount = 1'000'000'000;
 
 int checked(const char* option, long value, long least = 1) {
-  if (value >= least && value <= kMost) return static_cast<int>(value);
-  throw UsageError(fmt::format("{} comes to {}: it must be from {} to {}", option, value, least, kMost));
+  if (value >= least && value <= kLargestCount) return static_cast<int>(value);
+  throw UsageError(fmt::format("{} comes to {}: it must be from {} to {}", option, value, least, kLargestCount));
 }
 
 float number_in(std::string_view text, const std::string& given) {
@@ -90,7 +90,7 @@ class Translation {
           updates, steps));
     }
     if (updates > 0 && (!every || sb3_.gradient_steps)) set("--gradient-steps", "train_every", steps / updates);
-    const int between = checked("--train-every", every.value_or(preset.train_every));
+    const int between = std::max(1, every.value_or(preset.train_every));  // validation refuses less
     if (sb3_.target_update_interval || (updates > 0 && !options_.given.contains("--target-interval"))) {
       // Its target network changes at most once a round.
       const int target = sb3_.target_update_interval.value_or(preset.target_interval * preset.train_every);
@@ -103,7 +103,7 @@ class Translation {
     const double all = options_.rounds ? static_cast<double>(*options_.rounds) * steps
                                        : static_cast<double>(options_.steps.value_or(kDefaultSteps));
     set("--exploration-fraction", "epsilon_steps",
-        static_cast<int>(std::clamp(std::round(share * all), 1.0, static_cast<double>(kMost))));
+        static_cast<int>(std::clamp(std::round(share * all), 1.0, static_cast<double>(kLargestCount))));
   }
 
   void refuse(std::initializer_list<const char*> names) const {

@@ -21,7 +21,7 @@ namespace {
 
 static_assert(std::endian::native == std::endian::little, "policy files are little-endian");
 
-constexpr const char* kFormat = "prl-policy-1";
+constexpr const char* kPolicyFormat = "prl-policy-1";
 constexpr const char* kExtendedFormat = "prl-policy-2";
 constexpr std::size_t kLongestHeader = 1 << 22;
 
@@ -60,7 +60,7 @@ NetworkSpec network_from(const nlohmann::json& json) {
 
 void save_policy(const std::filesystem::path& path, const Policy& policy) {
   const NetworkSpec& network = policy.network;
-  nlohmann::ordered_json header = {{"format", kFormat},
+  nlohmann::ordered_json header = {{"format", kPolicyFormat},
                                    {"environment", policy.environment},
                                    {"observation_size", network.observation_size},
                                    {"head_size", network.head_size},
@@ -113,7 +113,7 @@ Policy load_policy(const std::filesystem::path& path) {
   std::string checksum;
   try {
     const nlohmann::json header = nlohmann::json::parse(line);
-    const char* format = header.contains("normalise_observations") ? kExtendedFormat : kFormat;
+    const char* format = header.contains("normalise_observations") ? kExtendedFormat : kPolicyFormat;
     if (header.at("format") != format) refuse(path, "is no policy of this format");
     policy.environment = header.at("environment").get<std::string>();
     policy.network = network_from(header);

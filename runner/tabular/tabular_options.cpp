@@ -13,23 +13,23 @@
 namespace prl {
 namespace {
 
-constexpr const char* kWhole = "N";
+constexpr const char* kCount = "N";
 constexpr const char* kReal = "X";
-constexpr long kMostSteps = 1'000'000'000'000'000;
+constexpr long kMostTableSteps = 1'000'000'000'000'000;
 
 void add_run_options(CLI::App& command, TabularOptions& o) {
   command.get_help_ptr()->group(kRunGroup);
   command.option_defaults()->group(kRunGroup);
   add_value(command, "--algorithm", o.algorithm, "NAME", "q-learning or sarsa");
   add_value(command, "--env", o.base.environment, "NAME", "table (see prl list)");
-  add_value(command, "--steps", o.steps, kWhole, "steps or sampled transitions of all workers");
+  add_value(command, "--steps", o.steps, kCount, "steps or sampled transitions of all workers");
 }
 
 void add_mode_options(CLI::App& command, TabularOptions& o) {
   TabularConfiguration& c = o.base;
   command.option_defaults()->group(kModeGroup);
   add_collect_option(command, c.collect, "where workers run [serial]");
-  add_value(command, "--workers", c.workers, kWhole, "threads, processes or MPI ranks");
+  add_value(command, "--workers", c.workers, kCount, "threads, processes or MPI ranks");
   add_choice<Experience>(command, "--experience", c.experience,
                          {{"agents", Experience::kAgents}, {"model", Experience::kModel}, {"pool", Experience::kPool}},
                          "epsilon-greedy agents, uniform samples of the model, or samples of a fixed pool [agents]");
@@ -48,24 +48,24 @@ void add_mode_options(CLI::App& command, TabularOptions& o) {
   add_choice<Schedule>(
       command, "--schedule", o.schedule, {{"lock-step", Schedule::kLockStep}, {"free-running", Schedule::kFreeRunning}},
       "synchronous or asynchronous, with server and gossip [free-running with shared and gradients, else lock-step]");
-  add_value(command, "--local-updates", c.local_updates, kWhole, "a worker's updates between synchronisations");
-  add_value(command, "--agents", o.agents, kWhole, "agents of all workers together [workers]");
-  add_value(command, "--batch", c.batch, kWhole, "transitions per sweep or per message of experience");
-  add_value(command, "--pool", c.pool, kWhole, "transitions of the pool");
+  add_value(command, "--local-updates", c.local_updates, kCount, "a worker's updates between synchronisations");
+  add_value(command, "--agents", o.agents, kCount, "agents of all workers together [workers]");
+  add_value(command, "--batch", c.batch, kCount, "transitions per sweep or per message of experience");
+  add_value(command, "--pool", c.pool, kCount, "transitions of the pool");
 }
 
-void add_rule_options(CLI::App& command, TabularOptions& o) {
+void add_update_options(CLI::App& command, TabularOptions& o) {
   TabularAgentSetting& setting = o.base.setting;
   command.option_defaults()->group("Algorithm");
   add_value(command, "--gamma", setting.gamma, kReal, "discount, below 1");
   add_value(command, "--step-size", o.step_size, "SCHEDULE",
             "constant:A, power:W (1/n^W by visits n), vanishing (power:2) or lingering (power:0.4)");
   add_value(command, "--epsilon", o.epsilon, "SCHEDULE", "constant:E or linear:A:B:STEPS by an agent's steps");
-  add_value(command, "--subsets", setting.subsets, kWhole,
+  add_value(command, "--subsets", setting.subsets, kCount,
             "subsets of actions, each maximising over its own only; 1 is Q-learning");
-  add_value(command, "--replay", setting.replay_capacity, kWhole, "transitions of each agent's replay; 0 for none");
-  add_value(command, "--replay-batch", setting.replay_batch, kWhole, "updates per step from the replay");
-  add_value(command, "--episode-limit", o.episode_limit, kWhole,
+  add_value(command, "--replay", setting.replay_capacity, kCount, "transitions of each agent's replay; 0 for none");
+  add_value(command, "--replay-batch", setting.replay_batch, kCount, "updates per step from the replay");
+  add_value(command, "--episode-limit", o.episode_limit, kCount,
             "steps until an episode is truncated; 0 for never [the table's]");
   command
       .add_flag("--exploring-starts", setting.walk.exploring_starts,
@@ -75,10 +75,10 @@ void add_rule_options(CLI::App& command, TabularOptions& o) {
 
 void add_output_options(CLI::App& command, TabularOptions& o) {
   command.option_defaults()->group(kOutputGroup);
-  add_value(command, "--look-every", o.look_every, kWhole, "steps between evaluations of ||Q - Q*||");
+  add_value(command, "--look-every", o.look_every, kCount, "steps between evaluations of ||Q - Q*||");
   add_value(command, "--stop-at-error", o.base.stop_at_error, kReal, "stop once ||Q - Q*|| is at most X; 0 for never");
   TabularCheckpointSetting& checkpoint = o.base.checkpoint;
-  add_value(command, "--checkpoint-every", checkpoint.every_looks, kWhole,
+  add_value(command, "--checkpoint-every", checkpoint.every_looks, kCount,
             "evaluations between checkpoints; 0 for none");
 }
 
@@ -111,7 +111,7 @@ void check_subsets(const TabularConfiguration& c) {
 void add_tabular_options(CLI::App& command, TabularOptions& options) {
   add_run_options(command, options);
   add_mode_options(command, options);
-  add_rule_options(command, options);
+  add_update_options(command, options);
   add_output_options(command, options);
   add_shared_options(command, options, options.base.setting.seed, options.merge_rate);
   accept_usual_spellings(command);
@@ -122,8 +122,8 @@ void add_tabular_options(CLI::App& command, TabularOptions& options) {
 
 TabularConfiguration configure(const TabularOptions& options) {
   TabularConfiguration c = options.base;
-  if (options.steps < 1 || options.steps > kMostSteps) {
-    throw UsageError(fmt::format("--steps is {}: give a whole number from 1 to {}", options.steps, kMostSteps));
+  if (options.steps < 1 || options.steps > kMostTableSteps) {
+    throw UsageError(fmt::format("--steps is {}: give a whole number from 1 to {}", options.steps, kMostTableSteps));
   }
   if (c.record_points < 0) throw UsageError("--record-points is negative: give 0 (all) or a number of points");
   if (options.look_every < 1) {

@@ -12,11 +12,11 @@ namespace {
 
 enum TrialTag : int { kJobTag = 11, kEndTag = 12, kLeaveTag = 13 };
 
-constexpr double kLookSeconds = 0.01;
+constexpr double kPollSeconds = 0.01;
 // mpirun gives ranks a second to leave once it was interrupted.
 constexpr double kPatienceSeconds = 0.4;
 
-void pause() { std::this_thread::sleep_for(std::chrono::duration<double>(kLookSeconds)); }
+void pause() { std::this_thread::sleep_for(std::chrono::duration<double>(kPollSeconds)); }
 
 void send_text(const MpiSession& session, int to, TrialTag tag, const std::string& text) {
   check_mpi(MPI_Send(text.data(), static_cast<int>(text.size()), MPI_BYTE, to, tag, session.communicator()),
@@ -106,7 +106,7 @@ void TrialRanks::stop() {
     if (busy_[static_cast<std::size_t>(rank)]) send_text(session_, rank, kJobTag, "");
   }
   own_.stop();
-  while (some_run()) await(kLookSeconds);
+  while (some_run()) await(kPollSeconds);
 }
 
 void serve_trials(MpiSession& session) {
@@ -124,7 +124,7 @@ void serve_trials(MpiSession& session) {
         send_text(session, 0, kEndTag, "it was stopped");
       }
     }
-    for (const TrialEnd& end : own.await(busy ? kLookSeconds : 0.0)) {
+    for (const TrialEnd& end : own.await(busy ? kPollSeconds : 0.0)) {
       busy = false;
       send_text(session, 0, kEndTag, end.error);
     }
