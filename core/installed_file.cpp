@@ -11,7 +11,7 @@ std::filesystem::path installed_file(const std::filesystem::path& name) {
     if (std::filesystem::exists(file)) return file;
     if (folder == folder.parent_path()) {
       throw std::runtime_error(name.string() + " is in no folder lib beside " + program.string() +
-                               " or above it: build or install the suite again");
+                               " or above it: run make build, or install the suite again");
     }
   }
 }

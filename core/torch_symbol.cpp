@@ -2,6 +2,7 @@
 
 #include <dlfcn.h>
 
+#include <cstdlib>
 #include <stdexcept>
 #include <string>
 
@@ -10,7 +11,13 @@
 namespace prl {
 
 void* torch_symbol(const char* name) {
-  void* library = dlopen(installed_file("libprl_torch.so").c_str(), RTLD_NOW | RTLD_LOCAL);
+  const std::string path = installed_file("libprl_torch.so").string();
+  void* library = dlopen(path.c_str(), RTLD_NOW | RTLD_LOCAL);
+  // The package sets this to where its Python finds torch, which need not be beside it.
+  if (const char* folder = std::getenv("PRL_TORCH_LIBRARIES"); library == nullptr && folder != nullptr) {
+    dlopen((std::string(folder) + "/libtorch_cpu.so").c_str(), RTLD_NOW | RTLD_LOCAL);
+    library = dlopen(path.c_str(), RTLD_NOW | RTLD_LOCAL);
+  }
   void* symbol = library != nullptr ? dlsym(library, name) : nullptr;
   if (symbol == nullptr) {
     throw std::runtime_error("LibTorch can't be loaded: " + std::string(dlerror()) + "; pip install torch==2.13.0");

@@ -14,8 +14,9 @@ from prl.launcher import stop_by_signals
 from prl.program import become, program
 
 _MODULES = {"advise": "prl.advice.command", "plot": "prl.plot", "export": "prl.export"}
+_PACKAGE = Path(__file__).resolve().parent
 # The checkout, or its image in a wheel.
-_SUITE = Path(__file__).resolve().parents[2]
+_SUITE = _PACKAGE / "_native" / "lib" if (_PACKAGE / "_native").is_dir() else _PACKAGE.parents[1]
 
 
 def _run_suite(command: str, words: list[str]) -> NoReturn:

@@ -13,6 +13,7 @@ from typing import NoReturn
 from prl.errors import Error
 
 _PACKAGE = Path(__file__).resolve().parent
+_PYTHON_COMMANDS = ("advise", "plot", "export", "reproduce", "report")
 _DEBIAN_PACKAGES = {
     "libmpi": "openmpi-bin",
     "libtbb": "libtbb-dev",
@@ -52,6 +53,8 @@ def variables() -> dict[str, str]:
     own["PRL_MUJOCO_LIBRARY"] = str(next(mujoco.glob("libmujoco.so.*"), "libmujoco.so") if mujoco else "libmujoco.so")
     if gymnasium := _folder_of("gymnasium"):
         own["PRL_MUJOCO_MODELS"] = str(gymnasium / "envs" / "mujoco" / "assets")
+    if torch := _folder_of("torch"):
+        own["PRL_TORCH_LIBRARIES"] = str(torch.absolute() / "lib")
     return own | dict(os.environ)
 
 
@@ -84,4 +87,9 @@ def main() -> None:
     except Error as error:
         print(f"prl: {error}", file=sys.stderr)
         sys.exit(error.status)
+    if sys.argv[1:2] and sys.argv[1] in _PYTHON_COMMANDS:
+        from prl import commands  # it imports this module
+
+        os.environ.update(variables(), PRL_PROGRAM=str(path))
+        commands.main()
     become(path, sys.argv[1:], variables())

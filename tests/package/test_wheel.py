@@ -9,6 +9,7 @@ import re
 import subprocess
 import sys
 import zipfile
+from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
@@ -98,6 +99,12 @@ def test_it_trains_in_its_own_python_and_opens_the_result(call, installed, tmp_p
 def test_it_advises(call):
     advice = call("prl", *["advise", "--algorithm", "a2c", "--env", "CartPole-v1", "--budget", "10s", "--json"])
     assert json.loads(advice.stdout)["advised"]["command"].startswith("prl train")
+
+
+def test_it_finds_a_torch_that_is_installed_elsewhere(call, tmp_path):
+    (tmp_path / "module").mkdir()
+    (tmp_path / "module/torch").symlink_to(Path(find_spec("torch").origin).parent)
+    call("prl", "train", "--backpropagation", "autograd", "--rounds", "1", "--hidden", "8", PYTHONPATH="module")
 
 
 def test_it_reproduces_and_reports_what_it_could_not_run(call, tmp_path):
