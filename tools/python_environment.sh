@@ -4,6 +4,7 @@
 # usage: [PYTHON=python3.12] tools/python_environment.sh DIRECTORY REQUIREMENTS LOG DESCRIPTION
 #
 # pip's own settings (index, find-links, proxy, certificates: PIP_* and pip.conf) decide where packages come from.
+# A package whose line ends in "# optional" may be missing, as where it has no wheel for this Python.
 # Exit status 1 and one line where it failed; run again, it goes on where it stopped.
 set -euo pipefail
 
@@ -51,6 +52,14 @@ done
 started=$SECONDS
 echo "setup: installing $description..."
 echo "== $(date '+%F %T') $requirements into $directory" >>"$log"
-"$directory/bin/python" -m pip install --progress-bar off --requirement "$requirements" >>"$log" 2>&1 ||
-  fail "pip could not install $requirements"
+install() { "$directory/bin/python" -m pip install --progress-bar off "$@" >>"$log" 2>&1; }
+if ! install --requirement "$requirements"; then
+  grep -q '# optional' "$requirements" || fail "pip could not install $requirements"
+  grep -v '# optional' "$requirements" >"$directory/required.txt" || true
+  install --requirement "$directory/required.txt" || fail "pip could not install $requirements"
+  while read -r package _; do
+    install "$package" ||
+      echo "setup: going on without $package (see $log); what needs it will read 'not run', and its tests skip" >&2
+  done < <(grep '# optional' "$requirements")
+fi
 echo "setup: done in $((SECONDS - started)) s"

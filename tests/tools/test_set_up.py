@@ -1,12 +1,14 @@
 """What the set-up decides from the machine that it finds."""
 
 import os
+import os
+import re
 import shutil
 import subprocess
 import sys
 
 import pytest
-from program import ROOT
+from program import PRL, ROOT
 
 
 @pytest.mark.parametrize("has_torch", [False, True])
@@ -28,3 +30,22 @@ def test_the_named_python_counts_ccache_is_optional_and_mpich_is_named(tmp_path)
         words, env={"PATH": str(tmp_path), "PYTHON": sys.executable}, capture_output=True, text=True, check=False
     )
     assert done.returncode == 0 and "Open MPI" in done.stderr
+
+
+@pytest.mark.parametrize("mark", ["  # optional", ""])
+def test_set_up_goes_on_without_an_optional_package_alone(tmp_path, mark):
+    (tmp_path / "wanted.txt").write_text(f"pip\nabsent-package==1.0{mark}\n")
+    (tmp_path / "venv/bin").mkdir(parents=True)
+    (tmp_path / "venv/bin/python").write_text(f'#!/bin/sh\nexec "{sys.executable}" "$@"\n')
+    (tmp_path / "venv/bin/python").chmod(0o755)
+    words = [ROOT / "tools/python_environment.sh", "venv", "wanted.txt", "log", "packages"]
+    offline = {"PIP_NO_INDEX": "1", "PATH": os.environ["PATH"]}
+    done = subprocess.run(words, cwd=tmp_path, env=offline, capture_output=True, text=True, check=False)
+    assert done.returncode == (0 if mark else 1) and "absent-package" in done.stderr
+
+
+def test_nothing_that_is_built_looks_for_libraries_in_the_working_folder():
+    built = [path for path in PRL.parent.rglob("*") if path.is_file() and os.access(path, os.X_OK)]
+    dynamic = subprocess.run(["readelf", "-d", *built], capture_output=True, text=True, check=False).stdout
+    folders = [folder for paths in re.findall(r"PATH\).*\[(.*)\]", dynamic) for folder in paths.split(":")]
+    assert folders and all(folder.startswith(("/", "$ORIGIN")) for folder in folders)

@@ -3,6 +3,7 @@
 import shlex
 import shutil
 import sys
+from importlib.util import find_spec
 
 import pytest
 from program import ROOT, expect_usage_error, read_json, run, train
@@ -71,6 +72,8 @@ def test_modules_registrations_and_time_limits(tmp_path, options, steps):
 
 @pytest.mark.parametrize("name", ["LunarLander-v3", "HalfCheetah-v5", "Blackjack-v1"])
 def test_gymnasiums_own_environments_train_and_leave_no_file(tmp_path, name):
+    if name.startswith("LunarLander") and not find_spec("Box2D"):
+        pytest.skip("Box2D is not installed")
     assert train(tmp_path, f"--env gym:{name} --rounds 1", PROCESSES)["counts"]["updates"] > 0
     assert [path.name for path in tmp_path.iterdir()] == ["record.json"]
 
