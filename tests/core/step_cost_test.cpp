@@ -159,7 +159,7 @@ TEST_CASE("A slow worker pays its factor, others do not, and a payer pays for it
           payer.pay(1, stop);
         }) >= 8.0 * 0.025);
   payer.charge(false);
-  CHECK(seconds_paid(payer, 1000000) < 3600.0);
+  CHECK(seconds_paid(payer, 3000) < 3000 * 0.020);
 }
 
 TEST_CASE("Spread costs are the sum over the environments, whose steps go on where they are not charged") {
@@ -274,15 +274,17 @@ TEST_CASE("A payment that ended late is made up for, by 0.1 ms at most") {
 }
 
 TEST_CASE("A set stop ends the payment, before or while it is made") {
-  for (const char* cost : {"busy:3600s", "wait:3600s"}) {
+  // A payment that ignores the stop takes this long, and so fails the test instead of hanging it.
+  constexpr double kWholeSeconds = 16 * 4.0;
+  for (const char* cost : {"busy:4s", "wait:4s"}) {
     std::atomic<bool> stop{true};
-    CHECK(paid_seconds(CLOCK_MONOTONIC, cost, 16, stop) < 3600.0);
+    CHECK(paid_seconds(CLOCK_MONOTONIC, cost, 16, stop) < kWholeSeconds);
     stop = false;
     std::thread setter([&] {
       std::this_thread::sleep_for(std::chrono::milliseconds(20));
       stop = true;
     });
-    CHECK(paid_seconds(CLOCK_MONOTONIC, cost, 16, stop) < 3600.0);
+    CHECK(paid_seconds(CLOCK_MONOTONIC, cost, 16, stop) < kWholeSeconds);
     setter.join();
     CHECK(stop);
   }

@@ -113,14 +113,15 @@ def test_time_left_is_of_counted_rounds(tmp_path: Path) -> None:
     wait = 0.4 / ROUND_STEPS
     options = f"--steps {10 * ROUND_STEPS} --warmup-rounds 20 --step-cost wait:{wait:.7f}s".split()
     terminal = Terminal(100)
-    run([*TRAIN, *options], tmp_path, errors=terminal.errors)
+    run([*TRAIN, *options, "--record", "r.json"], tmp_path, errors=terminal.errors)
+    slowest = max(one["total"] for one in read_json(tmp_path / "r.json")["seconds"]["rounds"])
     counted = [line for line in LINE.finditer(terminal.written()) if int(line[1]) > 20]
     assert counted
     for line in counted:
         rounds_left = 30 - int(line[1])
         minutes, seconds = line[0].rpartition("  ")[2].removesuffix(" left").split(":")
-        # Rounded to a second; a machine that does other things, too, is slower.
-        assert 0.4 * rounds_left - 0.6 <= 60 * int(minutes) + int(seconds) <= 4 * rounds_left + 0.6
+        # Rounded to a second. The upper bound is the run's own, since other load makes rounds slower.
+        assert 0.4 * rounds_left - 0.6 <= 60 * int(minutes) + int(seconds) <= 2 * slowest * rounds_left + 0.6
 
 
 def test_an_error_has_a_line_of_its_own(tmp_path: Path) -> None:

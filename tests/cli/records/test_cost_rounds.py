@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from program import ENVIRONMENTS, ROUND_STEPS, SMALL_ROUND, run, train
 
-# What a round waits that pays. One that does not has to take less, on a machine that does other things, too.
-WAITED_SECONDS = 0.6
+# What a round waits that pays.
+WAITED_SECONDS = 0.1
 
 
 @pytest.mark.parametrize(
@@ -26,13 +26,18 @@ WAITED_SECONDS = 0.6
     ],
 )
 def test_only_the_named_rounds_wait(tmp_path: Path, mode: str, most_environments: int) -> None:
-    options = f"--collect {mode} --steps {4 * ROUND_STEPS} --warmup-rounds 1"
+    options = f"--collect {mode} --steps {40 * ROUND_STEPS} --warmup-rounds 1"
     steps = most_environments * ROUND_STEPS // ENVIRONMENTS
     record = train(tmp_path, options, f"--step-cost wait:{WAITED_SECONDS / steps:.6f}s", "--cost-rounds 2,4")
     assert record["configuration"]["cost_rounds"] == [2, 4]
-    assert [point["busiest_worker_steps"] for point in record["curve"]] == [steps] * 4
+    assert [point["busiest_worker_steps"] for point in record["curve"]] == [steps] * 40
     seconds = [one["collect"] for one in record["seconds"]["rounds"]]
-    assert min(seconds[1], seconds[3]) >= 0.99 * WAITED_SECONDS > max(seconds[0], seconds[2])
+    assert min(seconds[1], seconds[3]) >= 0.99 * WAITED_SECONDS
+    # A round that pays is never quicker, and other load does not hold up every one of so many.
+    assert min(seconds[4:]) < 0.99 * WAITED_SECONDS
+    # This run ends only if no round before the named one pays.
+    unpaid = train(tmp_path, options, "--step-cost wait:3600s --cost-rounds 40 --stop-after 39")
+    assert unpaid["counts"]["rounds"] > 4
     assert record["parameters_digest"] == train(tmp_path, options)["parameters_digest"]
 
 
