@@ -1,6 +1,6 @@
 """Images in the environment host, and Atari games against ale-py's own observations."""
 
-import os
+import tempfile
 from types import SimpleNamespace
 
 import ale_py
@@ -66,7 +66,7 @@ class Games:
 
     def __init__(self, name, count, **keywords):
         self.batch = AtariBatch(name, count, keywords)
-        with os.fdopen(os.memfd_create("games"), "wb") as memory:
+        with tempfile.TemporaryFile() as memory:
             memory.truncate(count << 20)
             self.shared = self.batch.map(memory.fileno())
         self.pixels, self.final = map(

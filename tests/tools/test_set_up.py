@@ -1,7 +1,6 @@
 """What the set-up decides from the machine that it finds."""
 
 import os
-import os
 import re
 import shutil
 import subprocess

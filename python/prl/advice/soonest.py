@@ -117,7 +117,7 @@ def changing_learning(
     found: Record = {"changing_learning": list(rows.values())}
     # A run that the budget cuts short still needs its evaluations.
     reachable = space.steps_per_second(space.first_guess(leader)) * 0.2 * exact.budget.seconds
-    if question.target is None or reachable < learning.IN_A_ROW * space.own.steps:
+    if question.target is None or (not decided and reachable < learning.IN_A_ROW * space.own.steps):
         return {**found, "more_environments": _more_environments(question, workload, space, exact, leader)}
     trainer = learning.Trainer(question.problem, workload, question.target, reachable)
     search = Search(trainer, space, leader, exact.budget, _SEARCH_SHARE)
