@@ -250,7 +250,7 @@ def test_the_report_has_versions_start_up_and_differences() -> None:
 
 def test_no_clock_runs_while_a_peer_is_evaluated(monkeypatch: pytest.MonkeyPatch) -> None:
     now = [0.0]
-    monkeypatch.setattr(training.time, "perf_counter", lambda: now[0])
+    monkeypatch.setattr("time.perf_counter", lambda: now[0])
     returns = iter([-900.0, -150.0])
 
     def evaluate() -> float:
