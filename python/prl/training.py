@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import signal
 import subprocess
 import sys
@@ -51,7 +52,7 @@ def _hand_over(environment: Any, path: str) -> str:
 
 def _run(command: list[str], options: dict[str, Any], folder: str, output: Any = None) -> None:
     environment = variables()
-    if not isinstance(options.get("env"), str | None):
+    if not isinstance(options.get("env"), str | os.PathLike | None):
         environment[pickled.VARIABLE] = f"{folder}/environment.pickle"
         options["env"] = _hand_over(options["env"], environment[pickled.VARIABLE])
     words = [f"--{name.replace('_', '-')}={text}" for name, value in options.items() for text in _texts(value)]
