@@ -18,7 +18,7 @@ from prl.advice.question import Question
 from prl.records import Record
 from prl.trainers.snippets import Setup
 
-# None of these was used to build the race. Small rounds keep the sweep short.
+# Small rounds keep the sweep short.
 WORKLOADS = (
     "--env gym:Acrobot-v1 --steps-per-round 512",
     f"{OUTSIDE}:remote --env-arg name=Pendulum-v1 --env-arg seconds=0.001 --steps-per-round 256 --epochs 4",

@@ -24,7 +24,7 @@ from prl.modes import Mode
 from prl.records import Record
 
 OUTSIDE = "--env py:benchmarks.advice.environments"
-# None of these was used to build the search. Each target is one that the rule of thumb holds with seed 1.
+# Each target is one that the rule of thumb holds with seed 1.
 WORKLOADS = (
     ("--env Acrobot-v1 --preset cleanrl --steps 200k", -100),
     ("--env InvertedPendulum-v5 --preset cleanrl", 900),
