@@ -54,11 +54,6 @@ add_subdirectory(envs)
 add_subdirectory(device)
 add_subdirectory(algorithms)
 add_subdirectory(parallel)
-# Reading these headers takes longer than compiling most files of these libraries.
-foreach(library prl_algorithms prl_parallel prl_mpi)
-  target_precompile_headers(${library} PRIVATE
-    <algorithm> <atomic> <chrono> <cmath> <functional> <memory> <optional> <span> <string> <thread> <variant> <vector>)
-endforeach()
 add_subdirectory(runner)
 add_subdirectory(benchmarks)
 add_subdirectory(experiments)

@@ -3,6 +3,13 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
 list(FILTER sources EXCLUDE REGEX "^(tabular|tensor)/|autograd_network")
 add_library(prl_algorithms STATIC ${sources} tensor/tensor_learner.cpp tensor/torch_library.cpp)
 target_link_libraries(prl_algorithms PUBLIC prl_core)
+target_precompile_headers(prl_algorithms PRIVATE ${prl_standard_headers})
+file(GLOB own_names */*_descriptor.cpp)
+prl_compile_together(prl_algorithms ${own_names} ppo/ppo_presets.cpp reinforce/reinforce_presets.cpp)
+prl_hot_sources(prl_algorithms */*_loss.cpp actor_critic/actor_critic.cpp dqn/dqn.cpp ppo/ppo.cpp reinforce/reinforce.cpp
+  sac/sac.cpp trpo/trpo.cpp trpo/trust_region.cpp networks/backpropagation.cpp networks/dense_passes.cpp
+  networks/flat_network.cpp networks/initialisation.cpp networks/mlp.cpp networks/policy_*.cpp normalisation/*.cpp
+  optimisers/*.cpp returns/vtrace.cpp)
 
 # What includes LibTorch's C++ frontend: the network by autograd, and rules on tensors for rollouts that lie in a GPU's
 # memory. It is loaded when first needed (core/torch_symbol.hpp), so prl can be built without it. It has its own copy of
@@ -20,9 +27,7 @@ add_library(prl_torch_library SHARED
   tensor/torch_entry.cpp)
 target_precompile_headers(prl_torch_library PRIVATE <torch/torch.h>)
 # Each file would instantiate LibTorch's templates again, which takes longer than its own code.
-set_target_properties(prl_torch_library PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
-# clang-tidy needs a compile command of its own for a file that it checks.
-set_source_files_properties(tensor/tensor_image_kernel.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+prl_compile_together(prl_torch_library)
 target_link_libraries(prl_torch_library PRIVATE prl_settings prl_torch ${CMAKE_DL_LIBS})
 set_target_properties(prl_torch_library PROPERTIES
   OUTPUT_NAME prl_torch

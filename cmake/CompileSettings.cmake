@@ -36,6 +36,15 @@ endif()
 add_library(prl_cold_code INTERFACE)
 target_compile_options(prl_cold_code INTERFACE $<$<CONFIG:Release>:-Og>)
 
+# prl_compile_together(LIBRARY FILE...): reading the headers takes longer than compiling most files, so a library is
+# compiled as one file, but for its hot sources and these, whose private names another file has too.
+function(prl_compile_together library)
+  set_target_properties(${library} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+  set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endfunction()
+set(prl_standard_headers
+  <algorithm> <atomic> <chrono> <cmath> <functional> <memory> <optional> <span> <string> <thread> <variant> <vector>)
+
 # For targets that are installed. CMake would pad their RUNPATH with an empty entry, which is the working folder.
 function(prl_keep_runpath)
   set_target_properties(${ARGN} PROPERTIES BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH_USE_LINK_PATH ON)

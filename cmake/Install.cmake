@@ -10,6 +10,11 @@ if(SKBUILD)
   install(FILES benchmarks/micro/codecs.cpp DESTINATION lib/benchmarks/micro)
   install(FILES benchmarks/micro/support/harness.cpp benchmarks/micro/support/harness.hpp
     DESTINATION lib/benchmarks/micro/support)
+  # The notices of what is compiled in, or copied in by tools/build_wheel.sh.
+  foreach(package libbenchmark-dev libcli11-dev libfmt-dev libtbb-dev libtomlplusplus-dev nlohmann-json3-dev)
+    file(REAL_PATH /usr/share/doc/${package}/copyright notice)
+    install(FILES ${notice} DESTINATION ${SKBUILD_METADATA_DIR}/licenses RENAME ${package} OPTIONAL)
+  endforeach()
   return()
 endif()
 

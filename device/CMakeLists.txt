@@ -24,3 +24,6 @@ if(prl_cuda_version)
 else()
   target_sources(prl_device PRIVATE without_cuda.cpp)
 endif()
+# On the host these kernels are checked and not raced, and -O3 would take a tenth of the time to the first run.
+set_source_files_properties(policy_rollout_run.cpp ppo_training_run.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O1>)
+prl_hot_sources(prl_device policy_rollout_run.cpp ppo_training_run.cpp q_learning_run.cpp random_step_run.cpp rollout_replay.cpp)

@@ -19,6 +19,8 @@ add_library(prl_envs STATIC
   tabular/taxi.cpp
   tabular/transition_table.cpp)
 target_link_libraries(prl_envs PUBLIC prl_core PRIVATE prl_environment_loops)
+prl_compile_together(prl_envs tabular/frozen_lake.cpp tabular/taxi.cpp)
+prl_hot_sources(prl_envs registry.cpp)
 
 if(PRL_ONLY_KERNELS)
   return()
@@ -45,6 +47,7 @@ if(prl_mujoco_root)
   target_include_directories(prl_mujoco_headers SYSTEM INTERFACE ${prl_mujoco_root}/include)
   target_link_libraries(prl_simulators PRIVATE $<BUILD_INTERFACE:prl_mujoco_headers>)
   target_sources(prl_simulators PRIVATE mujoco/library.cpp mujoco/mujoco_backend.cpp)
+  set(hot_mujoco mujoco/mujoco_backend.cpp)
   set_property(SOURCE mujoco/library.cpp PROPERTY COMPILE_DEFINITIONS
     PRL_MUJOCO_LIBRARY="${prl_mujoco_library}"
     PRL_MUJOCO_VERSION="${prl_mujoco_version}"
@@ -52,6 +55,8 @@ if(prl_mujoco_root)
 else()
   target_sources(prl_simulators PRIVATE mujoco/without_mujoco.cpp)
 endif()
+prl_compile_together(prl_simulators)
+prl_hot_sources(prl_simulators runtime/simulator_entry.cpp runtime/simulator_workers.cpp ${hot_mujoco})
 
 # The environment host, where core/installed_file.hpp looks for it.
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/lib)

@@ -5,11 +5,11 @@ target_link_libraries(pendulum_optimum
 set_target_properties(pendulum_optimum PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 add_executable(gossip_mixing programs/gossip_mixing.cpp)
-target_link_libraries(gossip_mixing PRIVATE prl_atomic_file prl_parallel nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt)
+target_link_libraries(gossip_mixing PRIVATE prl_atomic_file prl_parallel prl_cold_code nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt)
 set_target_properties(gossip_mixing PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 add_executable(delay_relay hosts/delay_relay.cpp)
-target_link_libraries(delay_relay PRIVATE prl_settings CLI11::CLI11)
+target_link_libraries(delay_relay PRIVATE prl_settings prl_cold_code CLI11::CLI11)
 set_target_properties(delay_relay PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 add_executable(exchange_seconds hosts/exchange_seconds.cpp)
@@ -25,6 +25,5 @@ add_subdirectory(gpu)
 
 # What `make reproduce` runs. It needs no test and only one benchmark.
 add_custom_target(reproduce_programs)
-list(TRANSFORM prl_levels PREPEND prl_ OUTPUT_VARIABLE level_builds)
 add_dependencies(reproduce_programs
-  prl prl_torch_library ${level_builds} pendulum_optimum gossip_mixing delay_relay exchange_seconds core_distance codecs)
+  prl prl_torch_library pendulum_optimum gossip_mixing delay_relay exchange_seconds core_distance codecs)

@@ -6,8 +6,15 @@ list(FILTER prl_parallel_sources EXCLUDE REGEX "/mpi_[^/]*$")
 
 add_library(prl_parallel STATIC ${prl_parallel_sources})
 target_link_libraries(prl_parallel PUBLIC prl_core TBB::tbb Threads::Threads PRIVATE PkgConfig::hwloc)
+target_precompile_headers(prl_parallel PRIVATE ${prl_standard_headers})
+prl_compile_together(prl_parallel agree/all_reduce/transport_gradients.cpp agree/gossip/gossip_graph.cpp
+  collect/process_step_link.cpp collect/thread_collector.cpp)
+prl_hot_sources(prl_parallel agree/gossip/gossip_exchange.cpp agree/gossip/member_average.cpp agree/gossip/pair_averaging.cpp
+  agree/gossip/push_sum.cpp agree/gradient_reduction.cpp agree/ordered_sum.cpp agree/server/server_average.cpp
+  transport/codec/half_codec.cpp transport/codec/int8_codec.cpp transport/codec/power_sgd.cpp)
 
 add_library(prl_mpi STATIC ${prl_mpi_sources})
 # The deprecated C++ bindings would need a library of their own.
 target_compile_definitions(prl_mpi PUBLIC OMPI_SKIP_MPICXX)
 target_link_libraries(prl_mpi PUBLIC prl_parallel MPI::MPI_C)
+prl_compile_together(prl_mpi collect/mpi/mpi_collector.cpp schedule/mpi/mpi_actors.cpp)

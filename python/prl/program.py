@@ -17,7 +17,7 @@ _PYTHON_COMMANDS = ("advise", "plot", "export", "reproduce", "report")
 _DEBIAN_PACKAGES = {
     "libmpi": "openmpi-bin",
     "libtbb": "libtbb-dev",
-    "libhwloc": "libhwloc-dev",
+    "libhwloc": "openmpi-bin",
     "libfmt": "libfmt-dev",
     "libtomlplusplus": "libtomlplusplus-dev",
 }

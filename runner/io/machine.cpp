@@ -5,9 +5,9 @@
 
 #include <fstream>
 
-#include "core/lanes.hpp"
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/launch/mpi_launch.hpp"
+#include "runner/launch/processor_level.hpp"
 
 namespace prl {
 namespace {
@@ -33,18 +33,6 @@ std::vector<CacheSize> cache_sizes() {
     if (bytes > 0) caches.push_back({name, bytes});
   }
   return caches;
-}
-
-std::string instruction_set_of_build() {
-#if defined(__AVX512F__)
-  return "AVX-512";
-#elif defined(__AVX2__)
-  return "AVX2";
-#elif defined(__x86_64__)
-  return "SSE2";
-#else
-  return "portable";
-#endif
 }
 
 }  // namespace

@@ -13,7 +13,8 @@ std::filesystem::path this_program() { return std::filesystem::read_symlink("/pr
 
 }  // namespace
 
-#if defined(PRL_CHOOSES_LEVEL)
+// The levels compile this file again, and must not start each other.
+#if defined(PRL_CHOOSES_LEVEL) && !defined(__AVX2__)
 
 void go_on_at_best_level(char** arguments) {
   const char* level = nullptr;
@@ -33,6 +34,18 @@ void go_on_at_best_level(char** arguments) {
 void go_on_at_best_level(char** /*arguments*/) {}
 
 #endif
+
+std::string instruction_set_of_build() {
+#if defined(__AVX512F__)
+  return "AVX-512";
+#elif defined(__AVX2__)
+  return "AVX2";
+#elif defined(__x86_64__)
+  return "SSE2";
+#else
+  return "portable";
+#endif
+}
 
 std::filesystem::path general_program() {
   const char* const program = std::getenv(kGeneralProgram);

@@ -10,12 +10,16 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
 
 namespace prl {
 
 // Replaces this process by the same command at the highest level that the processor has, if this build has one above its
 // own; returns otherwise. `arguments` ends with null, as main's do.
 void go_on_at_best_level(char** arguments);
+
+// The widest one that the hot code of this program uses.
+std::string instruction_set_of_build();
 
 // What to start on another host, whose processor may be another: the program that chooses its level.
 std::filesystem::path general_program();

@@ -57,7 +57,10 @@ def call(installed, tmp_path):
 
 
 def test_it_has_one_top_level_package(wheel):
-    assert {name.split("/")[0] for name in zipfile.ZipFile(wheel).namelist() if ".dist-info" not in name} == {"prl"}
+    assert {name.split("/")[0] for name in zipfile.ZipFile(wheel).namelist() if ".dist-info" not in name} <= {
+        "prl",
+        "prl.libs",
+    }
 
 
 def test_its_scripts_can_be_run_and_its_programs_load_no_library_from_the_current_folder(installed):
@@ -94,6 +97,26 @@ def test_it_trains_in_its_own_python_and_opens_the_result(call, installed, tmp_p
     )
     assert call("python", "-c", script).stdout.split() == ["train", "True"]
     call("prl", "export", "p.policy")
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        "--preset fast --collect processes --workers 2 --agreement all-reduce --codec int8",
+        "--algorithm vtrace --env Acrobot-v1",
+        "--algorithm trpo --normalise-observations true",
+        "--algorithm dqn --env CartPole-v1 --learning-starts 0",
+        "--algorithm sac --hidden 16 --learning-starts 0",
+        "--algorithm mappo --env simple_spread",
+        "--preset fast --collect gpu --gpu-kernels host",
+    ],
+)
+def test_it_learns_bitwise_what_the_checkout_does(call, tmp_path, options):
+    digests = set()
+    for program in ("prl", PRL):
+        call(program, "train", *options.split(), "--rounds", "3", "--record", "run.json")
+        digests.add(json.loads((tmp_path / "run.json").read_text())["parameters_digest"])
+    assert len(digests) == 1
 
 
 def test_it_advises(call):
@@ -134,7 +157,7 @@ def test_a_missing_extra_or_mpirun_gets_one_line(call, tmp_path):
 
 def test_a_missing_system_library_gets_one_line(call, installed, tmp_path):
     (program,) = installed.parent.glob("lib/*/site-packages/prl/_native/bin/prl")
-    (tmp_path / "prl").write_bytes(program.read_bytes().replace(b"libtbb.so.", b"libtbb.no."))
+    (tmp_path / "prl").write_bytes(program.read_bytes().replace(b"libmpi.so.", b"libmpi.no."))
     (tmp_path / "prl").chmod(0o755)
     (line,) = call("prl", "list", status=1, PRL_PROGRAM=str(tmp_path / "prl")).stderr.splitlines()
-    assert "libtbb-dev" in line
+    assert "openmpi-bin" in line

@@ -82,6 +82,7 @@ class Program:
         self._errors = tempfile.TemporaryFile("w+")
         self._shared_files: set[Path] = set()
         own = {name: value for name, value in os.environ.items() if not name.startswith(NOT_INHERITED)}
+        self._older = set(os.listdir("/proc"))  # reading all of these twenty times a second would take a core
         self.process = subprocess.Popen(
             [*launcher, str(PRL), *arguments],
             cwd=folder,
@@ -118,7 +119,7 @@ class Program:
 
     def members(self) -> list[int]:
         """Its living processes, itself included; also those whose parent has died, and what MPI starts in other sessions."""
-        pids = map(int, filter(str.isdigit, os.listdir("/proc")))
+        pids = map(int, filter(str.isdigit, set(os.listdir("/proc")) - self._older))
         return [pid for pid in pids if _is_alive_in(pid, self.process.pid) or (self._has_ranks and self._is_of_run(pid))]
 
     def _is_of_run(self, pid: int) -> bool:

@@ -5,7 +5,9 @@ processor's level (runner/launch/processor_level.hpp)."""
 from __future__ import annotations
 
 import json
+import re
 import subprocess
+from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -53,3 +55,22 @@ def test_a_portable_build_starts_the_program_of_the_processor() -> None:
     expected = "AVX-512" if has_level("x86-64-v4") else "AVX2" if has_level("x86-64-v3") else "SSE2"
     listed = subprocess.run([PRL, "list", "--json"], capture_output=True, text=True, check=True).stdout
     assert json.loads(listed)["build"]["instruction_set"] == expected
+
+
+def test_a_portable_build_compiles_again_all_that_depends_on_the_level() -> None:
+    """Any other file is compiled once, for plain x86-64: it would round twice, or take a register for narrower than it is."""
+    if not has_level("x86-64-v3") or (PRL.parent / "lib" / "x86-64-v3").exists():
+        pytest.skip("only a native build shows which files fuse a multiply-add")
+    hot = set((PRL.parent / "hot_sources.txt").read_text().split("\n"))
+    dependent = set()
+    for unit in json.loads((PRL.parent / "compile_commands.json").read_text()):
+        made = re.search(r" -o ((core|envs|device|algorithms|parallel|runner)/\S+\.c(pp|xx)\.o) ", unit["command"])
+        if made and "prl_torch_library" not in made[1] and (PRL.parent / made[1]).exists():
+            if unit["file"] in hot:
+                dependent.add(unit["file"])
+                continue
+            code = subprocess.check_output(["objdump", "-d", "--no-show-raw-insn", made[1]], cwd=PRL.parent)
+            headers = subprocess.check_output(["ninja", "-t", "deps", made[1]], cwd=PRL.parent)
+            if re.search(rb"\bvfn?m(add|sub)", code) or b"lanes.hpp" in headers:
+                dependent.add(unit["file"])
+    assert {Path(name) for name in dependent} == {Path(name) for name in hot if name}

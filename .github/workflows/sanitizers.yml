@@ -1,0 +1,27 @@
+# Weekly: the lock-free queues and shared buffers under ASan, UBSan and TSan. Too slow for every pull request.
+name: sanitizers
+
+on:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  PIP_EXTRA_INDEX_URL: ${{ vars.PIP_EXTRA_INDEX_URL }}
+
+jobs:
+  sanitize:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        preset: [asan-ubsan, tsan]
+    steps:
+      - uses: actions/checkout@v4
+      - name: Randomise addresses no more than the sanitizers can map
+        run: sudo sysctl vm.mmap_rnd_bits=28
+      - run: tools/sanitize.sh ${{ matrix.preset }}

@@ -1,0 +1,60 @@
+# For a tag: builds the wheel, tries it where there is no compiler, and attaches it to the tag's release.
+name: wheel
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+env:
+  PIP_EXTRA_INDEX_URL: ${{ vars.PIP_EXTRA_INDEX_URL }}
+
+jobs:
+  build:
+    runs-on: ubuntu-24.04
+    # The oldest system that the suite supports, since a wheel needs the C library that it was built with.
+    container: debian:12
+    timeout-minutes: 60
+    steps:
+      - run: apt-get update && apt-get install -y git ca-certificates
+      - uses: actions/checkout@v4
+      - name: Let the build read the commit, which records name
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: tools/build_wheel.sh
+      - uses: actions/upload-artifact@v4
+        with:
+          name: wheel
+          path: dist/*.whl
+
+  try:
+    needs: build
+    runs-on: ubuntu-24.04
+    container: debian:12
+    timeout-minutes: 15
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: wheel
+      - run: |
+          apt-get update && apt-get install -y --no-install-recommends python3-venv openmpi-bin
+          python3 -m venv rl && rl/bin/pip install ./*.whl
+          rl/bin/prl advise --env CartPole-v1
+          rl/bin/prl train --env gym:CartPole-v1 --preset fast --collect mpi --workers 2
+
+  attach:
+    needs: try
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: wheel
+      - env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          gh release view "$GITHUB_REF_NAME" >/dev/null || gh release create "$GITHUB_REF_NAME" --generate-notes
+          gh release upload --clobber "$GITHUB_REF_NAME" ./*.whl

@@ -1,0 +1,21 @@
+#!/usr/bin/env bash
+# Runs the tests under the sanitizers. Any report fails.
+#
+# usage: tools/sanitize.sh [asan-ubsan] [tsan]     default: both
+#
+# Each preset runs the Catch2 and MPI tests of the code that shares memory, then the tests of the program that start every
+# parallel mode and end it in every way. `make test PRESET=...` runs all tests, which takes hours.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+mapfile -t programs < <(find tests/parallel tests/runner -name '*_test.cpp' -printf '%f\n' | sed 's/\.cpp$//')
+names=$(IFS='|' && echo "${programs[*]}")
+(($#)) || set -- asan-ubsan tsan
+export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1 TSAN_OPTIONS=halt_on_error=1:ignore_noninstrumented_modules=1
+
+for preset; do
+  make prl PRESET="$preset"
+  ninja -C "build-$preset" "${programs[@]}"
+  ctest --preset "$preset" --parallel "$(nproc)" --tests-regex "^($names)(_[0-9])?\$"
+  PRL_BUILD_DIR=build-$preset .venv/bin/python -m pytest -q -p no:cacheprovider -n auto tests/cli/modes/test_same_bits.py
+done
