@@ -107,7 +107,7 @@ def test_it_trains_in_its_own_python_and_opens_the_result(call, installed, tmp_p
         "--algorithm trpo --normalise-observations true",
         "--algorithm dqn --env CartPole-v1 --learning-starts 0",
         "--algorithm sac --hidden 16 --learning-starts 0",
-        "--algorithm mappo --env simple_spread",
+        "--algorithm mappo --env simple_spread_v4",
         "--preset fast --collect gpu --gpu-kernels host",
     ],
 )

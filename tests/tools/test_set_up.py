@@ -45,6 +45,7 @@ def test_set_up_goes_on_without_an_optional_package_alone(tmp_path, mark):
 
 def test_nothing_that_is_built_looks_for_libraries_in_the_working_folder():
     built = [path for path in PRL.parent.rglob("*") if path.is_file() and os.access(path, os.X_OK)]
+    built = [path for path in built if not path.is_relative_to(PRL.parent / "regress")]  # earlier commits
     dynamic = subprocess.run(["readelf", "-d", *built], capture_output=True, text=True, check=False).stdout
     folders = [folder for paths in re.findall(r"PATH\).*\[(.*)\]", dynamic) for folder in paths.split(":")]
     assert folders and all(folder.startswith(("/", "$ORIGIN")) for folder in folders)

@@ -44,8 +44,8 @@ def test_a_slow_worker_that_runs_freely_does_not_hold_the_others_back(tmp_path: 
         f"--algorithm a2c --collect {collect} --workers 2 --schedule free-running --agreement {agreement} --rounds 12",
         f"{COST} --slow-worker 1:50",
     )
-    # In lock-step worker 1 alone would take this long.
-    assert sum(one["total"] for one in record["seconds"]["rounds"]) < 12 * 50 * COST_SECONDS * ROUND_STEPS // 2
+    # In synchronous rounds every worker takes half of the steps.
+    assert sum(point["busiest_worker_steps"] for point in record["curve"]) > 0.75 * 12 * ROUND_STEPS
 
 
 @pytest.mark.parametrize(
