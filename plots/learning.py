@@ -12,10 +12,12 @@ from plots.records import Record, RecordSet
 from prl.records import held_from as held_from
 from prl.statistics import Estimate, bootstrap, interquartile_mean, median
 
+HELD = 0
+
 
 @dataclass(frozen=True)
 class Crossing:
-    """Steps until a return is held: median over seeds, infinity where a seed never does."""
+    """Steps until a return is touched or held: median over seeds, infinity where a seed never does."""
 
     steps: Estimate
     reached: int
@@ -63,7 +65,8 @@ class Learning:
     def why_missing(self, cell: str) -> str:
         return self._records.missing.get(cell, "no such configuration in these records")
 
-    def crossing(self, cell: str, threshold: float, in_a_row: int = 0) -> Crossing:
+    def crossing(self, cell: str, threshold: float, in_a_row: int = 1) -> Crossing:
+        """By default the first touch; `in_a_row` HELD takes the records' method."""
         runs = self.seeds(cell)
         steps = [steps_to(record, threshold, in_a_row or self._records.method.in_a_row) for record in runs]
         return Crossing(
@@ -72,9 +75,9 @@ class Learning:
             budget=min(budget(record) for record in runs),
         )
 
-    def restricted_steps(self, cell: str, threshold: float) -> list[float]:
-        """Steps to the threshold, the whole budget for a seed that never gets there."""
-        in_a_row = self._records.method.in_a_row
+    def restricted_steps(self, cell: str, threshold: float, in_a_row: int = 1) -> list[float]:
+        """Steps to the threshold as crossing() counts them, the whole budget for a seed that never gets there."""
+        in_a_row = in_a_row or self._records.method.in_a_row
         return [min(steps_to(record, threshold, in_a_row), float(budget(record))) for record in self.seeds(cell)]
 
     def final_returns(self, cell: str) -> list[float]:

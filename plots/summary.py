@@ -6,7 +6,7 @@ from functools import partial
 
 from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.documents import Documents
-from plots.learning import Learning
+from plots.learning import HELD, Learning
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import (
@@ -53,7 +53,7 @@ def _convergence_rows(experiment: Experiment, documents: Documents, records: Rec
         names = (f"steps to -200, {definition['label']}", f"final return, {definition['label']}")
         figure = (whole(figures["steps_to_minus_200"]), number(figures["final_mean_reward"], 4))
         if learning.seeds(cell):
-            crossing = learning.crossing(cell, experiment.parameters["threshold_return"])
+            crossing = learning.crossing(cell, experiment.parameters["threshold_return"], HELD)
             final = learning.final_return(cell)
             steps = (censored(crossing.steps.value, crossing.budget), censored_interval(crossing.steps, crossing.budget))
             measured = ((*steps, str(crossing.steps.n)), (number(final.value, 4), interval(final, 4), str(final.n)))

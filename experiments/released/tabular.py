@@ -13,6 +13,8 @@ from experiments.profile import Profile
 from experiments.released import View, built_in, entries
 from experiments.study import StudyCell
 
+FOLDER = Path(__file__).resolve().parents[1]
+
 
 @dataclass(frozen=True)
 class TabularCell(View):

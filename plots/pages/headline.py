@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from plots.learning import Learning
+from plots.learning import HELD, Learning
 from plots.material import Material
 from plots.render.blocks import Row, Table
 from plots.render.formats import (
@@ -54,7 +54,7 @@ def convergence_table(material: Material) -> Table:
             continue
         held, final, measured = [NOTHING] * 3, [NOTHING] * 3, bool(learning.seeds(runs.cell))
         if measured:
-            one, touch = learning.crossing(runs.cell, target), learning.crossing(runs.cell, target, 1)
+            one, touch = learning.crossing(runs.cell, target, HELD), learning.crossing(runs.cell, target, 1)
             end = learning.final_return(runs.cell)
             held = [inline(censored(one.steps.value, one.budget), censored_interval(one.steps, one.budget))]
             held += [f"{one.reached}/{one.steps.n}", censored(touch.steps.value, touch.budget)]

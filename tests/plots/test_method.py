@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 from scipy import optimize, stats
 
-from plots.learning import Learning
+from plots.learning import HELD, Learning
 from plots.method import Method
 from plots.records import RecordSet
 from plots.rules import Rules
@@ -51,7 +51,13 @@ def test_a_target_is_reached_where_five_evaluations_in_a_row_begin(returns, step
     records = RecordSet({}, {}, {"rules.x": {1: run}}, {}, None)
     passage = Rules(records).passage("x", 1)
     assert (passage.steps.value, passage.seconds.value) == (steps, steps / 2)
-    assert Learning(records).crossing("rules.x", 1).steps.value == steps
+    assert Learning(records).crossing("rules.x", 1, HELD).steps.value == steps
+    touch = next(point["steps"] for point in run["curve"] if point["evaluation_return"] >= 1)
+    assert (
+        [Learning(records).crossing("rules.x", 1).steps.value]
+        == Learning(records).restricted_steps("rules.x", 1)
+        == [touch]
+    )
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.documents import Documents
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
-from plots.learning import Learning
+from plots.learning import HELD, Learning
 from plots.records import RecordSet
 from plots.render.formats import interval, number, percent, percent_interval, whole
 from plots.studies.ppo.programs import mode_name
@@ -89,7 +89,7 @@ def _difference(statistic: Callable[..., NDArray[np.float64]]) -> Callable[..., 
 
 
 def _reached(learning: Learning, cell: str, threshold: float) -> str:
-    crossing = learning.crossing(cell, threshold)
+    crossing = learning.crossing(cell, threshold, HELD)
     return f"{crossing.reached}/{crossing.steps.n}"
 
 
@@ -105,7 +105,7 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
             verdicts[cell] = not_run(learning.why_missing(absent[0]))
             evidence.append(no_evidence(where, "steps and return against 1 environment", verdicts[cell]))
             continue
-        groups = [learning.restricted_steps(name, threshold) for name in (cell, single)]
+        groups = [learning.restricted_steps(name, threshold, HELD) for name in (cell, single)]
         steps = bootstrap(groups, _difference(mean))
         final = bootstrap([learning.final_returns(name) for name in (cell, single)], _difference(interquartile_mean))
         parts = [judge_below(steps, 0.0), judge_above(final, 0.0)]

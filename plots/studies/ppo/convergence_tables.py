@@ -10,7 +10,7 @@ import numpy as np
 
 from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.documents import Documents
-from plots.learning import Crossing, Learning
+from plots.learning import HELD, Crossing, Learning
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, interval, number, seconds, whole
@@ -34,7 +34,7 @@ def judge_row(experiment: Experiment, documents: Documents, learning: Learning, 
         return NO_FIGURE, NO_FIGURE
     steps, final = _figures(documents, row)
     tolerance = experiment.parameters["tolerance"]
-    crossing = learning.crossing(row["cell"], experiment.parameters["threshold_return"])
+    crossing = learning.crossing(row["cell"], experiment.parameters["threshold_return"], HELD)
     of_steps = judge_figure(crossing.steps, steps, tolerance, higher_is_better=False)
     of_final = judge_figure(learning.final_return(row["cell"]), final, tolerance)
     if row.get("deviates"):
@@ -84,7 +84,7 @@ def distinct_runs(experiment: Experiment, documents: Documents, learning: Learni
 def _steps_row(experiment: Experiment, learning: Learning, runs: Runs) -> Row:
     if not learning.seeds(runs.cell):
         return Row((runs.label, runs.steps, NOTHING, NOTHING, NOTHING, runs.verdicts[0]), measured=False)
-    crossing = learning.crossing(runs.cell, experiment.parameters["threshold_return"])
+    crossing = learning.crossing(runs.cell, experiment.parameters["threshold_return"], HELD)
     cells = (
         censored(crossing.steps.value, crossing.budget),
         censored_interval(crossing.steps, crossing.budget),
@@ -113,7 +113,7 @@ def _composed_row(experiment: Experiment, records: RecordSet, row: dict[str, Any
     learning = Learning(records)
     if not learning.seeds(row["cell"]):
         return Row((row["label"], NOTHING, *["not run"] * len(REGIMES)), measured=False)
-    crossing = learning.crossing(row["cell"], experiment.parameters["threshold_return"])
+    crossing = learning.crossing(row["cell"], experiment.parameters["threshold_return"], HELD)
     cells = []
     for regime in REGIMES:
         timing, cell = Timing(records, regime), row["rounds"][regime]

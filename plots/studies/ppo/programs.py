@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from experiments.definitions import Experiment
-from plots.learning import Learning
+from plots.learning import HELD, Learning
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, inline
@@ -41,7 +41,7 @@ def curves_table(experiment: Experiment, records: RecordSet) -> Table | None:
         return None
     areas, rows = [[mean_over_run(run) for run in learning.seeds(cell)] for cell in cells.values()], []
     for (label, cell), area in zip(cells.items(), areas, strict=True):
-        held = learning.crossing(cell, experiment.parameters["threshold_return"])
+        held = learning.crossing(cell, experiment.parameters["threshold_return"], HELD)
         steps = inline(censored(held.steps.value, held.budget), censored_interval(held.steps, held.budget))
         returns = (bootstrap([area], mean), learning.final_return(cell))
         rows.append(Row((label, *map(with_interval, returns), steps, f"{held.reached}/{held.steps.n}")))
