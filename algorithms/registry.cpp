@@ -89,6 +89,9 @@ std::vector<SettingField> fields_of(RuleSetting& setting) {
 
 std::vector<RulePreset> presets_of(std::string_view rule, std::string_view environment, ActionKind actions) {
   if (environment.starts_with("gym:")) environment.remove_prefix(4);
+  // With continuous=true it is the task that Gymnasium also registers under this name.
+  if (environment.starts_with("LunarLander-") && actions == ActionKind::kContinuous)
+    environment = "LunarLanderContinuous";
   const RuleSetting defaults = default_setting(rule);
   std::vector<RulePreset> presets = descriptor_of(defaults).presets(environment, actions);
   for (const auto& published : {cleanrl_preset(defaults, actions), zoo_preset(defaults, environment)}) {

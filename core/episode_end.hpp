@@ -12,6 +12,10 @@ inline constexpr std::uint8_t kTruncated = 2;
 // Of a step that was not taken: the environment had played its quota of episodes, or its worker left the round. Every later
 // step is absent, too.
 inline constexpr std::uint8_t kAbsent = 4;
+// With kTerminated: a life was lost. Learners see an episode end, and the reported return goes on to the game's end.
+inline constexpr std::uint8_t kGameGoesOn = 8;
+
+inline bool ends_the_game(std::uint8_t end) { return end != 0 && (end & kGameGoesOn) == 0; }
 
 // How many of an environment's `steps` steps were taken.
 inline int present_steps(const std::uint8_t* ends, int steps) {

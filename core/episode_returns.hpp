@@ -40,7 +40,7 @@ class EpisodeReturns {
       const int steps = present_steps(trajectory.ends, segment.layout().steps);
       for (int t = 0; t < steps; ++t) {
         sum += static_cast<double>(trajectory.rewards[t]);
-        if (trajectory.ends[t] == 0) continue;
+        if (!ends_the_game(trajectory.ends[t])) continue;
         if (!std::isnan(sum)) returns_.push_back(sum);
         if (solved_return_ && sum > *solved_return_) {
           const long until = std::min((t + 1L) * segment.count(), all_steps);

@@ -41,11 +41,16 @@ std::vector<double> play_episodes(Environments& environments, const NetworkLayou
     if (stop.load(std::memory_order_relaxed)) return {};
     environments.observe(observations.data());
     policy->evaluate(parameters, {observations.data(), numbers, step}, mode, actions.data());
+    for (std::size_t i = 0; mode == EvaluationAction::kEpsilonGreedy && i < rows; ++i) {
+      Rng rng(seed, RandomPurpose::kEvaluationAction, numbers[i], step);
+      if (uniform_float(rng.next_word()) >= kEvaluationEpsilon) continue;
+      actions[i] = static_cast<float>(rng.below(static_cast<std::uint32_t>(spec.head_size)));
+    }
     environments.step(actions.data());
     for (std::size_t i = 0; i < rows; ++i) {
       if (finished[i]) continue;
       returns[i] += static_cast<double>(environments.rewards()[i]);
-      if (environments.ends()[i] != 0) {
+      if (ends_the_game(environments.ends()[i])) {
         finished[i] = true;
         --running;
       }

@@ -32,6 +32,8 @@ struct SimulatorArrays {
   float* final_observations = nullptr;  // [count][observation_size]; valid where an episode ended
   float* rewards = nullptr;
   std::uint8_t* ends = nullptr;  // core/episode_end.hpp
+  double* infos =
+      nullptr;  // [count][EnvironmentInfo::info_keys] of the last episode's last step; NaN where it had none
 };
 
 // An environment raised an error, broke its contract or hung. what() names the cause and may have several lines.

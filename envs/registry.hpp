@@ -31,7 +31,10 @@ struct EnvironmentInfo {
   std::vector<float> action_high = {};
   int agents = 0;  // of a multi-agent world (core/agent_slot.hpp); the sizes above are then of one agent
   ImageShape image = {};
-  bool clip_rewards = false;  // its protocol has learners see rewards clipped to [-1, 1]
+  bool clip_rewards = false;                // its protocol has learners see rewards clipped to [-1, 1]
+  std::string action_space = {};            // of a Python environment, as JSON (python/prl/env_host/actions.py)
+  std::vector<std::string> info_keys = {};  // whose values evaluations average
+  std::vector<std::string> warnings = {};   // about how it is made
 
   ActionKind action_kind() const;
   // Floats of a step, of all agents.
@@ -41,6 +44,13 @@ struct EnvironmentInfo {
   NetworkSpec fitted(NetworkSpec network) const;
   bool fits(const NetworkSpec& network) const;
 };
+
+struct PlayedEpisodes {
+  std::vector<double> returns;
+  std::vector<double> infos = {};  // [episodes][EnvironmentInfo::info_keys]
+};
+
+class EnvironmentWarnings;
 
 class EnvironmentEntry {
  public:
@@ -52,6 +62,13 @@ class EnvironmentEntry {
   virtual std::vector<double> evaluate(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
                                        std::uint64_t seed, EvaluationAction mode,
                                        const std::atomic<bool>& stop) const = 0;
+  // The same with what the episodes' last steps had in `info`.
+  virtual PlayedEpisodes play(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
+                              std::uint64_t seed, EvaluationAction mode, const std::atomic<bool>& stop) const {
+    return {evaluate(layout, parameters, episodes, seed, mode, stop)};
+  }
+  // What its workers have noticed; null if they do not watch it.
+  virtual EnvironmentWarnings* warnings() const { return nullptr; }
   // In one line, why the environment has failed in this process; empty if it has not.
   virtual std::string failure() const { return ""; }
 };

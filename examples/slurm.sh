@@ -3,7 +3,7 @@
 #SBATCH --ntasks=4
 #SBATCH --time=01:00:00
 #SBATCH --requeue
-#SBATCH --signal=B:TERM@120
+#SBATCH --signal=B:USR1@120
 #SBATCH --open-mode=append
 set -u
 
@@ -17,6 +17,8 @@ resume=()
   "${resume[@]}" "$@" &
 trainer=$!
 
-# Slurm requeues a pre-empted job by itself, but not one that reaches its time limit.
-trap 'trap "" TERM; kill -TERM $trainer; wait $trainer || scontrol requeue "$SLURM_JOB_ID"; exit' TERM
+# USR1 warns of the time limit, after which Slurm requeues no job by itself. TERM comes from scancel, which means it, or
+# from pre-emption, which Slurm requeues.
+trap 'trap "" TERM USR1; kill -TERM $trainer; wait $trainer || scontrol requeue "$SLURM_JOB_ID"; exit' USR1
+trap 'trap "" TERM USR1; kill -TERM $trainer; wait $trainer; exit' TERM
 wait $trainer

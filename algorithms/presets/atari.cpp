@@ -24,7 +24,7 @@ std::vector<RulePreset> presets_for(const PpoSetting& /*defaults*/) {
   return {preset_of("for images: 8 environments of 128 steps, 4 epochs, clip 0.1", setting, 8, 128)};
 }
 
-// RL Baselines3 Zoo, hyperparams/a2c.yml.
+// RL Baselines3 Zoo, hyperparams/a2c.yml. Deviation: RMSProp's mean square starts at 0, and there at 1.
 std::vector<RulePreset> presets_for(const A2cSetting& /*defaults*/) {
   A2cSetting setting;
   setting.learner.loss.entropy_coefficient = 0.01F;

@@ -1,6 +1,7 @@
 // The device that a network computes on, and its copy of the flat parameters. On the CPU there is no copy.
 #pragma once
 
+#include <dlfcn.h>
 #include <torch/torch.h>
 
 #include <cstdint>
@@ -24,7 +25,10 @@ inline void use_this_thread_alone() {
 class NetworkDevice {
  public:
   explicit NetworkDevice(const NetworkLayout& layout)
-      : kind_(layout.spec.device), count_(static_cast<std::int64_t>(layout.parameter_count)) {}
+      : kind_(layout.spec.device), count_(static_cast<std::int64_t>(layout.parameter_count)) {
+    // Where workers are forked, another process has looked for the GPU, and this one lacks LibTorch's kernels for it.
+    if (kind_ == Device::kCuda) dlopen("libtorch_cuda.so", RTLD_NOW | RTLD_GLOBAL);
+  }
 
   torch::Device device() const { return kind_ == Device::kCuda ? torch::kCUDA : torch::kCPU; }
 

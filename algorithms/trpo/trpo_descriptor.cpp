@@ -27,6 +27,7 @@ constexpr std::array kZoo = {
     TrpoEntry{.name = "Pendulum", .setting = {.gamma = 0.9F, .epochs = 15}, .gsde_interval = 4},
     TrpoEntry{.name = "Acrobot", .normalise = true},
     TrpoEntry{.name = "MountainCar", .setting = {.epochs = 20}, .normalise = true},
+    // Deviation: the zoo's rounds have 2,048 steps of each environment.
     TrpoEntry{.name = "MountainCarContinuous", .normalise = true, .gsde_interval = 4},
     TrpoEntry{.name = "LunarLander", .setting = {.gae_lambda = 0.98F, .cg_damping = 0.01F, .epochs = 15}, .steps = 512},
     TrpoEntry{.name = "LunarLanderContinuous", .setting = {.epochs = 20}, .normalise = true},

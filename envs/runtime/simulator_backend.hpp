@@ -7,6 +7,7 @@
 
 #include "core/simulator.hpp"
 #include "envs/registry.hpp"
+#include "envs/runtime/environment_warnings.hpp"
 
 namespace prl {
 
@@ -18,6 +19,13 @@ struct SimulatorBackend {
   bool impose_time_limit = false;
   // Makes `count` environments, in any thread. Throws as Simulator::run() does.
   std::function<std::unique_ptr<Simulator>(int count, const std::atomic<bool>& stop)> make;
+  // In its place, for environments that want to know their numbers, from `first`. No two of a run have the same.
+  std::function<std::unique_ptr<Simulator>(int first, int count, const std::atomic<bool>& stop)> make_numbered = {};
+  std::shared_ptr<EnvironmentWarnings> warnings = std::make_shared<EnvironmentWarnings>();
+
+  std::unique_ptr<Simulator> start(int first, int count, const std::atomic<bool>& stop) const {
+    return make_numbered ? make_numbered(first, count, stop) : make(count, stop);
+  }
 };
 
 }  // namespace prl

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -32,18 +33,25 @@ class SimulatorEntry final : public EnvironmentEntry {
   }
 
   ActorFactory actors(const ActorSetting& setting) const override {
+    leave_numbers_to_training(setting);
     return [this, setting](int first, int count) { return make_simulator_actor(context_, setting, first, count); };
   }
 
   EnvironmentBatchFactory batches(const ActorSetting& setting) const override {
+    leave_numbers_to_training(setting);
     return [this, setting](int first, int count) { return make_simulator_batch(context_, setting, first, count); };
   }
 
   std::vector<double> evaluate(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
                                std::uint64_t seed, EvaluationAction mode,
                                const std::atomic<bool>& stop) const override {
+    return play(layout, parameters, episodes, seed, mode, stop).returns;
+  }
+
+  PlayedEpisodes play(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes, std::uint64_t seed,
+                      EvaluationAction mode, const std::atomic<bool>& stop) const override {
     try {
-      return play(layout, parameters, episodes, seed, mode, &stop);
+      return play_batches(layout, parameters, episodes, seed, mode, &stop);
     } catch (const EnvironmentStopped&) {
       return {};
     } catch (const EnvironmentError& error) {
@@ -52,14 +60,20 @@ class SimulatorEntry final : public EnvironmentEntry {
     }
   }
 
+  EnvironmentWarnings* warnings() const override { return context_.backend.warnings.get(); }
+
   std::string failure() const override {
     const std::lock_guard lock(mutex_);
     return failure_.substr(0, failure_.find('\n'));
   }
 
  private:
-  std::vector<double> play(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
-                           std::uint64_t seed, EvaluationAction mode, const std::atomic<bool>* stop) const {
+  void leave_numbers_to_training(const ActorSetting& setting) const {
+    next_number_.store(std::max(next_number_.load(), setting.exploration.environments));
+  }
+
+  PlayedEpisodes play_batches(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
+                              std::uint64_t seed, EvaluationAction mode, const std::atomic<bool>* stop) const {
     const EnvironmentInfo& info = context_.backend.info;
     const bool limited = context_.backend.impose_time_limit || info.time_limit >= kLongestEvaluationEpisode;
     const SimulatorEnvSetting setting{.observation_size = info.step_observation_size(),
@@ -71,20 +85,24 @@ class SimulatorEntry final : public EnvironmentEntry {
                                       .purpose = RandomPurpose::kEvaluationReset,
                                       .stop = &stop};
     std::shared_ptr<Simulator> simulator = take_idle();
-    if (simulator == nullptr) simulator = context_.backend.make(std::min(episodes.count, kEvaluationBatch), *stop);
-    std::vector<double> returns;
+    if (simulator == nullptr) {
+      const int count = std::min(episodes.count, kEvaluationBatch);
+      simulator = context_.backend.start(next_number_.fetch_add(count), count, *stop);
+    }
+    PlayedEpisodes played;
     for (int done = 0; done < episodes.count;) {
       const EpisodeRange range{episodes.first + done, std::min(simulator->count(), episodes.count - done)};
       SimulatorVectorEnv environments(simulator, setting, range.first, range.count);
       const std::vector<double> part = play_episodes(environments, layout, parameters, range, seed, mode, *stop);
       if (part.empty()) return {};
       if (!limited && environments.reached_time_limit()) warn_of_cut_episode();
-      returns.insert(returns.end(), part.begin(), part.end());
+      played.returns.insert(played.returns.end(), part.begin(), part.end());
+      std::copy_n(simulator->arrays().infos, part.size() * info.info_keys.size(), std::back_inserter(played.infos));
       done += range.count;
     }
     const std::lock_guard lock(mutex_);
     idle_.push_back(std::move(simulator));
-    return returns;
+    return played;
   }
 
   std::shared_ptr<Simulator> take_idle() const {
@@ -96,11 +114,10 @@ class SimulatorEntry final : public EnvironmentEntry {
   }
 
   void warn_of_cut_episode() const {
-    if (warned_.exchange(true)) return;
-    fmt::print(
-        stderr,
-        "prl: warning: an evaluation episode of {} was cut after {} steps; --max-episode-steps sets another limit\n",
-        context_.backend.name, kLongestEvaluationEpisode);
+    warnings()->raise(
+        WarningKind::kCutEpisode,
+        fmt::format("an evaluation episode of {} was cut after {} steps; --max-episode-steps sets another limit",
+                    context_.backend.name, kLongestEvaluationEpisode));
   }
 
   // Threads often fail alike, and one traceback is enough.
@@ -113,7 +130,7 @@ class SimulatorEntry final : public EnvironmentEntry {
   mutable std::mutex mutex_;
   mutable std::vector<std::shared_ptr<Simulator>> idle_;  // between evaluations
   mutable std::string failure_;
-  mutable std::atomic<bool> warned_{false};
+  mutable std::atomic<int> next_number_{0};  // of an environment that evaluates
 };
 
 }  // namespace

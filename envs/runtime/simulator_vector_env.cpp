@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
+#include <limits>
 #include <utility>
 
 #include "core/aligned_buffer.hpp"
+#include "core/episode_end.hpp"
 
 namespace prl {
 namespace {
@@ -52,7 +54,23 @@ void SimulatorVectorEnv::restart(std::uint64_t steps) {
 }
 
 void SimulatorVectorEnv::check_observation(const float* rows, int i, const char* what) const {
-  if (!setting_.images) require_finite(rows, i, setting_.observation_size, what);
+  if (setting_.images) return;
+  const int size = setting_.observation_size;
+  const float* row = rows + area(i, size);
+  ScaleWatch* const watch = setting_.watch.get();
+  const float limit = watch != nullptr ? watch->observation_limit() : std::numeric_limits<float>::max();
+  if (std::all_of(row, row + size, [limit](float value) { return std::abs(value) <= limit; })) return;
+  require_finite(rows, i, size, what);
+  for (int index = 0; watch != nullptr && index < size; ++index) {
+    if (std::abs(row[index]) > watch->observation_limit()) watch->report_observation(row[index], index);
+  }
+}
+
+void SimulatorVectorEnv::check_reward(int i) const {
+  require_finite(arrays_.rewards, i, 1, "step() returned a reward");
+  if (setting_.watch && std::abs(arrays_.rewards[i]) > setting_.watch->reward_limit()) {
+    setting_.watch->report_reward(arrays_.rewards[i]);
+  }
 }
 
 void SimulatorVectorEnv::observe(float* rows) const {
@@ -66,16 +84,17 @@ SimulatorCommand SimulatorVectorEnv::next_command(const Episodes& episodes) cons
 
 void SimulatorVectorEnv::step(const float* actions) {
   std::copy_n(actions, area(count(), setting_.action_size), arrays_.actions);
+  if (setting_.watch) setting_.watch->see_actions(actions, count());
   for (std::size_t i = 0; i < episodes_.size(); ++i) arrays_.commands[i] = next_command(episodes_[i]);
   simulator_->run(**setting_.stop);
   finished_ = 0;
   for (int i = 0; i < count(); ++i) {
     if (arrays_.commands[i] == SimulatorCommand::kIdle) continue;
     if (arrays_.commands[i] == SimulatorCommand::kLastStep) reached_time_limit_ = true;
-    const bool ended = arrays_.ends[i] != 0;
+    const bool ended = ends_the_game(arrays_.ends[i]);
     if (ended) check_observation(arrays_.final_observations, i, kOfStep);
     check_observation(arrays_.observations, i, ended ? kOfReset : kOfStep);
-    require_finite(arrays_.rewards, i, 1, "step() returned a reward");
+    check_reward(i);
     Episodes& episodes = episodes_[static_cast<std::size_t>(i)];
     ++episodes.elapsed;
     if (!ended) continue;

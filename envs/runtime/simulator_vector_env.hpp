@@ -10,6 +10,7 @@
 
 #include "core/random.hpp"
 #include "core/simulator.hpp"
+#include "envs/runtime/scale_watch.hpp"
 
 namespace prl {
 
@@ -23,6 +24,7 @@ struct SimulatorEnvSetting {
   RandomPurpose purpose = RandomPurpose::kReset;
   // Points to the flag that ends waits. The owner may exchange the flag between calls.
   const std::atomic<bool>* const* stop = nullptr;
+  std::shared_ptr<ScaleWatch> watch = {};  // null: any finite value passes in silence
 };
 
 // Whatever resets or steps throws as Simulator::run() does.
@@ -57,6 +59,7 @@ class SimulatorVectorEnv {
   };
 
   void check_observation(const float* rows, int i, const char* what) const;
+  void check_reward(int i) const;
   SimulatorCommand next_command(const Episodes& episodes) const;
 
   std::shared_ptr<Simulator> simulator_;

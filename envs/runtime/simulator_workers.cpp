@@ -25,6 +25,7 @@ struct Simulated {
   const SimulatorBackend* backend;
   const std::atomic<bool>* const* stop;
   int episodes_each;
+  std::shared_ptr<ScaleWatch> watch;
 
   int observation_size() const { return backend->info.step_observation_size(); }
   std::size_t state_bytes() const {
@@ -41,8 +42,9 @@ struct Simulated {
                                       .time_limit = limited ? backend->info.time_limit : 0,
                                       .episodes = episodes_each,
                                       .seed = seed,
-                                      .stop = stop};
-    return {backend->make(count, **stop), setting, first, count};
+                                      .stop = stop,
+                                      .watch = watch};
+    return {backend->start(first, count, **stop), setting, first, count};
   }
 };
 
@@ -53,7 +55,10 @@ class Guard {
 
   const std::string& name() const { return context_.backend.name; }
   bool works() const { return works_; }
-  Simulated source(int episodes_each) const { return {&context_.backend, &stop_, episodes_each}; }
+  Simulated source(const ActorSetting& setting, int episodes_each) const {
+    return {&context_.backend, &stop_, episodes_each,
+            std::make_shared<ScaleWatch>(*context_.backend.warnings, setting.layout.spec, setting.states == nullptr)};
+  }
 
   template <typename Call>
   void run(const Call& call, const std::atomic<bool>* stop = nullptr) {
@@ -105,7 +110,7 @@ class SimulatorActor final : public Actor {
 
  private:
   void start(int first, int count) {
-    const Simulated source = guard_.source(setting_.episodes_each);
+    const Simulated source = guard_.source(setting_, setting_.episodes_each);
     if (setting_.episodes_each > 0) {
       actor_ = std::make_unique<BasicEpisodeActor<Simulated>>(setting_, first, count, source);
     } else {
@@ -154,7 +159,7 @@ class SimulatorBatch final : public EnvironmentBatch {
         zeros_(area(count, context.backend.info.step_observation_size())),
         absent_(static_cast<std::size_t>(count), kAbsent) {
     guard_.run([&] {
-      batch_ = std::make_unique<BasicRemoteEnvironments<Simulated>>(setting, first, count, guard_.source(0));
+      batch_ = std::make_unique<BasicRemoteEnvironments<Simulated>>(setting, first, count, guard_.source(setting, 0));
     });
   }
 

@@ -5,7 +5,7 @@
 // what a dead one held in shared memory, and forks its successor from the state that the first had started from.
 //
 // Nobody is left behind: the kernel kills the nursery when the run's process ends, and the members when the nursery ends,
-// however either of them does. Members and nursery ignore SIGINT and SIGTERM (process_group.hpp).
+// however either of them does. Members and nursery ignore the stop signals (process_group.hpp).
 //
 // A member that leaves by itself, with exit status 0, is not replaced. One whose kMostFruitlessStarts last processes all
 // died before they had finished any work would go on dying: then the whole run ends.

@@ -20,6 +20,7 @@
 #include "core/error_text.hpp"
 #include "parallel/host/process_watch.hpp"
 #include "parallel/transport/communication.hpp"
+#include "parallel/transport/stop_signals.hpp"
 #include "parallel/transport/worker_died.hpp"
 
 namespace prl {
@@ -120,8 +121,7 @@ void ProcessGroup::start_member(int member) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) _exit(1);  // the parent ended before the line above
     member_of_this_process = member;
-    std::signal(SIGINT, SIG_IGN);
-    std::signal(SIGTERM, SIG_IGN);
+    ignore_stop_signals();
     for (const Process& sibling : processes_) {
       if (sibling.descriptor >= 0) close(sibling.descriptor);
     }

@@ -1,7 +1,7 @@
 // A group of forked processes around the calling one, which is member 0.
 //
 // No member outlives the group: members are killed by the kernel when the parent ends, however it ends, and asked to
-// stop, waited for, killed and reaped by the destructor. They ignore SIGINT and SIGTERM, which a terminal or a time
+// stop, waited for, killed and reaped by the destructor. They ignore the stop signals, which a terminal or a time
 // limit sends to all processes at once: the parent decides when to stop and tells them.
 //
 // Forking needs a process with one thread, because a child has only the thread that forked while the locks of the

@@ -34,23 +34,42 @@ double cores_of_group(const std::filesystem::path& folder, bool version_2) {
   return cores_of_quota(read_text(folder / "cpu.cfs_quota_us") + " " + read_text(folder / "cpu.cfs_period_us"));
 }
 
-double smallest_to_root(const std::filesystem::path& mount, const std::string& group, bool version_2) {
+double bytes_of_group(const std::filesystem::path& folder, bool version_2) {
+  double bytes = 0.0;
+  return std::ifstream(folder / (version_2 ? "memory.max" : "memory.limit_in_bytes")) >> bytes ? bytes : kUnlimited;
+}
+
+using GroupLimit = double (*)(const std::filesystem::path& folder, bool version_2);
+
+double smallest_to_root(const std::filesystem::path& mount, const std::string& group, bool version_2,
+                        GroupLimit limit) {
   std::error_code ignored;
   std::filesystem::path folder = mount / std::filesystem::path(group).relative_path();
   if (!std::filesystem::exists(folder, ignored)) folder = mount;
-  double cores = cores_of_group(mount, version_2);
+  double smallest = limit(mount, version_2);
   for (; folder != mount && folder.has_relative_path(); folder = folder.parent_path()) {
-    cores = std::min(cores, cores_of_group(folder, version_2));
+    smallest = std::min(smallest, limit(folder, version_2));
   }
-  return cores;
+  return smallest;
 }
 
-bool names_cpu(const std::string& controllers) {
-  std::istringstream words(controllers);
-  for (std::string word; std::getline(words, word, ',');) {
-    if (word == "cpu") return true;
+double smallest_limit(std::string_view membership, const std::filesystem::path& root, const std::string& controller,
+                      GroupLimit limit) {
+  double smallest = kUnlimited;
+  std::istringstream lines{std::string(membership)};
+  for (std::string line; std::getline(lines, line);) {  // hierarchy:controllers:path
+    const std::size_t first = line.find(':');
+    const std::size_t second = first == std::string::npos ? first : line.find(':', first + 1);
+    if (second == std::string::npos) continue;
+    const std::string controllers = line.substr(first + 1, second - first - 1);
+    const std::string group = line.substr(second + 1);
+    if (controllers.empty()) {
+      smallest = std::min(smallest, smallest_to_root(root, group, true, limit));
+    } else if (("," + controllers + ",").find("," + controller + ",") != std::string::npos) {
+      smallest = std::min(smallest, smallest_to_root(root / controller, group, false, limit));
+    }
   }
-  return false;
+  return smallest;
 }
 
 cpu_set_t affinity_now() {
@@ -73,22 +92,14 @@ const cpu_set_t& process_affinity() {
 }
 
 double control_group_cores(std::string_view membership, const std::filesystem::path& root) {
-  double cores = kUnlimited;
-  std::istringstream lines{std::string(membership)};
-  for (std::string line; std::getline(lines, line);) {  // hierarchy:controllers:path
-    const std::size_t first = line.find(':');
-    const std::size_t second = first == std::string::npos ? first : line.find(':', first + 1);
-    if (second == std::string::npos) continue;
-    const std::string controllers = line.substr(first + 1, second - first - 1);
-    const std::string group = line.substr(second + 1);
-    if (controllers.empty()) {
-      cores = std::min(cores, smallest_to_root(root, group, true));
-    } else if (names_cpu(controllers)) {
-      cores = std::min(cores, smallest_to_root(root / "cpu", group, false));
-    }
-  }
-  return cores;
+  return smallest_limit(membership, root, "cpu", cores_of_group);
 }
+
+double control_group_bytes(std::string_view membership, const std::filesystem::path& root) {
+  return smallest_limit(membership, root, "memory", bytes_of_group);
+}
+
+double control_group_bytes() { return control_group_bytes(read_text("/proc/self/cgroup"), "/sys/fs/cgroup"); }
 
 cpu_set_t& job_affinity() {
   static cpu_set_t mask = process_affinity();

@@ -27,5 +27,8 @@ const cpu_set_t& process_affinity();
 // `membership` is the text of /proc/self/cgroup, `root` where control groups are mounted. Reads version 2 (cpu.max) and
 // version 1 (cpu/cpu.cfs_quota_us). A path that is not below `root`, as in a container, counts as `root` itself.
 double control_group_cores(std::string_view membership, const std::filesystem::path& root);
+// The same for its memory limit, such as a Slurm job's --mem; without arguments, of this process.
+double control_group_bytes(std::string_view membership, const std::filesystem::path& root);
+double control_group_bytes();
 
 }  // namespace prl

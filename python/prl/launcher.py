@@ -39,16 +39,19 @@ def processes_of_session(session: int) -> list[int]:
     return members
 
 
+_ENDING_SIGNALS = (signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2, signal.SIGXCPU)
+
+
 def stop_by_signals() -> None:
-    """SIGTERM and SIGHUP do what Ctrl-C does, once; what nohup has ignored stays ignored."""
-    for number in (signal.SIGTERM, signal.SIGHUP):
+    """The signals that end a job do what Ctrl-C does, once; what nohup has ignored stays ignored."""
+    for number in _ENDING_SIGNALS:
         if signal.getsignal(number) is not signal.SIG_IGN:
             signal.signal(number, _stop)
 
 
 def _stop(_number: int, _frame: FrameType | None) -> None:
     # `timeout` sends two: the second one would end the clearing up.
-    for number in (signal.SIGTERM, signal.SIGHUP):
+    for number in _ENDING_SIGNALS:
         signal.signal(number, signal.SIG_IGN)
     raise KeyboardInterrupt
 

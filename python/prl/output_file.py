@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 import os
 from collections.abc import Iterable
 from pathlib import Path
@@ -17,11 +18,20 @@ def check_output(path: Path, inputs: Iterable[Path] = ()) -> None:
         raise Error(f"{path} cannot be written: name a file in an existing folder")
 
 
+def _remove_abandoned_parts(target: Path) -> None:
+    """What a process that was killed while it wrote `target` has left beside it."""
+    for part in target.parent.glob(f"{glob.escape(target.name)}.*.part"):
+        writer = part.name[len(target.name) + 1 : -len(".part")]
+        if writer.isdigit() and not Path("/proc", writer).exists():
+            part.unlink(missing_ok=True)
+
+
 def write_output(path: Path, content: bytes) -> None:
     target = path.resolve()
     if path.exists() and not path.is_file():  # a pipe or a device cannot be replaced
         path.write_bytes(content)
         return
+    _remove_abandoned_parts(target)
     part = target.with_name(f"{target.name}.{os.getpid()}.part")
     try:
         part.write_bytes(content)

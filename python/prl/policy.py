@@ -1,4 +1,4 @@
-"""A trained policy in NumPy. It takes the most likely action, as `prl evaluate` does."""
+"""A trained policy in NumPy. It takes the most likely action or samples one, as `prl evaluate` does."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import numpy as np
 from numpy.lib.stride_tricks import sliding_window_view
 from numpy.typing import ArrayLike
 
+from prl.action_space import ActionSpace
 from prl.errors import Error
 from prl.policy_file import Floats, planes_of, read_policy
 
@@ -19,6 +20,8 @@ if TYPE_CHECKING:
 
 OBSERVATION_BOUND = 10.0
 SDE_MEAN_BOUND = 2.0
+LOG_STD_BOUNDS = (-20.0, 2.0)  # of SAC
+EPSILON = 0.01  # of action values that are sampled
 
 
 class Policy:
@@ -35,7 +38,9 @@ class Policy:
         self.mean = tensors.get("observation_mean", np.zeros(size, np.float32))
         variance = tensors.get("observation_variance")
         self.scale = None if variance is None else 1 / np.sqrt(np.maximum(variance, 0) + np.float32(1e-8))
+        self.action_space = ActionSpace(header) if "action_space" in header else None
         self._env = env
+        self._rng = np.random.default_rng()
 
     def _layer(self, name: str, inputs: Floats) -> Floats:
         return inputs @ self.tensors[f"{name}.weight"].T + self.tensors[f"{name}.bias"]
@@ -54,6 +59,9 @@ class Policy:
 
     def outputs(self, observation: ArrayLike) -> Floats:
         """Logits, or means before any squashing, for flat observations or images. DQN's rank as its values do."""
+        return self._layer("head", self._last_hidden(observation))[..., : self.header["head_size"]]
+
+    def _last_hidden(self, observation: ArrayLike) -> Floats:
         x, size = np.asarray(observation, np.float32), self.header["observation_size"]
         if "image_shape" in self.header:
             x = self._features(x)
@@ -66,7 +74,22 @@ class Policy:
         for index in range(len(self.header["hidden"])):
             x = self._layer(f"hidden.{index}", x)
             x = np.tanh(x) if self.header["activation"] == "tanh" else np.maximum(x, 0)
-        return self._layer("head", x)[..., : self.header["head_size"]]
+        return x
+
+    def _perturbed(self, outputs: Floats, hidden: Floats, rng: np.random.Generator) -> Any:
+        """Outputs whose most likely action is a sample of the policy. A masked one, -inf, stays so."""
+        if self.header.get("action_values"):
+            explores = rng.random((*outputs.shape[:-1], 1)) < EPSILON
+            return np.where(explores & np.isfinite(outputs), rng.random(outputs.shape), outputs)
+        if self.header["discrete"]:
+            return outputs + rng.gumbel(size=outputs.shape)
+        if self.header.get("sde"):
+            deviation = np.sqrt(np.square(hidden) @ np.exp(2 * self.tensors["log_std"]) + 1e-6)
+        elif self.squashed:
+            deviation = np.exp(np.clip(self._layer("head", hidden)[..., outputs.shape[-1] :], *LOG_STD_BOUNDS))
+        else:
+            deviation = np.exp(self.tensors["log_std"])
+        return outputs + deviation * rng.standard_normal(outputs.shape, np.float32)
 
     def _actions(self, outputs: Floats) -> Any:
         if self.action_counts:
@@ -75,25 +98,41 @@ class Policy:
         if self.header["discrete"]:
             return outputs.argmax(-1)
         if self.squashed:
-            means = np.clip(outputs, -SDE_MEAN_BOUND, SDE_MEAN_BOUND) if self.header.get("sde") else outputs
-            outputs = self.low + 0.5 * (np.tanh(means) + 1) * (self.high - self.low)
+            outputs = self.low + 0.5 * (np.tanh(outputs) + 1) * (self.high - self.low)
         return np.clip(outputs, self.low, self.high)
 
-    def predict(self, observation: Any, action_mask: ArrayLike | None = None) -> Any:
-        """The action for a flat observation or image, or actions for a batch. Of several agents it acts for one."""
-        if self._env is not None:
-            return self._predict_in_spaces(observation, action_mask)
-        return self._choose(observation, action_mask)
+    def predict(
+        self,
+        observation: Any,
+        action_mask: ArrayLike | None = None,
+        *,
+        deterministic: bool = True,
+        rng: np.random.Generator | None = None,
+    ) -> Any:
+        """The action for a flat observation or image, or actions for a batch. Of several agents it acts for one.
 
-    def _choose(self, observation: ArrayLike, action_mask: ArrayLike | None) -> Any:
-        outputs = self.outputs(observation)
+        Unless `deterministic`, it samples with `rng`; DQN then takes a random action in 1 % of the steps.
+        """
+        rng = None if deterministic else rng or self._rng
+        if self._env is not None:
+            return self._predict_in_spaces(observation, action_mask, rng)
+        chosen = self._choose(observation, action_mask, rng)
+        return self.action_space.members(chosen) if self.action_space else chosen
+
+    def _choose(self, observation: ArrayLike, action_mask: ArrayLike | None, rng: np.random.Generator | None) -> Any:
+        hidden = self._last_hidden(observation)
+        outputs = self._layer("head", hidden)[..., : self.header["head_size"]]
+        if self.squashed and self.header.get("sde"):
+            outputs = np.clip(outputs, -SDE_MEAN_BOUND, SDE_MEAN_BOUND)
         if action_mask is not None:
             if not self.header["discrete"] or not np.any(action_mask, axis=-1).all():
                 raise Error("an action mask needs discrete actions, and must allow one of them")
             outputs = np.where(action_mask, outputs, np.float32(-np.inf))
-        return self._actions(outputs)
+        return self._actions(outputs if rng is None else self._perturbed(outputs, hidden, rng))
 
-    def _predict_in_spaces(self, observation: Any, action_mask: ArrayLike | None) -> Any:
+    def _predict_in_spaces(
+        self, observation: Any, action_mask: ArrayLike | None, rng: np.random.Generator | None
+    ) -> Any:
         from gymnasium import spaces
 
         from prl.env_host.actions import reader_of
@@ -106,8 +145,9 @@ class Policy:
                 observed = spaces.Dict({key: part for key, part in observed.items() if key != "action_mask"})
         if "image_shape" not in self.header:
             observation = spaces.flatten(observed, observation)
-        chosen = self._choose(np.asarray(observation), action_mask)
-        return reader_of([actions])(np.asarray(chosen, np.float32).reshape(1, -1))[0]
+        chosen = self._choose(np.asarray(observation), action_mask, rng)
+        read = reader_of([actions], self.header.get("rescaled_actions", False))
+        return read(np.asarray(chosen, np.float32).reshape(1, -1))[0]
 
     def to_torch(self) -> TorchPolicy:
         """A module from flat observations or images to actions, with the normalisation inside."""
@@ -124,4 +164,7 @@ def load_policy(path: str | os.PathLike[str], env: Any = None) -> Policy:
     With a Gymnasium or PettingZoo `env`, predict() takes one member of its observation space, such as a dictionary, and
     returns one of its action space.
     """
-    return Policy(*read_policy(path), env)
+    try:
+        return Policy(*read_policy(path), env)
+    except (ValueError, KeyError, TypeError):
+        raise Error(f"{path} describes no action space: give a file that --save-policy wrote") from None

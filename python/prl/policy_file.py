@@ -1,4 +1,4 @@
-"""Reads prl-policy-1 and prl-policy-2 (runner/io/policy_file.hpp) into named tensors (core/network_layout.hpp)."""
+"""Reads prl-policy-1, -2 and -3 (runner/io/policy_file.hpp) into named tensors (core/network_layout.hpp)."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from numpy.typing import NDArray
 from prl.errors import Error
 
 Floats = NDArray[np.float32]
-_FORMATS = ("prl-policy-1", "prl-policy-2")
+_FORMATS = ("prl-policy-1", "prl-policy-2", "prl-policy-3")
 
 
 def _checksum(content: bytes) -> str:

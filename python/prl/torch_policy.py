@@ -41,6 +41,7 @@ class TorchPolicy(torch.nn.Module):
             self.register_buffer(name, torch.tensor(policy.tensors[name]))
         self.register_buffer("low", torch.tensor(policy.low), persistent=False)
         self.register_buffer("high", torch.tensor(policy.high), persistent=False)
+        self.action_space = policy.action_space
 
     def _features(self, images: torch.Tensor) -> torch.Tensor:
         x = images.movedim(-1, -3) if self.header["channels_last"] else images
@@ -63,7 +64,18 @@ class TorchPolicy(torch.nn.Module):
         return outputs[..., : self.header["head_size"]]
 
     def forward(self, observations: torch.Tensor) -> torch.Tensor:
-        outputs = self.outputs(observations)
+        actions, space = self._actions(self.outputs(observations)), self.action_space
+        if space is None:
+            return actions
+        # Not buffers: module.half() or .float() must not round the bounds.
+        offset, scale, low, high = (
+            torch.tensor(values, device=actions.device) for values in (space.offset, space.scale, space.low, space.high)
+        )
+        values = offset + scale * (actions.unsqueeze(-1) if space.is_index else actions)
+        values = (values if space.dtype.kind == "f" else values.round()).clamp(low, high)
+        return values.reshape(values.shape[:-1] + space.shape).to(getattr(torch, space.dtype.name))
+
+    def _actions(self, outputs: torch.Tensor) -> torch.Tensor:
         if self.action_counts:
             return torch.stack([part.argmax(-1) for part in torch.split(outputs, self.action_counts, -1)], -1)
         if self.header["discrete"]:

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
+import hashlib
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -17,6 +20,8 @@ from prl.errors import Error
 from prl.program import checked_program, variables
 from prl.records import Record, load_record, read_json
 
+LONGEST_ARGUMENT = 100_000  # Linux takes 128 KiB
+
 
 def _plain(value: Any) -> Any:
     """NumPy's scalars and arrays as Python's."""
@@ -25,11 +30,6 @@ def _plain(value: Any) -> Any:
 
 def _texts(value: Any) -> list[str]:
     value = _plain(value)
-    if isinstance(value, Mapping):
-        return [
-            f"{key}={json.dumps(part, default=lambda odd: getattr(odd, 'tolist', odd.__str__)())}"
-            for key, part in value.items()
-        ]
     if isinstance(value, list | tuple):
         return [",".join(map(str, value))]
     if isinstance(value, bool):
@@ -37,14 +37,54 @@ def _texts(value: Any) -> list[str]:
     return [] if value is None else [str(value)]
 
 
+def _literal(value: Any) -> str | None:
+    """A text that the workers read back as this value, types included."""
+    from prl.env_host.loading import parse_value  # imports Gymnasium
+
+    for spell in (json.dumps, repr):
+        with contextlib.suppress(TypeError, ValueError):
+            if len(text := spell(value)) <= LONGEST_ARGUMENT and repr(parse_value(text)) == repr(value):
+                return text
+    return None
+
+
+def _arguments(given: Any, folder: str, environment: dict[str, str]) -> list[str]:
+    """KEY=VALUE for each. A value without a literal is pickled, and its text only names it in the record."""
+    if not isinstance(given, Mapping):
+        return [] if given is None else [given] if isinstance(given, str) else list(map(str, given))
+    if odd := [key for key in given if not isinstance(key, str) or not re.fullmatch(r"[^=\s]+", key)]:
+        raise Error(f"env_arg has the key {odd[0]!r}: give the name of a keyword argument")
+    texts = {key: _literal(value) for key, value in given.items()}
+    if objects := {key: given[key] for key, text in texts.items() if text is None}:
+        environment[pickled.ARGUMENTS_VARIABLE] = f"{folder}/arguments.pickle"
+        _pickle("env_arg", objects, environment[pickled.ARGUMENTS_VARIABLE])
+    return [f"{key}={text or _label(given[key])}" for key, text in texts.items()]
+
+
+def _label(value: Any) -> str:
+    """The same in every process, or a run could not be resumed, and short enough for a command line."""
+    try:
+        text = json.dumps(value, default=lambda odd: odd.tolist() if hasattr(odd, "tolist") else str(odd))
+    except (TypeError, ValueError):
+        text = json.dumps(str(value))
+    text = re.sub(r" at 0x[0-9a-f]+", "", text)
+    return text if len(text) <= LONGEST_ARGUMENT else f"sha256:{hashlib.sha256(text.encode()).hexdigest()}"
+
+
+def _pickle(what: str, value: Any, path: str) -> None:
+    try:
+        pickled.write(value, path)
+    except Exception as error:  # an object's own __reduce__ may raise anything
+        raise Error(
+            f"{what} cannot be sent to the workers ({error}): create such things inside the environment"
+        ) from None
+
+
 def _hand_over(environment: Any, path: str) -> str:
     """The name under which the workers' interpreters find the object."""
     if not callable(environment):
         raise Error(f"env is a {type(environment).__name__}: give a name, a class or a function that makes one")
-    try:
-        pickled.write(environment, path)
-    except Exception as error:  # an object's own __reduce__ may raise anything
-        raise Error(f"env cannot be sent to the workers ({error}): create such things inside it") from None
+    _pickle("env", environment, path)
     name = getattr(environment, "__name__", "")
     usable = name.isidentifier() and not name.startswith("__") and name not in vars(pickled)
     return f"py:{pickled.SOURCE}:{name if usable else 'make_env'}"
@@ -55,7 +95,8 @@ def _run(command: list[str], options: dict[str, Any], folder: str, output: Any =
     if not isinstance(options.get("env"), str | os.PathLike | None):
         environment[pickled.VARIABLE] = f"{folder}/environment.pickle"
         options["env"] = _hand_over(options["env"], environment[pickled.VARIABLE])
-    words = [f"--{name.replace('_', '-')}={text}" for name, value in options.items() for text in _texts(value)]
+    words = [f"--env-arg={text}" for text in _arguments(options.pop("env_arg", None), folder, environment)]
+    words += [f"--{name.replace('_', '-')}={text}" for name, value in options.items() for text in _texts(value)]
     said = []
     with subprocess.Popen(
         [checked_program(), *command, *words],

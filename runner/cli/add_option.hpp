@@ -56,6 +56,15 @@ inline CLI::Option* add_collect_option(CLI::App& command, CollectMode& mode, con
   return add_choice<CollectMode>(command, "--collect", mode, by_name, description);
 }
 
+template <typename Target>
+CLI::Option* add_action_option(CLI::App& command, const std::string& option, Target& action) {
+  using enum EvaluationAction;
+  return add_choice<EvaluationAction>(
+      command, option, action,
+      {{name_of(kMean), kMean}, {name_of(kSampled), kSampled}, {name_of(kEpsilonGreedy), kEpsilonGreedy}},
+      "the most likely action, a sample, or 1 % random ones [mean; on Atari sampled, for DQN epsilon-greedy]");
+}
+
 inline CLI::Option* add_graph_option(CLI::App& command, GossipTopology& graph, const std::string& description) {
   std::vector<std::pair<std::string, GossipTopology>> by_name;
   for (const GossipTopology known : kGossipTopologies) by_name.emplace_back(name_of(known), known);

@@ -27,6 +27,7 @@ struct EvaluateOptions {
   EvaluationAction action = EvaluationAction::kMean;
   std::filesystem::path record;
   EnvironmentOptions environment_options;
+  bool action_given = false;
 };
 
 struct ListOptions {

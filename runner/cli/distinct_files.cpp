@@ -27,7 +27,7 @@ void require_distinct_files(const std::vector<NamedFile>& files) {
   std::vector<NamedFile> others;
   for (const NamedFile& file : files) {
     if (file.option == "--checkpoint" || file.option == "--record" || file.option == "--save-policy" ||
-        file.option == "--trace") {
+        file.option == "--save-best-policy" || file.option == "--trace") {
       outputs[file.option] = file.path;
     } else {
       others.push_back(file);

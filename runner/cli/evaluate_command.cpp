@@ -2,11 +2,15 @@
 
 #include <map>
 #include <nlohmann/json.hpp>
+#include <tuple>
 
 #include "core/error_text.hpp"
+#include "core/warning.hpp"
 #include "envs/registry.hpp"
 #include "parallel/transport/communication.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/return_decimals.hpp"
+#include "runner/cli/run_summary.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/launch/interrupt.hpp"
@@ -17,8 +21,8 @@ namespace {
 
 constexpr int kMostWorkers = 4096;
 
-// By name and time limit: policies of the same environment share its interpreters.
-using OpenEnvironments = std::map<std::pair<std::string, int>, std::shared_ptr<const EnvironmentEntry>>;
+// By name, time limit and rescaling: policies of the same environment share its interpreters.
+using OpenEnvironments = std::map<std::tuple<std::string, int, bool>, std::shared_ptr<const EnvironmentEntry>>;
 
 // Escaped as in JSON, since what a file says may hold any character.
 std::string trained_on(const Policy& policy) {
@@ -35,9 +39,16 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
   }
   const std::string name = options.environment.empty() ? policy.environment : options.environment;
   EnvironmentOptions given = options.environment_options;
-  if (given.max_episode_steps == 0 && name == policy.environment) given.max_episode_steps = policy.max_episode_steps;
-  std::shared_ptr<const EnvironmentEntry>& entry = open[{name, given.max_episode_steps}];
-  if (entry == nullptr) entry = open_environment(name, given);
+  if (given.max_episode_steps == 0 && same_environment(name, policy.environment)) {
+    given.max_episode_steps = policy.max_episode_steps;
+  }
+  given.rescale_actions = policy.rescaled_actions;
+  std::shared_ptr<const EnvironmentEntry>& entry = open[{name, given.max_episode_steps, given.rescale_actions}];
+  if (entry == nullptr) {
+    given.first_worker_index += kIndicesOfRun * static_cast<int>(open.size() - 1);
+    entry = open_environment(name, given);
+    for (const std::string& warning : entry->info().warnings) print_warning(warning);
+  }
   if (!entry->info().fits(policy.network)) {
     throw UsageError(
         fmt::format("the policy was trained on {} and does not fit {}: {}", trained_on(policy), name,
@@ -57,11 +68,20 @@ EvaluationTask task_of(const std::filesystem::path& path, const EvaluateOptions&
     throw UsageError(
         "--sampled: the policy's action values are no distribution to sample from; omit it for the greedy action");
   }
+  const NetworkSpec& network = task.policy.network;
+  if (options.action == EvaluationAction::kEpsilonGreedy &&
+      (network.action_kind != ActionKind::kDiscrete || network.agents > 0)) {
+    throw UsageError("--action epsilon-greedy is for the Discrete actions of one agent: give mean or sampled");
+  }
+  if (!options.action_given && options.action == EvaluationAction::kMean &&
+      is_atari_game(task.environment->info().name)) {
+    task.action = action_on_atari(!task.policy.action_values);
+  }
   return task;
 }
 
-std::string action_name(const EvaluateOptions& options) {
-  return options.action == EvaluationAction::kMean ? "mean" : "sampled";
+std::string action_name(const EvaluateOptions& options, const EvaluationTask& task) {
+  return name_of(task.action.value_or(options.action));
 }
 
 Json evaluation_json(const EvaluateOptions& options, const EvaluationTask& task, const Evaluation& evaluation) {
@@ -70,7 +90,8 @@ Json evaluation_json(const EvaluateOptions& options, const EvaluationTask& task,
           {"environment", std::string(task.environment->info().name)},
           {"episodes", evaluation.returns.size()},
           {"seed", options.seed},
-          {"action", action_name(options)},
+          {"action", action_name(options, task)},
+          {"info", evaluation.info},
           {"mean", evaluation.mean()},
           {"standard_error", evaluation.standard_error()},
           {"returns", evaluation.returns},
@@ -83,13 +104,15 @@ Json comparison_json(const EvaluateOptions& options, const std::vector<Evaluatio
                {"kind", "evaluate several"},
                {"episodes", options.episodes},
                {"seed", options.seed},
-               {"action", action_name(options)},
+               {"action", action_name(options, tasks.front())},
                {"workers", options.workers},
                {"seconds", seconds}};
   json["policies"] = Json::array();
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     json["policies"].push_back({{"file", options.policies[i].string()},
                                 {"environment", std::string(tasks[i].environment->info().name)},
+                                {"action", action_name(options, tasks[i])},
+                                {"info", evaluations[i].info},
                                 {"mean", evaluations[i].mean()},
                                 {"standard_error", evaluations[i].standard_error()},
                                 {"returns", evaluations[i].returns}});
@@ -118,9 +141,11 @@ int run_evaluate(const EvaluateOptions& options) {
   // An environment that fails has printed why.
   if (evaluations.empty()) return stop_requested().load() ? kExitInterrupted : kExitFailed;
   for (std::size_t i = 0; i < tasks.size(); ++i) {
-    fmt::print("{}{}: mean return {:.2f} over {} episodes, standard error {:.2f}\n",
-               several ? options.policies[i].string() + " " : "", tasks[i].environment->info().name,
-               evaluations[i].mean(), evaluations[i].returns.size(), evaluations[i].standard_error());
+    const Evaluation& own = evaluations[i];
+    const int decimals = return_decimals(own.mean(), 2);
+    fmt::print("{}{}: mean return {:.{}f} over {} episodes, standard error {:.{}f}{}\n",
+               several ? options.policies[i].string() + " " : "", tasks[i].environment->info().name, own.mean(),
+               decimals, own.returns.size(), own.standard_error(), decimals, info_text(own));
   }
   if (!options.record.empty()) {
     const Json record = several ? comparison_json(options, tasks, evaluations, seconds)

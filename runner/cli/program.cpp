@@ -115,9 +115,9 @@ struct CommandLine {
     add_environment_options(*evaluate, o.environment_options);
     add_value(*evaluate, "--episodes", o.episodes, "N", "episodes of each policy");
     add_value(*evaluate, "--seed", o.seed, "N", "seed of start states and samples")->check(seed_number());
+    add_action_option(*evaluate, "--action", o.action)->each([&o](const std::string&) { o.action_given = true; });
     evaluate->add_flag_callback(
-        "--sampled", [&o] { o.action = EvaluationAction::kSampled; },
-        "sample actions instead of taking the distribution's mode");
+        "--sampled", [&o] { o.action = EvaluationAction::kSampled; }, "the same as --action sampled");
     evaluate->add_option("--record", o.record, "write returns and means (JSON) here")
         ->type_name("FILE")
         ->check(file_name());

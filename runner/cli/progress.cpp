@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "runner/cli/return_decimals.hpp"
+
 namespace prl {
 namespace {
 
@@ -28,11 +30,10 @@ std::string as_time(double seconds) {
 // The newest mean return on the curve: of an evaluation where there is one.
 std::string newest_return(const TrainingResult& so_far) {
   for (auto point = so_far.curve.rbegin(); point != so_far.curve.rend(); ++point) {
-    if (point->evaluation) return fmt::format("  return {:.1f}", point->evaluation->mean());
-    if (point->training_episodes > 0) {
-      return fmt::format("  training return {:.1f}",
-                         point->training_return_sum / static_cast<double>(point->training_episodes));
-    }
+    if (!point->evaluation && point->training_episodes == 0) continue;
+    const double mean = point->evaluation ? point->evaluation->mean()
+                                          : point->training_return_sum / static_cast<double>(point->training_episodes);
+    return fmt::format("  {}return {}", point->evaluation ? "" : "training ", return_figure(mean));
   }
   return "";
 }

@@ -16,8 +16,9 @@ namespace {
 using Options = std::map<std::string, std::string>;
 
 constexpr std::array kDefining = {
-    "algorithm",     "publish_weights",   "shards", "steps_per_round", "warmup_rounds", "seed",
-    "solved_return", "max_episode_steps", "lag",    "experience",      "agents",        "pool"};
+    "algorithm",      "publish_weights",   "shards", "steps_per_round", "warmup_rounds", "seed",
+    "solved_return",  "max_episode_steps", "lag",    "experience",      "agents",        "pool",
+    "rescale_actions"};
 
 constexpr std::array kMode = {"preset",          "collect",
                               "workers",         "inference",
@@ -68,8 +69,10 @@ Options hyperparameters_of(const Json& settings) {
   return options;
 }
 
-Options defining_options(const Json& settings, const Options& typed) {
-  Options options = typed.contains("--preset") ? Options() : hyperparameters_of(settings);
+// The run's own preset stands for the values that it had then, also where the preset has been corrected since.
+Options defining_options(const Json& settings, const std::string& preset, const Options& typed) {
+  const bool other_preset = typed.contains("--preset") && plain_words(typed.at("--preset")) != preset;
+  Options options = other_preset ? Options() : hyperparameters_of(settings);
   for (const std::string key : kDefining) take(settings, "/" + key, option_of(key), options);
   take(settings, "/environments", "--envs", options);
   take(settings, "/evaluation/every_rounds", "--evaluate-every", options);
@@ -104,7 +107,7 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
   if (other_algorithm || typed.contains("--learner-from")) return {};
   const Json& settings = header.at("settings");
   const Json mode = header.contains("options") ? header.at("options") : released_mode(settings);
-  Options options = defining_options(settings, typed);
+  Options options = defining_options(settings, mode.value("preset", ""), typed);
   const auto describes_the_run = [&options](const auto& given) {
     return given.first == "--collect" || given.first == "--preset" || options.contains(given.first);
   };

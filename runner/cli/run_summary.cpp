@@ -1,6 +1,9 @@
 #include "runner/cli/run_summary.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "runner/cli/return_decimals.hpp"
 
 namespace prl {
 namespace {
@@ -15,8 +18,9 @@ std::string shell_word(const std::string& word) {
 
 std::string return_text(const TrainingResult& result) {
   const auto evaluated = [](const Evaluation& evaluation, const char* which) {
-    return fmt::format("{:.1f} +- {:.1f} ({} evaluation, {} episodes)", evaluation.mean(), evaluation.standard_error(),
-                       which, evaluation.returns.size());
+    const int decimals = return_decimals(evaluation.mean());
+    return fmt::format("{:.{}f} +- {:.{}f} ({} evaluation, {} episodes){}", evaluation.mean(), decimals,
+                       evaluation.standard_error(), decimals, which, evaluation.returns.size(), info_text(evaluation));
   };
   if (result.final_evaluation) return evaluated(*result.final_evaluation, "final");
   if (!result.curve.empty()) {
@@ -30,10 +34,25 @@ std::string return_text(const TrainingResult& result) {
     sum += point->training_return_sum;
   }
   if (episodes == 0) return "no episode has ended";
-  return fmt::format("{:.1f} (last {} training episodes)", sum / static_cast<double>(episodes), episodes);
+  const double mean = sum / static_cast<double>(episodes);
+  return fmt::format("{} (last {} training episodes)", return_figure(mean), episodes);
+}
+
+std::string network_text(const NetworkSpec& network) {
+  const NetworkLayout layout(network);
+  const std::size_t convolutions = layout.convolutions.size();
+  return fmt::format("{} {} {}, {} parameters", network.image ? fmt::format("{}-layer CNN +", convolutions) : "MLP",
+                     fmt::join(network.hidden, "x"), network.activation == Activation::kTanh ? "tanh" : "ReLU",
+                     layout.parameter_count);
 }
 
 }  // namespace
+
+std::string info_text(const Evaluation& evaluation) {
+  std::string text;
+  for (const auto& [key, mean] : evaluation.info) text += fmt::format(", {} {}", key, return_figure(mean));
+  return text;
+}
 
 std::string command_text(const std::vector<std::string>& arguments) {
   std::string text = "prl";
@@ -48,6 +67,7 @@ void print_summary(const RunConfiguration& configuration, const TrainingResult& 
   fmt::print("{} {} {} W={}: {} rounds of {} {}\n", c.algorithm(), c.environment, name_of(c.collect), c.workers,
              result.counted_rounds(), c.episodes_per_round() > 0 ? c.episodes_per_round() : c.steps_per_round,
              c.episodes_per_round() > 0 ? "episodes" : "steps");
+  fmt::print("  preset      {}: {}\n", c.preset, network_text(c.network));
   fmt::print("  return      {}\n", return_text(result));
   fmt::print("  throughput  {:.0f} steps/s, {:.0f} steps/s wall-clock\n", result.steps_per_second(),
              steps / (result.start_up_seconds + result.total_seconds));

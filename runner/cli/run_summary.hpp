@@ -17,4 +17,7 @@ void print_summary(const RunConfiguration& configuration, const TrainingResult& 
 // Those of `files` that were named and exist.
 void print_files(const std::vector<std::filesystem::path>& files);
 
+// ", KEY MEAN" for each key of --log-info.
+std::string info_text(const Evaluation& evaluation);
+
 }  // namespace prl

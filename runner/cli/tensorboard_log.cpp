@@ -2,7 +2,16 @@
 
 #include <nlohmann/json.hpp>
 
+#include "runner/io/checkpoint.hpp"
+
 namespace prl {
+
+TensorBoardLog::TensorBoardLog(const std::filesystem::path& folder, const RunConfiguration& configuration)
+    : file_(folder), rounds_(configuration.rounds) {
+  if (!configuration.checkpoint.resumed) return;
+  const TrainingResult& before = configuration.checkpoint.resumed->reached().so_far;
+  file_.mark_restart(before.warmup_steps + before.environment_steps + 1);
+}
 
 void TensorBoardLog::after_round(const TrainingResult& so_far, const RoundRunner& rounds) {
   if (so_far.curve.empty()) return;
@@ -23,7 +32,10 @@ void TensorBoardLog::after_round(const TrainingResult& so_far, const RoundRunner
   const double seconds = now.seconds - (first ? 0.0 : before->seconds);
   EventFile::Scalars scalars = {{"time/steps_per_second", static_cast<double>(steps) / seconds}};
   if (episodes > 0) scalars.emplace_back("return/training", returns / static_cast<double>(episodes));
-  if (now.evaluation) scalars.emplace_back("return/evaluation", now.evaluation->mean());
+  if (now.evaluation) {
+    scalars.emplace_back("return/evaluation", now.evaluation->mean());
+    for (const auto& [key, mean] : now.evaluation->info) scalars.emplace_back("info/" + key, mean);
+  }
   DiagnosticsLog log;
   log.add(now.round, now.steps, rounds.diagnostics());
   for (const auto& point : log.json()) {

@@ -8,8 +8,7 @@ namespace prl {
 
 class TensorBoardLog {
  public:
-  TensorBoardLog(const std::filesystem::path& folder, const RunConfiguration& configuration)
-      : file_(folder), rounds_(configuration.rounds) {}
+  TensorBoardLog(const std::filesystem::path& folder, const RunConfiguration& configuration);
 
   void after_round(const TrainingResult& so_far, const RoundRunner& rounds);
 

@@ -1,10 +1,15 @@
 #include <fmt/format.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
+#include <cerrno>
 #include <cstdio>
 #include <exception>
 #include <filesystem>
+#include <functional>
 
 #include "algorithms/tensor/torch_library.hpp"
+#include "core/warning.hpp"
 #include "device/cuda_device.hpp"
 #include "envs/registry.hpp"
 #include "parallel/host/topology.hpp"
@@ -13,13 +18,11 @@
 #include "parallel/transport/worker_died.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/progress.hpp"
+#include "runner/cli/run_outputs.hpp"
 #include "runner/cli/run_summary.hpp"
 #include "runner/cli/tensorboard_log.hpp"
 #include "runner/config/memory_demand.hpp"
-#include "runner/io/atomic_file.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/io/policy_file.hpp"
-#include "runner/io/run_record.hpp"
 #include "runner/launch/cell_assembly.hpp"
 #include "runner/launch/interrupt.hpp"
 #include "runner/launch/mpi_launch.hpp"
@@ -30,14 +33,6 @@
 namespace prl {
 namespace {
 
-void check_outputs(const TrainOptions& options) {
-  if (!options.record.empty()) check_writable(options.record);
-  if (!options.save_policy.empty()) check_writable(options.save_policy);
-  if (!options.trace.empty()) check_writable(options.trace);
-  const std::filesystem::path& checkpoint = options.base.checkpoint.file;
-  if (!checkpoint.empty()) check_writable(checkpoint);
-}
-
 // Throws DeviceError where there is none.
 void require_gpu() {
   if (const CudaDeviceAnswer answer = find_cuda_device(); !answer.device) {
@@ -45,18 +40,29 @@ void require_gpu() {
   }
 }
 
+// NVIDIA's driver starts a thread in the process that asks for a GPU, and workers cannot be forked from such a one.
+bool child_finds_gpu() {
+  const pid_t child = fork();
+  if (child == 0) _exit(torch_has_gpu() ? 0 : 1);
+  int status = 0;
+  while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  return status == 0;
+}
+
 // Before workers start, so that its absence is told once and forked ones need not load it again.
 void require_torch(const RunConfiguration& c) {
   torch_library();
   const bool learns = launched_rank() == 0 || c.agreement != Agreement::kNone;
-  if (c.network.device == Device::kCuda && learns && !torch_has_gpu()) {
+  const auto finds_gpu = c.collect == CollectMode::kProcesses ? child_finds_gpu : torch_has_gpu;
+  if (c.network.device == Device::kCuda && learns && !finds_gpu()) {
     throw DeviceError("--device cuda: LibTorch finds no GPU, or is a build without CUDA; omit it");
   }
 }
 
 // Checks that this process was started as the configuration wants it, and that the outputs can be written. Does not
 // return where MPI ranks are wanted and no launcher has started them: then mpirun takes this process's place.
-void start_where_it_runs(const RunConfiguration& c, const TrainOptions& options,
+void start_where_it_runs(const RunConfiguration& c, const RunOutputs& outputs,
                          const std::vector<std::string>& arguments) {
   if (!c.spawn.place.empty()) return;  // Checked where its learner was started.
   check_launched_ranks(c.collect, c.workers, c.ranks());
@@ -67,7 +73,7 @@ void start_where_it_runs(const RunConfiguration& c, const TrainOptions& options,
   }
   if (c.needs_gpu()) require_gpu();
   if (c.network.image) require_torch(c);
-  if (launched_rank() == 0) check_outputs(options);
+  if (launched_rank() == 0) outputs.check();
   if (c.spawn.actors) return prepare_to_start_ranks();
   if (c.collect == CollectMode::kMpi && launched_ranks() == 0) {
     start_under_mpirun(c.ranks(), arguments, c.checkpoint.file);
@@ -81,29 +87,27 @@ std::vector<std::string> actor_command(const std::vector<std::string>& arguments
   return own_command(words);
 }
 
-// One that can't be written doesn't cost the other. Throws the first error once both were tried.
-void write_outputs(const TrainOptions& options, const RunConfiguration& c, const TrainingResult& result,
-                   const Json& record, const std::function<void()>& last_checkpoint) {
-  std::exception_ptr failure;
-  const auto attempt = [&failure](const std::filesystem::path& file, const auto& write) {
-    try {
-      if (!file.empty()) write();
-    } catch (const std::exception&) {
-      if (!failure) failure = std::current_exception();
-    }
-  };
-  attempt(options.record, [&] { write_file_atomically(options.record, text_of(record)); });
-  attempt(options.save_policy, [&] {
-    // An untrained policy is not worth the file that it would replace.
-    if (result.environment_failed && result.warmup_steps + result.environment_steps == 0) return;
-    std::vector<float> parameters = result.parameters;
-    parameters.resize(NetworkLayout(c.network).acting_count);
-    save_policy(options.save_policy,
-                {c.environment, c.network, parameters, !samples_actions(c), c.environment_options.keyword_arguments(),
-                 c.environment_options.max_episode_steps});
-  });
-  attempt(c.checkpoint.file, last_checkpoint);
-  if (failure) std::rethrow_exception(failure);
+// With a declared time limit they will. Most that have none end within a thousand steps.
+void warn_if_no_episode_ends(const RunConfiguration& c, const TrainingResult& so_far, bool last, RunOutputs& outputs) {
+  const long steps = so_far.environment_steps / c.environments;
+  const long patience = 5000;
+  const bool due =
+      last ? steps > 1000 && steps < patience : steps >= patience && steps - c.steps_per_environment() < patience;
+  if (!due || so_far.episodes > 0 || environment_of(c).info().time_limit > 0) return;
+  outputs.warn(
+      fmt::format("no episode has ended in {} steps of each environment, so there is no return to report and "
+                  "no reset to learn from: let it terminate or truncate, or give --max-episode-steps",
+                  steps));
+}
+
+// A worker that died has set the stop flag, and the round has ended as after a signal.
+void note_dead_worker(const RunConfiguration& c, TrainingResult& result) {
+  try {
+    if (result.interrupted && !result.failure && stopped_by_a_child()) ProcessGroup::check_all();
+  } catch (const WorkerDied&) {
+    result.failure = std::current_exception();
+    result.learner_lost = result.learner_lost || c.agreement != Agreement::kNone || c.pipelined();
+  }
 }
 
 void announce(const TrainOptions& options, const RunConfiguration& c, const NetworkLayout& layout) {
@@ -111,8 +115,9 @@ void announce(const TrainOptions& options, const RunConfiguration& c, const Netw
   if (!c.checkpoint.resumed && c.initial_policy.empty() && layout.parameter_count > kSlowToInitialise) {
     fmt::print(stderr, "initialising {} parameters with orthogonal weights...\n", layout.parameter_count);
   }
-  if (c.checkpoint.resumed && c.checkpoint.file.empty() && options.save_policy.empty()) {
-    fmt::print(stderr, "prl: warning: the resumed run saves no policy: give --checkpoint or --save-policy\n");
+  if (c.checkpoint.resumed && c.checkpoint.file.empty() && options.save_policy.empty() &&
+      options.save_best_policy.empty()) {
+    print_warning("the resumed run saves no policy: give --checkpoint or --save-policy");
   }
 }
 
@@ -128,7 +133,8 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   if (!configuration.checkpoint.learner_from.empty()) other.emplace(CheckpointUse::kLearnerFrom, configuration);
   if (!options.trace.empty() && configuration.spawn.actors)
     throw UsageError("--trace gathers its events from a fixed set of ranks: omit it, or --spawn-actors");
-  start_where_it_runs(configuration, options, arguments);
+  RunOutputs outputs(options, configuration, command_text(arguments));
+  start_where_it_runs(configuration, outputs, arguments);
   if (!options.trace.empty()) trace_into(options.trace, launched_ranks());
   check_initial_policy(configuration);
   const NetworkLayout layout(configuration.network);
@@ -136,68 +142,61 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   const EnvironmentEntry& environment = environment_of(configuration);
   TrainingResult result;
   const CheckpointWatch kept(configuration.checkpoint.file);
+  const auto ending = [&](const std::string& error) {
+    const std::string& unwritten = outputs.errors().text();
+    return error + (unwritten.empty() ? "" : "; " + unwritten) + kept.way_to_go_on();
+  };
   const auto train = [&](RoundRunner& rounds) {
-    for (const std::string& warning : configuration.warnings) fmt::print(stderr, "prl: warning: {}\n", warning);
+    for (const std::string& warning : configuration.warnings) print_warning(warning);
     Progress progress(options.progress, configuration.rounds_to_run(), configuration.warmup_rounds,
                       rounds_done_before(configuration));
     const double start_up_seconds = monotonic_seconds() - begin;
     if (other) other->hand_over_learner(rounds);
-    const long all_rounds = configuration.warmup_rounds + configuration.rounds_to_run();
-    const CheckpointSetting& checkpoint = configuration.checkpoint;
-    long rounds_done = rounds_done_before(configuration);
     std::optional<TensorBoardLog> board;
     if (!options.tensorboard.empty()) board.emplace(options.tensorboard, configuration);
     const auto after_round = [&](long done, const TrainingResult& so_far) {
       // Nobody needs the workers any more.
-      if (done == all_rounds) heed_children_no_more();
+      if (done == configuration.warmup_rounds + configuration.rounds_to_run()) heed_children_no_more();
+      warn_if_no_episode_ends(configuration, so_far, false, outputs);
       progress.show(done, so_far);
       if (board) board->after_round(so_far, rounds);
-      rounds_done = done;
-      if (!checkpoint.periodic_after(done)) return;
-      rounds.pause();
-      save_checkpoint(checkpoint.file, configuration, {done, so_far}, rounds);
+      outputs.after_round(done, so_far, rounds);
     };
-    result = run_training(configuration, layout, environment, rounds, stop_requested(), after_round,
-                          reached_before(configuration));
-    if (result.interrupted && stopped_by_a_child()) ProcessGroup::check_all();
+    result = run_to_any_end(configuration, layout, environment, rounds, stop_requested(), after_round,
+                            std::bind_front(&RunOutputs::after_evaluation, &outputs), reached_before(configuration));
+    note_dead_worker(configuration, result);
     result.start_up_seconds = start_up_seconds;
     progress.finish();
-    Json record = record_json(command_text(arguments), configuration, describe_machine(), result);
+    warn_if_no_episode_ends(configuration, result, true, outputs);
     if (result.updates == 0 && !result.interrupted) {
-      const char* const warning = "the run made no update: give more --steps, or lower --learning-starts";
-      record["warnings"].push_back(warning);
-      std::fprintf(stderr, "prl: warning: %s\n", warning);
+      outputs.warn("the run made no update: give more --steps, or lower --learning-starts");
     }
-    write_outputs(options, configuration, result, record, [&] {
-      if (checkpoint.resumed && rounds_done == rounds_done_before(configuration)) {
-        checkpoint.resumed->copy_to(checkpoint.file);
-      } else if (!checkpoint.periodic_after(rounds_done) && (!result.environment_failed || rounds_done == all_rounds)) {
-        save_checkpoint(checkpoint.file, configuration, {rounds_done, result}, rounds);
-      }
-    });
+    const std::string error = why_failed(configuration, environment, result);
+    outputs.finish(result, rounds, error);
+    // The other workers were not dismissed, and only an exception ends them.
+    if (result.failure) throw std::runtime_error(ending(error));
   };
   // Free-running workers are replaced by a process that starts them all.
   const bool forks_workers = configuration.collect == CollectMode::kProcesses;
   if (forks_workers && configuration.schedule != Schedule::kFreeRunning) stop_when_a_child_fails();
-  bool learner = false;
+  const auto save_own_trace = [&] {
+    if (tracing && configuration.collect != CollectMode::kMpi) outputs.errors().attempt([] { write_trace(); });
+  };
   try {
-    learner = run_cell(configuration, layout, environment, train);
-  } catch (const WorkerDied& error) {
-    throw WorkerDied(error.what() + kept.way_to_go_on());
+    if (!run_cell(configuration, layout, environment, train)) return 0;
+  } catch (const std::exception&) {
+    if (result.failure) save_own_trace();
+    throw;
   }
-  if (!learner) return 0;
-  if (tracing && configuration.collect != CollectMode::kMpi) write_trace();
-  if (result.environment_failed) {
-    const std::string cause = environment.failure();
-    throw std::runtime_error(fmt::format("{} failed after {} of {} rounds: {}{}", configuration.environment,
-                                         result.counted_rounds(), configuration.rounds_to_run(),
-                                         cause.empty() ? "a worker has named the cause above" : cause,
-                                         kept.way_to_go_on()));
-  }
+  save_own_trace();
+  const std::string error = why_failed(configuration, environment, result);
+  outputs.complete_record(error);
+  if (!error.empty()) throw std::runtime_error(ending(error));
+  outputs.errors().throw_if_any();
   if (options.progress != ProgressStyle::kNone) {
     print_summary(configuration, result);
-    print_files(
-        {options.record, options.save_policy, configuration.checkpoint.file, options.trace, options.tensorboard});
+    print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,
+                 options.trace, options.tensorboard});
   }
   return result.interrupted ? kExitInterrupted : 0;
 }

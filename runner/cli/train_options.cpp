@@ -10,12 +10,14 @@
 #include "algorithms/descriptor.hpp"
 #include "envs/registry.hpp"
 #include "envs/tabular/registry.hpp"
+#include "parallel/transport/mpi/mpi_spawner.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
 #include "runner/cli/shared_options.hpp"
 #include "runner/cli/spelling.hpp"
 #include "runner/config/cell_matrix.hpp"
 #include "runner/config/environment_options.hpp"
+#include "runner/launch/mpi_launch.hpp"
 
 namespace prl {
 namespace {
@@ -33,6 +35,8 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
   add_value(command, "--algorithm", o.algorithm, "NAME", "see prl list; also a3c, impala, ape-x");
   add_value(command, "--env", c.environment, "NAME", "see prl list; gym:ID; py:FILE:CALLABLE");
   add_environment_options(command, c.environment_options);
+  add_value(command, "--rescale-actions", c.environment_options.rescale_actions, "true|false",
+            "the policy acts in [-1, 1], which is mapped to the bounds of a Python environment's Box");
   add_value(command, "--preset", c.preset, "NAME", "hyperparameters and network (see prl list)");
   add_value(command, "--steps", o.steps, kWhole, "environment steps, in whole rounds [100000]");
   add_value(
@@ -134,9 +138,7 @@ void add_output_options(CLI::App& command, TrainOptions& o) {
             "end the run once five evaluations in a row have reached X");
   add_value(command, "--solved-return", o.base.solved_return, "X",
             "record when the first training episode had a return above X");
-  add_choice<EvaluationAction>(command, "--evaluation-action", evaluation.action,
-                               {{"mean", EvaluationAction::kMean}, {"sampled", EvaluationAction::kSampled}},
-                               "deterministic or stochastic evaluation [mean]");
+  add_action_option(command, "--evaluation-action", evaluation.action);
   CheckpointSetting& checkpoint = o.base.checkpoint;
   add_value(command, "--checkpoint-every", checkpoint.every_rounds, kWhole,
             "rounds between checkpoints, warm-up rounds included; 0 for none");
@@ -146,6 +148,8 @@ void add_output_options(CLI::App& command, TrainOptions& o) {
             "take parameters and optimiser from this checkpoint; with --resume, hyperparameters may then differ")
       ->check(file_name());
   add_value(command, "--save-policy", o.save_policy, "FILE", "write the trained policy")->check(file_name());
+  add_value(command, "--save-best-policy", o.save_best_policy, "FILE", "write the policy of the best evaluation")
+      ->check(file_name());
   add_value(command, "--tensorboard", o.tensorboard, "DIR", "log returns, losses and throughput")->check(file_name());
   add_value(command, "--trace", o.trace, "FILE", "write a timeline of all workers")->check(file_name());
 }
@@ -231,6 +235,12 @@ void fit_network(RunConfiguration& c) {
   }
 }
 
+// Every rank describes the environment at the same time, and a spawned actor while others train.
+int describing_index(const RunConfiguration& c) {
+  if (c.spawn.place.empty()) return launched_rank();
+  return kIndicesOfRun - 1 - static_cast<int>(parse_spawned_place(c.spawn.place).caller.place);
+}
+
 // Reads I:K.
 void set_slow_worker(const std::string& text, RunConfiguration& c) {
   const char* const end = text.data() + text.size();
@@ -285,15 +295,20 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (std::find(names.begin(), names.end(), options.algorithm) == names.end()) {
     throw UsageError(unknown_name("--algorithm", options.algorithm, algorithm_names()));
   }
+  if (!options.save_best_policy.empty() && c.evaluation.every_rounds == 0 && c.evaluation.final_episodes == 0) {
+    throw UsageError("--save-best-policy needs evaluations: give --evaluate-every");
+  }
+  c.environment_options.describing_index = describing_index(c);
   c.opened_environment = open_environment(c.environment, c.environment_options);
   const EnvironmentInfo info = c.opened_environment->info();
+  c.warnings.insert(c.warnings.end(), info.warnings.begin(), info.warnings.end());
   if (info.image) {
     require_images(options.algorithm, c.environment);
     if (typed.base.preset.empty()) c.preset = c.preset.starts_with("apex") ? "apex-atari" : "atari";
   }
   const RulePreset preset = known_preset(options.algorithm, c.preset, info);
-  if (!c.preset.empty() && !preset.caveat.empty()) {
-    c.warnings.push_back(fmt::format("--preset {} on {}: {}", c.preset, c.environment, preset.caveat));
+  if (!preset.caveat.empty() && (!c.preset.empty() || preset.name == "zoo")) {
+    c.warnings.push_back(fmt::format("--preset {} on {}: {}", preset.name, c.environment, preset.caveat));
   }
   c.preset = preset.name;
   c.network = info.fitted(preset.network);
@@ -306,6 +321,9 @@ RunConfiguration configure(const TrainOptions& typed) {
   }
   c.rule = preset.setting;
   apply_rule_options(options.settings, c);
+  if (!options.given.contains("--evaluation-action") && is_atari_game(c.environment)) {
+    c.evaluation.action = action_on_atari(samples_actions(c));
+  }
   if (info.image) choose_autograd(options, c);
   fit_network(c);
   set_length(options, preset, info, c);

@@ -42,6 +42,7 @@ struct TrainOptions {
   std::string config_file;
   std::filesystem::path record;
   std::filesystem::path save_policy;
+  std::filesystem::path save_best_policy = {};
   std::filesystem::path trace = {};
   std::filesystem::path tensorboard = {};
   ProgressStyle progress = ProgressStyle::kAuto;

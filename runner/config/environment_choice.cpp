@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
+#include <filesystem>
 #include <map>
 #include <nlohmann/json.hpp>
 
@@ -27,7 +29,7 @@ void require_utf8(const std::string& name, const std::vector<std::string>& argum
   try {
     nlohmann::json::array({name, arguments}).dump();
   } catch (const nlohmann::json::type_error&) {
-    throw UsageError("--env or --env-arg holds bytes that are not UTF-8: give UTF-8 text");
+    throw UsageError("--env, --env-arg or --log-info holds bytes that are not UTF-8: give UTF-8 text");
   }
 }
 
@@ -36,8 +38,11 @@ SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& o
     if (const MujocoTask* task = find_mujoco_task(name)) return mujoco_backend(*task);
     if (name == SimpleSpread::kName) return simple_spread_backend();
     require_utf8(name, options.arguments);
-    return python_backend({name, options.keyword_arguments(), options.python, options.timeout_seconds},
-                          stop_requested());
+    require_utf8(name, options.info_keys);
+    return python_backend(
+        {name, options.keyword_arguments(), options.python, options.timeout_seconds, options.rescale_actions,
+         options.info_keys, options.first_worker_index, options.describing_index},
+        stop_requested());
   } catch (const EnvironmentError& error) {
     throw UsageError(fmt::format("{}: {}", name, error.what()));
   }
@@ -60,6 +65,19 @@ std::vector<std::string> EnvironmentOptions::keyword_arguments() const {
   return sorted;
 }
 
+bool same_environment(const std::string& a, const std::string& b) {
+  if (a == b) return true;
+  if (!a.starts_with("py:") || !b.starts_with("py:") || a.substr(a.rfind(':')) != b.substr(b.rfind(':'))) return false;
+  const auto file_of = [](const std::string& name) {
+    std::string place = name.substr(3, name.rfind(':') - 3);
+    if (place.ends_with(".py")) return place;
+    std::replace(place.begin(), place.end(), '.', '/');
+    return place + ".py";
+  };
+  std::error_code ignored;
+  return std::filesystem::equivalent(file_of(a), file_of(b), ignored);
+}
+
 std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name, const EnvironmentOptions& options) {
   require(std::isfinite(options.timeout_seconds) && options.timeout_seconds >= 0.0,
           fmt::format("--env-timeout is {}: give a number of seconds, or 0 for none", options.timeout_seconds));
@@ -67,9 +85,15 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
   const bool python = is_hosted(name);
   const bool simulated = python || find_mujoco_task(name) != nullptr || name == SimpleSpread::kName;
   const EnvironmentEntry* built_in = simulated ? nullptr : &known_environment(name);
-  require(python || options.arguments.empty(),
-          fmt::format("--env-arg is for Python environments, and {0} is native: give --env {1}", name,
-                      name == SimpleSpread::kName ? "py:mpe2.simple_spread_v4:parallel_env" : "gym:" + name));
+  for (const auto& [option, given] : {std::pair{"--env-arg", !options.arguments.empty()},
+                                      {"--rescale-actions", options.rescale_actions},
+                                      {"--log-info", !options.info_keys.empty()}}) {
+    require(python || !given,
+            fmt::format("{} is for Python environments, and {} is native: give --env {}", option, name,
+                        name == SimpleSpread::kName ? "py:mpe2.simple_spread_v4:parallel_env" : "gym:" + name));
+  }
+  require(options.first_worker_index >= 0 && options.first_worker_index <= 1'000'000'000,
+          "--first-worker-index is out of range: give a whole number from 0 to 1e9");
   if (built_in != nullptr) {
     require(options.max_episode_steps == 0,
             fmt::format("--max-episode-steps: the time limit of {0} is compiled in; give --env gym:{0}", name));

@@ -10,15 +10,25 @@
 
 namespace prl {
 
+// Runs side by side begin their environments' `worker_index` so far apart.
+inline constexpr int kIndicesOfRun = 1000;
+
 struct EnvironmentOptions {
   std::vector<std::string> arguments;  // KEY=VALUE, as given
   std::string python;
   double timeout_seconds = kDefaultEnvironmentTimeout;
   int max_episode_steps = 0;  // 0: the environment's own limit
+  bool rescale_actions = false;
+  std::vector<std::string> info_keys = {};
+  int first_worker_index = 0;
+  int describing_index = 0;  // envs/external/python_request.hpp
 
   // The arguments sorted by key, with the last value of each. Throws UsageError.
   std::vector<std::string> keyword_arguments() const;
 };
+
+// Whether both names are of one environment, such as py:env.py:Env and py:./env.py:Env.
+bool same_environment(const std::string& a, const std::string& b);
 
 // Runs the code of a Python environment, so `name` must come from the user and never from a policy or a checkpoint. Throws
 // UsageError, or EnvironmentStopped after Ctrl-C.

@@ -18,6 +18,19 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
             "seconds that one step or reset of a Python environment may take; 0 for no limit");
   add_value(command, "--max-episode-steps", options.max_episode_steps, "N",
             "truncate episodes of a Python or MuJoCo environment after N steps; 0 uses its own limit");
+  const auto assign_keys = [&options](const CLI::results_t& given) {
+    options.info_keys.clear();
+    for (const std::string& key : CLI::detail::split(given.back(), ',')) {
+      if (!CLI::detail::trim_copy(key).empty()) options.info_keys.push_back(CLI::detail::trim_copy(key));
+    }
+    return true;
+  };
+  command
+      .add_option("--log-info", assign_keys,
+                  "numbers in an episode's last info that evaluations average, like is_success,episode.l")
+      ->type_name("KEYS");
+  add_value(command, "--first-worker-index", options.first_worker_index, "N",
+            "the smallest worker_index that a factory with this parameter gets");
 }
 
 }  // namespace prl

@@ -4,13 +4,13 @@
 #include <sys/sysinfo.h>
 
 #include <algorithm>
-#include <fstream>
 #include <limits>
 #include <numeric>
 
 #include "algorithms/replay/frame_store.hpp"
 #include "core/error_text.hpp"
 #include "core/tabular_transition.hpp"
+#include "parallel/transport/usable_cores.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/launch/mpi_launch.hpp"
 
@@ -30,24 +30,19 @@ Demand advise_on_largest(std::initializer_list<Demand> demands) {
   return largest;
 }
 
-void expect_largest(std::initializer_list<Demand> demands, CollectMode collect) {
-  const Demand largest = advise_on_largest(demands);
-  struct sysinfo machine {};
-  // Ranks may divide it over hosts, and a GPU has memory of its own.
-  if (collect == CollectMode::kMpi || collect == CollectMode::kGpu || sysinfo(&machine) != 0) return;
-  if (largest.bytes > static_cast<double>(machine.totalram + machine.totalswap) * machine.mem_unit)
-    throw std::bad_alloc();
-}
-
-// The machine's, or less in a container.
+// The machine's, or less in a container or a scheduler's job.
 double memory_bytes() {
   struct sysinfo machine {};
   double bytes = std::numeric_limits<double>::infinity();
   if (sysinfo(&machine) == 0) bytes = static_cast<double>(machine.totalram + machine.totalswap) * machine.mem_unit;
-  for (const char* file : {"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"}) {
-    if (double limit = 0.0; std::ifstream(file) >> limit) bytes = std::min(bytes, limit);
-  }
-  return bytes;
+  return std::min(bytes, control_group_bytes());
+}
+
+void expect_largest(std::initializer_list<Demand> demands, CollectMode collect) {
+  const Demand largest = advise_on_largest(demands);
+  // Ranks may divide it over hosts, and a GPU has memory of its own.
+  if (collect == CollectMode::kMpi || collect == CollectMode::kGpu) return;
+  if (largest.bytes > memory_bytes()) throw std::bad_alloc();
 }
 
 // A replay of images gets its memory as it fills, so a run that is too large would be killed hours after its start. Here

@@ -130,7 +130,10 @@ void validate_actions(const RunConfiguration& c) {
   const std::string_view reason = why_not(c.algorithm(), c.network.action_kind);
   require(reason.empty(), fmt::format("there is no {} on {}: {}; give an --env with those (see prl list)",
                                       c.algorithm(), c.environment, reason));
-  require(samples_actions(c) || c.evaluation.action == EvaluationAction::kMean,
+  require(c.evaluation.action != EvaluationAction::kEpsilonGreedy ||
+              (c.network.action_kind == ActionKind::kDiscrete && c.network.agents == 0),
+          "--evaluation-action epsilon-greedy is for the Discrete actions of one agent: give mean or sampled");
+  require(samples_actions(c) || c.evaluation.action != EvaluationAction::kSampled,
           fmt::format("--evaluation-action sampled: action values of {} are no distribution to sample from; omit it "
                       "for the greedy action",
                       c.algorithm()));

@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <charconv>
+#include <csignal>
 #include <cstdio>
 #include <cstring>
 #include <stdexcept>
@@ -14,10 +16,27 @@
 namespace prl {
 namespace {
 
+// What a process that was killed while it wrote `target` has left beside it.
+void remove_abandoned_parts(const std::filesystem::path& target) {
+  const std::string prefix = target.filename().string() + '.';
+  std::error_code ignored;
+  std::filesystem::directory_iterator entry(target.has_parent_path() ? target.parent_path() : ".", ignored);
+  for (; entry != std::filesystem::directory_iterator(); entry.increment(ignored)) {
+    const std::string name = entry->path().filename().string();
+    if (!name.starts_with(prefix)) continue;
+    pid_t writer = 0;
+    const char* const rest = std::from_chars(name.data() + prefix.size(), name.data() + name.size(), writer).ptr;
+    if (writer > 0 && std::string_view(rest) == ".part" && ::kill(writer, 0) != 0 && errno == ESRCH) {
+      std::filesystem::remove(entry->path(), ignored);
+    }
+  }
+}
+
 class TemporaryFile {
  public:
   explicit TemporaryFile(const std::filesystem::path& target)
       : target_(target), path_(target.string() + fmt::format(".{}.part", ::getpid())) {
+    remove_abandoned_parts(target);
     descriptor_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     if (descriptor_ < 0) fail("create");
   }

@@ -65,6 +65,7 @@ Json defining_settings(const RunConfiguration& c) {
                             ? Json(nullptr)
                             : Json(fmt::format("{}", fmt::join(arguments.get<std::vector<std::string>>(), " ")));
   defining["max_episode_steps"] = all.at("max_episode_steps");
+  defining["rescale_actions"] = c.environment_options.rescale_actions;
   defining["lag"] = c.pipelined() ? 1 : c.lag;
   defining["agreement"] = agreement_of_bits(c);
   return defining.flatten();
@@ -80,6 +81,14 @@ Json options_json(const RunConfiguration& c) {
   options["checkpoint_every"] = c.checkpoint.every_rounds;
   options["record_points"] = c.record_points;
   return options;
+}
+
+Json header_of(const RunConfiguration& c, const RunStart& reached) {
+  return {{"settings", defining_settings(c)},
+          {"options", options_json(c)},
+          {"reached", fmt::format("round {}", reached.rounds_done)},
+          {"rounds_done", reached.rounds_done},
+          {"measured", progress_json(reached.so_far)}};
 }
 
 // Whether a run may go on although the setting is another than the file's.
@@ -104,20 +113,28 @@ void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& 
                      RoundRunner& rounds) {
   RunState state;
   rounds.add_state(state);
-  write_checkpoint(path,
-                   {{"settings", defining_settings(c)},
-                    {"options", options_json(c)},
-                    {"reached", fmt::format("round {}", reached.rounds_done)},
-                    {"rounds_done", reached.rounds_done},
-                    {"measured", progress_json(reached.so_far)}},
-                   state);
+  write_checkpoint(path, header_of(c, reached), state);
+}
+
+void save_parameters_checkpoint(const std::filesystem::path& path, const RunConfiguration& c, RunStart reached) {
+  RunState state;
+  state.add(kKeptParameters, std::span(reached.so_far.parameters));
+  Json header = header_of(c, reached);
+  header["parameters_only"] = true;
+  write_checkpoint(path, header, state);
 }
 
 Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(option_of(use), path_for(use, c)) {
   bool extended = false;
-  file_.read_header([&](const Json& header) { extended = header.at("settings").value("/steps", 0L) < c.steps(); });
+  bool same_source = false;
+  file_.read_header([&](const Json& header) {
+    const Json& settings = header.at("settings");
+    extended = settings.value("/steps", 0L) < c.steps();
+    same_source = same_environment(settings.value("/environment", ""), c.environment);
+    parameters_only_ = header.value("parameters_only", false);
+  });
   file_.check_settings(defining_settings(c), [&](const std::string& name) {
-    return (extended && name == "/steps") || may_differ(name, use, c);
+    return (extended && name == "/steps") || (same_source && name == "/environment") || may_differ(name, use, c);
   });
   file_.read_header([this](const Json& header) {
     reached_ = {header.at("rounds_done").get<long>(), progress_from(header.at("measured"))};
@@ -138,6 +155,16 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
     file_.restore({kKeptEnvironments, 0, bytes, environments->bytes});
   }
   environments_ = std::move(environments);
+}
+
+void Checkpoint::restore(const RunState& state) const {
+  if (!parameters_only_) return file_.restore(state);
+  for (const RunState::Piece& piece : state.pieces()) {
+    if (piece.name == kKeptParameters) file_.restore(piece);
+    // Actors that lag behind begin with the same policy.
+    if (piece.name == name_of_delayed(0))
+      file_.restore({kKeptParameters, 0, file_.size_of(kKeptParameters), piece.bytes});
+  }
 }
 
 void Checkpoint::hand_over_learner(RoundRunner& rounds) const {
@@ -162,7 +189,11 @@ void Checkpoint::hand_over_learner(RoundRunner& rounds) const {
 
 RunConfiguration going_on(RunConfiguration c) {
   if (!c.checkpoint.resume.empty()) c.checkpoint.resumed = std::make_shared<Checkpoint>(CheckpointUse::kResume, c);
-  if (resumes_with_new_episodes(c) && environment_of(c).info().state_bytes == 0) {
+  if (c.checkpoint.resumed && c.checkpoint.resumed->parameters_only()) {
+    c.warnings.emplace_back(
+        "the checkpoint of a failed run holds only its parameters: the optimiser with its learning-rate schedule, any "
+        "replay buffer and the episodes start anew");
+  } else if (resumes_with_new_episodes(c) && environment_of(c).info().state_bytes == 0) {
     c.warnings.push_back(
         fmt::format("the state of {} cannot be saved, so the resumed run starts new episodes", c.environment));
   }

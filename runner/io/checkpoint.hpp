@@ -33,6 +33,10 @@ void add_environments(const SegmentView& segment, int environments, RunState& st
 void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& configuration, const RunStart& reached,
                      RoundRunner& rounds);
 
+// The same with nothing of the learner but the result's parameters, for a run whose other state is lost.
+void save_parameters_checkpoint(const std::filesystem::path& path, const RunConfiguration& configuration,
+                                RunStart reached);
+
 // Which of a configuration's files, and so what for: to go on with the run, or for the learner of another.
 enum class CheckpointUse { kResume, kLearnerFrom };
 
@@ -48,7 +52,9 @@ class Checkpoint {
   // What the run's actors start from.
   std::shared_ptr<const EnvironmentStates> environments() const { return environments_; }
   // Overwrites what the pieces are of. Throws UsageError if the file has no such items.
-  void restore(const RunState& state) const { file_.restore(state); }
+  void restore(const RunState& state) const;
+  // Then restore() leaves all else as it is.
+  bool parameters_only() const { return parameters_only_; }
   // Overwrites the parameters and what the optimiser keeps of its gradients; rounds and episodes stay the run's own.
   // Throws UsageError if they are of another network or optimiser.
   void hand_over_learner(RoundRunner& rounds) const;
@@ -57,6 +63,7 @@ class Checkpoint {
  private:
   CheckpointFile file_;
   RunStart reached_;
+  bool parameters_only_ = false;
   std::shared_ptr<const EnvironmentStates> environments_;
 };
 

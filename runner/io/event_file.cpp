@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <stdexcept>
 
+#include "core/warning.hpp"
+
 namespace prl {
 namespace {
 
@@ -62,11 +64,17 @@ void EventFile::write(long step, const Scalars& scalars) {
   write_event(field(2, kVarint, varint(static_cast<std::uint64_t>(step))) + field(5, kLength, summary));
 }
 
+void EventFile::mark_restart(long step) {
+  // TensorBoard takes the first SessionLog.START of a folder for the beginning, and later ones for restarts.
+  const std::string start = field(7, kLength, field(1, kVarint, varint(1)));
+  for (int i = 0; i < 2; ++i) write_event(field(2, kVarint, varint(static_cast<std::uint64_t>(step))) + start);
+}
+
 void EventFile::write_event(const std::string& fields) {
   if (!file_) return;
   const std::string event = field(1, kFixed64, bytes_of(wall_seconds())) + fields;
   file_ << with_checksum(bytes_of(std::uint64_t{event.size()})) << with_checksum(event) << std::flush;
-  if (!file_) fmt::print(stderr, "prl: warning: {} cannot be written; the run goes on without it\n", path_.string());
+  if (!file_) print_warning(path_.string() + " cannot be written; the run goes on without it");
 }
 
 }  // namespace prl

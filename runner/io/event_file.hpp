@@ -18,6 +18,8 @@ class EventFile {
 
   // Visible to readers at once. A failure is warned of once and costs the run nothing else.
   void write(long step, const Scalars& scalars);
+  // Readers drop what earlier files of the folder have from this step on.
+  void mark_restart(long step);
 
  private:
   void write_event(const std::string& fields);

@@ -10,14 +10,16 @@ Json evaluation_json(const std::optional<Evaluation>& evaluation) {
 }
 
 Json point_json(const CurvePoint& point) {
-  return {point.steps,
-          point.seconds,
-          point.training_episodes,
-          point.training_return_sum,
-          point.busiest_worker_steps,
-          evaluation_json(point.evaluation),
-          point.members ? Json{point.members->disagreement, point.members->bytes} : Json(nullptr),
-          point.round};
+  Json json = {point.steps,
+               point.seconds,
+               point.training_episodes,
+               point.training_return_sum,
+               point.busiest_worker_steps,
+               evaluation_json(point.evaluation),
+               point.members ? Json{point.members->disagreement, point.members->bytes} : Json(nullptr),
+               point.round};
+  if (point.evaluation && !point.evaluation->info.empty()) json.push_back(point.evaluation->info);
+  return json;
 }
 
 CurvePoint point_from(const Json& json, long round_before) {
@@ -30,6 +32,7 @@ CurvePoint point_from(const Json& json, long round_before) {
   point.training_return_sum = json.at(3).get<double>();
   point.busiest_worker_steps = json.at(4).get<long>();
   if (!json.at(5).is_null()) point.evaluation = Evaluation{json.at(5).get<std::vector<double>>()};
+  if (point.evaluation && json.size() > 8) json.at(8).get_to(point.evaluation->info);
   if (const Json& members = json.at(6); !members.is_null()) {
     point.members = MemberAverage{members.at(0).get<double>(), members.at(1).get<std::uint64_t>()};
   }

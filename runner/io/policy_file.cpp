@@ -23,6 +23,7 @@ static_assert(std::endian::native == std::endian::little, "policy files are litt
 
 constexpr const char* kPolicyFormat = "prl-policy-1";
 constexpr const char* kExtendedFormat = "prl-policy-2";
+constexpr const char* kRescaledFormat = "prl-policy-3";
 constexpr std::size_t kLongestHeader = 1 << 22;
 
 [[noreturn]] void refuse(const std::filesystem::path& path, const std::string& why) {
@@ -72,8 +73,8 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
                                    {"parameters", policy.parameters.size()},
                                    {"checksum", digest_of(policy.parameters)}};
   if (network.normalise_observations || network.normalise_rewards || !network.action_counts.empty() || network.sde ||
-      network.squashed || network.agents > 0 || network.image) {
-    header["format"] = kExtendedFormat;
+      network.squashed || network.agents > 0 || network.image || policy.rescaled_actions) {
+    header["format"] = policy.rescaled_actions ? kRescaledFormat : kExtendedFormat;
     header["normalise_observations"] = network.normalise_observations;
     header["normalise_rewards"] = network.normalise_rewards;
     header["action_counts"] = network.action_counts;
@@ -92,6 +93,9 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
   }
   if (!policy.environment_arguments.empty()) header["environment_arguments"] = policy.environment_arguments;
   if (policy.max_episode_steps > 0) header["max_episode_steps"] = policy.max_episode_steps;
+  if (!policy.action_space.empty()) header["action_space"] = nlohmann::ordered_json::parse(policy.action_space);
+  if (policy.rescaled_actions) header["rescaled_actions"] = true;
+  if (policy.evaluation_return) header["evaluation_return"] = *policy.evaluation_return;
   std::string content = header.dump() + "\n";
   const std::size_t text = content.size();
   content.resize(text + policy.parameters.size() * sizeof(float));
@@ -114,6 +118,9 @@ Policy load_policy(const std::filesystem::path& path) {
   try {
     const nlohmann::json header = nlohmann::json::parse(line);
     const char* format = header.contains("normalise_observations") ? kExtendedFormat : kPolicyFormat;
+    policy.rescaled_actions = header.value("rescaled_actions", false);
+    if (policy.rescaled_actions) format = kRescaledFormat;
+    if (header.contains("evaluation_return")) policy.evaluation_return = header.at("evaluation_return").get<double>();
     if (header.at("format") != format) refuse(path, "is no policy of this format");
     policy.environment = header.at("environment").get<std::string>();
     policy.network = network_from(header);

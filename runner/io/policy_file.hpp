@@ -1,10 +1,12 @@
 // A trained policy on disk: one line of JSON that describes the network, then its flat parameters as little-endian
 // 32-bit floats. prl-policy-2 adds normalisation statistics (core/network_layout.hpp), MultiDiscrete actions, gSDE, SAC's
-// squashed policy, agents and images; a policy with none of them is written as prl-policy-1. `checksum` is the digest of the
+// squashed policy, agents and images; a policy with none of them is written as prl-policy-1. prl-policy-3 adds rescaled
+// actions, which an older reader must not pass over. `checksum` is the digest of the
 // saved parameters; released files have none.
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,7 +21,10 @@ struct Policy {
   bool action_values = false;     // what the network's head gives: these, or a distribution of actions
   // What the environment was given in training. They are shown to the user and never passed to an environment.
   std::vector<std::string> environment_arguments = {};
-  int max_episode_steps = 0;  // that training imposed; 0: the environment's own
+  int max_episode_steps = 0;      // that training imposed; 0: the environment's own
+  std::string action_space = {};  // JSON of a Python environment's (python/prl/env_host/actions.py); or empty
+  bool rescaled_actions = false;  // the network acts in [-1, 1], which stands for that space's bounds
+  std::optional<double> evaluation_return = {};  // that made it the best of its run
 };
 
 // Written whole or not at all; throws std::runtime_error.

@@ -128,6 +128,7 @@ Json curve_json(const std::vector<CurvePoint>& curve) {
     if (point.evaluation) {
       entry["evaluation_return"] = point.evaluation->mean();
       entry["evaluation_standard_error"] = point.evaluation->standard_error();
+      if (!point.evaluation->info.empty()) entry["evaluation_info"] = point.evaluation->info;
     }
     if (point.members) {
       entry["disagreement"] = point.members->disagreement;
@@ -137,8 +138,6 @@ Json curve_json(const std::vector<CurvePoint>& curve) {
   }
   return json;
 }
-
-std::string name_of_action(EvaluationAction action) { return action == EvaluationAction::kMean ? "mean" : "sampled"; }
 
 }  // namespace
 
@@ -224,7 +223,7 @@ Json configuration_json(const RunConfiguration& c) {
            {{"every_rounds", c.evaluation.every_rounds},
             {"episodes", c.evaluation.episodes},
             {"final_episodes", c.evaluation.final_episodes},
-            {"action", name_of_action(c.evaluation.action)}}}};
+            {"action", name_of(c.evaluation.action)}}}};
 }
 
 Json warnings_json(bool oversubscribed, int workers, const Machine& machine) {
@@ -247,6 +246,7 @@ Json record_header(const std::string& command, Json configuration, const Machine
 Json record_json(const std::string& command, const RunConfiguration& c, const Machine& machine,
                  const TrainingResult& result) {
   Json json = record_header(command, configuration_json(c), machine);
+  if (c.environment_options.rescale_actions) json["configuration"]["rescale_actions"] = true;
   if (const EnvironmentInfo info = environment_of(c).info(); !info.built_in) json["simulator"] = info.software;
   json["counts"] = {{"rounds", result.counted_rounds()},
                     {"environment_steps", result.environment_steps},
@@ -267,10 +267,11 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   json["diagnostics"] = result.diagnostics.json();
   if (result.final_evaluation) {
     json["final_evaluation"] = {{"episodes", result.final_evaluation->returns.size()},
-                                {"action", name_of_action(c.evaluation.action)},
+                                {"action", name_of(c.evaluation.action)},
                                 {"mean", result.final_evaluation->mean()},
                                 {"standard_error", result.final_evaluation->standard_error()},
                                 {"returns", result.final_evaluation->returns}};
+    if (!result.final_evaluation->info.empty()) json["final_evaluation"]["info"] = result.final_evaluation->info;
   }
   json["parameters_digest"] = result.parameters_digest;
   json["oversubscribed"] = c.oversubscribed(machine);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <limits>
 #include <map>
 #include <string>
@@ -36,8 +37,11 @@ void save_trace(const std::filesystem::path& path, const Trace& trace) {
         R"({{"name":"thread_name","ph":"M","pid":{0},"tid":{1},"args":{{"name":"process {0}, thread {1}"}}}})", process,
         thread));
     const auto add = [&](const char* name, double begin, double end) {
+      // Both ends are rounded, and not the length, or an event could reach into the next one.
+      const double from = std::round(1e8 * (begin - start));
+      const double to = std::round(1e8 * (end - start));
       lines.push_back(fmt::format(R"({{"name":"{}","ph":"X","pid":{},"tid":{},"ts":{:.2f},"dur":{:.2f}}})", name,
-                                  process, thread, 1e6 * (begin - start), 1e6 * (end - begin)));
+                                  process, thread, from / 100, (to - from) / 100));
     };
     double idle_since = start;
     for (const TraceEvent& event : events) {

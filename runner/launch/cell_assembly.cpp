@@ -33,6 +33,7 @@
 #include "runner/launch/mpi_learner_cells.hpp"
 #include "runner/launch/parameter_cells.hpp"
 #include "runner/launch/rank_errors.hpp"
+#include "runner/launch/rank_warnings.hpp"
 #include "runner/launch/split_cells.hpp"
 #include "runner/launch/traced_workers.hpp"
 #include "runner/trainers/central_rounds.hpp"
@@ -247,7 +248,11 @@ bool run_in_ranks(const CellParts& parts, const LearnerMain& learner_main) {
       throw std::runtime_error(
           "--cut-stragglers: the ranks need shared memory and are on several hosts; start them on one, or omit it");
     }
+    EnvironmentWarnings* const warnings = environment_of(c).warnings();
+    const int first_actor = c.central_learner_runs_free() ? 1 : 0;
+    if (warnings != nullptr) quieten_later_ranks(*warnings, session.rank(), first_actor);
     work_as_rank(parts, session, learner_main);
+    if (warnings != nullptr) gather_warnings(*warnings, session, first_actor);
     if (tracing) write_trace(session);
   });
   return session.rank() == 0;

@@ -4,6 +4,8 @@
 #include <unistd.h>
 #include <cerrno>
 
+#include "parallel/transport/stop_signals.hpp"
+
 namespace prl {
 namespace {
 
@@ -38,8 +40,9 @@ void handle_interrupts() {
   struct sigaction action {};
   action.sa_handler = on_signal;
   ::sigemptyset(&action.sa_mask);
-  ::sigaction(SIGINT, &action, nullptr);
-  ::sigaction(SIGTERM, &action, nullptr);
+  for (const int signal : kStopSignals) {
+    if (stops_the_run(signal)) ::sigaction(signal, &action, nullptr);
+  }
   // A closed pipe or a file over the size limit is an error of that write, reported where it happens.
   struct sigaction ignore {};
   ignore.sa_handler = SIG_IGN;

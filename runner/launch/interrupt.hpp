@@ -5,8 +5,8 @@
 
 namespace prl {
 
-// Set by SIGINT and SIGTERM once handle_interrupts() was called. A second
-// SIGINT ends the process at once.
+// Set by a stop signal (parallel/transport/stop_signals.hpp) once handle_interrupts() was called. A second SIGINT
+// ends the process at once.
 std::atomic<bool>& stop_requested();
 
 void handle_interrupts();

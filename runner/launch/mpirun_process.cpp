@@ -18,6 +18,7 @@
 #include <string_view>
 #include <utility>
 
+#include "parallel/transport/stop_signals.hpp"
 #include "runner/launch/mpirun_output.hpp"
 
 namespace prl {
@@ -115,8 +116,9 @@ MpirunEnd attend(pid_t mpirun, int signals, int errors) {
       // A signalled mpirun gives its ranks a second to save the run, and none after another signal. So rank 0 is told
       // directly, and only a second Ctrl-C is passed on.
       if (std::exchange(stopping, true) && signal.ssi_signo != SIGINT) continue;
-      const pid_t rank = rank_to_signal(mpirun, signal.ssi_signo);
-      ::kill(rank > 0 ? rank : mpirun, static_cast<int>(signal.ssi_signo));
+      const int passed = signal.ssi_signo == SIGINT ? SIGINT : SIGTERM;
+      const pid_t rank = rank_to_signal(mpirun, static_cast<unsigned>(passed));
+      ::kill(rank > 0 ? rank : mpirun, passed);
       notice.hide_notices();
     }
   }
@@ -136,7 +138,10 @@ MpirunEnd run_mpirun(const std::vector<std::string>& words) {
   argv.push_back(nullptr);
   sigset_t passed_on;
   ::sigemptyset(&passed_on);
-  for (const int signal : {SIGINT, SIGTERM, SIGCHLD}) ::sigaddset(&passed_on, signal);
+  ::sigaddset(&passed_on, SIGCHLD);
+  for (const int signal : kStopSignals) {
+    if (stops_the_run(signal)) ::sigaddset(&passed_on, signal);
+  }
   sigset_t mask;
   ::sigprocmask(SIG_BLOCK, &passed_on, &mask);
   const int signals = ::signalfd(-1, &passed_on, SFD_CLOEXEC);

@@ -12,7 +12,7 @@ struct MpirunEnd {
   std::string killed_by;  // "rank 1 was killed by signal 9 (Killed)"; empty where no rank was killed
 };
 
-// Runs the command and waits for its end. SIGINT and SIGTERM are passed on, once each time; if this process is killed,
+// Runs the command and waits for its end. Stop signals are passed on, once each time; if this process is killed,
 // mpirun ends its ranks. Throws std::runtime_error where it cannot be started.
 MpirunEnd run_mpirun(const std::vector<std::string>& words);
 

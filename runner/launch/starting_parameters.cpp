@@ -23,11 +23,12 @@ bool same_network(const NetworkSpec& a, const NetworkSpec& b) {
 
 Policy initial_policy(const RunConfiguration& c) {
   Policy policy = load_policy(c.initial_policy);
-  if (policy.environment != c.environment || policy.action_values == samples_actions(c) ||
+  if (!same_environment(policy.environment, c.environment) ||
+      policy.rescaled_actions != c.environment_options.rescale_actions || policy.action_values == samples_actions(c) ||
       !same_network(policy.network, c.network)) {
     throw UsageError(fmt::format(
         "--initial-policy {}: it is of another environment, kind of policy or network than this run; give one with the "
-        "same --env, --hidden, --activation, --trunk and normalisation, by an algorithm of the same kind",
+        "same --env, --hidden, --activation, --trunk, rescaling and normalisation, by an algorithm of the same kind",
         c.initial_policy));
   }
   return policy;

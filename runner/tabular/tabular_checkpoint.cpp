@@ -127,12 +127,14 @@ void restore_state(const TabularConfiguration& c, const RunState& state) {
 }
 
 void save_checkpoint(const TabularParts& parts, const RunState& state) {
-  if (!parts.result.reached)
-    write_after(parts, parts.result.curve.back().steps, parts.result.curve.back().seconds, state);
+  if (parts.result.reached) return;
+  const TabularPoint& last = parts.result.curve.back();
+  parts.result.output_errors.attempt_for_now([&] { write_after(parts, last.steps, last.seconds, state); });
 }
 
 void save_last_checkpoint(const TabularParts& parts, const RunState& state) {
-  write_after(parts, parts.result.steps, reached_before(parts.configuration).seconds + parts.result.seconds, state);
+  const double seconds = reached_before(parts.configuration).seconds + parts.result.seconds;
+  parts.result.output_errors.attempt([&] { write_after(parts, parts.result.steps, seconds, state); });
 }
 
 void restore_shared_table(const TabularParts& parts) {

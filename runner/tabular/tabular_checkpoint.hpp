@@ -37,7 +37,7 @@ TabularResult reached_before(const TabularConfiguration& configuration);
 void restore_state(const TabularConfiguration& configuration, const RunState& state);
 
 // Writes --checkpoint from `state` and the result as of the last look, unless the run has come as near as was asked for:
-// it would go on beyond its end. Throws std::runtime_error.
+// it would go on beyond its end. A failure goes to the result's output_errors.
 void save_checkpoint(const TabularParts& parts, const RunState& state);
 
 // Where all workers share one table: before they begin, and on worker 0 after that many looks. `add_more` adds what

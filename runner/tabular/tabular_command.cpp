@@ -58,12 +58,16 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
       return;
     }
     last_line_seconds = monotonic_seconds();
-    fmt::print(stderr, "{} of {} steps  ||Q - Q*|| {:.3g}\n", point.steps, configuration.steps, point.error);
+    const std::string line =
+        fmt::format("{} of {} steps  ||Q - Q*|| {:.3g}\n", point.steps, configuration.steps, point.error);
+    std::fputs(line.c_str(), stderr);
   };
+  OutputErrors errors;
   const auto keep = [&](const TabularResult& result) {
+    errors = result.output_errors;
     if (options.record.empty()) return;
     const Json record = tabular_record_json(command_text(arguments), configuration, describe_machine(), result);
-    write_file_atomically(options.record, text_of(record));
+    errors.attempt([&] { write_file_atomically(options.record, text_of(record)); });
   };
   const CheckpointWatch kept(configuration.checkpoint.file);
   std::optional<TabularResult> result;
@@ -73,6 +77,7 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
     throw WorkerDied(error.what() + kept.way_to_go_on());
   }
   if (!result) return 0;
+  errors.throw_if_any();
   if (options.progress != ProgressStyle::kNone) {
     print_summary(configuration, *result);
     print_files({options.record, configuration.checkpoint.file});

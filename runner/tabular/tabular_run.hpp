@@ -11,6 +11,7 @@
 #include "envs/tabular/optimal_values.hpp"
 #include "parallel/tabular/merge_lags.hpp"
 #include "parallel/transport/fault_counts.hpp"
+#include "runner/io/output_errors.hpp"
 #include "runner/tabular/tabular_configuration.hpp"
 
 namespace prl {
@@ -56,6 +57,7 @@ struct TabularResult {
   std::optional<FaultCounts> faults;  // of free-running processes, which go on without those that die
   bool reached = false;               // --stop-at-error
   bool interrupted = false;
+  OutputErrors output_errors = {};
 
   long looks() const { return curve.empty() ? 0 : curve.back().look; }
   double updates_per_second() const { return seconds > 0.0 ? static_cast<double>(updates) / seconds : 0.0; }

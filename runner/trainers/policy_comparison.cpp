@@ -6,32 +6,24 @@
 
 #include "parallel/collect/collector.hpp"
 #include "parallel/collect/run_task.hpp"
+#include "runner/trainers/run_evaluation.hpp"
 
 namespace prl {
 
 std::vector<Evaluation> evaluate_policies(const std::vector<EvaluationTask>& tasks, int episodes, std::uint64_t seed,
                                           EvaluationAction action, int workers, const std::atomic<bool>& stop) {
   std::vector<NetworkLayout> layouts;
-  std::vector<Evaluation> evaluations;
-  for (const EvaluationTask& task : tasks) {
-    layouts.emplace_back(task.policy.network);
-    evaluations.push_back({std::vector<double>(static_cast<std::size_t>(episodes))});
-  }
+  for (const EvaluationTask& task : tasks) layouts.emplace_back(task.policy.network);
   // Enough parts for every worker, and large ones: a batch of rows is cheaper than one after another.
   const int parts = std::min(workers, episodes);
-  std::atomic<bool> stopped{false};
+  std::vector<PlayedEpisodes> played(area(static_cast<int>(tasks.size()), parts));
   const auto evaluate_part = [&](std::size_t index) {
     const std::size_t which = index / static_cast<std::size_t>(parts);
     const EnvironmentRange range =
         environments_of(static_cast<int>(index % static_cast<std::size_t>(parts)), parts, episodes);
     const EvaluationTask& task = tasks[which];
-    const std::vector<double> returns = task.environment->evaluate(layouts[which], task.policy.parameters.data(),
-                                                                   {range.first, range.count}, seed, action, stop);
-    if (returns.empty()) {
-      stopped.store(true);
-      return;
-    }
-    std::copy(returns.begin(), returns.end(), evaluations[which].returns.begin() + range.first);
+    played[index] = task.environment->play(layouts[which], task.policy.parameters.data(), {range.first, range.count},
+                                           seed, task.action.value_or(action), stop);
   };
   tbb::task_arena arena(workers);
   arena.execute([&] {
@@ -41,7 +33,13 @@ std::vector<Evaluation> evaluate_policies(const std::vector<EvaluationTask>& tas
     }
     evaluating.wait();
   });
-  if (stopped.load()) evaluations.clear();
+  std::vector<Evaluation> evaluations;
+  for (const EvaluationTask& task : tasks) {
+    const auto own = std::span(played).subspan(evaluations.size() * area(parts, 1), area(parts, 1));
+    std::optional<Evaluation> evaluation = joined_evaluation(own, task.environment->info().info_keys);
+    if (!evaluation) return {};
+    evaluations.push_back(std::move(*evaluation));
+  }
   return evaluations;
 }
 

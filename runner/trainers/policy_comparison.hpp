@@ -14,6 +14,7 @@ namespace prl {
 struct EvaluationTask {
   const EnvironmentEntry* environment = nullptr;
   Policy policy;
+  std::optional<EvaluationAction> action = {};  // in place of that of all
 };
 
 // An evaluation a task, with the returns that each has alone: episodes have random numbers of their own. `workers` is at

@@ -22,14 +22,11 @@ std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, co
   const int episodes = final ? c.evaluation.final_episodes : c.evaluation.episodes;
   const std::uint64_t salt = final ? kFinalEvaluationSalt : kCurveEvaluationSalt;
   const int parts = std::min(c.evaluation.threads, episodes);
-  Evaluation evaluation{std::vector<double>(static_cast<std::size_t>(episodes))};
-  std::atomic<bool> stopped{false};
+  std::vector<PlayedEpisodes> played(static_cast<std::size_t>(parts));
   const auto evaluate_part = [&](int part) {
     const EnvironmentRange range = environments_of(part, parts, episodes);
-    const std::vector<double> returns = environment.evaluate(layout, parameters.data(), {range.first, range.count},
-                                                             c.seed ^ salt, c.evaluation.action, stop);
-    if (returns.empty()) stopped.store(true);
-    std::copy(returns.begin(), returns.end(), evaluation.returns.begin() + range.first);
+    played[static_cast<std::size_t>(part)] = environment.play(layout, parameters.data(), {range.first, range.count},
+                                                              c.seed ^ salt, c.evaluation.action, stop);
   };
   {
     // Threads of its own: those of a pool would go on looking for work beside the round that comes next.
@@ -42,7 +39,26 @@ std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, co
     }
     evaluate_part(0);
   }
-  if (stopped.load()) return std::nullopt;
+  return joined_evaluation(played, environment.info().info_keys);
+}
+
+std::optional<Evaluation> joined_evaluation(std::span<const PlayedEpisodes> parts,
+                                            const std::vector<std::string>& keys) {
+  Evaluation evaluation;
+  std::vector<double> sums(keys.size());
+  std::vector<int> counts(keys.size());
+  for (const PlayedEpisodes& part : parts) {
+    if (part.returns.empty()) return std::nullopt;
+    evaluation.returns.insert(evaluation.returns.end(), part.returns.begin(), part.returns.end());
+    for (std::size_t i = 0; i < part.infos.size(); ++i) {
+      if (!std::isfinite(part.infos[i])) continue;
+      sums[i % keys.size()] += part.infos[i];
+      ++counts[i % keys.size()];
+    }
+  }
+  for (std::size_t key = 0; key < keys.size(); ++key) {
+    if (counts[key] > 0) evaluation.info[keys[key]] = sums[key] / counts[key];
+  }
   return evaluation;
 }
 

@@ -12,4 +12,8 @@ std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, co
                                        const EnvironmentEntry& environment, std::span<const float> parameters,
                                        EvaluationPurpose purpose, const std::atomic<bool>& stop);
 
+// The parts in order, with the mean of each of `keys`. Empty if a part is.
+std::optional<Evaluation> joined_evaluation(std::span<const PlayedEpisodes> parts,
+                                            const std::vector<std::string>& keys);
+
 }  // namespace prl

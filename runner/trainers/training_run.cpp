@@ -7,6 +7,8 @@
 #include <cstring>
 #include <stdexcept>
 
+#include "core/error_text.hpp"
+#include "envs/runtime/environment_warnings.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/io/curve_limit.hpp"
 #include "runner/trainers/run_evaluation.hpp"
@@ -14,15 +16,6 @@
 
 namespace prl {
 namespace {
-
-// Throws std::runtime_error once a parameter is infinite or no number, which no later round can mend.
-void check_finite(std::span<const float> parameters, long round) {
-  if (std::all_of(parameters.begin(), parameters.end(), [](float value) { return std::isfinite(value); })) return;
-  throw std::runtime_error(
-      fmt::format("parameters are no longer finite after round {}: lower --learning-rate, or limit "
-                  "--max-gradient-norm",
-                  round));
-}
 
 // As `prl advise` and the studies count it.
 bool holds(const std::vector<CurvePoint>& curve, double target) {
@@ -49,15 +42,29 @@ void dismiss_workers(RoundRunner& rounds) {
 
 }  // namespace
 
-TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layout, const EnvironmentEntry& environment,
-                            RoundRunner& rounds, const std::atomic<bool>& stop, const RoundListener& listener,
-                            RunStart start) {
+bool all_finite(std::span<const float> parameters) {
+  return std::all_of(parameters.begin(), parameters.end(), [](float value) { return std::isfinite(value); });
+}
+
+TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& layout,
+                              const EnvironmentEntry& environment, RoundRunner& rounds, const std::atomic<bool>& stop,
+                              const RoundListener& listener, const EvaluationListener& evaluated, RunStart start) {
   TrainingResult result = std::move(start.so_far);
   RunStatistics statistics(c, rounds, result, start.rounds_done);
+  long rounds_done = start.rounds_done;
+  // No later round can mend a parameter that is infinite or no number.
+  const auto keep_if_finite = [&](long round) {
+    const std::span<const float> parameters = rounds.parameters();
+    if (!all_finite(parameters)) result.diverged_round = round;
+    if (result.diverged_round == 0) result.parameters.assign(parameters.begin(), parameters.end());
+    return result.diverged_round == 0;
+  };
   const auto evaluate = [&](EvaluationPurpose purpose) {
     const TraceSpan span(Activity::kEvaluate);
     const double begin = monotonic_seconds();
-    std::optional<Evaluation> evaluation = evaluate_run(c, layout, environment, rounds.parameters(), purpose, stop);
+    const std::span<const float> parameters = rounds.parameters();
+    std::optional<Evaluation> evaluation = evaluate_run(c, layout, environment, parameters, purpose, stop);
+    if (evaluation && evaluated) evaluated(*evaluation, parameters);
     result.evaluate_seconds += monotonic_seconds() - begin;
     result.environment_failed = !evaluation && !stop.load();
     return evaluation;
@@ -67,40 +74,76 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
     rounds.pause();
     result.curve.back().evaluation = evaluate(EvaluationPurpose::kCurve);
   };
-  evaluate_if_due(start.rounds_done - 1);  // the run may have been stopped during it
-  bool given_up = false;
-  long rounds_done = start.rounds_done;
-  while (rounds_done < c.warmup_rounds + c.rounds_to_run() && !result.environment_failed) {
-    const long round = rounds_done;
-    statistics.before_round(round);
-    rounds.charge_step_cost(c.pays_step_cost(round));
-    // Begun after a stop as well: it ends at once, and workers that were in it already learn of the stop.
-    RoundOutcome outcome;
-    if (!rounds.run_round(stop, outcome)) {
-      given_up = true;
-      result.environment_failed = !stop.load();
-      break;
+  try {
+    keep_if_finite(rounds_done + 1);
+    evaluate_if_due(rounds_done - 1);  // the run may have been stopped during it
+    bool workers_wait = rounds_done < c.warmup_rounds + c.rounds;
+    while (rounds_done < c.warmup_rounds + c.rounds_to_run() && !result.environment_failed) {
+      const long round = rounds_done;
+      statistics.before_round(round);
+      rounds.charge_step_cost(c.pays_step_cost(round));
+      // Begun after a stop as well: it ends at once, and workers that were in it already learn of the stop.
+      RoundOutcome outcome;
+      const bool whole = rounds.run_round(stop, outcome);
+      workers_wait = whole && round + 1 < c.warmup_rounds + c.rounds;
+      result.environment_failed = !whole && !stop.load();
+      if (!whole || !keep_if_finite(round + 1)) break;
+      statistics.after_round(round, outcome);
+      evaluate_if_due(round);
+      limit_curve(result, c.record_points);
+      statistics.refresh();
+      listener(++rounds_done, result);
+      const std::optional<double>& target = c.evaluation.stop_at_return;
+      if (target && c.evaluates_after(round) && holds(result.curve, *target)) break;
     }
-    check_finite(rounds.parameters(), round + 1);
-    statistics.after_round(round, outcome);
-    evaluate_if_due(round);
-    limit_curve(result, c.record_points);
+    const auto cut_short = [&] { return stop.load() || result.environment_failed || result.diverged_round > 0; };
+    if (!cut_short()) {
+      rounds.pause();  // of a run that is cut short the workers would go on
+      if (c.evaluation.final_episodes > 0) result.final_evaluation = evaluate(EvaluationPurpose::kFinal);
+    }
+    // Asynchronous learners have gone on since the last round, and an environment may have failed on their actions.
+    if (result.diverged_round == 0) keep_if_finite(rounds_done + 1);
+    result.interrupted = cut_short();
+    result.learner_lost = result.diverged_round > 0;
     statistics.refresh();
-    listener(++rounds_done, result);
-    const std::optional<double>& target = c.evaluation.stop_at_return;
-    if (target && c.evaluates_after(round) && holds(result.curve, *target)) break;
+    if (workers_wait) dismiss_workers(rounds);
+  } catch (const std::exception& error) {
+    result.failure = std::current_exception();
+    result.interrupted = true;
+    // A central learner that waited for a dead worker's rollouts has lost nothing.
+    result.learner_lost = dynamic_cast<const WorkerDied*>(&error) == nullptr || c.agreement != Agreement::kNone ||
+                          c.schedule != Schedule::kLockStep || result.diverged_round > 0;
   }
-  if (!stop.load() && !result.environment_failed) {
-    rounds.pause();  // of a run that is cut short the workers would go on
-    if (c.evaluation.final_episodes > 0) result.final_evaluation = evaluate(EvaluationPurpose::kFinal);
+  result.parameters_digest = digest_of(result.parameters);
+  return result;
+}
+
+std::string why_failed(const RunConfiguration& c, const EnvironmentEntry& environment, const TrainingResult& result) {
+  try {
+    if (result.failure) std::rethrow_exception(result.failure);
+  } catch (const std::exception& error) {
+    return error_text(error);
   }
-  result.interrupted = stop.load() || result.environment_failed;
-  const std::span<const float> parameters = rounds.parameters();
-  result.parameters.assign(parameters.begin(), parameters.end());
-  result.parameters_digest = digest_of(parameters);
-  statistics.refresh();
-  const bool whole = rounds_done == c.warmup_rounds + c.rounds;
-  if (!whole && !given_up) dismiss_workers(rounds);
+  if (result.diverged_round > 0) {
+    std::string cause = "lower --learning-rate, or limit --max-gradient-norm";
+    for (const auto kind : {WarningKind::kHugeObservation, WarningKind::kHugeReward, WarningKind::kOverflow}) {
+      const EnvironmentWarnings* const noticed = environment.warnings();
+      if (noticed != nullptr && !noticed->text_of(kind).empty()) cause = noticed->text_of(kind);
+    }
+    return fmt::format("parameters are no longer finite after round {}: {}", result.diverged_round, cause);
+  }
+  if (!result.environment_failed) return "";
+  const std::string cause = environment.failure();
+  return fmt::format("{} failed after {} of {} rounds: {}", c.environment, result.counted_rounds(), c.rounds_to_run(),
+                     cause.empty() ? "a worker has named the cause above" : cause);
+}
+
+TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layout, const EnvironmentEntry& environment,
+                            RoundRunner& rounds, const std::atomic<bool>& stop, const RoundListener& listener,
+                            RunStart start) {
+  TrainingResult result = run_to_any_end(c, layout, environment, rounds, stop, listener, {}, std::move(start));
+  if (result.failure) std::rethrow_exception(result.failure);
+  if (result.diverged_round > 0) throw std::runtime_error(why_failed(c, environment, result));
   return result;
 }
 

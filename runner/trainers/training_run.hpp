@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <exception>
 #include <functional>
 #include <map>
 #include <optional>
@@ -17,6 +18,7 @@ namespace prl {
 
 struct Evaluation {
   std::vector<double> returns;
+  std::map<std::string, double> info = {};  // means over the episodes that had the key in their last step
   double mean() const;
   double standard_error() const;  // of the mean; 0 for fewer than two episodes
 };
@@ -70,6 +72,10 @@ struct TrainingResult {
   bool interrupted = false;
   bool environment_failed = false;  // then the run is interrupted too
   DiagnosticsLog diagnostics;
+  // A run that fails in one of these ways is interrupted too, and its parameters are those of the last good round.
+  long diverged_round = 0;          // after which they were no longer finite, from 1; 0: none
+  std::exception_ptr failure = {};  // what a round has thrown, such as WorkerDied; other workers may be anywhere
+  bool learner_lost = false;        // the learner's state no longer goes with those parameters
 
   long counted_rounds() const { return curve.empty() ? static_cast<long>(rounds.size()) : curve.back().round; }
   RoundSeconds sum() const;
@@ -86,11 +92,23 @@ struct RunStart {
 // Called after every round with what is known so far; `rounds_done` counts warm-up rounds too.
 using RoundListener = std::function<void(long rounds_done, const TrainingResult& so_far)>;
 
-// Runs all rounds, or as many as finish before `stop` is set or an environment fails; what was measured until then is
-// kept. Throws std::runtime_error once parameters are no longer finite.
+using EvaluationListener = std::function<void(const Evaluation& evaluation, std::span<const float> parameters)>;
+
+// Runs all rounds, or as many as finish before `stop` is set or the run fails. The result says how it ended.
+TrainingResult run_to_any_end(const RunConfiguration& configuration, const NetworkLayout& layout,
+                              const EnvironmentEntry& environment, RoundRunner& rounds, const std::atomic<bool>& stop,
+                              const RoundListener& listener, const EvaluationListener& evaluated, RunStart start);
+
+// In one line, why the run failed; empty if it did not.
+std::string why_failed(const RunConfiguration& configuration, const EnvironmentEntry& environment,
+                       const TrainingResult& result);
+
+// As run_to_any_end(), but throws what a round has thrown, and std::runtime_error once parameters are no longer finite.
 TrainingResult run_training(const RunConfiguration& configuration, const NetworkLayout& layout,
                             const EnvironmentEntry& environment, RoundRunner& rounds, const std::atomic<bool>& stop,
                             const RoundListener& listener, RunStart start = {});
+
+bool all_finite(std::span<const float> parameters);
 
 // Hexadecimal digest (64 bits, FNV-1a) of the parameters' bytes: equal digests, equal bits.
 std::string digest_of(std::span<const float> parameters);

@@ -22,8 +22,9 @@ constexpr const char* kWanted = "a TOML file with the tables study, train and sp
 
 // Options that the study gives its trials itself.
 const std::set<std::string> kOwnOptions = {
-    "--rounds",         "--steps",  "--stop-after", "--record",           "--save-policy", "--progress",    "--help",
-    "--initial-policy", "--config", "--checkpoint", "--checkpoint-every", "--resume",      "--learner-from"};
+    "--rounds",           "--steps",  "--stop-after",     "--record",           "--save-policy",
+    "--progress",         "--help",   "--initial-policy", "--config",           "--checkpoint",
+    "--checkpoint-every", "--resume", "--learner-from",   "--save-best-policy", "--first-worker-index"};
 // What the parameters of a policy belong to: members of a population must have it in common.
 const std::set<std::string> kOfPolicies = {
     "--algorithm",        "--env", "--preset", "--hidden", "--trunk", "--activation", "--normalise-observations",

@@ -3,7 +3,8 @@
 //   plan.json              what is searched and how: a study that is resumed must be the same
 //   study.json             the record of the study (docs/run-record.md)
 //   trials/0003-1.json     what came of trial 3 in stage 1
-//   trials/0003-1.record.json, .policy, .log    of its training run
+//   trials/0003-1.record.json, .policy, .log    of its training run; the policy is the one that was ranked
+//   trials/0003-1.last     with the objective "best", the policy that the run ended with
 //   trials/0003-1.checkpoint    what the next stage goes on from, until the study has ended
 #pragma once
 
@@ -42,6 +43,7 @@ class StudyFolder {
   // Files of a trial's run.
   std::filesystem::path record_of(const Trial& trial) const { return file_of(trial, ".record.json"); }
   std::filesystem::path policy_of(const Trial& trial) const { return file_of(trial, ".policy"); }
+  std::filesystem::path last_policy_of(const Trial& trial) const { return file_of(trial, ".last"); }
   std::filesystem::path checkpoint_of(const Trial& trial) const { return file_of(trial, ".checkpoint"); }
   std::filesystem::path log_of(const Trial& trial) const { return file_of(trial, ".log"); }
 

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "runner/cli/return_decimals.hpp"
+
 namespace prl {
 namespace {
 
@@ -148,7 +150,7 @@ std::string study_table(const Study& study, const std::vector<TrialResult>& resu
   std::string text = "trial stage   rounds   objective  setting\n";
   for (const TrialResult* result : ranked) {
     const Trial& trial = result->trial;
-    const std::string objective = result->objective ? fmt::format("{:.2f}", *result->objective) : "failed";
+    const std::string objective = result->objective ? return_figure(*result->objective, 2) : "failed";
     text += fmt::format("{:5} {:5} {:8} {:>11}  {}{}\n", trial.number, trial.stage, trial.rounds, objective,
                         fmt::join(setting_words(study.plan.space, trial.setting), " "),
                         result->objective ? "" : "  " + result->error);

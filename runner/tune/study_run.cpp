@@ -59,6 +59,14 @@ void take_record(const Study& study, const StudyFolder& folder, TrialResult& res
   if (!result.error.empty()) result.objective.reset();
 }
 
+// A resumed run replaces its best policy only by a better one. A promoted trial is ranked by its earlier stages too.
+void prepare_best_policy(const Study& study, const StudyFolder& folder, const Trial& trial, TrialStart start) {
+  std::error_code ignored;  // the trial itself reports a folder that cannot be written
+  std::filesystem::remove(folder.policy_of(trial), ignored);
+  if (start != TrialStart::kCheckpoint || !trial.after || study.plan.kind == SearchKind::kPopulation) return;
+  std::filesystem::copy_file(folder.policy_of({trial.number, *trial.after}), folder.policy_of(trial), ignored);
+}
+
 }  // namespace
 
 StudyOutcome run_study(const Study& study, const StudyFolder& folder, TrialPlace& place, const std::atomic<bool>& stop,
@@ -81,7 +89,9 @@ StudyOutcome run_study(const Study& study, const StudyFolder& folder, TrialPlace
     for (std::optional<int> worker; (worker = place.free_worker()).has_value();) {
       const std::optional<Trial> trial = search->next();
       if (!trial) break;
-      const TrialWords words = trial_words(study, folder, *trial);
+      TrialWords words = trial_words(study, folder, *trial);
+      words.words.push_back(fmt::format("--first-worker-index={}", kIndicesOfRun * (*worker + 1)));
+      prepare_best_policy(study, folder, *trial, words.start);
       TrialResult& result = running[*worker];
       result.trial = *trial;
       result.start = words.start;

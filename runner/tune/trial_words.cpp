@@ -80,7 +80,9 @@ TrialWords trial_words(const Study& study, const StudyFolder& folder, const Tria
   words.insert(words.end(), setting.begin(), setting.end());
   words.emplace_back("--progress=none");
   words.push_back("--record=" + folder.record_of(trial).string());
-  words.push_back("--save-policy=" + folder.policy_of(trial).string());
+  const bool by_best = study.objective == Objective::kBest;
+  words.push_back((by_best ? "--save-best-policy=" : "--save-policy=") + folder.policy_of(trial).string());
+  if (by_best) words.push_back("--save-policy=" + folder.last_policy_of(trial).string());
   const bool population = plan.kind == SearchKind::kPopulation;
   const bool staged = population || plan.kind == SearchKind::kHalving;
   setting.push_back(fmt::format("--rounds={}", plan.rounds));
@@ -89,7 +91,9 @@ TrialWords trial_words(const Study& study, const StudyFolder& folder, const Tria
     words.push_back(fmt::format("--rounds={}", trial.rounds - rounds_before(plan, trial)));
     if (!trial.parent && !trial.after) return made;
     const TrialStage from = trial.parent ? *trial.parent : TrialStage{trial.number, *trial.after};
-    words.push_back("--initial-policy=" + folder.policy_of({from.number, from.stage}).string());
+    // Released folders have only the last policy, under the other name.
+    const std::filesystem::path last = folder.last_policy_of({from.number, from.stage});
+    words.push_back("--initial-policy=" + (exists(last) ? last : folder.policy_of({from.number, from.stage})).string());
     words.push_back(seed_word(setting, trial));
     made.start = TrialStart::kPolicy;
     return made;

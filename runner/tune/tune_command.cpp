@@ -10,6 +10,7 @@
 #include "parallel/transport/mpi/mpi_session.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/option_values.hpp"
+#include "runner/cli/return_decimals.hpp"
 #include "runner/cli/shared_options.hpp"
 #include "runner/cli/spelling.hpp"
 #include "runner/launch/interrupt.hpp"
@@ -50,12 +51,12 @@ class StudyProgress {
       fmt::print(stderr, "prl: {} failed: {}\n", name, ended.error);
     }
     if (!shown_) return;
-    const std::string best = best_ ? fmt::format(", best {:.2f}", *best_) : "";
+    const std::string best = best_ ? ", best " + return_figure(*best_, 2) : "";
     if (rewrite_) {
       fmt::print(stderr, "\r\033[K{} runs ended, {} running{}", ended_trials, running, best);
       open_line_ = true;
     } else if (ended.objective) {
-      fmt::print(stderr, "{}: {:.2f} after {:.1f} s{}\n", name, *ended.objective,
+      fmt::print(stderr, "{}: {} after {:.1f} s{}\n", name, return_figure(*ended.objective, 2),
                  ended.ended_seconds - ended.started_seconds, best);
     }
   }
@@ -133,7 +134,7 @@ int run_on(TrialPlace& place, const Study& study, const TuneOptions& options,
     fmt::print("{}", study_table(study, outcome.results));
     fmt::print("{} of {} trials, {} runs in {:.1f} s with {} workers", prl::name_of(study.plan.kind), study.plan.trials,
                outcome.results.size(), outcome.seconds, place.workers());
-    if (best != nullptr) fmt::print(", best {:.2f}: trial {}", *best->objective, best->trial.number);
+    if (best != nullptr) fmt::print(", best {}: trial {}", return_figure(*best->objective, 2), best->trial.number);
     fmt::print("\n");
   }
   if (outcome.interrupted) return kExitInterrupted;

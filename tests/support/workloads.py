@@ -55,3 +55,9 @@ def evaluated(folder, *options):
 def read_policy(path):
     header, _, values = path.read_bytes().partition(b"\n")
     return json.loads(header), np.frombuffer(values, "<f4")
+
+
+def odd_env(name, **arguments):
+    """The options that name an environment of tests/support/odd_envs.py."""
+    given = (f"--env-arg {key}={value}" for key, value in arguments.items())
+    return " ".join([f"--env py:{ROOT}/tests/support/odd_envs.py:{name}", *given])

@@ -16,6 +16,7 @@
 #include "parallel/transport/mpi/mpi_error.hpp"
 #include "parallel/transport/mpi/mpi_leaks.hpp"
 #include "parallel/transport/mpi/mpi_spawner.hpp"
+#include "parallel/transport/stop_signals.hpp"
 #include "parallel/transport/usable_cores.hpp"
 
 namespace prl {
@@ -73,8 +74,7 @@ MpiSession::MpiSession(std::optional<JobBeside> beside, RankThreads threads)
   check_mpi(MPI_Comm_size(MPI_COMM_WORLD, &size_), "tell the number of ranks");
   request_precise_sleep();
   if (rank_ > 0 || (beside_ && beside_->place > 0)) {
-    std::signal(SIGINT, SIG_IGN);
-    std::signal(SIGTERM, SIG_IGN);
+    ignore_stop_signals();
   }
   look_at_host();
   share_memory_on_host();

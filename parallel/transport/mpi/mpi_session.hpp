@@ -2,7 +2,7 @@
 //
 // Made after the last fork and before LibTorch is used. Threads call it one at a time, unless asked for otherwise.
 //
-// Ranks after 0 ignore SIGINT and SIGTERM, which mpirun hands to all of them when it is interrupted: rank 0 decides when
+// Ranks after 0 ignore the stop signals, which mpirun hands to all of them when it is interrupted: rank 0 decides when
 // to stop and tells them. They have to leave by MPI_Finalize within the second that mpirun then gives them, or Open MPI
 // leaves its segments in /dev/shm.
 #pragma once

@@ -15,7 +15,7 @@ from prl.options import given, without
 from prl.records import Record, load_record
 
 # Dozens of short trial runs would write over these.
-_FILES = ("--save-policy", "--checkpoint", "--resume", "--trace", "--tensorboard", "--stop-after")
+_FILES = ("--save-policy", "--save-best-policy", "--checkpoint", "--resume", "--trace", "--tensorboard", "--stop-after")
 
 
 class OutOfTime(Exception):

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+import math
 from collections.abc import Callable, Sequence
 from typing import Any
 
@@ -36,12 +38,32 @@ def bounds_of(space: Any) -> list[float]:
     return [float(bound) for pair in zip(space.low.flat, space.high.flat) for bound in pair]
 
 
-def _box_reader(boxes: Sequence[Any]) -> Reader:
+def require_rescalable(space: Any) -> None:
+    if not isinstance(space, spaces.Box) or not space.is_bounded():
+        raise ContractError(f"--rescale-actions needs a Box with finite bounds, and the action space is {space}")
+
+
+def json_of(space: Any) -> str:
+    """What a saved policy needs to give members of the space: bounds in their own precision, with null for none."""
+    known: dict[str, Any] = {"shape": list(map(int, space.shape)), "dtype": space.dtype.name}
+    if isinstance(space, spaces.Box):
+        for name, bounds in (("low", space.low), ("high", space.high)):
+            known[name] = [bound if math.isfinite(bound) else None for bound in map(float, bounds.flat)]
+    elif np.any(getattr(space, "start", 0)):
+        known["start"] = np.ravel(space.start).tolist()
+    return json.dumps(known)
+
+
+def _box_reader(boxes: Sequence[Any], rescale: bool) -> Reader:
     low, high = np.stack([box.low for box in boxes]), np.stack([box.high for box in boxes])
     rounds = low.dtype.kind != "f"
 
     def read(rows: NDArray[np.float32]) -> Any:
-        values = (np.rint(rows) if rounds else rows).reshape(low.shape)
+        values: Any = rows.reshape(low.shape)
+        if rescale:
+            values = low + 0.5 * (values.astype(np.float64) + 1) * (high.astype(np.float64) - low)
+        if rounds:
+            values = np.rint(values)
         actions = np.minimum(np.maximum(values, low), high).astype(low.dtype, copy=False)
         # Members of a Box without dimensions are arrays too, not scalars.
         return actions if actions.ndim > 1 else [np.asarray(action) for action in actions]
@@ -49,11 +71,11 @@ def _box_reader(boxes: Sequence[Any]) -> Reader:
     return read
 
 
-def reader_of(action_spaces: Sequence[Any]) -> Reader:
+def reader_of(action_spaces: Sequence[Any], rescale: bool = False) -> Reader:
     """A function from rows to one action an environment. Actions are new objects, which environments may keep."""
     first = action_spaces[0]
     if isinstance(first, spaces.Box):
-        return _box_reader(action_spaces)
+        return _box_reader(action_spaces, rescale)
     starts = np.stack([getattr(space, "start", np.zeros(space.shape)) for space in action_spaces]).astype(first.dtype)
     if not starts.any():
         return lambda rows: rows.reshape(starts.shape).astype(starts.dtype)

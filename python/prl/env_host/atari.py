@@ -16,7 +16,7 @@ from prl.env_host.batch import LARGEST_INT
 from prl.env_host.description import Description
 from prl.env_host.errors import ContractError
 from prl.env_host.images import Image
-from prl.env_host.shared_batch import LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, SharedBatch
+from prl.env_host.shared_batch import GAME_GOES_ON, LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, SharedBatch
 
 _SET_BY_PRL = ("game", "num_envs", "batch_size", "autoreset_mode")
 _SIZES = ("img_height", "img_width", "stack_num", "frameskip", "max_num_frames_per_episode")
@@ -33,7 +33,7 @@ def _registered_keywords(name: str) -> dict[str, Any]:
 class AtariBatch:
     """The games step together. An idle one is stepped too, unseen: prl seeds it again before it looks at it."""
 
-    def __init__(self, name: str, count: int, given: dict[str, Any]) -> None:
+    def __init__(self, name: str, count: int, given: dict[str, Any], rescale: bool = False) -> None:
         try:
             import ale_py
         except ModuleNotFoundError:
@@ -49,6 +49,10 @@ class AtariBatch:
             keywords["max_num_frames_per_episode"] = min(frames, LARGEST_INT)
         # The learner clips them, so that scores stay raw.
         clip = bool(keywords.pop("reward_clipping", True))
+        self._by_life = bool(keywords.pop("terminal_on_life_loss", False))
+        if self._by_life and (keywords.get("episodic_life") or keywords.get("life_loss_info")):
+            raise ContractError("terminal_on_life_loss, episodic_life and life_loss_info exclude each other: give one")
+        self._lives = np.zeros(count, np.int64)
         self._games = ale_py.AtariVectorEnv(
             num_envs=count, autoreset_mode="SameStep", reward_clipping=False, **keywords
         )
@@ -56,9 +60,9 @@ class AtariBatch:
         self._image = Image(shape, len(shape) == 4, shape[0])
         limit = math.ceil(keywords["max_num_frames_per_episode"] / keywords["frameskip"])
         self.description = Description(
-            self._image.floats, limit, actions, self._image, 0, False, clip, f", ale-py {ale_py.__version__}"
+            self._image.floats, limit, actions, self._image, 0, False, clip, f", ale-py {ale_py.__version__}", rescale
         )
-        self._read_actions = reader_of([actions] * count)
+        self._read_actions = reader_of([actions] * count, rescale)
         self._started = False
 
     def map(self, descriptor: int) -> SharedBatch:
@@ -78,15 +82,22 @@ class AtariBatch:
     def _reset(self, which: NDArray[np.bool_], seeds: NDArray[np.int64] | None = None) -> None:
         # ale-py resets a part of its games only after it has reset them all.
         mask = which if self._started else np.ones_like(which)
-        observations, _ = self._games.reset(seed=None if seeds is None else seeds[mask], options={"reset_mask": mask})
+        observations, info = self._games.reset(
+            seed=None if seeds is None else seeds[mask], options={"reset_mask": mask}
+        )
         self._pixels[which], self._started = observations[which], True
+        self._lives[which] = info["lives"][which]
 
     def _step(self, which: slice | NDArray[np.bool_], actions: Any) -> None:
         observations, rewards, terminated, truncated, info = self._games.step(actions)
         self._pixels[which], self._rewards[which] = observations[which], rewards[which]
         self._ends[which] = (terminated * TERMINATED + truncated * TRUNCATED)[which]
         for i in np.flatnonzero((terminated | truncated) & (self._commands >= STEP)):
-            self._final_pixels[i] = info["final_obs"][i]
+            # With life_loss_info the game goes on, and ale-py has no final observation.
+            self._final_pixels[i] = info.get("final_obs", observations)[i]
+        if self._by_life:
+            lost = (info["lives"] < self._lives) & (self._commands == STEP) & (self._ends == 0)
+            self._ends[lost], self._lives[:] = TERMINATED | GAME_GOES_ON, info["lives"]
         if (cut := (self._commands == LAST_STEP) & (self._ends == 0)).any():
             self._final_pixels[cut], self._ends[cut] = observations[cut], TRUNCATED
             self._reset(cut)

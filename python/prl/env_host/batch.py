@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
+import functools
 import math
+import operator
 from collections.abc import Mapping, Sequence
 from typing import Any
-
-import numpy as np
 
 from prl.env_host.actions import head_of, reader_of
 from prl.env_host.description import Description
 from prl.env_host.errors import ContractError
-from prl.env_host.global_random import seeded_reset
+from prl.env_host.global_random import LateUseWatch, OnTrial, seeded_reset
 from prl.env_host.images import image_of
+from prl.env_host.infos import number_of
 from prl.env_host.observations import Writer, flat_size, writer_of
 from prl.env_host.shared_batch import IDLE, LAST_STEP, RESET, TERMINATED, TRUNCATED, SharedBatch
-from prl.env_host.world import World
+from prl.env_host.warn import wrapper_warnings
+from prl.env_host.world import World, scalar_reward
 
 # Indices cross as float32, which counts exactly up to here.
 LARGEST_SIZE = 2**24
@@ -30,15 +32,8 @@ def _step_error(result: Any) -> ContractError:
     return ContractError(f"step() returned {len(result)} values, {wanted}{': ' + OLD_API if len(result) == 4 else ''}")
 
 
-def _scalar_reward(reward: Any) -> float:
-    array = np.asarray(reward)
-    if array.size != 1 or array.dtype.kind not in "biuf":
-        raise ContractError(f"step() returned the reward {reward!r}, not one number")
-    return float(array.item())
-
-
 class Batch:
-    def __init__(self, environments: Sequence[Any]) -> None:
+    def __init__(self, environments: Sequence[Any], rescale: bool = False, info_keys: Sequence[str] = ()) -> None:
         if len({id(getattr(each, "unwrapped", each)) for each in environments}) < len(environments):
             raise ContractError("it returned the same object twice: every call must make a new environment")
         sizes = {
@@ -54,7 +49,12 @@ class Batch:
             self._observation_size = self._image.floats
         self._environments = environments
         self._seeded = list(environments)
-        self._read_actions = reader_of([each.action_space for each in environments])
+        self._passed_trial = [False] * len(environments)
+        self._late_use, self._steps = LateUseWatch(), 0
+        self._rescale, self._info_keys = rescale, info_keys
+        # A world rescales the actions of its agents itself.
+        own = rescale and not isinstance(environments[0], World)
+        self._read_actions = reader_of([each.action_space for each in environments], own)
         self._writers: list[Writer] = []
 
     @property
@@ -62,13 +62,18 @@ class Batch:
         first = self._environments[0]
         limit = getattr(getattr(first, "spec", None), "max_episode_steps", None) or 0
         limit = int(limit) if 0 < limit <= LARGEST_INT else 0
+        more: dict[str, Any] = {"rescaled": self._rescale, "warnings": tuple(wrapper_warnings(first))}
         if isinstance(first, World):
-            return Description(first.agent_observation_size, limit, first.agent_actions, agents=len(first.agents))
-        return Description(self._observation_size, limit, first.action_space, self._image)
+            return Description(
+                first.agent_observation_size, limit, first.agent_actions, agents=len(first.agents), **more
+            )
+        return Description(self._observation_size, limit, first.action_space, self._image, **more)
 
     def map(self, descriptor: int) -> SharedBatch:
         action_size = math.prod(self._environments[0].action_space.shape)
-        shared = SharedBatch(descriptor, len(self._environments), self._observation_size, action_size)
+        shared = SharedBatch(
+            descriptor, len(self._environments), self._observation_size, action_size, len(self._info_keys)
+        )
         self._writers = [
             self._image.writer(row) if self._image else writer_of(each.observation_space, row)
             for each, row in zip(self._environments, shared.observations, strict=True)
@@ -88,14 +93,14 @@ class Batch:
                 continue
             result = self._step(i, actions[i])
             try:
-                observation, reward, terminated, truncated, _ = result
+                observation, reward, terminated, truncated, info = result
             except (TypeError, ValueError):
                 raise _step_error(result) from None
             self._writers[i](observation)
             try:
                 rewards[i] = reward
             except TypeError:
-                rewards[i] = _scalar_reward(reward)
+                rewards[i] = scalar_reward(reward)
             try:
                 end = (TERMINATED if terminated else 0) | (TRUNCATED if truncated or command == LAST_STEP else 0)
             except ValueError:
@@ -103,8 +108,13 @@ class Batch:
             ends[i] = end
             if end:
                 shared.final_observations[i] = shared.observations[i]
+                if self._info_keys:
+                    shared.infos[i] = [number_of(info, key) for key in self._info_keys]
                 progress[0] += 1
                 self._begin(i, self._seeded[i].reset())
+        self._steps += 1
+        if self._steps == self._late_use.next_look and all(map(operator.is_, self._seeded, self._environments)):
+            self._late_use.look()
 
     def _step(self, i: int, action: Any) -> Any:
         try:
@@ -126,7 +136,13 @@ class Batch:
             if "unexpected keyword argument 'seed'" in str(error):
                 raise TypeError(f"{error}; if reset() takes no seed, {OLD_API}") from error
             raise
+        if self._seeded[i] is environment and not self._passed_trial[i]:
+            self._seeded[i] = OnTrial(environment, functools.partial(self._end_trial, i))
+        self._late_use, self._steps = LateUseWatch(), 0
         self._begin(i, result)
+
+    def _end_trial(self, i: int, stepped: Any) -> None:
+        self._seeded[i], self._passed_trial[i] = stepped, stepped is self._environments[i]
 
     def _begin(self, i: int, result: Any) -> None:
         pair = isinstance(result, (tuple, list)) and len(result) == 2

@@ -8,7 +8,7 @@ from typing import Any
 
 import gymnasium
 
-from prl.env_host.actions import bounds_of, head_of
+from prl.env_host.actions import bounds_of, head_of, json_of, require_rescalable
 from prl.env_host.images import Image
 
 
@@ -22,13 +22,21 @@ class Description:
     truncates_anywhere: bool = True
     clip_rewards: bool = False
     software: str = ""  # beside Python and Gymnasium
+    rescaled: bool = False
+    warnings: tuple[str, ...] = ()
 
     def __str__(self) -> str:
         kind, head = head_of(self.action_space)
         image = (self.image.stack, int(self.image.channels_last), *self.image.shape) if self.image else ()
+        bounds = bounds_of(self.action_space)
+        if self.rescaled:
+            require_rescalable(self.action_space)
+            bounds = [-1.0, 1.0] * sum(head)
         lines = (
-            (self.observation_size, self.time_limit, kind, *head, "agents", self.agents, *bounds_of(self.action_space)),
+            (self.observation_size, self.time_limit, kind, *head, "agents", self.agents, *bounds),
             (int(self.truncates_anywhere), int(self.clip_rewards), *image),
             (f"Python {platform.python_version()}, Gymnasium {gymnasium.__version__}{self.software}",),
+            (json_of(self.action_space),),
+            *((warning,) for warning in self.warnings),
         )
         return "\n".join(" ".join(map(str, line)) for line in lines)

@@ -13,6 +13,10 @@ from typing import Any
 
 import numpy as np
 
+from prl.env_host.warn import Kind, warn
+
+TRIAL_STEPS = 3
+
 
 def _states() -> tuple[Any, Any]:
     return random.getstate(), np.random.get_state()
@@ -45,3 +49,36 @@ def seeded_reset(environment: Any, seed: int) -> tuple[Any, Any]:
     before = pickle.dumps(_states())
     result = environment.reset(seed=seed)
     return result, environment if pickle.dumps(_states()) == before else _Isolated(environment)
+
+
+class OnTrial(_Isolated):
+    """Isolates the first steps after a seeded reset, and then tells `decide` what to call them on from now on."""
+
+    def __init__(self, environment: Any, decide: Callable[[Any], None]) -> None:
+        super().__init__(environment)
+        self._first, self._decide, self._left = pickle.dumps(self._states), decide, TRIAL_STEPS
+
+    def step(self, action: Any) -> Any:
+        result = super().step(action)
+        self._left -= 1
+        if self._left == 0:
+            self._decide(self._environment if pickle.dumps(self._states) == self._first else self)
+        return result
+
+
+class LateUseWatch:
+    """Warns of an environment that first draws from the global generators after its trial. It looks ever less."""
+
+    def __init__(self) -> None:
+        self.next_look = TRIAL_STEPS + 1
+        self._before = b""
+
+    def look(self) -> None:
+        self.next_look *= 2
+        before, self._before = self._before, pickle.dumps(_states())
+        if before not in (b"", self._before):
+            warn(
+                Kind.GLOBAL_RANDOM,
+                "the environment draws from the global random or numpy.random now and then, so results depend on the "
+                "number of workers: use self.np_random",
+            )

@@ -6,6 +6,7 @@ import ast
 import functools
 import importlib
 import importlib.util
+import inspect
 import json
 import os
 import sys
@@ -16,8 +17,11 @@ from typing import Any
 
 import gymnasium
 
+from prl.env_host import pickled
 from prl.env_host.errors import ContractError
 from prl.env_host.world import World
+
+INDEX = "worker_index"
 
 
 def parse_value(text: str) -> Any:
@@ -92,18 +96,40 @@ def check_interface(environment: Any) -> None:
     for member in ("reset", "step", "observation_space", "action_space"):
         if getattr(environment, member, None) is None:
             raise ContractError(f"it is a {type(environment).__name__} without {member}: return a gymnasium.Env")
+    if any(
+        type(space).__module__.startswith("gym.") for space in (environment.observation_space, environment.action_space)
+    ):
+        raise ContractError(
+            "it is an environment of the old gym package: pip install shimmy, and return "
+            "shimmy.GymV26CompatibilityV0(env=...), or GymV21CompatibilityV0 if step() returns 4 values"
+        )
 
 
-def factory_of(name: str, arguments: Sequence[str]) -> Callable[[], Any]:
+def _takes_index(construct: Callable[..., Any]) -> bool:
+    try:
+        parameter = inspect.signature(construct).parameters.get(INDEX)
+    except (TypeError, ValueError):
+        return False
+    # functools.partial turns a value that the user has bound into a default.
+    return parameter is not None and INDEX not in getattr(construct, "keywords", ())
+
+
+def factory_of(name: str, arguments: Sequence[str], rescale: bool = False) -> Callable[..., Any]:
     sys.path.insert(0, os.getcwd())
     kind, _, source = name.partition(":")
     construct = functools.partial(make_registered, source) if kind == "gym" else find_callable(source)
 
-    def make() -> Any:
+    numbered = _takes_index(construct)
+
+    def make(index: int = 0) -> Any:
         # Parsed for each environment, since one may change a list or a dictionary that it is given.
-        environment = construct(**keywords_of(arguments))
+        keywords = ({INDEX: index} if numbered else {}) | keywords_of(arguments) | pickled.arguments()
+        environment = construct(**keywords)
+        # The make_env of CleanRL and of Stable-Baselines3 returns a function that makes it.
+        if isinstance(environment, type) or (callable(environment) and not hasattr(environment, "step")):
+            environment = environment()
         if hasattr(environment, "possible_agents"):
-            return World(environment)
+            return World(environment, rescale)
         check_interface(environment)
         return environment
 

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import contextlib
 import faulthandler
+import itertools
 import os
 import signal
 import sys
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from prl.env_host.errors import explain
+from prl.env_host import warn
+from prl.env_host.errors import ContractError, explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
 
 if TYPE_CHECKING:
@@ -18,6 +20,8 @@ if TYPE_CHECKING:
     from prl.env_host.batch import Batch
 
 REQUESTS, ANSWERS, MEMORY, LIFELINE = range(3, 7)
+# parallel/transport/stop_signals.hpp
+STOP_SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGXCPU")
 
 
 def answer(text: str) -> None:
@@ -30,6 +34,8 @@ def answer(text: str) -> None:
 
 def await_request(last_answer: bytes) -> bool:
     """False once prl has closed the connection."""
+    while warn.unsent:
+        answer("W{:d}{}".format(*warn.unsent.pop()))
     try:
         os.write(ANSWERS, last_answer)
         return bool(os.read(REQUESTS, 1))
@@ -47,10 +53,10 @@ def prepare_process() -> None:
         if os.getpid() != host:
             os._exit(128 + number)
 
-    signal.signal(signal.SIGINT, pass_over)
-    signal.signal(signal.SIGTERM, pass_over)
+    for name in STOP_SIGNALS:
+        signal.signal(getattr(signal, name), pass_over)
     faulthandler.enable()
-    faulthandler.register(signal.SIGUSR2, chain=True)
+    faulthandler.register(signal.SIGRTMAX, chain=True)
     keep_mujoco_log_off_disk()
     # Modules that parse the command line when they are imported must not see the host's.
     del sys.argv[1:]
@@ -63,15 +69,22 @@ def make_batch(name: str, count: int, arguments: Sequence[str], closing: context
     from prl.env_host.loading import factory_of, keywords_of
 
     answer("P")
+    # prl's own options stand before the user's arguments.
+    own = [argument.split("=", 1) for argument in itertools.takewhile(lambda word: word[:2] == "--", arguments)]
+    arguments = arguments[len(own) :]
+    first, rescale = int(dict(own).get("--first-index", 0)), "--rescale-actions" in dict(own)
+    info_keys = [os.fsencode(key).decode() for option, key in own if option == "--info"]
     if name.startswith("ALE/"):
-        return AtariBatch(name, count, keywords_of(arguments))
-    make = factory_of(name, arguments)
+        if info_keys:
+            raise ContractError("--log-info is for gym: and py: environments: omit it")
+        return AtariBatch(name, count, keywords_of(arguments), rescale)
+    make = factory_of(name, arguments, rescale)
     environments = []
-    for _ in range(count):
+    for index in range(first, first + count):
         answer("P")
-        environments.append(make())
+        environments.append(make(index))
         closing.callback(getattr(environments[-1], "close", lambda: None))
-    return Batch(environments)
+    return Batch(environments, rescale, info_keys)
 
 
 def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> None:

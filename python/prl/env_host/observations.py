@@ -13,6 +13,7 @@ from gymnasium import spaces
 from numpy.typing import NDArray
 
 from prl.env_host.errors import ContractError
+from prl.env_host.precision import PrecisionWatch
 
 Writer = Callable[[Any], None]
 
@@ -34,6 +35,7 @@ def _array_writer(space: Any, row: NDArray[np.float32], name: str) -> Writer:
     shape = space.shape
     target = row.reshape(shape)
     scalar_fits = shape == (1,)
+    watch = PrecisionWatch(name) if space.dtype.itemsize > row.itemsize else None
 
     def write(value: Any) -> None:
         try:
@@ -43,6 +45,8 @@ def _array_writer(space: Any, row: NDArray[np.float32], name: str) -> Writer:
             target[...] = array
         except (TypeError, ValueError):
             raise _mismatch(name, value, space) from None
+        if watch and watch.left:
+            watch.see(array)
 
     return write
 

@@ -1,4 +1,4 @@
-"""A class or factory that was given to prl.train or prl.advise as an object, under any name in this module."""
+"""The objects that prl.train or prl.advise got: arguments, and a class or factory under any name in this module."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from prl.env_host.errors import ContractError
 
 SOURCE = "prl.env_host.pickled"
 VARIABLE = "PRL_PICKLED_ENV"
+ARGUMENTS_VARIABLE = "PRL_PICKLED_ARGUMENTS"
 
 
 def write(factory: Any, path: str) -> None:
@@ -22,14 +23,24 @@ def write(factory: Any, path: str) -> None:
         cloudpickle.dump(factory, file)
 
 
+def _read(path: str, what: str, remedy: str) -> Any:
+    with open(path, "rb") as file:
+        folders, version = pickle.load(file)
+        if version != sys.version_info[:2]:
+            raise ContractError(f"{what} is an object of another version of Python: {remedy}")
+        sys.path += [folder for folder in folders if folder not in sys.path]
+        return pickle.load(file)
+
+
+def arguments() -> dict[str, Any]:
+    """The keyword arguments that no literal can spell, as new objects."""
+    path = os.environ.get(ARGUMENTS_VARIABLE)
+    return _read(path, "a value of env_arg", "give literals") if path else {}
+
+
 def __getattr__(name: str) -> Any:
     if name.startswith("__"):
         raise AttributeError(name)
     if not (path := os.environ.get(VARIABLE)):
         raise ContractError(f"{name} was given to prl.train as an object: do so again, or give py:FILE:{name}")
-    with open(path, "rb") as file:
-        folders, version = pickle.load(file)
-        if version != sys.version_info[:2]:
-            raise ContractError(f"{name} is an object of another version of Python: give py:FILE:{name}")
-        sys.path += [folder for folder in folders if folder not in sys.path]
-        return globals().setdefault(name, pickle.load(file))
+    return globals().setdefault(name, _read(path, name, f"give py:FILE:{name}"))

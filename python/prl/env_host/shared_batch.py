@@ -9,17 +9,18 @@ import numpy as np
 from numpy.typing import DTypeLike, NDArray
 
 IDLE, RESET, STEP, LAST_STEP = range(4)
-TERMINATED, TRUNCATED = 1, 2
+TERMINATED, TRUNCATED, GAME_GOES_ON = 1, 2, 8
 
 
 class SharedBatch:
     """Arrays of scalars are memoryviews, whose elements are several times faster to reach than NumPy's."""
 
-    def __init__(self, descriptor: int, count: int, observation_size: int, action_size: int) -> None:
+    def __init__(self, descriptor: int, count: int, observation_size: int, action_size: int, infos: int = 0) -> None:
         self._memory = mmap.mmap(descriptor, 0)
         self._used = 0
         self.progress = self._place(np.uint64, 1).data
         self.seeds = self._place(np.uint64, count).data
+        self.infos = self._place(np.float64, count, infos)
         self.actions = self._place(np.float32, count, action_size)
         self.observations = self._place(np.float32, count, observation_size)
         self.final_observations = self._place(np.float32, count, observation_size)

@@ -12,11 +12,20 @@ from numpy.typing import NDArray
 
 from prl.env_host.actions import reader_of
 from prl.env_host.errors import ContractError
+from prl.env_host.infos import AgentInfos
 from prl.env_host.observations import flat_size, writer_of
 from prl.env_host.shared_batch import TERMINATED, TRUNCATED
+from prl.env_host.warn import Kind, warn
 
 REWARD, END, ACTIVE = -3, -2, -1
 MASK = "action_mask"
+
+
+def scalar_reward(reward: Any) -> float:
+    array = np.asarray(reward)
+    if array.size != 1 or array.dtype.kind not in "biuf":
+        raise ContractError(f"step() returned the reward {reward!r}, not one number")
+    return float(array.item())
 
 
 def _without_mask(parts: Mapping[str, Any]) -> dict[str, Any]:
@@ -26,7 +35,7 @@ def _without_mask(parts: Mapping[str, Any]) -> dict[str, Any]:
 class World:
     """Masks are read from an observation's entry `action_mask`, or else from the agent's info."""
 
-    def __init__(self, environment: Any) -> None:
+    def __init__(self, environment: Any, rescale: bool = False) -> None:
         if hasattr(environment, "agent_iter"):
             raise ContractError("it is a turn-based PettingZoo environment: return its parallel_env")
         self.unwrapped = self._environment = environment
@@ -46,7 +55,10 @@ class World:
         self.observation_space = spaces.Box(-np.inf, np.inf, self._slots.shape)
         self.action_space = spaces.Box(-np.inf, np.inf, (len(self.agents), math.prod(self.agent_actions.shape or ())))
         self._read_actions: Any = None
+        self._rescale = rescale
         self._active: list[int] = []
+        self._done: set[Any] = set()  # agents that have ended and are still listed
+        self._last_infos: dict[Any, Any] = {}
 
     def _common(self, name: str) -> Any:
         first, *others = (getattr(self._environment, name)(agent) for agent in self.agents)
@@ -63,7 +75,8 @@ class World:
 
     def reset(self, *, seed: int | None = None) -> tuple[NDArray[np.float32], None]:
         # Only now has the action space been checked.
-        self._read_actions = self._read_actions or reader_of([self.agent_actions] * len(self.agents))
+        self._read_actions = self._read_actions or reader_of([self.agent_actions] * len(self.agents), self._rescale)
+        self._done, self._last_infos = set(), {}
         observations, infos = self._environment.reset(seed=seed)
         self._slots.fill(0)
         self._observe(observations, infos, [])
@@ -71,26 +84,56 @@ class World:
             raise ContractError("reset() left it without agents")
         return self._slots, None
 
-    def step(self, rows: NDArray[np.float32]) -> tuple[NDArray[np.float32], float, bool, bool, None]:
+    def step(self, rows: NDArray[np.float32]) -> tuple[NDArray[np.float32], float, bool, bool, Any]:
         actions = self._read_actions(rows)
         acted = self._active
         result = self._environment.step({self.agents[i]: actions[i] for i in acted})
         observations, rewards, terminations, truncations, infos = result
         self._slots.fill(0)
-        present = set(self._environment.agents)
+        present, ended = set(self._environment.agents), set()
         for i in acted:
             agent = self.agents[i]
             end = (TERMINATED if terminations.get(agent) else 0) | (TRUNCATED if truncations.get(agent) else 0)
             # One that is gone without a reason or a final observation has nothing to bootstrap from.
             if (not end and agent not in present) or (end and agent not in observations):
                 end |= TERMINATED
-            self._slots[i, REWARD], self._slots[i, END] = rewards.get(agent, 0.0), end
+            try:
+                self._slots[i, REWARD] = rewards.get(agent, 0.0)
+            except (TypeError, ValueError):
+                self._slots[i, REWARD] = scalar_reward(rewards[agent])
+            self._slots[i, END] = end
+            if end:
+                ended.add(agent)
+        # One that leaves the list, or whose flags are cleared, may come back.
+        ended.update(agent for agent in self._done if terminations.get(agent, True) or truncations.get(agent))
+        self._done = ended & present
         self._observe(observations, infos, acted)
-        return self._slots, float(self._slots[:, REWARD].mean()), False, not self._active, None
+        if self._active and self._done:
+            warn(
+                Kind.DEAD_AGENT_STAYS,
+                f"agent {min(self._done, key=str)!r} has terminated or was truncated and is still in env.agents, "
+                "against PettingZoo's contract; it gets no actions while its flag is set: remove it from env.agents",
+            )
+        reward = float(self._slots[:, REWARD].mean())
+        if len(acted) < len(self.agents):
+            reward += self._reward_of_others(rewards, acted) / len(self.agents)
+        self._last_infos.update(infos or {})
+        return self._slots, reward, False, not self._active, AgentInfos(self._last_infos.values())
+
+    def _reward_of_others(self, rewards: Mapping[Any, Any], acted: list[int]) -> float:
+        others = [agent for i, agent in enumerate(self.agents) if i not in acted and agent in rewards]
+        paid = {agent: reward for agent in others if (reward := scalar_reward(rewards[agent]))}
+        if paid:
+            warn(
+                Kind.DEAD_AGENT_REWARD,
+                f"agent {next(iter(paid))!r} got a reward in a step in which it did not act; returns count it, but "
+                "nothing is learned from it: pay an agent by its last step, or keep it until the episode ends",
+            )
+        return sum(paid.values())
 
     def _observe(self, observations: Mapping[Any, Any], infos: Mapping[Any, Any], acted: list[int]) -> None:
-        present = set(self._environment.agents)
-        self._active = [i for i, agent in enumerate(self.agents) if agent in present and not self._slots[i, END]]
+        present = set(self._environment.agents) - self._done
+        self._active = [i for i, agent in enumerate(self.agents) if agent in present]
         self._slots[self._active, ACTIVE] = 1
         self._masks.fill(1)
         for i in {*acted, *self._active}:

@@ -1,11 +1,11 @@
-"""A run whose parameters leave the finite numbers ends with one line and no record, in every mode."""
+"""A run whose parameters leave the finite numbers ends with one line and its last finite policy, in every mode."""
 
 from __future__ import annotations
 
 from pathlib import Path
 
 import pytest
-from program import SMALL, run
+from program import SMALL, read_json, run
 
 # The entropy bonus raises the standard deviation by e^10 an update, until it overflows.
 DIVERGING = "--env Pendulum-v1 --learning-rate 10 --entropy-coefficient 1000 --steps 1000000".split()
@@ -24,4 +24,5 @@ def test_parameters_that_are_no_numbers(tmp_path: Path, mode: str) -> None:
     outcome = run(["train", *SMALL, *DIVERGING, *mode.split(), *files], tmp_path)
     assert outcome.status != 0
     assert len(outcome.own_errors) == 1 and "no longer finite after round" in outcome.own_errors[0], outcome.errors
-    assert list(tmp_path.iterdir()) == []
+    assert "no longer finite" in read_json(tmp_path / "record.json")["error"]
+    assert run(["evaluate", "policy", "--episodes", "1"], tmp_path).status == 0

@@ -7,7 +7,7 @@ import signal
 from pathlib import Path
 
 import pytest
-from program import LONG_WAIT, SHORTER_WAIT, SMALL, Program, rank_of, read_json
+from program import LONG_WAIT, SHORTER_WAIT, SMALL, Program, rank_of, read_json, train
 
 FORKED = [
     "--workers 3",
@@ -46,7 +46,7 @@ def expect_name_of_killed(program: Program, mode: str) -> None:
     assert outcome.status == 1
     assert outcome.errors.startswith(f"prl: worker {name} (process {victim}) was killed by signal 9 (Killed)")
     assert outcome.errors.count("\n") == 1
-    assert not (program.folder / "record.json").exists()
+    assert f"worker {name}" in read_json(program.folder / "record.json")["error"]
 
 
 @pytest.mark.parametrize("mode", FORKED)
@@ -61,6 +61,20 @@ def test_a_process_killed_while_the_learner_learns_is_named_too(tmp_path: Path, 
     learning = "--epochs 20 --minibatch 64 --steps-per-round 2048 --steps 2048000 --progress none".split()
     program = Program(["train", *learning, "--collect", "processes", *mode.split(), "--record", "record.json"], tmp_path)
     expect_name_of_killed(program, mode)
+
+
+@pytest.mark.parametrize("mode", ["--workers 2", "--workers 2 --agreement all-reduce"])
+def test_the_rounds_before_a_death_are_saved(tmp_path: Path, mode: str) -> None:
+    options = f"--collect processes {mode} --rounds 4"
+    words = f"{options} --cost-rounds 3 --checkpoint kept --save-policy policy"
+    program = Program(["train", *SMALL, *LONG_WAIT, *words.split()], tmp_path)
+    os.kill(program.await_workers(1)[-1], signal.SIGKILL)
+    assert "--resume kept continues after round 2" in program.finish().errors
+    train(tmp_path, options, "--stop-after 2 --save-policy sound")
+    assert (tmp_path / "policy").read_bytes() == (tmp_path / "sound").read_bytes()
+    resumed = train(tmp_path, options, "--resume kept")
+    # The dead worker's part of the optimiser is lost with it.
+    assert (resumed["parameters_digest"] == train(tmp_path, options)["parameters_digest"]) == ("all-reduce" not in mode)
 
 
 @pytest.mark.parametrize("rounds", ["--rounds 2", "--rounds 6 --stop-after 2"])

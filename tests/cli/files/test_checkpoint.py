@@ -170,8 +170,8 @@ def test_a_full_disk_leaves_the_last_checkpoint(tmp_path: Path) -> None:
     arguments = ["train", *small(DQN.split()), *DQN.split(), "--checkpoint", str(file), "--checkpoint-every", "2"]
     outcome = run(arguments, tmp_path, prepare=few_bytes)
     assert outcome.status == 1
-    assert outcome.errors.startswith(f"prl: cannot write {file}: File too large; give a path")
-    assert outcome.errors.count("\n") == 1
+    assert outcome.own_errors[-1].startswith(f"prl: cannot write {file}: File too large; give a path")
+    assert outcome.errors.count("\n") == 2  # a warning at the first failure, and the error at the end
     assert [path.name for path in tmp_path.iterdir()] == [file.name]
     train(tmp_path, DQN, "--resume", str(file))
 

@@ -1,20 +1,35 @@
 """What users stored with a released version opens whole (tests/released/)."""
 
 import json
+import lzma
 import shutil
 import tomllib
 
+import numpy as np
 import pytest
 from program import ROOT, read_json, run
+from safetensors import safe_open
 
+import prl
 from benchmarks.limits.document import read_limits
 from benchmarks.regress.history import append_line, read_history
 from benchmarks.regress.record import read_base
 from experiments import freshness
+from plots.readme import REFERENCE
+from prl.advice.answer import text
+from prl.advice.page import page
 
-RELEASED = ROOT / "tests/released/f21396c9"
-RUNS = tomllib.loads((RELEASED / "runs.toml").read_text())
-OPTIONS = {name: f"{RUNS['common']} {options}" for name, options in RUNS["runs"].items()} | RUNS["tabular"]
+RELEASED, SECOND = (ROOT / "tests/released" / commit for commit in ("f21396c9", "1ba96ee3"))
+RUNS = {folder: tomllib.loads((folder / "runs.toml").read_text()) for folder in (RELEASED, SECOND)}
+
+
+def runs_of(*tables):
+    return [
+        pytest.param(folder / name, f"{runs['common'] * (table != 'tabular')} {options}", id=f"{folder.name} {name}")
+        for folder, runs in RUNS.items()
+        for table in tables
+        for name, options in runs.get(table, {}).items()
+    ]
 
 
 def record_of(folder, *words):
@@ -35,21 +50,60 @@ def fields(value, path=""):
 
 
 @pytest.mark.parametrize("resumed", [True, False], ids=["resumed", "from the start"])
-@pytest.mark.parametrize("name", OPTIONS)
-def test_a_run_ends_where_the_release_ended(tmp_path, name, resumed):
-    old = read_json(RELEASED / f"{name}.json")
-    assert freshness.read_json(RELEASED / f"{name}.json", old["kind"]) == old
-    resume = ["--resume", RELEASED / f"{name}.checkpoint"] if resumed else []
-    new = record_of(tmp_path, "train", *OPTIONS[name].split(), *resume)
-    digest = "values_digest" if name in RUNS["tabular"] else "parameters_digest"
+@pytest.mark.parametrize(("stem", "options"), runs_of("runs", "tabular"))
+def test_a_run_ends_where_the_release_ended(tmp_path, stem, options, resumed):
+    old = read_json(stem.with_suffix(".json"))
+    assert freshness.read_json(stem.with_suffix(".json"), old["kind"]) == old
+    resume = ["--resume", stem.with_suffix(".checkpoint")] if resumed else []
+    new = record_of(tmp_path, "train", *options.split(), *resume)
+    digest = "values_digest" if "values_digest" in old else "parameters_digest"
     assert (new[digest], new["counts"]) == (old[digest], old["counts"])
     assert {field for field in fields(old) - fields(new) if not field.startswith((".machine", ".warnings"))} == set()
 
 
-@pytest.mark.parametrize("name", RUNS["runs"])
-def test_a_policy_has_the_returns_it_had(tmp_path, name):
-    new = record_of(tmp_path, "evaluate", RELEASED / f"{name}.policy", "--episodes", 4)
-    assert new["returns"] == read_json(RELEASED / f"{name}.evaluation.json")["returns"]
+@pytest.mark.parametrize(("stem", "options"), runs_of("resumed"))
+def test_a_run_resumes_exactly_although_its_preset_was_corrected(tmp_path, stem, options):
+    new = record_of(tmp_path, "train", *options.split(), "--resume", stem.with_suffix(".checkpoint"))
+    assert new["parameters_digest"] == read_json(stem.with_suffix(".json"))["parameters_digest"]
+
+
+@pytest.mark.parametrize(("stem", "options"), runs_of("runs"))
+def test_a_policy_has_the_returns_it_had(tmp_path, stem, options):
+    new = record_of(tmp_path, "evaluate", stem.with_suffix(".policy"), "--episodes", 4)
+    assert new["returns"] == read_json(stem.with_suffix(".evaluation.json"))["returns"]
+    policy = prl.load_policy(stem.with_suffix(".policy"))
+    assert np.isfinite(policy.predict(np.zeros(policy.header["observation_size"]))).all()
+
+
+def test_an_export_is_made_as_it_was(tmp_path):
+    assert run(["export", str(SECOND / "ppo.policy"), "--output", "new"], tmp_path).status == 0
+    old, new = (safe_open(path, "np") for path in (SECOND / "ppo.safetensors", tmp_path / "new"))
+    assert old.metadata() == new.metadata() and old.keys() == new.keys()
+    assert all(np.array_equal(old.get_tensor(name), new.get_tensor(name)) for name in old.keys())  # noqa: SIM118
+
+
+def test_a_trace_is_drawn(tmp_path):
+    assert run(["plot", str(SECOND / "trace.json"), "--output", "trace.svg"], tmp_path).status == 0
+    assert "<svg" in (tmp_path / "trace.svg").read_text()
+
+
+def test_advice_opens_and_is_shown():
+    advice = prl.load_record(SECOND / "advice.json")
+    assert advice["advised"]["command"] in text(advice) and advice["advised"]["mode"] in page(advice)
+
+
+def test_a_profile_opens_and_has_no_field_that_a_new_one_lacks(tmp_path):
+    new = json.loads(run(["profile", "--env", "CartPole-v1"], tmp_path).output)
+    assert {field for field in fields(prl.load_record(SECOND / "profile.json")) if ".machine" not in field} <= fields(
+        new
+    )
+
+
+def test_verdicts_open_and_keep_their_fields_and_ids(tmp_path):
+    (tmp_path / "verdicts.json").write_bytes(lzma.decompress((SECOND / "verdicts.json.xz").read_bytes()))
+    old, new = (prl.load_record(folder / "verdicts.json") for folder in (tmp_path, REFERENCE))
+    assert fields(old["claims"]) <= fields(new["claims"])
+    assert {claim["id"] for claim in old["claims"]} <= {claim["id"] for claim in new["claims"]}
 
 
 def test_a_tune_folder_resumes_with_its_finished_trials(tmp_path):

@@ -146,7 +146,7 @@ def test_a_table_that_goes_on_with_other_looks_is_kept_again(tmp_path: Path) -> 
 
 
 @pytest.mark.parametrize("agreement", ["partition", "shared"])
-def test_a_checkpoint_that_cannot_be_written_ends_all_threads(tmp_path: Path, agreement: str) -> None:
+def test_a_checkpoint_that_cannot_be_written_does_not_end_the_run(tmp_path: Path, agreement: str) -> None:
     folder, own = tmp_path / "kept", tmp_path / "own"
     folder.mkdir()
     own.mkdir()
@@ -155,7 +155,9 @@ def test_a_checkpoint_that_cannot_be_written_ends_all_threads(tmp_path: Path, ag
     program = Program([*command.split(), *often.split()], own)
     program.await_condition((folder / "file").exists, "keep a checkpoint")
     folder.rename(tmp_path / "moved")
+    program.await_condition(lambda: "warning" in program.errors(), "warn")
+    program.process.terminate()
     outcome = program.finish()
     # The folder may go while a checkpoint is written: then it is the renaming that fails.
     assert outcome.status == 1, outcome.errors
-    assert re.match(r"prl: cannot (create|rename) \S+/kept/file: No such file or directory;", outcome.errors)
+    assert re.search(r"prl: cannot (create|rename) \S+/kept/file: No such file or directory;", outcome.errors)

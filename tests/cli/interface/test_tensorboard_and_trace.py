@@ -104,3 +104,9 @@ def test_plot_draws_records_and_traces_under_their_names(tmp_path):
     assert ElementTree.parse(tmp_path / "p.svg").getroot().tag.endswith("svg")
     assert all(text in (tmp_path / "p.svg").read_text() for text in ("_a$^$.json", "record.json", "t.json", "learn"))
     expect_usage_error(run(["plot", "p.svg"], tmp_path), "p.svg")
+
+
+def test_no_event_of_a_trace_reaches_into_the_next(tmp_path):
+    train(tmp_path, "--collect processes --workers 2 --agreement all-reduce --rounds 20 --trace trace.json")
+    pairs = [pair for track in tracks_of(tmp_path / "trace.json") for pair in pairwise(track)]
+    assert pairs and all(round(a["ts"] + a["dur"], 3) <= b["ts"] for a, b in pairs)

@@ -4,7 +4,9 @@ import ctypes
 import errno
 import os
 import resource
+import signal
 import struct
+import subprocess
 
 import pytest
 from program import LONG_WAIT, PRL, ROOT, SMALL, Program, open_mpi_version, read_json, run, train
@@ -38,7 +40,8 @@ def test_spawned_actors_are_refused_where_the_library_cannot_recover(tmp_path):
     assert outcome.status == 2 and "Open MPI 4" in outcome.errors
 
 
-def test_the_slurm_script_saves_requeues_and_resumes(tmp_path):
+@pytest.mark.parametrize("cancelled", [False, True])
+def test_the_slurm_script_saves_and_requeues_unless_cancelled(tmp_path, cancelled):
     for name, text in {"scontrol": 'echo "$@" >requeued', "trainer": f'unset SLURM_JOB_ID; exec "{PRL}" "$@"'}.items():
         (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
         (tmp_path / name).chmod(0o755)
@@ -55,9 +58,12 @@ def test_the_slurm_script_saves_requeues_and_resumes(tmp_path):
     program = Program([*SMALL, *LONG_WAIT, "--rounds", "4", "--cost-rounds", "3"], tmp_path, **job)
     program.await_condition(lambda: len(program.workers()) == 3, "start its ranks")
     program.await_rest()
-    program.process.terminate()
+    program.process.send_signal(signal.SIGTERM if cancelled else signal.SIGUSR1)
     program.finish()
     before = read_json(tmp_path / "run-7.json")["curve"]
+    if cancelled:
+        assert (tmp_path / "run-7.checkpoint").exists() and not (tmp_path / "requeued").exists()
+        return
     assert (tmp_path / "requeued").read_text().split() == ["requeue", "7"]
     assert run([], tmp_path, **job).status == 0
     record = read_json(tmp_path / "run-7.json")
@@ -100,3 +106,20 @@ def test_out_of_memory_names_the_option(tmp_path, words):
         ["train", *words.split()], tmp_path, prepare=lambda: resource.setrlimit(resource.RLIMIT_AS, (2**29, 2**29))
     )
     assert outcome.status == 1 and words.split()[-2] in outcome.errors and "--hidden" not in outcome.errors
+
+
+def test_no_gpu_is_asked_for_before_workers_are_forked(tmp_path):
+    """NVIDIA's driver starts a thread in the process that asks. So does this torch::cuda::is_available()."""
+    (tmp_path / "driver.c").write_text(
+        "#include <pthread.h>\n#include <unistd.h>\nstatic void* rest(void* none) { for (;;) pause(); }\n"
+        "int _ZN5torch4cuda12is_availableEv(void) { pthread_t t; return pthread_create(&t, 0, rest, 0) == 0; }\n"
+    )
+    library = tmp_path / "libtorch_cuda.so"
+    subprocess.run(["cc", "-shared", "-fPIC", f"-Wl,-soname,{library.name}", "-o", library, "driver.c"], cwd=tmp_path)
+    words = (
+        f"--env py:{ROOT}/tests/support/image_envs.py:Noise --device cuda --collect processes --workers 2 --rounds 1"
+    )
+    outcome = run(["train", *SMALL, *words.split()], tmp_path, environment={"LD_PRELOAD": str(library)})
+    # It gets as far as the first tensor on the device, which is not there.
+    assert "forked" not in outcome.errors and "finds no GPU" not in outcome.errors
+    assert outcome.status == 0 or "cuda" in outcome.errors.lower()

@@ -112,7 +112,7 @@ TEST_CASE("the way in which a member ended is told") {
     }
     return std::string("still alive");
   };
-  CHECK(contains(message_after([](int) { raise(SIGUSR1); }), "was killed by signal 10"));
+  CHECK(contains(message_after([](int) { raise(SIGALRM); }), "was killed by signal 14"));
   CHECK(contains(message_after([](int) { _exit(3); }), "ended with exit status 3"));
   CHECK(contains(message_after([](int) { throw std::runtime_error("broken"); }), "ended with exit status 1"));
 }
@@ -177,6 +177,12 @@ TEST_CASE("cores are limited by the tightest control group above this process") 
   CHECK(std::isinf(control_group_cores("0::/elsewhere\n", root)));
   CHECK(control_group_cores("3:cpu,cpuacct:/c\n", root) == 1.5);
   CHECK(std::isinf(control_group_cores("3:cpuset:/c\n1:cpu:/d\n", root)));
+  write_file("job/memory.max", "4000\n");
+  write_file("job/step/memory.max", "max\n");
+  write_file("memory/job/memory.limit_in_bytes", "3000\n");
+  CHECK(prl::control_group_bytes("0::/job/step\n", root) == 4000);
+  CHECK(prl::control_group_bytes("4:memory:/job\n", root) == 3000);
+  CHECK(std::isinf(prl::control_group_bytes("0::/a\n4:cpu:/job\n", root)));
   CHECK(usable_cores() >= 1);
   CHECK(usable_cores() <= static_cast<int>(std::thread::hardware_concurrency()));
   std::filesystem::remove_all(root);

@@ -1,0 +1,60 @@
+// What the workers have noticed about an environment that keeps it from being learned. Each kind is told once.
+//
+// The texts lie in memory that forked workers share. MPI ranks hand theirs to rank 0 at the end of the run.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace prl {
+
+// python/prl/env_host/warn.py has the first five.
+enum class WarningKind : std::uint8_t {
+  kLostPrecision,
+  kGlobalRandom,
+  kDeadAgentStays,
+  kDeadAgentReward,
+  kMissingInfo,
+  kOverflow,
+  kHugeReward,
+  kHugeObservation,
+  kClippedActions,
+  kCutEpisode,
+};
+inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kCutEpisode) + 1;
+
+class EnvironmentWarnings {
+ public:
+  static constexpr std::size_t kLongest = 512;
+
+  // Throws std::bad_alloc.
+  EnvironmentWarnings();
+  ~EnvironmentWarnings();
+  EnvironmentWarnings(const EnvironmentWarnings&) = delete;
+  EnvironmentWarnings& operator=(const EnvironmentWarnings&) = delete;
+
+  // Any thread of any forked worker. The first of its kind is kept, and printed unless this process is quiet.
+  void raise(WarningKind kind, const std::string& text);
+  void set_quiet(bool quiet) { quiet_.store(quiet); }
+
+  // Empty if there was none.
+  std::string text_of(WarningKind kind) const;
+  std::vector<std::string> all() const;
+
+ private:
+  struct Slot {
+    std::atomic<bool> taken;
+    std::atomic<bool> written;
+    std::array<char, kLongest> text;
+  };
+  using Slots = std::array<Slot, kWarningKinds>;
+
+  Slots* slots_;
+  std::atomic<bool> quiet_{false};
+};
+
+}  // namespace prl

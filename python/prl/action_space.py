@@ -1,0 +1,31 @@
+"""The action space that a policy file describes (env_host/actions.py), without Gymnasium."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+
+
+class ActionSpace:
+    """A member is clip(offset + scale * action, low, high), rounded for an integer dtype, in this shape and dtype."""
+
+    def __init__(self, header: dict[str, Any]) -> None:
+        space = header["action_space"]
+        self.shape, self.dtype = tuple(space["shape"]), np.dtype(space["dtype"])
+        size = int(np.prod(self.shape))
+        self.low, self.high = (
+            np.array([none if bound is None else bound for bound in space.get(name, [None] * size)], np.float64)
+            for name, none in (("low", -np.inf), ("high", np.inf))
+        )
+        self.offset, self.scale = np.array(space.get("start", [0] * size), np.float64), np.ones(size)
+        if header.get("rescaled_actions"):
+            self.offset, self.scale = (self.high + self.low) / 2, (self.high - self.low) / 2
+        # The index of a Discrete action comes without an axis of its own.
+        self.is_index = header["discrete"] and not header.get("action_counts")
+
+    def members(self, actions: Any) -> Any:
+        values = self.offset + self.scale * (np.expand_dims(actions, -1) if self.is_index else actions)
+        values = np.clip(values if self.dtype.kind == "f" else np.rint(values), self.low, self.high)
+        members = values.reshape(values.shape[:-1] + self.shape).astype(self.dtype)
+        return members[()] if self.is_index else members

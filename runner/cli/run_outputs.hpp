@@ -1,0 +1,54 @@
+// The files of a training run. However the run ends, finish() writes its last good state to all of them.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "runner/cli/train_options.hpp"
+#include "runner/io/output_errors.hpp"
+#include "runner/io/policy_file.hpp"
+#include "runner/io/run_record.hpp"
+
+namespace prl {
+
+class RunOutputs {
+ public:
+  // Both must outlive it. `command` is for the record.
+  RunOutputs(const TrainOptions& options, const RunConfiguration& configuration, std::string command);
+
+  // Throws std::runtime_error for a file that could not be written, so that no run is spent on it.
+  void check() const;
+
+  // Prints it, and adds it to the record.
+  void warn(const std::string& text);
+
+  void after_evaluation(const Evaluation& evaluation, std::span<const float> parameters);
+  // `rounds_done` counts warm-up rounds too. Throws WorkerDied.
+  void after_round(long rounds_done, const TrainingResult& so_far, RoundRunner& rounds);
+  // `error` says why the run failed; empty if it did not.
+  void finish(const TrainingResult& result, RoundRunner& rounds, const std::string& error);
+  // Once other ranks have handed over their warnings: writes the record again if it has changed.
+  void complete_record(const std::string& error);
+
+  OutputErrors& errors() { return errors_; }
+
+ private:
+  Policy policy_of(std::span<const float> parameters) const;
+  void save_last_checkpoint(const TrainingResult& result, RoundRunner& rounds) const;
+
+  const TrainOptions& options_;
+  const RunConfiguration& configuration_;
+  std::string command_;
+  std::vector<std::string> warnings_;
+  OutputErrors errors_;
+  Json record_;
+  bool record_written_ = false;
+  long rounds_done_;
+  std::optional<long> checkpoint_round_;  // of the last one that this process has written
+  std::optional<double> best_return_;
+  std::optional<Policy> unsaved_best_;
+};
+
+}  // namespace prl

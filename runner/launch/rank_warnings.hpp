@@ -1,0 +1,16 @@
+// The ranks of an MPI job notice the same things about an environment, and the user hears each once.
+#pragma once
+
+#include "envs/runtime/environment_warnings.hpp"
+
+namespace prl {
+
+class MpiSession;
+
+// Before the run. Only rank 0 and `first_actor`, the first rank with environments, print what they notice at once.
+void quieten_later_ranks(EnvironmentWarnings& warnings, int rank, int first_actor);
+
+// All ranks call it after the run. Rank 0 then has the warnings of all, and has printed those that nobody had.
+void gather_warnings(EnvironmentWarnings& warnings, const MpiSession& session, int first_actor);
+
+}  // namespace prl
