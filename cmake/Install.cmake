@@ -33,7 +33,7 @@ target_compile_features(prl_settings INTERFACE $<INSTALL_INTERFACE:cxx_std_20>)
 target_link_libraries(prl_runner INTERFACE $<INSTALL_INTERFACE:prl::environment_loops>)
 install(DIRECTORY core envs device algorithms parallel runner DESTINATION include/prl FILES_MATCHING PATTERN *.hpp)
 install(DIRECTORY ${prl_released_headers}/algorithms ${prl_released_headers}/parallel ${prl_released_headers}/runner
-  DESTINATION include/prl)
+  ${prl_released_headers}/core ${prl_released_headers}/device DESTINATION include/prl)
 install(EXPORT prl NAMESPACE prl:: FILE prlTargets.cmake DESTINATION lib/cmake/prl)
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(prlConfigVersion.cmake COMPATIBILITY SameMinorVersion)

@@ -1,4 +1,4 @@
-# Forwarding headers for the include paths of the first release, generated into the build folder.
+# Forwarding headers for the include paths of earlier releases, generated into the build folder.
 include_guard(GLOBAL)
 
 set(prl_released_headers ${CMAKE_BINARY_DIR}/released)
@@ -27,6 +27,26 @@ prl_moved_headers(algorithms algorithms/returns discounted_returns generalised_a
 prl_moved_headers(algorithms algorithms/tensor torch_library)
 prl_moved_headers(benchmarks benchmarks/micro/support collected_round flat_learner harness isolated_rounds
   made_up_trajectory mpi_harness preset_network required_work torch_policy)
+prl_moved_headers(core core/numerics aligned_buffer float_math half_lanes lanes host_device larger loop_hints
+  matrix_product partial_sums random random_blocks relaxed_floats transpose)
+prl_moved_headers(core core/policies action_distribution action_rows action_values agents_policy exploration
+  image_kernel mlp_policy multi_categorical network_layout observation_normaliser output_head policy_evaluation
+  policy_kernel squashed_policy state_dependent_noise)
+prl_moved_headers(core core/rollouts agent_slot early_cut episode_actor episode_end episode_recorder episode_returns
+  image_shape resident_rollouts rollout_actor rollout_recorder segment successor_steps time_major_segment
+  vtrace_coefficients)
+prl_moved_headers(core core/stepping environment_cost first_states state_groups step_cost time_limit vector_env)
+prl_moved_headers(core core/process error_text installed_file torch_symbol trace warning)
+prl_moved_headers(device device/platform cuda_device half_pair host_block host_place host_warp thread_index
+  transfer_run)
+prl_moved_headers(device device/stepping environment_arrays environment_types episode_sums episode_tally random_policy
+  random_step_run random_steps)
+prl_moved_headers(device device/networks dense_gradient dense_tile forward_types narrow_forward narrow_head warp_tile
+  wide_forward wide_weights)
+prl_moved_headers(device device/rollouts policy_rollout policy_rollout_run rollout_memory rollout_network rollout_replay
+  stepwise_rollout)
+prl_moved_headers(device device/learning adam_step advantage_moments ppo_gradient ppo_training ppo_training_run
+  q_learning q_learning_run returns row_shuffle)
 prl_moved_headers(experiments experiments/programs pendulum_dynamic_program pendulum_rollouts)
 prl_moved_headers(parallel/agree parallel/agree/all_reduce compressed_gradients direct_collective gradient_board
   gradient_collective halving_doubling_collective mpi_gradient_board mpi_library_collective piece_exchange

@@ -1,7 +1,8 @@
 # GPU kernels: bodies that the host compiles and tests, too; CUDA files where there is a compiler for them.
 if(prl_cuda_version)
   add_library(prl_cuda STATIC
-    cuda_device.cu policy_rollout_run.cu ppo_training_run.cu q_learning_run.cu random_step_run.cu transfer_run.cu)
+    platform/cuda_device.cu rollouts/policy_rollout_run.cu learning/ppo_training_run.cu learning/q_learning_run.cu
+  stepping/random_step_run.cu platform/transfer_run.cu)
   target_link_libraries(prl_cuda PRIVATE $<BUILD_INTERFACE:prl_cuda_settings>)
   target_compile_definitions(prl_cuda PRIVATE
     PRL_CUDA_VERSION="${prl_cuda_version}" PRL_CUDA_TARGETS="${prl_cuda_target_names}")
@@ -10,20 +11,22 @@ if(prl_cuda_version)
 endif()
 
 add_library(prl_device STATIC
-  policy_rollout_run.cpp
-  ppo_training_run.cpp
-  q_learning_run.cpp
-  random_step_run.cpp
-  rollout_memory.cpp
-  rollout_network.cpp
-  rollout_replay.cpp
-  transfer_run.cpp)
+  rollouts/policy_rollout_run.cpp
+  learning/ppo_training_run.cpp
+  learning/q_learning_run.cpp
+  stepping/random_step_run.cpp
+  rollouts/rollout_memory.cpp
+  rollouts/rollout_network.cpp
+  rollouts/rollout_replay.cpp
+  platform/transfer_run.cpp)
 target_link_libraries(prl_device PUBLIC prl_envs PRIVATE prl_environment_loops)
 if(prl_cuda_version)
   target_link_libraries(prl_device PUBLIC prl_cuda)
 else()
-  target_sources(prl_device PRIVATE without_cuda.cpp)
+  target_sources(prl_device PRIVATE platform/without_cuda.cpp)
 endif()
 # On the host these kernels are checked and not raced, and -O3 would take a tenth of the time to the first run.
-set_source_files_properties(policy_rollout_run.cpp ppo_training_run.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O1>)
-prl_hot_sources(prl_device policy_rollout_run.cpp ppo_training_run.cpp q_learning_run.cpp random_step_run.cpp rollout_replay.cpp)
+set_source_files_properties(rollouts/policy_rollout_run.cpp learning/ppo_training_run.cpp PROPERTIES COMPILE_OPTIONS
+  $<$<CONFIG:Release>:-O1>)
+prl_hot_sources(prl_device rollouts/policy_rollout_run.cpp learning/ppo_training_run.cpp learning/q_learning_run.cpp
+  stepping/random_step_run.cpp rollouts/rollout_replay.cpp)

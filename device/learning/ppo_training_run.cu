@@ -1,7 +1,7 @@
 // The device's form.
 #include "device/ppo_training_run.hpp"
 
-#include "device/cuda_place.cuh"
+#include "device/platform/cuda_place.cuh"
 #include "device/ppo_training.hpp"
 
 namespace prl {

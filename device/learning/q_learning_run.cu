@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <utility>
 
-#include "device/cuda_block.cuh"
-#include "device/cuda_check.cuh"
+#include "device/platform/cuda_block.cuh"
+#include "device/platform/cuda_check.cuh"
 
 namespace prl {
 namespace {

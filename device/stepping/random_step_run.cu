@@ -5,8 +5,8 @@
 #include <stdexcept>
 #include <string>
 
-#include "device/cuda_block.cuh"
-#include "device/cuda_check.cuh"
+#include "device/platform/cuda_block.cuh"
+#include "device/platform/cuda_check.cuh"
 #include "device/environment_types.hpp"
 #include "device/random_steps.hpp"
 

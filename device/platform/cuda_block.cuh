@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/loop_hints.hpp"
-#include "device/cuda_warp.cuh"
+#include "device/platform/cuda_warp.cuh"
 #include "device/thread_index.hpp"
 
 namespace prl {

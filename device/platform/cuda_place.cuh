@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "device/cuda_block.cuh"
-#include "device/cuda_check.cuh"
+#include "device/platform/cuda_block.cuh"
+#include "device/platform/cuda_check.cuh"
 
 namespace prl {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <type_traits>
 
-#include "device/cuda_block.cuh"
-#include "device/cuda_check.cuh"
-#include "device/cuda_place.cuh"
+#include "device/platform/cuda_block.cuh"
+#include "device/platform/cuda_check.cuh"
+#include "device/platform/cuda_place.cuh"
 #include "device/environment_types.hpp"
 #include "device/forward_types.hpp"
 #include "device/policy_rollout.hpp"

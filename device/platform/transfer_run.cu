@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "device/cuda_check.cuh"
+#include "device/platform/cuda_check.cuh"
 
 namespace prl {
 namespace {

@@ -1,6 +1,6 @@
 #include "device/cuda_device.hpp"
 
-#include "device/cuda_check.cuh"
+#include "device/platform/cuda_check.cuh"
 
 namespace prl {
 namespace {
