@@ -12,7 +12,7 @@ prl_hot_sources(prl_algorithms */*_loss.cpp actor_critic/actor_critic.cpp dqn/dq
   optimisers/*.cpp returns/vtrace.cpp)
 
 # What includes LibTorch's C++ frontend: the network by autograd, and rules on tensors for rollouts that lie in a GPU's
-# memory. It is loaded when first needed (core/torch_symbol.hpp), so prl can be built without it. It has its own copy of
+# memory. It is loaded when first needed (core/process/torch_symbol.hpp), so prl can be built without it. It has its own copy of
 # what it needs from prl_algorithms.
 add_library(prl_torch_library SHARED
   networks/autograd_network.cpp

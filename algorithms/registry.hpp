@@ -15,9 +15,9 @@
 #include "algorithms/sac/sac_setting.hpp"
 #include "algorithms/setting_field.hpp"
 #include "algorithms/trpo/trpo_setting.hpp"
-#include "core/exploration.hpp"
 #include "core/learner.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/exploration.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 
@@ -26,8 +26,8 @@ using RuleSetting = std::variant<PpoSetting, A2cSetting, VtraceSetting, DqnSetti
 
 // What a rule needs of collecting beside plain rollouts.
 struct CollectionNeeds {
-  bool cut_observations = false;    // core/segment.hpp
-  bool action_values = false;       // core/segment.hpp
+  bool cut_observations = false;    // core/rollouts/segment.hpp
+  bool action_values = false;       // core/rollouts/segment.hpp
   bool continued_segments = false;  // of the same environments: samples reach from one into the next
   int episodes = 0;                 // whole ones a round, all environments together; 0: a fixed number of steps
 };

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "algorithms/forwarding_learner.hpp"
-#include "core/trace.hpp"
+#include "core/process/trace.hpp"
 
 namespace prl {
 

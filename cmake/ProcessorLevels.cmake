@@ -17,7 +17,7 @@ endif()
 file(WRITE ${CMAKE_BINARY_DIR}/hot_sources.txt "")
 
 # prl_hot_sources(LIBRARY PATTERN...): the library's files that gain from vector instructions. A file that fuses a
-# multiply-add or includes core/lanes.hpp must be among them, as tests/cli/modes/test_processor_levels.py checks.
+# multiply-add or includes core/numerics/lanes.hpp must be among them, as tests/cli/modes/test_processor_levels.py checks.
 function(prl_hot_sources library)
   file(GLOB files ${ARGN})
   set_source_files_properties(${files} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

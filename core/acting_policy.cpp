@@ -1,8 +1,8 @@
 #include "core/acting_policy.hpp"
 
-#include "core/agents_policy.hpp"
-#include "core/mlp_policy.hpp"
-#include "core/squashed_policy.hpp"
+#include "core/policies/agents_policy.hpp"
+#include "core/policies/mlp_policy.hpp"
+#include "core/policies/squashed_policy.hpp"
 
 namespace prl {
 

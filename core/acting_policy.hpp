@@ -9,8 +9,8 @@
 #include <span>
 
 #include "core/evaluation_plan.hpp"
-#include "core/exploration.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/exploration.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -8,8 +8,8 @@
 #include <memory>
 #include <stdexcept>
 
-#include "core/early_cut.hpp"
-#include "core/segment.hpp"
+#include "core/rollouts/early_cut.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 
@@ -25,7 +25,7 @@ class Actor {
   virtual bool collect(const float* parameters, const SegmentView& out, const std::atomic<bool>& stop) = 0;
 
   // From now on this actor has the environments of `kept` and no others, which go on from the states that are kept in its
-  // blocks (core/segment.hpp): all of a run's environments have taken as many steps. Between two calls of collect(). For
+  // blocks (core/rollouts/segment.hpp): all of a run's environments have taken as many steps. Between two calls of collect(). For
   // actors of rollouts; throws std::logic_error where environments cannot move.
   virtual void take_over(const SegmentView& /*kept*/) { throw std::logic_error("these environments cannot move"); }
 
@@ -52,13 +52,13 @@ class EnvironmentBatch {
   // cost. Returns false once `stop` is set or an environment has failed; after a failure ends() are kAbsent.
   virtual bool step(const float* actions, const std::atomic<bool>& stop) = 0;
 
-  // Outcomes of the last step: [environments] rewards and ends (core/episode_end.hpp); final observations are valid in
+  // Outcomes of the last step: [environments] rewards and ends (core/rollouts/episode_end.hpp); final observations are valid in
   // rows whose episode ended.
   virtual const float* rewards() const = 0;
   virtual const std::uint8_t* ends() const = 0;
   virtual const float* final_observations() const = 0;
 
-  // Writes the states of all environments, [environments][state bytes] (core/segment.hpp).
+  // Writes the states of all environments, [environments][state bytes] (core/rollouts/segment.hpp).
   virtual void keep(std::byte* states) const = 0;
 
   virtual void charge_step_cost(bool charge) = 0;

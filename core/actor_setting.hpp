@@ -5,9 +5,9 @@
 #include <memory>
 
 #include "core/environment_states.hpp"
-#include "core/exploration.hpp"
-#include "core/network_layout.hpp"
-#include "core/step_cost.hpp"
+#include "core/policies/exploration.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/stepping/step_cost.hpp"
 
 namespace prl {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <type_traits>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 

@@ -17,9 +17,9 @@
 #include <vector>
 
 #include "core/diagnostics.hpp"
-#include "core/relaxed_floats.hpp"
+#include "core/numerics/relaxed_floats.hpp"
+#include "core/rollouts/segment.hpp"
 #include "core/run_state.hpp"
-#include "core/segment.hpp"
 
 namespace prl {
 
@@ -46,8 +46,8 @@ struct LearnerPlan {
   int steps = 1;         // of each environment in a round
   std::uint64_t seed = 1;
   long total_rounds = 1;  // for annealing
-  int cut_rows = 0;       // of each environment in a round (core/segment.hpp)
-  // Whether an environment's last steps may be absent, in rounds that are cut early (core/early_cut.hpp).
+  int cut_rows = 0;       // of each environment in a round (core/rollouts/segment.hpp)
+  // Whether an environment's last steps may be absent, in rounds that are cut early (core/rollouts/early_cut.hpp).
   bool absent_steps = false;
   // Of all workers, where a learner takes one worker's segment at a time as its whole batch; otherwise 0.
   int source_environments = 0;

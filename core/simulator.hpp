@@ -31,7 +31,7 @@ struct SimulatorArrays {
   float* observations = nullptr;        // [count][observation_size]; after an episode's end, of the next episode
   float* final_observations = nullptr;  // [count][observation_size]; valid where an episode ended
   float* rewards = nullptr;
-  std::uint8_t* ends = nullptr;  // core/episode_end.hpp
+  std::uint8_t* ends = nullptr;  // core/rollouts/episode_end.hpp
   double* infos =
       nullptr;  // [count][EnvironmentInfo::info_keys] of the last episode's last step; NaN where it had none
 };

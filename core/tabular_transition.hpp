@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "core/episode_end.hpp"
+#include "core/rollouts/episode_end.hpp"
 
 namespace prl {
 
@@ -11,7 +11,7 @@ struct TabularTransition {
   std::int32_t state = 0;
   std::int32_t action = 0;
   std::int32_t next_state = 0;  // the final one where an episode ends, never the next episode's first
-  std::uint8_t end = 0;         // kTerminated, kTruncated or both (core/episode_end.hpp)
+  std::uint8_t end = 0;         // kTerminated, kTruncated or both (core/rollouts/episode_end.hpp)
   double reward = 0.0;
 
   friend bool operator==(const TabularTransition&, const TabularTransition&) = default;

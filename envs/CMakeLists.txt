@@ -60,7 +60,7 @@ endif()
 prl_compile_together(prl_simulators)
 prl_hot_sources(prl_simulators runtime/simulator_entry.cpp runtime/simulator_workers.cpp ${hot_mujoco})
 
-# The environment host, where core/installed_file.hpp looks for it.
+# The environment host, where core/process/installed_file.hpp looks for it.
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
 file(CREATE_LINK ${CMAKE_SOURCE_DIR}/python ${CMAKE_BINARY_DIR}/lib/python SYMBOLIC)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/python/prl DESTINATION lib/python PATTERN __pycache__ EXCLUDE)

@@ -19,9 +19,9 @@
 #include <numbers>
 #include <string_view>
 
-#include "core/float_math.hpp"
-#include "core/host_device.hpp"
-#include "core/random.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/random.hpp"
 #include "envs/angle.hpp"
 
 namespace prl {

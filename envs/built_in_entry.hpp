@@ -4,9 +4,9 @@
 
 #include <memory>
 
-#include "core/episode_actor.hpp"
-#include "core/policy_evaluation.hpp"
-#include "core/rollout_actor.hpp"
+#include "core/policies/policy_evaluation.hpp"
+#include "core/rollouts/episode_actor.hpp"
+#include "core/rollouts/rollout_actor.hpp"
 #include "envs/registry.hpp"
 
 namespace prl {

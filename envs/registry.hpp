@@ -29,7 +29,7 @@ struct EnvironmentInfo {
   std::string software = {};           // the simulator's version, for the record
   std::vector<float> action_low = {};  // of continuous actions
   std::vector<float> action_high = {};
-  int agents = 0;  // of a multi-agent world (core/agent_slot.hpp); the sizes above are then of one agent
+  int agents = 0;  // of a multi-agent world (core/rollouts/agent_slot.hpp); the sizes above are then of one agent
   ImageShape image = {};
   bool clip_rewards = false;                // its protocol has learners see rewards clipped to [-1, 1]
   std::string action_space = {};            // of a Python environment, as JSON (python/prl/env_host/actions.py)
@@ -58,7 +58,7 @@ class EnvironmentEntry {
   virtual EnvironmentInfo info() const = 0;
   virtual ActorFactory actors(const ActorSetting& setting) const = 0;
   virtual EnvironmentBatchFactory batches(const ActorSetting& setting) const = 0;
-  // core/policy_evaluation.hpp. No returns either if the environment fails.
+  // core/policies/policy_evaluation.hpp. No returns either if the environment fails.
   virtual std::vector<double> evaluate(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
                                        std::uint64_t seed, EvaluationAction mode,
                                        const std::atomic<bool>& stop) const = 0;

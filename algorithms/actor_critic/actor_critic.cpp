@@ -7,8 +7,8 @@
 #include "algorithms/returns/explained_variance.hpp"
 #include "algorithms/returns/generalised_advantage.hpp"
 #include "algorithms/returns/vtrace.hpp"
-#include "core/action_rows.hpp"
-#include "core/policy_kernel.hpp"
+#include "core/policies/action_rows.hpp"
+#include "core/policies/policy_kernel.hpp"
 
 namespace prl {
 namespace {

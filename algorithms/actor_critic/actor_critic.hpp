@@ -21,7 +21,7 @@
 
 #include "algorithms/actor_critic/actor_critic_setting.hpp"
 #include "core/learner.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "core/diagnostics.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -11,7 +11,7 @@
 
 #include "algorithms/optimisers/gradient_step.hpp"
 #include "algorithms/replay/n_step_assembler.hpp"
-#include "core/policy_kernel.hpp"
+#include "core/policies/policy_kernel.hpp"
 
 namespace prl {
 namespace {

@@ -21,7 +21,7 @@
 // are within it. With one shard this is the usual single replay.
 //
 // A segment may hold any of the environments, as long as each environment's segments come in order. It keeps the
-// observations at its cuts (core/segment.hpp): without them the last step of a truncated episode would be left out.
+// observations at its cuts (core/rollouts/segment.hpp): without them the last step of a truncated episode would be left out.
 #pragma once
 
 #include <array>
@@ -36,9 +36,9 @@
 #include "algorithms/optimisers/adam.hpp"
 #include "algorithms/replay/prioritised_replay.hpp"
 #include "algorithms/replay/replay_buffer.hpp"
-#include "core/aligned_buffer.hpp"
 #include "core/learner.hpp"
-#include "core/network_layout.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "core/action_distribution.hpp"
+#include "core/policies/action_distribution.hpp"
 
 namespace prl {
 namespace {

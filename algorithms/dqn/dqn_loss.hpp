@@ -1,6 +1,6 @@
 // Temporal-difference targets, the loss of action values and its derivative with respect to the network's outputs.
 //
-//   Q(s, a)   core/action_values.hpp
+//   Q(s, a)   core/policies/action_values.hpp
 //   y = R + d Q'(s', a*),   a* = argmax_a Q'(s', a),   or double  argmax_a Q(s', a)
 //   L = mean[ w l(y - Q(s, a)) ],   l(x) = x^2,   or Huber  x^2 / 2 for |x| <= 1, |x| - 1/2 beyond
 //
@@ -15,8 +15,8 @@
 // derivatives are 0.
 #pragma once
 
-#include "core/action_values.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/action_values.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -7,7 +7,7 @@
 #include "algorithms/networks/backpropagation.hpp"
 #include "algorithms/optimisers/adam.hpp"
 #include "algorithms/setting_field.hpp"
-#include "core/exploration.hpp"
+#include "core/policies/exploration.hpp"
 
 namespace prl {
 

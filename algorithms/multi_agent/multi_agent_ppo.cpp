@@ -6,7 +6,7 @@
 #include "algorithms/forwarding_learner.hpp"
 #include "algorithms/normalisation/normalising_learner.hpp"
 #include "algorithms/ppo/ppo.hpp"
-#include "core/agent_slot.hpp"
+#include "core/rollouts/agent_slot.hpp"
 
 namespace prl {
 namespace {

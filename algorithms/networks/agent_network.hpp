@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "algorithms/networks/differentiable_network.hpp"
-#include "core/agent_slot.hpp"
-#include "core/observation_normaliser.hpp"
+#include "core/policies/observation_normaliser.hpp"
+#include "core/rollouts/agent_slot.hpp"
 
 namespace prl {
 

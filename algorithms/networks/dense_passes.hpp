@@ -3,8 +3,8 @@
 
 #include <span>
 
-#include "core/aligned_buffer.hpp"
-#include "core/network_layout.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

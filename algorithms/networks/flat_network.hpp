@@ -12,7 +12,7 @@
 
 #include "algorithms/networks/dense_passes.hpp"
 #include "algorithms/networks/differentiable_network.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 
 namespace prl {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "algorithms/networks/orthogonal.hpp"
-#include "core/random.hpp"
-#include "core/transpose.hpp"
+#include "core/numerics/random.hpp"
+#include "core/numerics/transpose.hpp"
 
 namespace prl {
 namespace {

@@ -11,7 +11,7 @@
 #include <functional>
 #include <span>
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/matrix_product.hpp"
-#include "core/output_head.hpp"
-#include "core/policy_kernel.hpp"
-#include "core/transpose.hpp"
+#include "core/numerics/matrix_product.hpp"
+#include "core/numerics/transpose.hpp"
+#include "core/policies/output_head.hpp"
+#include "core/policies/policy_kernel.hpp"
 
 namespace prl {
 namespace {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "algorithms/setting_field.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -4,12 +4,12 @@
 //                 d entropy / d s_d = 1
 //   categorical:  d log pi(a) / d l_k = [k = a] - pi_k,  d entropy / d l_k = -pi_k (log pi_k + entropy)
 //
-// Source: derivatives of the distributions in core/action_distribution.hpp. What every rule with a policy builds on: a GPU's
+// Source: derivatives of the distributions in core/policies/action_distribution.hpp. What every rule with a policy builds on: a GPU's
 // threads have a row each, a processor's registers several (algorithms/networks/policy_rows.hpp).
 #pragma once
 
-#include "core/action_distribution.hpp"
-#include "core/host_device.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/policies/action_distribution.hpp"
 
 namespace prl {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/matrix_product.hpp"
-#include "core/transpose.hpp"
+#include "core/numerics/matrix_product.hpp"
+#include "core/numerics/transpose.hpp"
 
 namespace prl {
 

@@ -1,6 +1,6 @@
 // A Gaussian policy's log standard deviations s as a differentiable function of the parameters.
 //
-// They are parameters themselves, or with gSDE (core/state_dependent_noise.hpp), for v = exp(2 s):
+// They are parameters themselves, or with gSDE (core/policies/state_dependent_noise.hpp), for v = exp(2 s):
 //
 //   d s_j / d log sigma_lj = f_l^2 sigma_lj^2 / v_j,     d s_j / d f_l = f_l sigma_lj^2 / v_j
 //
@@ -9,7 +9,7 @@
 
 #include <span>
 
-#include "core/state_dependent_noise.hpp"
+#include "core/policies/state_dependent_noise.hpp"
 
 namespace prl {
 

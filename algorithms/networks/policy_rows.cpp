@@ -1,7 +1,7 @@
 #include "algorithms/networks/policy_rows.hpp"
 
 #include "algorithms/networks/policy_derivative.hpp"
-#include "core/loop_hints.hpp"
+#include "core/numerics/loop_hints.hpp"
 
 namespace prl {
 

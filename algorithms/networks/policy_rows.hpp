@@ -1,13 +1,13 @@
 // The policy's derivatives by the heads of many rows.
 //
 // Equations and sources are those of one row, algorithms/networks/policy_derivative.hpp, and so are each row's bits. Loops run over
-// rows, as in core/action_rows.hpp, which has the log-probabilities.
+// rows, as in core/policies/action_rows.hpp, which has the log-probabilities.
 #pragma once
 
 #include <span>
 
-#include "core/action_rows.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/action_rows.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

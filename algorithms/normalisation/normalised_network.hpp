@@ -1,4 +1,4 @@
-// A differentiable network behind an input layer that normalises observations (core/observation_normaliser.hpp). The
+// A differentiable network behind an input layer that normalises observations (core/policies/observation_normaliser.hpp). The
 // statistics have no gradient.
 #pragma once
 
@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "algorithms/networks/differentiable_network.hpp"
-#include "core/observation_normaliser.hpp"
+#include "core/policies/observation_normaliser.hpp"
 
 namespace prl {
 

@@ -8,7 +8,7 @@
 #include "algorithms/forwarding_learner.hpp"
 #include "algorithms/normalisation/running_moments.hpp"
 #include "algorithms/normalisation/segment_rewards.hpp"
-#include "core/observation_normaliser.hpp"
+#include "core/policies/observation_normaliser.hpp"
 
 namespace prl {
 namespace {

@@ -11,7 +11,7 @@
 #include <memory>
 
 #include "core/learner.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -14,8 +14,8 @@
 #include <span>
 #include <vector>
 
-#include "core/network_layout.hpp"
-#include "core/segment.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

@@ -1,7 +1,7 @@
 // For learners that change a segment's rewards while they learn from it.
 #pragma once
 
-#include "core/segment.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

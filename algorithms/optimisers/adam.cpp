@@ -4,7 +4,7 @@
 
 #include "algorithms/optimisers/decaying_average.hpp"
 #include "algorithms/optimisers/shared_step.hpp"
-#include "core/float_math.hpp"
+#include "core/numerics/float_math.hpp"
 
 namespace prl {
 namespace {

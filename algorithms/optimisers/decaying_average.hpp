@@ -7,8 +7,8 @@
 
 #include <cmath>
 
-#include "core/float_math.hpp"
-#include "core/host_device.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/host_device.hpp"
 
 namespace prl {
 

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "core/relaxed_floats.hpp"
+#include "core/numerics/relaxed_floats.hpp"
 #include "core/run_state.hpp"
 
 namespace prl {

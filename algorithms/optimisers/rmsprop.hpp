@@ -10,8 +10,8 @@
 
 #include <span>
 
-#include "core/aligned_buffer.hpp"
 #include "core/learner.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-// An optimiser's step on parameters that other learners step at the same time, without a lock (core/relaxed_floats.hpp):
+// An optimiser's step on parameters that other learners step at the same time, without a lock (core/numerics/relaxed_floats.hpp):
 // block by block, parameters and averages are read, stepped by the arithmetic that any other step has, and written.
 //
 //   theta_b <- theta_b + step(theta_b, averages_b, g_b)   for every block b of the parameters
@@ -15,9 +15,9 @@
 #include <cstddef>
 #include <span>
 
-#include "core/aligned_buffer.hpp"
 #include "core/learner.hpp"
-#include "core/relaxed_floats.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/numerics/relaxed_floats.hpp"
 
 namespace prl {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 

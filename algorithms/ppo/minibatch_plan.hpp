@@ -5,7 +5,7 @@
 // this is the usual shuffled minibatch; with several it is stratified by shard, so a holder of one shard needs no
 // sample of another, and the union is the same whoever holds the shards.
 //
-// In rounds that were cut early (core/early_cut.hpp) a shard has fewer samples than planned. There are as many minibatches
+// In rounds that were cut early (core/rollouts/early_cut.hpp) a shard has fewer samples than planned. There are as many minibatches
 // as planned all the same, as in DD-PPO, and each is smaller.
 #pragma once
 

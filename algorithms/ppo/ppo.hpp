@@ -23,7 +23,7 @@
 #include "algorithms/ppo/ppo_setting.hpp"
 #include "algorithms/returns/advantage_samples.hpp"
 #include "core/learner.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -5,8 +5,8 @@
 #include <span>
 
 #include "algorithms/networks/policy_rows.hpp"
-#include "core/float_math.hpp"
-#include "core/loop_hints.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/loop_hints.hpp"
 
 namespace prl {
 namespace {

@@ -13,7 +13,7 @@
 #include <span>
 
 #include "algorithms/ppo/ppo_row.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

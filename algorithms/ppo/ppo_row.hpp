@@ -1,7 +1,7 @@
 // One row's part of PPO's objective (algorithms/ppo/ppo_loss.hpp has the equations), scalar, for the processor and a GPU.
 #pragma once
 
-#include "core/host_device.hpp"
+#include "core/numerics/host_device.hpp"
 
 namespace prl {
 

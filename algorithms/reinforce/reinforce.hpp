@@ -22,7 +22,7 @@
 
 #include "algorithms/reinforce/reinforce_setting.hpp"
 #include "core/learner.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

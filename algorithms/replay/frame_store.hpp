@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "algorithms/replay/transition.hpp"
-#include "core/image_shape.hpp"
+#include "core/rollouts/image_shape.hpp"
 #include "core/run_state.hpp"
 
 namespace prl {

@@ -16,9 +16,9 @@
 #include <span>
 
 #include "algorithms/replay/transition.hpp"
-#include "core/aligned_buffer.hpp"
-#include "core/episode_end.hpp"
-#include "core/network_layout.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/rollouts/episode_end.hpp"
 #include "core/run_state.hpp"
 
 namespace prl {
@@ -28,7 +28,7 @@ struct EnvironmentStep {
   const float* observation = nullptr;
   const float* action = nullptr;
   float reward = 0.0F;
-  std::uint8_t ends = 0;                     // core/episode_end.hpp
+  std::uint8_t ends = 0;                     // core/rollouts/episode_end.hpp
   const float* final_observation = nullptr;  // of an episode that was truncated here; null where it is not known
   // The actor's action values, of rules that want them: of the action; the greatest here; the greatest of final_observation.
   float chosen_value = 0.0F;

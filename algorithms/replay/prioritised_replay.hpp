@@ -12,7 +12,7 @@
 #include <string>
 
 #include "algorithms/replay/reduction_tree.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "core/run_state.hpp"
 
 namespace prl {

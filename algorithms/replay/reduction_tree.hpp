@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "core/run_state.hpp"
 
 namespace prl {

@@ -11,9 +11,9 @@
 
 #include "algorithms/replay/frame_store.hpp"
 #include "algorithms/replay/transition.hpp"
-#include "core/aligned_buffer.hpp"
-#include "core/network_layout.hpp"
-#include "core/random.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/numerics/random.hpp"
+#include "core/policies/network_layout.hpp"
 #include "core/run_state.hpp"
 
 namespace prl {

@@ -1,8 +1,8 @@
 // A shard's samples of a round, with generalised advantages, as columns.
 #pragma once
 
-#include "core/network_layout.hpp"
-#include "core/segment.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

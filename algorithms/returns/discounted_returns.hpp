@@ -11,7 +11,7 @@
 
 #include <span>
 
-#include "core/segment.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

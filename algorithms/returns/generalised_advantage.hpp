@@ -13,7 +13,7 @@
 
 #include <span>
 
-#include "core/segment.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

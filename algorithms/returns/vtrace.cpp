@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/float_math.hpp"
+#include "core/numerics/float_math.hpp"
 
 namespace prl {
 

@@ -18,17 +18,17 @@
 #include <cstdint>
 #include <span>
 
-#include "core/vtrace_coefficients.hpp"
+#include "core/rollouts/vtrace_coefficients.hpp"
 
 namespace prl {
 
 // One environment's trajectory, each array [steps].
 struct VtraceTrajectory {
   const float* rewards = nullptr;
-  const std::uint8_t* ends = nullptr;  // core/episode_end.hpp
+  const std::uint8_t* ends = nullptr;  // core/rollouts/episode_end.hpp
   const float* log_ratios = nullptr;   // ln w_t
   const float* values = nullptr;       // V(s_t)
-  const float* bootstrap = nullptr;    // V(s_{t+1}) where the sum is cut and 0 elsewhere, as in core/segment.hpp
+  const float* bootstrap = nullptr;  // V(s_{t+1}) where the sum is cut and 0 elsewhere, as in core/rollouts/segment.hpp
 };
 
 // Writes v_t to `targets` and A_t to `advantages`, both [steps].

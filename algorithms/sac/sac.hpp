@@ -17,7 +17,7 @@
 #include "algorithms/optimisers/adam.hpp"
 #include "algorithms/sac/sac_setting.hpp"
 #include "core/learner.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/squashed_policy.hpp"
+#include "core/policies/squashed_policy.hpp"
 
 namespace prl {
 

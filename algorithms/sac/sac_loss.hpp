@@ -15,7 +15,7 @@
 #include "algorithms/networks/policy_deviations.hpp"
 #include "algorithms/replay/transition.hpp"
 #include "algorithms/sac/sac_setting.hpp"
-#include "core/observation_normaliser.hpp"
+#include "core/policies/observation_normaliser.hpp"
 
 namespace prl {
 

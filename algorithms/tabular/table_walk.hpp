@@ -12,7 +12,7 @@
 #include <cstdint>
 #include <span>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "core/run_state.hpp"
 #include "core/tabular_transition.hpp"
 

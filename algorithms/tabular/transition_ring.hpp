@@ -9,7 +9,7 @@
 #include <stdexcept>
 #include <vector>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "core/run_state.hpp"
 #include "core/tabular_transition.hpp"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <span>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "core/tabular_transition.hpp"
 
 namespace prl {

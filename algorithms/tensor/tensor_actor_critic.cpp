@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "algorithms/tensor/tensor_policy.hpp"
-#include "core/episode_end.hpp"
+#include "core/rollouts/episode_end.hpp"
 
 namespace prl {
 

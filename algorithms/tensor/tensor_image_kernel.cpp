@@ -1,11 +1,11 @@
-// core/image_kernel.hpp on LibTorch.
+// core/policies/image_kernel.hpp on LibTorch.
 #include <torch/torch.h>
 
 #include <utility>
 
 #include "algorithms/tensor/network_device.hpp"
 #include "algorithms/tensor/tensor_network.hpp"
-#include "core/image_kernel.hpp"
+#include "core/policies/image_kernel.hpp"
 
 namespace prl {
 namespace {

@@ -1,4 +1,4 @@
-// Learning where rollouts lie (core/resident_rollouts.hpp): PPO, A2C and V-trace on LibTorch tensors that view a GPU's
+// Learning where rollouts lie (core/rollouts/resident_rollouts.hpp): PPO, A2C and V-trace on LibTorch tensors that view a GPU's
 // memory, or the host's where that runs the kernels. No segment is copied, and the parameters are one flat array that the
 // optimiser steps and the kernels read.
 //
@@ -14,8 +14,8 @@
 
 #include "algorithms/registry.hpp"
 #include "core/learner.hpp"
-#include "core/network_layout.hpp"
-#include "core/resident_rollouts.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/rollouts/resident_rollouts.hpp"
 
 namespace prl {
 

@@ -8,7 +8,7 @@
 
 #include <vector>
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

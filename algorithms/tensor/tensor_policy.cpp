@@ -1,6 +1,6 @@
 #include "algorithms/tensor/tensor_policy.hpp"
 
-#include "core/action_distribution.hpp"
+#include "core/policies/action_distribution.hpp"
 
 namespace prl {
 

@@ -1,9 +1,9 @@
-// The action distributions of core/action_distribution.hpp on tensors, for autograd.
+// The action distributions of core/policies/action_distribution.hpp on tensors, for autograd.
 #pragma once
 
 #include <torch/torch.h>
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -1,6 +1,6 @@
 #include "algorithms/tensor/torch_library.hpp"
 
-#include "core/torch_symbol.hpp"
+#include "core/process/torch_symbol.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-// What the algorithms have LibTorch for (core/torch_symbol.hpp).
+// What the algorithms have LibTorch for (core/process/torch_symbol.hpp).
 #pragma once
 
 #include <memory>
@@ -6,7 +6,7 @@
 #include "algorithms/networks/differentiable_network.hpp"
 #include "algorithms/registry.hpp"
 #include "algorithms/tensor/tensor_learner.hpp"
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

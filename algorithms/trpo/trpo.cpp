@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "algorithms/returns/explained_variance.hpp"
-#include "core/observation_normaliser.hpp"
+#include "core/policies/observation_normaliser.hpp"
 
 namespace prl {
 

@@ -7,7 +7,7 @@
 #include <bit>
 #include <cstdint>
 
-#include "core/float_math.hpp"
+#include "core/numerics/float_math.hpp"
 #include "envs/acrobot.hpp"
 #include "envs/angle.hpp"
 #include "envs/cartpole.hpp"

@@ -10,10 +10,10 @@
 
 #include "benchmarks/limits/bare_dynamics.hpp"
 #include "benchmarks/micro/support/harness.hpp"
-#include "core/aligned_buffer.hpp"
-#include "core/loop_hints.hpp"
-#include "core/random.hpp"
-#include "core/vector_env.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "core/numerics/random.hpp"
+#include "core/stepping/vector_env.hpp"
 #include "parallel/transport/usable_cores.hpp"
 
 namespace prl {

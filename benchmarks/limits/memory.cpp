@@ -15,8 +15,8 @@
 
 #include "benchmarks/limits/neighbours.hpp"
 #include "benchmarks/micro/support/harness.hpp"
-#include "core/aligned_buffer.hpp"
-#include "core/lanes.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/numerics/lanes.hpp"
 #include "parallel/transport/usable_cores.hpp"
 #include "parallel/transport/waiting.hpp"
 

@@ -11,7 +11,7 @@
 
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
 
 namespace prl {

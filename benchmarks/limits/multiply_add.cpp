@@ -3,7 +3,7 @@
 //
 //   limit/multiply_add/threads:1|N     N is the number of usable cores
 #include "benchmarks/micro/support/harness.hpp"
-#include "core/lanes.hpp"
+#include "core/numerics/lanes.hpp"
 #include "parallel/transport/usable_cores.hpp"
 
 namespace prl {

@@ -20,7 +20,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/all_reduce/mpi_gradient_board.hpp"
 #include "parallel/agree/all_reduce/mpi_library_collective.hpp"
 #include "parallel/agree/all_reduce/shared_gradients.hpp"

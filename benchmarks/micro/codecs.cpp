@@ -13,7 +13,7 @@
 
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "parallel/transport/codec/codec_setting.hpp"
 #include "parallel/transport/codec/power_sgd.hpp"
 

@@ -12,7 +12,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/preset_network.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/rollout_actor.hpp"
+#include "core/rollouts/rollout_actor.hpp"
 
 namespace prl {
 namespace {

@@ -20,7 +20,7 @@
 #include "benchmarks/limits/neighbours.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "core/actor.hpp"
-#include "core/vector_env.hpp"
+#include "core/stepping/vector_env.hpp"
 #include "envs/acrobot.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/mountain_car.hpp"

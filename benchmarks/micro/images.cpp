@@ -14,7 +14,7 @@
 #include "algorithms/replay/replay_buffer.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/policy_kernel.hpp"
+#include "core/policies/policy_kernel.hpp"
 
 namespace prl {
 namespace {

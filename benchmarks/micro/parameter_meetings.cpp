@@ -21,7 +21,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/gossip/pair_averaging.hpp"
 #include "parallel/agree/gossip/parameter_gossip.hpp"
 #include "parallel/agree/server/server_average.hpp"

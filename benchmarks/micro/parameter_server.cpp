@@ -22,7 +22,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/server/merging_server.hpp"
 #include "parallel/agree/server/mpi_parameter_server.hpp"
 #include "parallel/agree/server/mpi_server_member.hpp"

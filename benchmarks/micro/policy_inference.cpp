@@ -10,8 +10,8 @@
 #include "benchmarks/micro/support/preset_network.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "benchmarks/micro/support/torch_policy.hpp"
-#include "core/policy_kernel.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
+#include "core/policies/policy_kernel.hpp"
 
 namespace prl {
 namespace {

@@ -13,7 +13,7 @@
 #include "benchmarks/micro/support/collected_round.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/episode_returns.hpp"
+#include "core/rollouts/episode_returns.hpp"
 
 namespace prl {
 namespace {

@@ -18,7 +18,7 @@
 
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/schedule/companions.hpp"
 #include "parallel/schedule/parameter_versions.hpp"
 #include "parallel/schedule/trajectory_queues.hpp"

@@ -12,7 +12,7 @@
 #include "algorithms/optimisers/optimiser.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/hogwild_parameters.hpp"
 
 namespace prl {

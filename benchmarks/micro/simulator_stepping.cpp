@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "benchmarks/micro/support/harness.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "envs/external/python_backend.hpp"
 #include "envs/mujoco/library.hpp"
 #include "envs/mujoco/mujoco_backend.hpp"

@@ -13,7 +13,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"
 #include "parallel/transport/process_group.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"

@@ -9,7 +9,7 @@
 
 #include "benchmarks/micro/support/flat_learner.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "parallel/agree/thread_update.hpp"
 #include "parallel/transport/codec/codec_setting.hpp"
 #include "parallel/transport/codec/power_sgd.hpp"

@@ -15,7 +15,7 @@
 #include <cstdint>
 #include <type_traits>
 
-#include "core/host_device.hpp"
+#include "core/numerics/host_device.hpp"
 
 namespace prl {
 

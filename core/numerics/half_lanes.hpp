@@ -1,4 +1,4 @@
-// Halves (IEEE 754 binary16) of eight floats at a time, where the processor converts them: beside core/lanes.hpp the only
+// Halves (IEEE 754 binary16) of eight floats at a time, where the processor converts them: beside core/numerics/lanes.hpp the only
 // place with intrinsics. Compilers do not find these instructions in integer arithmetic.
 //
 // Both functions do whole groups from the front and return how many elements that were; the rest is for the caller, one

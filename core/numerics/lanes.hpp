@@ -1,4 +1,4 @@
-// One SIMD register of floats, one of words, and a list of flags: with core/half_lanes.hpp the only place with
+// One SIMD register of floats, one of words, and a list of flags: with core/numerics/half_lanes.hpp the only place with
 // intrinsics. Each operation rounds lane by lane exactly like the scalar one, so results do not depend on the width.
 #pragma once
 
@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <cstring>
 
-#include "core/float_math.hpp"
+#include "core/numerics/float_math.hpp"
 
 #if defined(__AVX512F__)
 #include <immintrin.h>

@@ -1,10 +1,10 @@
-#include "core/matrix_product.hpp"
+#include "core/numerics/matrix_product.hpp"
 
 #include <algorithm>
 #include <array>
 #include <bit>
 
-#include "core/lanes.hpp"
+#include "core/numerics/lanes.hpp"
 
 namespace prl {
 namespace {

@@ -9,9 +9,9 @@
 #include <array>
 #include <cstddef>
 
-#include "core/float_math.hpp"
-#include "core/host_device.hpp"
-#include "core/loop_hints.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/loop_hints.hpp"
 
 namespace prl {
 

@@ -1,14 +1,14 @@
 // Blocks of many environments' random numbers in one step, a register of environments at a time.
 //
-// Each block is philox4x32_10() of a counter of Rng (core/random.hpp).
+// Each block is philox4x32_10() of a counter of Rng (core/numerics/random.hpp).
 #pragma once
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
 
-#include "core/lanes.hpp"
-#include "core/random.hpp"
+#include "core/numerics/lanes.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 

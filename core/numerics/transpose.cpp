@@ -1,4 +1,4 @@
-#include "core/transpose.hpp"
+#include "core/numerics/transpose.hpp"
 
 #include <array>
 #include <cstddef>

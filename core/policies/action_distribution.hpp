@@ -8,9 +8,9 @@
 // before exponentials. Deviation: actions are not squashed; the environment clips them, as in the usual PPO set-up.
 #pragma once
 
-#include "core/float_math.hpp"
-#include "core/host_device.hpp"
-#include "core/random.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 

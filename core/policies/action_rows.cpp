@@ -1,11 +1,11 @@
-#include "core/action_rows.hpp"
+#include "core/policies/action_rows.hpp"
 
 #include <algorithm>
 
-#include "core/action_distribution.hpp"
-#include "core/loop_hints.hpp"
-#include "core/multi_categorical.hpp"
-#include "core/random_blocks.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "core/numerics/random_blocks.hpp"
+#include "core/policies/action_distribution.hpp"
+#include "core/policies/multi_categorical.hpp"
 
 namespace prl {
 namespace {

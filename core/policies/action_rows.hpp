@@ -1,6 +1,6 @@
 // Actions of many rows of a policy's head at a time: sampled, and their log-probabilities.
 //
-// Equations and sources are those of one row, core/action_distribution.hpp, and so are each row's bits and random numbers.
+// Equations and sources are those of one row, core/policies/action_distribution.hpp, and so are each row's bits and random numbers.
 // Loops run over rows, as many at a time as a register has lanes: for a small network, exponentials and random numbers of
 // one row after the other cost as much as its layers.
 #pragma once
@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <span>
 
-#include "core/network_layout.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

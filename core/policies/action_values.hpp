@@ -6,7 +6,7 @@
 // none. The greatest head is the greatest action value either way.
 #pragma once
 
-#include "core/action_distribution.hpp"
+#include "core/policies/action_distribution.hpp"
 
 namespace prl {
 

@@ -1,11 +1,11 @@
-#include "core/agents_policy.hpp"
+#include "core/policies/agents_policy.hpp"
 
 #include <algorithm>
 #include <cmath>
 
-#include "core/action_rows.hpp"
-#include "core/agent_slot.hpp"
-#include "core/mlp_policy.hpp"
+#include "core/policies/action_rows.hpp"
+#include "core/policies/mlp_policy.hpp"
+#include "core/rollouts/agent_slot.hpp"
 
 namespace prl {
 

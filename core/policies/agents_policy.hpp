@@ -1,10 +1,10 @@
-// One policy with shared parameters for all agents of a world (core/agent_slot.hpp).
+// One policy with shared parameters for all agents of a world (core/rollouts/agent_slot.hpp).
 //
 // Every agent acts on its own observation alone. The learner computes values, so they are written as 0 here.
 #pragma once
 
 #include "core/acting_policy.hpp"
-#include "core/policy_kernel.hpp"
+#include "core/policies/policy_kernel.hpp"
 
 namespace prl {
 

@@ -14,10 +14,10 @@
 #include <cmath>
 #include <cstdint>
 
-#include "core/action_distribution.hpp"
-#include "core/float_math.hpp"
-#include "core/random.hpp"
-#include "core/successor_steps.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/random.hpp"
+#include "core/policies/action_distribution.hpp"
+#include "core/rollouts/successor_steps.hpp"
 
 namespace prl {
 
@@ -30,7 +30,7 @@ struct ExplorationSetting {
   int decay_steps = 10'000;   // scheduled: T, of all environments together; 0 starts at the end
   float exponent = 7.0F;      // per environment: alpha
   int environments = 1;       // of the whole run: N
-  bool dueling = false;       // how recorded action values are put together (core/action_values.hpp)
+  bool dueling = false;       // how recorded action values are put together (core/policies/action_values.hpp)
   int random_steps = 0;       // of all environments together, in which a squashed policy acts uniformly
 };
 

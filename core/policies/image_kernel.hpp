@@ -3,12 +3,12 @@
 
 #include <memory>
 
-#include "core/network_layout.hpp"
-#include "core/torch_symbol.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/process/torch_symbol.hpp"
 
 namespace prl {
 
-// `images` are [rows][observation_size], as core/image_shape.hpp says.
+// `images` are [rows][observation_size], as core/rollouts/image_shape.hpp says.
 class ImageKernel {
  public:
   virtual ~ImageKernel() = default;

@@ -1,10 +1,10 @@
-#include "core/mlp_policy.hpp"
+#include "core/policies/mlp_policy.hpp"
 
 #include <algorithm>
 
-#include "core/action_rows.hpp"
-#include "core/action_values.hpp"
-#include "core/multi_categorical.hpp"
+#include "core/policies/action_rows.hpp"
+#include "core/policies/action_values.hpp"
+#include "core/policies/multi_categorical.hpp"
 
 namespace prl {
 

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "core/acting_policy.hpp"
-#include "core/policy_kernel.hpp"
-#include "core/random.hpp"
-#include "core/state_dependent_noise.hpp"
+#include "core/numerics/random.hpp"
+#include "core/policies/policy_kernel.hpp"
+#include "core/policies/state_dependent_noise.hpp"
 
 namespace prl {
 

@@ -2,12 +2,12 @@
 //
 //   log pi(a) = sum_d log pi_d(a_d),     entropy = sum_d entropy_d
 //
-// core/action_distribution.hpp has each factor. `counts` are the numbers of choices; an action is one index a dimension.
+// core/policies/action_distribution.hpp has each factor. `counts` are the numbers of choices; an action is one index a dimension.
 #pragma once
 
 #include <span>
 
-#include "core/action_distribution.hpp"
+#include "core/policies/action_distribution.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 
 namespace prl {
 namespace {
@@ -112,7 +112,7 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
   next += log_std_count;
   buffers.features = static_cast<std::size_t>(spec.normalise_observations ? spec.observation_size : 0) +
                      (spec.normalise_rewards ? 1 : 0);
-  // Parameters that are shared without locks are written in pairs (core/relaxed_floats.hpp).
+  // Parameters that are shared without locks are written in pairs (core/numerics/relaxed_floats.hpp).
   buffers.offset = buffers.features > 0 ? next + next % 2 : next;
   parameter_count = acting_count = next = buffers.offset + buffers.size();
   if (!spec.squashed) return;

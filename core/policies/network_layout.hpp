@@ -16,7 +16,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/image_shape.hpp"
+#include "core/rollouts/image_shape.hpp"
 
 namespace prl {
 
@@ -41,12 +41,12 @@ struct NetworkSpec {
   bool normalise_observations = false;
   bool normalise_rewards = false;
   bool uniform_initialisation = false;  // PyTorch's default, in place of orthogonal weights
-  bool sde = false;                     // state-dependent exploration (core/state_dependent_noise.hpp)
+  bool sde = false;                     // state-dependent exploration (core/policies/state_dependent_noise.hpp)
   int sde_interval = 0;                 // steps between draws of its noise; 0: once a round
-  bool squashed = false;                // SAC's policy and critics (core/squashed_policy.hpp)
+  bool squashed = false;                // SAC's policy and critics (core/policies/squashed_policy.hpp)
   std::vector<float> action_low = {};   // of continuous actions; empty if not known
   std::vector<float> action_high = {};
-  int agents = 0;               // of a multi-agent world (core/agent_slot.hpp); sizes above are of one agent
+  int agents = 0;               // of a multi-agent world (core/rollouts/agent_slot.hpp); sizes above are of one agent
   bool central_critic = false;  // the value network sees the observations of all agents
   ImageShape image = {};
   bool clip_rewards = false;  // to [-1, 1], for learning alone

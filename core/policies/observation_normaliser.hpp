@@ -3,7 +3,7 @@
 //   x' = clip((x - mean) / sqrt(variance + 1e-8), -10, 10)
 //
 // Source: Huang et al., "The 37 implementation details of proximal policy optimization" (2022), on continuous control.
-// Mean and variance are buffers in the flat parameters (core/network_layout.hpp), so they travel and are saved with the
+// Mean and variance are buffers in the flat parameters (core/policies/network_layout.hpp), so they travel and are saved with the
 // weights. Rollouts and replays hold raw observations. algorithms/normalisation/ updates the statistics.
 #pragma once
 
@@ -11,8 +11,8 @@
 #include <cmath>
 #include <cstddef>
 
-#include "core/aligned_buffer.hpp"
-#include "core/network_layout.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -1,12 +1,12 @@
-#include "core/output_head.hpp"
+#include "core/policies/output_head.hpp"
 
 #include <array>
 #include <cstddef>
 #include <utility>
 
-#include "core/lanes.hpp"
-#include "core/partial_sums.hpp"
-#include "core/transpose.hpp"
+#include "core/numerics/lanes.hpp"
+#include "core/numerics/partial_sums.hpp"
+#include "core/numerics/transpose.hpp"
 
 namespace prl {
 namespace {

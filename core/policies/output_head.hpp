@@ -1,11 +1,11 @@
 // A network's output heads: layers of one or a few outputs, for which registers hold inputs in place of outputs.
 //
-//   y[r][j] = b[j] + sum over k of x[r][k] W[k][j],   summed up as core/partial_sums.hpp says
+//   y[r][j] = b[j] + sum over k of x[r][k] W[k][j],   summed up as core/numerics/partial_sums.hpp says
 //
 // A row's bits depend neither on the other rows nor on the width of the registers.
 #pragma once
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

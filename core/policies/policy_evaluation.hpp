@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "core/environment.hpp"
-#include "core/episode_end.hpp"
 #include "core/evaluation_plan.hpp"
-#include "core/policy_kernel.hpp"
-#include "core/rollout_recorder.hpp"
-#include "core/vector_env.hpp"
+#include "core/policies/policy_kernel.hpp"
+#include "core/rollouts/episode_end.hpp"
+#include "core/rollouts/rollout_recorder.hpp"
+#include "core/stepping/vector_env.hpp"
 
 namespace prl {
 

@@ -1,8 +1,8 @@
-#include "core/policy_kernel.hpp"
+#include "core/policies/policy_kernel.hpp"
 
-#include "core/float_math.hpp"
-#include "core/matrix_product.hpp"
-#include "core/output_head.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/matrix_product.hpp"
+#include "core/policies/output_head.hpp"
 
 namespace prl {
 

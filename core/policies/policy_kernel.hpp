@@ -2,14 +2,14 @@
 //
 //   h_0 = observation,  h_l = act(h_{l-1} W_l + b_l),  head = h_L W_p + b_p,  value = h'_L W_v + b_v
 //
-// A row's bits do not depend on the batch around it (core/matrix_product.hpp), so one environment's trajectory is the
+// A row's bits do not depend on the batch around it (core/numerics/matrix_product.hpp), so one environment's trajectory is the
 // same whether its worker steps one environment or a thousand. Agrees with the LibTorch module within 1e-5.
 #pragma once
 
-#include "core/aligned_buffer.hpp"
-#include "core/image_kernel.hpp"
-#include "core/network_layout.hpp"
-#include "core/observation_normaliser.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/image_kernel.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/policies/observation_normaliser.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-#include "core/squashed_policy.hpp"
+#include "core/policies/squashed_policy.hpp"
 
 namespace prl {
 

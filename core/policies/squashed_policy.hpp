@@ -11,8 +11,8 @@
 #include <cmath>
 
 #include "core/acting_policy.hpp"
-#include "core/policy_kernel.hpp"
-#include "core/state_dependent_noise.hpp"
+#include "core/policies/policy_kernel.hpp"
+#include "core/policies/state_dependent_noise.hpp"
 
 namespace prl {
 

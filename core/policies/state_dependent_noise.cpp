@@ -1,6 +1,6 @@
-#include "core/state_dependent_noise.hpp"
+#include "core/policies/state_dependent_noise.hpp"
 
-#include "core/matrix_product.hpp"
+#include "core/numerics/matrix_product.hpp"
 
 namespace prl {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/acting_policy.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 
 namespace prl {
 

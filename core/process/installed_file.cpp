@@ -1,4 +1,4 @@
-#include "core/installed_file.hpp"
+#include "core/process/installed_file.hpp"
 
 #include <stdexcept>
 

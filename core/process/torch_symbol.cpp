@@ -1,4 +1,4 @@
-#include "core/torch_symbol.hpp"
+#include "core/process/torch_symbol.hpp"
 
 #include <dlfcn.h>
 
@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "core/installed_file.hpp"
+#include "core/process/installed_file.hpp"
 
 namespace prl {
 

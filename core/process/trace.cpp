@@ -1,4 +1,4 @@
-#include "core/trace.hpp"
+#include "core/process/trace.hpp"
 
 #include <pthread.h>
 #include <sys/mman.h>

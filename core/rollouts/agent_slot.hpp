@@ -4,7 +4,7 @@
 //
 //   observation[observation_size]  mask[mask_size]  reward  end  active
 //
-// reward and end (core/episode_end.hpp) are of the step that led here; active says whether the agent takes the next one. An
+// reward and end (core/rollouts/episode_end.hpp) are of the step that led here; active says whether the agent takes the next one. An
 // agent that has just left keeps its final observation. A world's episode always ends as truncated, so that rollouts keep
 // its final slots. python/prl/env_host/world.py writes the same.
 #pragma once
@@ -12,8 +12,8 @@
 #include <cstdint>
 #include <limits>
 
-#include "core/aligned_buffer.hpp"
-#include "core/network_layout.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -2,17 +2,17 @@
 //
 // A round ends when the last environment has played its quota; steps are paid for environments that are still playing.
 // A segment has as many steps as a quota can take, quota times the time limit; those after an environment's last episode
-// are absent (core/episode_end.hpp).
+// are absent (core/rollouts/episode_end.hpp).
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 
 #include "core/actor.hpp"
-#include "core/episode_recorder.hpp"
-#include "core/rollout_actor.hpp"
-#include "core/step_cost.hpp"
-#include "core/vector_env.hpp"
+#include "core/rollouts/episode_recorder.hpp"
+#include "core/rollouts/rollout_actor.hpp"
+#include "core/stepping/step_cost.hpp"
+#include "core/stepping/vector_env.hpp"
 
 namespace prl {
 

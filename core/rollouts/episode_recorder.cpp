@@ -1,4 +1,4 @@
-#include "core/episode_recorder.hpp"
+#include "core/rollouts/episode_recorder.hpp"
 
 #include <algorithm>
 #include <cstddef>

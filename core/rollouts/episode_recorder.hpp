@@ -1,16 +1,16 @@
 // The policy's half of collecting whole episodes: every environment plays its quota and is idle from then on.
 //
 // Environments that are idle cost no inference: the policy acts for the others alone, which does not change their bits
-// (core/policy_kernel.hpp). Quotas are fixed for each environment, so that short episodes are not preferred, as 'the first
+// (core/policies/policy_kernel.hpp). Quotas are fixed for each environment, so that short episodes are not preferred, as 'the first
 // n to finish' would. Nothing is bootstrapped. Random numbers count steps on from round to round as if every round had
 // all of the segment's steps, so they do not depend on how long others play.
 #pragma once
 
 #include <cstdint>
 
-#include "core/aligned_buffer.hpp"
-#include "core/mlp_policy.hpp"
-#include "core/segment.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/mlp_policy.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "core/segment.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

@@ -10,7 +10,7 @@
 #include <numeric>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 
 namespace prl {
 

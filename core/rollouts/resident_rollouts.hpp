@@ -5,8 +5,8 @@
 // what the learner gives to the same stream comes after them.
 #pragma once
 
-#include "core/time_major_segment.hpp"
-#include "core/vtrace_coefficients.hpp"
+#include "core/rollouts/time_major_segment.hpp"
+#include "core/rollouts/vtrace_coefficients.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-// Actor and EnvironmentBatch for one source of environments (BuiltIn, core/vector_env.hpp). The loop over the steps of a
+// Actor and EnvironmentBatch for one source of environments (BuiltIn, core/stepping/vector_env.hpp). The loop over the steps of a
 // segment is compiled with it, so for built-in environments nothing in it is a virtual call.
 #pragma once
 
@@ -9,10 +9,10 @@
 #include "core/actor.hpp"
 #include "core/actor_setting.hpp"
 #include "core/environment.hpp"
-#include "core/environment_cost.hpp"
 #include "core/environment_states.hpp"
-#include "core/rollout_recorder.hpp"
-#include "core/vector_env.hpp"
+#include "core/rollouts/rollout_recorder.hpp"
+#include "core/stepping/environment_cost.hpp"
+#include "core/stepping/vector_env.hpp"
 
 namespace prl {
 

@@ -1,10 +1,10 @@
-#include "core/rollout_recorder.hpp"
+#include "core/rollouts/rollout_recorder.hpp"
 
 #include <algorithm>
 #include <numeric>
 #include <stdexcept>
 
-#include "core/episode_end.hpp"
+#include "core/rollouts/episode_end.hpp"
 
 namespace prl {
 namespace {

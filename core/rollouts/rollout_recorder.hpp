@@ -1,16 +1,16 @@
 // The policy's half of collecting: chooses actions for a batch of environments and writes their trajectories.
 //
-// One step t of environment e:  a_t ~ pi(. | s_t; theta), or by action values (core/exploration.hpp),  recorded with s_t,
+// One step t of environment e:  a_t ~ pi(. | s_t; theta), or by action values (core/policies/exploration.hpp),  recorded with s_t,
 // log pi(a_t | s_t), V(s_t), then with the reward, how the episode ended, and the bootstrap value where the recursion is
-// cut (core/segment.hpp). The random numbers of (environment, step) do not depend on which batch the environment is in,
+// cut (core/rollouts/segment.hpp). The random numbers of (environment, step) do not depend on which batch the environment is in,
 // so recording in one worker or in sixteen gives the same bits.
 #pragma once
 
 #include <cstdint>
 
-#include "core/aligned_buffer.hpp"
-#include "core/mlp_policy.hpp"
-#include "core/segment.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/mlp_policy.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

@@ -3,10 +3,10 @@
 // Block of one environment (floats unless said otherwise), rounded up to a cache line:
 //
 //   observations[T][observation_size]  actions[T][action_size]  log_probs[T]  values[T]  rewards[T]  bootstrap[T]
-//   cut_observations[cut_rows][observation_size]  chosen_values[T or none]  ends[T] (bytes of core/episode_end.hpp)
+//   cut_observations[cut_rows][observation_size]  chosen_values[T or none]  ends[T] (bytes of core/rollouts/episode_end.hpp)
 //   kept_state[state_bytes]  restarts[2 bytes or none]
 //
-// An image's row of observation_size floats holds its bytes (core/image_shape.hpp).
+// An image's row of observation_size floats holds its bytes (core/rollouts/image_shape.hpp).
 //
 // bootstrap[t] is V(s_{t+1}) of the behaviour policy's parameters where the value recursion is cut at t, that is where
 // the episode was truncated (its final observation) or the segment ends; 0 elsewhere and after termination.
@@ -24,7 +24,7 @@
 // restarts say whether the environment began a new episode before this segment because its simulator had crashed, and, in
 // the block of a simulator's first environment, how often that was replaced. Only asynchronous runs have them.
 //
-// Of a round that is cut early (core/early_cut.hpp) an environment's last steps are absent; its segment ends with the last
+// Of a round that is cut early (core/rollouts/early_cut.hpp) an environment's last steps are absent; its segment ends with the last
 // one that was taken.
 //
 // Rounds of whole episodes have as many steps as their quota can take; those that were not taken are marked absent in
@@ -37,8 +37,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/aligned_buffer.hpp"
-#include "core/episode_end.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/rollouts/episode_end.hpp"
 
 namespace prl {
 

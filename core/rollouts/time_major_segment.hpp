@@ -2,9 +2,9 @@
 // running faster, so that neighbouring threads write neighbouring rows, and a learner reads [T * N] rows in place.
 //
 //   observations [T][N][observation_size]   actions [T][N][action_size]   log_probs, values, rewards, bootstrap [T][N]
-//   ends [T][N], bytes of core/episode_end.hpp   cut_observations [T][N][observation_size], where they are kept
+//   ends [T][N], bytes of core/rollouts/episode_end.hpp   cut_observations [T][N][observation_size], where they are kept
 //
-// What the fields mean is core/segment.hpp's; there an environment's steps lie together, and cut observations one after
+// What the fields mean is core/rollouts/segment.hpp's; there an environment's steps lie together, and cut observations one after
 // the other, where here each has its step's row and other rows hold nothing.
 #pragma once
 
@@ -12,8 +12,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/host_device.hpp"
-#include "core/segment.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

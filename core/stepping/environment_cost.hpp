@@ -1,11 +1,11 @@
 // What environments cost their worker beside their own time: a cost of every step, and one of every reset, as a simulator
-// that is started anew or loads another scene has it (core/step_cost.hpp).
+// that is started anew or loads another scene has it (core/stepping/step_cost.hpp).
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 
 namespace prl {
 

@@ -1,6 +1,6 @@
 // First states of episodes that begin in one step, drawn as many at a time as a register has lanes.
 //
-// A reset's random numbers are keyed by environment and step (core/random.hpp), so none waits for another one's. Each
+// A reset's random numbers are keyed by environment and step (core/numerics/random.hpp), so none waits for another one's. Each
 // state has the bits of a reset on its own.
 #pragma once
 
@@ -10,10 +10,10 @@
 #include <cstdint>
 
 #include "core/environment.hpp"
-#include "core/lanes.hpp"
-#include "core/loop_hints.hpp"
-#include "core/random.hpp"
-#include "core/random_blocks.hpp"
+#include "core/numerics/lanes.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "core/numerics/random.hpp"
+#include "core/numerics/random_blocks.hpp"
 
 namespace prl {
 

@@ -12,11 +12,11 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/aligned_buffer.hpp"
 #include "core/environment.hpp"
-#include "core/episode_end.hpp"
-#include "core/lanes.hpp"
-#include "core/loop_hints.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/numerics/lanes.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "core/rollouts/episode_end.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 
 #include <sys/prctl.h>
 #include <ctime>
@@ -11,7 +11,7 @@
 #include <stdexcept>
 #include <system_error>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 namespace {

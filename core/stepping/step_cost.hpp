@@ -9,7 +9,7 @@
 //   busy:T:pareto:A      T (A - 1) / A u^(-1/A), u uniform in (0, 1], A > 1: infinite variance up to A = 2
 //   wait:T:lognormal:S   T exp(S z - S^2 / 2), z standard normal
 //
-// A step's own multiple of T is drawn by the seed, the environment and the step (core/random.hpp), so it does not depend on
+// A step's own multiple of T is drawn by the seed, the environment and the step (core/numerics/random.hpp), so it does not depend on
 // who steps it, in what mode.
 #pragma once
 

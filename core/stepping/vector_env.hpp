@@ -17,15 +17,15 @@
 #include <cstring>
 #include <string_view>
 
-#include "core/aligned_buffer.hpp"
 #include "core/environment.hpp"
-#include "core/episode_end.hpp"
-#include "core/first_states.hpp"
-#include "core/lanes.hpp"
-#include "core/loop_hints.hpp"
-#include "core/random.hpp"
-#include "core/state_groups.hpp"
-#include "core/time_limit.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/numerics/lanes.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "core/numerics/random.hpp"
+#include "core/rollouts/episode_end.hpp"
+#include "core/stepping/first_states.hpp"
+#include "core/stepping/state_groups.hpp"
+#include "core/stepping/time_limit.hpp"
 
 namespace prl {
 

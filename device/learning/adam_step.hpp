@@ -11,9 +11,9 @@
 #include <cstdint>
 
 #include "algorithms/optimisers/decaying_average.hpp"
-#include "core/float_math.hpp"
-#include "core/loop_hints.hpp"
-#include "device/thread_index.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "device/platform/thread_index.hpp"
 
 namespace prl {
 

@@ -9,9 +9,9 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/loop_hints.hpp"
-#include "device/row_shuffle.hpp"
-#include "device/thread_index.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "device/learning/row_shuffle.hpp"
+#include "device/platform/thread_index.hpp"
 
 namespace prl {
 

@@ -6,7 +6,7 @@
 //
 // Source: algorithms/networks/flat_network.hpp and ppo_loss.hpp, which tests hold it against. Deviation: other orders of the sums, so
 // other bits by rounding. A block adds the gradients of its tiles up in a slice of memory of its own, an element always in
-// the same thread and in the same order, and slices are added up in the order of the blocks (device/adam_step.hpp): no
+// the same thread and in the same order, and slices are added up in the order of the blocks (device/learning/adam_step.hpp): no
 // atomics, the same bits in every launch.
 #pragma once
 
@@ -17,15 +17,15 @@
 #include "algorithms/networks/policy_derivative.hpp"
 #include "algorithms/ppo/ppo_row.hpp"
 #include "core/environment.hpp"
-#include "core/float_math.hpp"
-#include "core/loop_hints.hpp"
-#include "core/time_major_segment.hpp"
-#include "device/dense_gradient.hpp"
-#include "device/dense_tile.hpp"
-#include "device/narrow_head.hpp"
-#include "device/rollout_network.hpp"
-#include "device/row_shuffle.hpp"
-#include "device/thread_index.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "core/rollouts/time_major_segment.hpp"
+#include "device/learning/row_shuffle.hpp"
+#include "device/networks/dense_gradient.hpp"
+#include "device/networks/dense_tile.hpp"
+#include "device/networks/narrow_head.hpp"
+#include "device/platform/thread_index.hpp"
+#include "device/rollouts/rollout_network.hpp"
 
 namespace prl {
 

@@ -1,9 +1,9 @@
-// The launches of a round of PPO, in their order, wherever they run (device/host_place.hpp, device/cuda_place.cuh):
+// The launches of a round of PPO, in their order, wherever they run (device/platform/host_place.hpp, device/platform/cuda_place.cuh):
 //
 //   rollout of T steps of N environments -> advantages and returns -> for every epoch: moments of its minibatches' advantages
 //   -> for every minibatch: partial gradients of the blocks -> their sum -> clipped Adam step
 //
-// Source: algorithms/ppo/ppo.hpp. Deviations: rows are shuffled by a keyed bijection (device/row_shuffle.hpp) and gradients are
+// Source: algorithms/ppo/ppo.hpp. Deviations: rows are shuffled by a keyed bijection (device/learning/row_shuffle.hpp) and gradients are
 // summed in another order, so parameters differ from the processor's by the order of minibatches and by rounding.
 //
 // Nothing is copied between the launches, and the host waits for none of them. Three launches an update, of some
@@ -19,16 +19,16 @@
 #include <string>
 #include <vector>
 
-#include "device/adam_step.hpp"
-#include "device/advantage_moments.hpp"
-#include "device/environment_types.hpp"
-#include "device/episode_tally.hpp"
-#include "device/narrow_forward.hpp"
-#include "device/policy_rollout.hpp"
-#include "device/policy_rollout_run.hpp"
-#include "device/ppo_gradient.hpp"
-#include "device/ppo_training_run.hpp"
-#include "device/returns.hpp"
+#include "device/learning/adam_step.hpp"
+#include "device/learning/advantage_moments.hpp"
+#include "device/learning/ppo_gradient.hpp"
+#include "device/learning/ppo_training_run.hpp"
+#include "device/learning/returns.hpp"
+#include "device/networks/narrow_forward.hpp"
+#include "device/rollouts/policy_rollout.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
+#include "device/stepping/environment_types.hpp"
+#include "device/stepping/episode_tally.hpp"
 
 namespace prl {
 

@@ -1,10 +1,10 @@
-#include "device/ppo_training_run.hpp"
+#include "device/learning/ppo_training_run.hpp"
 
 #include <stdexcept>
 #include <string>
 
-#include "device/host_place.hpp"
-#include "device/ppo_training.hpp"
+#include "device/learning/ppo_training.hpp"
+#include "device/platform/host_place.hpp"
 
 namespace prl {
 

@@ -1,8 +1,8 @@
 // The device's form.
-#include "device/ppo_training_run.hpp"
+#include "device/learning/ppo_training_run.hpp"
 
 #include "device/platform/cuda_place.cuh"
-#include "device/ppo_training.hpp"
+#include "device/learning/ppo_training.hpp"
 
 namespace prl {
 

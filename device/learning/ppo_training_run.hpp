@@ -1,4 +1,4 @@
-// PPO with the whole loop on a device: environments, policy, advantages, minibatches and optimiser (device/ppo_training.hpp).
+// PPO with the whole loop on a device: environments, policy, advantages, minibatches and optimiser (device/learning/ppo_training.hpp).
 // On the host, as its check, by the same bodies.
 #pragma once
 
@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "algorithms/ppo/ppo_row.hpp"
-#include "core/network_layout.hpp"
-#include "device/episode_tally.hpp"
-#include "device/thread_index.hpp"
+#include "core/policies/network_layout.hpp"
+#include "device/platform/thread_index.hpp"
+#include "device/stepping/episode_tally.hpp"
 
 namespace prl {
 

@@ -16,10 +16,10 @@
 
 #include <cstdint>
 
-#include "core/float_math.hpp"
-#include "core/host_device.hpp"
-#include "core/random.hpp"
-#include "device/thread_index.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/random.hpp"
+#include "device/platform/thread_index.hpp"
 
 namespace prl {
 

@@ -1,5 +1,5 @@
 // The host's form: the kernels' bodies, thread after thread, in which nothing meets.
-#include "device/q_learning_run.hpp"
+#include "device/learning/q_learning_run.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,5 +1,5 @@
 // The device's form.
-#include "device/q_learning_run.hpp"
+#include "device/learning/q_learning_run.hpp"
 
 #include <cuda/atomic>
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "device/q_learning.hpp"
+#include "device/learning/q_learning.hpp"
 #include "envs/tabular/transition_table.hpp"
 
 namespace prl {

@@ -5,10 +5,10 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/float_math.hpp"
-#include "core/time_major_segment.hpp"
-#include "core/vtrace_coefficients.hpp"
-#include "device/thread_index.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/rollouts/time_major_segment.hpp"
+#include "core/rollouts/vtrace_coefficients.hpp"
+#include "device/platform/thread_index.hpp"
 
 namespace prl {
 

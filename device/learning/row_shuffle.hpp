@@ -3,7 +3,7 @@
 //   (l, r) <- (r, l xor F_i(r)), i = 0 .. 5, on 2b bits with 4^b >= rows;  a number that is no row is put in again
 //
 // Source: Black and Rogaway, "Ciphers with arbitrary finite domains" (CT-RSA 2002), the generalised Feistel cipher with
-// cycle walking, on average less than four walks. Keys are Philox words (core/random.hpp); F is the finaliser of
+// cycle walking, on average less than four walks. Keys are Philox words (core/numerics/random.hpp); F is the finaliser of
 // MurmurHash3. Deviation from algorithms/ppo/minibatch_plan.hpp, which shuffles with Fisher and Yates: another order, because
 // theirs is made one row after the other.
 #pragma once
@@ -11,8 +11,8 @@
 #include <array>
 #include <cstdint>
 
-#include "core/host_device.hpp"
-#include "core/random.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 

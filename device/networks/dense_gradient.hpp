@@ -11,12 +11,12 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/float_math.hpp"
-#include "core/host_device.hpp"
-#include "core/loop_hints.hpp"
-#include "core/network_layout.hpp"
-#include "device/dense_tile.hpp"
-#include "device/rollout_network.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "core/policies/network_layout.hpp"
+#include "device/networks/dense_tile.hpp"
+#include "device/rollouts/rollout_network.hpp"
 
 namespace prl {
 

@@ -2,7 +2,7 @@
 //
 //   y[j][row] = b[j] + sum over k of x[k][row] W[k][j],   k ascending, one fused multiply-add a term,
 //
-// which is core/matrix_product.hpp's chain, so outputs have the bits of the processor's policy. Each of 128 threads
+// which is core/numerics/matrix_product.hpp's chain, so outputs have the bits of the processor's policy. Each of 128 threads
 // computes 8 rows by 8 outputs in registers: 64 multiply-adds for 16 words of shared memory, read as four quads. Its
 // rows and columns are two runs of four, 64 rows and 32 columns apart, so that the threads of a warp read neighbouring
 // quads, which no two banks of the memory collide in.
@@ -12,11 +12,11 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/float_math.hpp"
-#include "core/host_device.hpp"
-#include "core/loop_hints.hpp"
-#include "core/network_layout.hpp"
-#include "device/rollout_network.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "core/policies/network_layout.hpp"
+#include "device/rollouts/rollout_network.hpp"
 
 namespace prl {
 

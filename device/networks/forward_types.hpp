@@ -3,9 +3,9 @@
 
 #include <type_traits>
 
-#include "device/narrow_forward.hpp"
-#include "device/rollout_network.hpp"
-#include "device/wide_forward.hpp"
+#include "device/networks/narrow_forward.hpp"
+#include "device/networks/wide_forward.hpp"
+#include "device/rollouts/rollout_network.hpp"
 
 namespace prl {
 

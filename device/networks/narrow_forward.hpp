@@ -1,6 +1,6 @@
 // Networks of 64 units for the 128 environments of a block, an environment a thread, in single precision: hidden layers
-// are products of the whole block (device/dense_tile.hpp), heads a thread's own, all parameters lie in shared memory.
-// Heads and values have the bits of the processor's (core/policy_kernel.hpp).
+// are products of the whole block (device/networks/dense_tile.hpp), heads a thread's own, all parameters lie in shared memory.
+// Heads and values have the bits of the processor's (core/policies/policy_kernel.hpp).
 #pragma once
 
 #include <array>
@@ -8,13 +8,13 @@
 #include <cstdint>
 #include <string_view>
 
-#include "core/float_math.hpp"
-#include "core/host_device.hpp"
-#include "core/loop_hints.hpp"
-#include "device/dense_tile.hpp"
-#include "device/narrow_head.hpp"
-#include "device/rollout_network.hpp"
-#include "device/thread_index.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "device/networks/dense_tile.hpp"
+#include "device/networks/narrow_head.hpp"
+#include "device/platform/thread_index.hpp"
+#include "device/rollouts/rollout_network.hpp"
 
 namespace prl {
 

@@ -1,17 +1,17 @@
 // A head of a network of 64 units, for one of the 128 rows that lie in a block's shared memory: a thread's own. Sums and
-// their order are core/partial_sums.hpp's, so outputs have the bits of the processor's policy.
+// their order are core/numerics/partial_sums.hpp's, so outputs have the bits of the processor's policy.
 #pragma once
 
 #include <array>
 #include <cstddef>
 
-#include "core/float_math.hpp"
-#include "core/host_device.hpp"
-#include "core/loop_hints.hpp"
-#include "core/network_layout.hpp"
-#include "core/partial_sums.hpp"
-#include "device/dense_tile.hpp"
-#include "device/rollout_network.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "core/numerics/partial_sums.hpp"
+#include "core/policies/network_layout.hpp"
+#include "device/networks/dense_tile.hpp"
+#include "device/rollouts/rollout_network.hpp"
 
 namespace prl {
 

@@ -8,8 +8,8 @@
 //   A:  rows g and g + 8, columns 2t, 2t + 1, 2t + 8, 2t + 9     B:  the same four as rows, column g
 //   C:  rows g and g + 8, columns 2t, 2t + 1
 //
-// device/host_warp.hpp does what the instructions do with fragments, lane by lane, so that a kernel which puts an
-// element into the wrong lane or register is wrong on the host, too; device/cuda_warp.cuh has the instructions.
+// device/platform/host_warp.hpp does what the instructions do with fragments, lane by lane, so that a kernel which puts an
+// element into the wrong lane or register is wrong on the host, too; device/platform/cuda_warp.cuh has the instructions.
 //
 // Sums: on the host products are added to C one after the other, k ascending, each sum rounded to nearest. Products are
 // exact in either place. NVIDIA does not say in which order a tensor core adds, nor how it rounds within a tile, so
@@ -19,7 +19,7 @@
 #include <array>
 #include <cstdint>
 
-#include "device/half_pair.hpp"
+#include "device/platform/half_pair.hpp"
 
 namespace prl {
 

@@ -16,7 +16,7 @@
 //
 // Where things are: 256 threads, eight warps, each of which computes all 64 rows of 32 columns, 16 products of tiles
 // for four loads of activations and two of weights. A block reads each weight once, from the second-level cache, in the
-// order of device/wide_weights.hpp and a step ahead of its use. Shared memory holds activations alone, [64][256 + 8] in
+// order of device/networks/wide_weights.hpp and a step ahead of its use. Shared memory holds activations alone, [64][256 + 8] in
 // half precision: the eight halves of padding put the rows that a warp reads or writes together into different banks.
 // With 35 KiB and 128 registers a thread two blocks fit a multiprocessor, one computing activations or stepping
 // environments while the other has the tensor cores. Counted in the source, a step with two networks of 256x256 is 70
@@ -30,14 +30,14 @@
 #include <string_view>
 #include <tuple>
 
-#include "core/float_math.hpp"
-#include "core/host_device.hpp"
-#include "core/loop_hints.hpp"
-#include "device/half_pair.hpp"
-#include "device/rollout_network.hpp"
-#include "device/thread_index.hpp"
-#include "device/warp_tile.hpp"
-#include "device/wide_weights.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "device/networks/warp_tile.hpp"
+#include "device/networks/wide_weights.hpp"
+#include "device/platform/half_pair.hpp"
+#include "device/platform/thread_index.hpp"
+#include "device/rollouts/rollout_network.hpp"
 
 namespace prl {
 
@@ -46,7 +46,7 @@ namespace prl {
 inline constexpr double kWideTolerance = 2e-3;
 inline constexpr double kWideLogProbTolerance = 1e-2;
 
-// Applied to what a thread of the block keeps, as device/narrow_forward.hpp; threads from 64 on have no environment.
+// Applied to what a thread of the block keeps, as device/networks/narrow_forward.hpp; threads from 64 on have no environment.
 struct WideForward {
   static constexpr std::int32_t kThreads = 256;
   static constexpr std::int32_t kEnvironments = 64;  // of a block
@@ -67,7 +67,7 @@ struct WideForward {
 
   RolloutNetwork network;
   const float* parameters = nullptr;  // flat, NetworkLayout: biases and log standard deviations
-  const HalfPair* weights = nullptr;  // packed, device/wide_weights.hpp
+  const HalfPair* weights = nullptr;  // packed, device/networks/wide_weights.hpp
 
   // Of a block's shared memory: activations, then what heads say, [8][environment].
   std::size_t shared_bytes() const {

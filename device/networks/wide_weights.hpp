@@ -3,7 +3,7 @@
 //
 // A layer is a matrix of whole tiles, [depth][columns], in pieces of 16 by 16:
 // [depth / 16][columns / 16][lane][4 words], a lane's four words being its fragments of two tiles side by side
-// (FragmentB, device/warp_tile.hpp).
+// (FragmentB, device/networks/warp_tile.hpp).
 //
 //   first layer    depth 16: an observation of up to 8 numbers x, as x rounded to half precision and what that leaves
 //                  out, x = h + l; rows k and k + 8 are both W[k], so that observations keep 22 bits
@@ -17,11 +17,11 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/host_device.hpp"
-#include "device/half_pair.hpp"
-#include "device/rollout_network.hpp"
-#include "device/thread_index.hpp"
-#include "device/warp_tile.hpp"
+#include "core/numerics/host_device.hpp"
+#include "device/networks/warp_tile.hpp"
+#include "device/platform/half_pair.hpp"
+#include "device/platform/thread_index.hpp"
+#include "device/rollouts/rollout_network.hpp"
 
 namespace prl {
 

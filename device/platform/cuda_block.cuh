@@ -1,9 +1,9 @@
-// The device's form of device/host_block.hpp, and of a launch's index.
+// The device's form of device/platform/host_block.hpp, and of a launch's index.
 #pragma once
 
-#include "core/loop_hints.hpp"
+#include "core/numerics/loop_hints.hpp"
 #include "device/platform/cuda_warp.cuh"
-#include "device/thread_index.hpp"
+#include "device/platform/thread_index.hpp"
 
 namespace prl {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "device/cuda_device.hpp"
+#include "device/platform/cuda_device.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-#include "device/cuda_device.hpp"
+#include "device/platform/cuda_device.hpp"
 
 #include "device/platform/cuda_check.cuh"
 

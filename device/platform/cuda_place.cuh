@@ -1,4 +1,4 @@
-// The device's form of device/host_place.hpp: launches in order on the default stream, timed by its events.
+// The device's form of device/platform/host_place.hpp: launches in order on the default stream, timed by its events.
 #pragma once
 
 #include <cstddef>

@@ -1,9 +1,9 @@
-// The device's form of device/host_warp.hpp.
+// The device's form of device/platform/host_warp.hpp.
 #pragma once
 
 #include <cstdint>
 
-#include "device/warp_tile.hpp"
+#include "device/networks/warp_tile.hpp"
 
 namespace prl {
 

@@ -9,8 +9,8 @@
 #include <bit>
 #include <cstdint>
 
-#include "core/float_math.hpp"
-#include "core/host_device.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/host_device.hpp"
 
 namespace prl {
 

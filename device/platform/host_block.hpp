@@ -1,6 +1,6 @@
 // A block of threads that work together, in phases: every thread runs a phase before any begins the next. A kernel with
 // barriers is one function of such a block, written once; on the device a phase ends with __syncthreads()
-// (device/cuda_block.cuh), here the threads of a phase run one after the other, in either order: a phase whose threads
+// (device/platform/cuda_block.cuh), here the threads of a phase run one after the other, in either order: a phase whose threads
 // need each other's results gives other bits backwards than forwards.
 #pragma once
 
@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "device/host_warp.hpp"
-#include "device/thread_index.hpp"
+#include "device/platform/host_warp.hpp"
+#include "device/platform/thread_index.hpp"
 
 namespace prl {
 

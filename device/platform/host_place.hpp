@@ -1,5 +1,5 @@
-// Where launches of several kernels run, as device/ppo_training.hpp asks for it: on the host, thread after thread. On a
-// device it is device/cuda_place.cuh.
+// Where launches of several kernels run, as device/learning/ppo_training.hpp asks for it: on the host, thread after thread. On a
+// device it is device/platform/cuda_place.cuh.
 #pragma once
 
 #include <chrono>
@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "device/host_block.hpp"
-#include "device/thread_index.hpp"
+#include "device/platform/host_block.hpp"
+#include "device/platform/thread_index.hpp"
 
 namespace prl {
 

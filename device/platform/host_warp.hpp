@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "device/thread_index.hpp"
-#include "device/warp_tile.hpp"
+#include "device/networks/warp_tile.hpp"
+#include "device/platform/thread_index.hpp"
 
 namespace prl {
 

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "core/host_device.hpp"
+#include "core/numerics/host_device.hpp"
 
 namespace prl {
 

@@ -1,5 +1,5 @@
 // The host's form: copies between two buffers.
-#include "device/transfer_run.hpp"
+#include "device/platform/transfer_run.hpp"
 
 #include <chrono>
 #include <cstring>

@@ -1,6 +1,6 @@
 // The device's form. By the host's clock, up to where the device has it all: a copy from pageable memory may return
 // when the driver has the bytes and the device not yet.
-#include "device/transfer_run.hpp"
+#include "device/platform/transfer_run.hpp"
 
 #include <chrono>
 #include <string>

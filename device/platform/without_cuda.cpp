@@ -1,10 +1,10 @@
 // A build without kernels: every question about a device has the same answer.
-#include "device/cuda_device.hpp"
-#include "device/policy_rollout_run.hpp"
-#include "device/ppo_training_run.hpp"
-#include "device/q_learning_run.hpp"
-#include "device/random_step_run.hpp"
-#include "device/transfer_run.hpp"
+#include "device/learning/ppo_training_run.hpp"
+#include "device/learning/q_learning_run.hpp"
+#include "device/platform/cuda_device.hpp"
+#include "device/platform/transfer_run.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
+#include "device/stepping/random_step_run.hpp"
 
 namespace prl {
 namespace {

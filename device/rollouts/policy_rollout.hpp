@@ -4,20 +4,20 @@
 //   a_t ~ pi(. | s_t; theta), written with s_t, ln pi(a_t | s_t), V(s_t), then the reward, how the episode ended, and the
 //   bootstrap value where the recursion is cut
 //
-// as core/rollout_recorder.hpp and core/vector_env.hpp do it: same order of operations, same random numbers. The whole
-// block applies the networks: device/narrow_forward.hpp or device/wide_forward.hpp.
+// as core/rollouts/rollout_recorder.hpp and core/stepping/vector_env.hpp do it: same order of operations, same random numbers. The whole
+// block applies the networks: device/networks/narrow_forward.hpp or device/networks/wide_forward.hpp.
 #pragma once
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
 
-#include "core/action_distribution.hpp"
-#include "core/loop_hints.hpp"
-#include "core/time_major_segment.hpp"
-#include "device/environment_arrays.hpp"
-#include "device/rollout_network.hpp"
-#include "device/thread_index.hpp"
+#include "core/numerics/loop_hints.hpp"
+#include "core/policies/action_distribution.hpp"
+#include "core/rollouts/time_major_segment.hpp"
+#include "device/platform/thread_index.hpp"
+#include "device/rollouts/rollout_network.hpp"
+#include "device/stepping/environment_arrays.hpp"
 
 namespace prl {
 
@@ -64,7 +64,7 @@ struct PolicyRollout {
     block.phase([&](const ThreadIndex& index, Own& own) { store(index, own); });
   }
 
-  // The parts of a step, of which device/stepwise_rollout.hpp makes launches of their own.
+  // The parts of a step, of which device/rollouts/stepwise_rollout.hpp makes launches of their own.
 
   // Which environment a thread has, if it is active.
   PRL_HOST_DEVICE static std::int64_t environment(const ThreadIndex& index) {

@@ -1,5 +1,5 @@
 // The host's form: the kernels' bodies, block by block.
-#include "device/policy_rollout_run.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -8,14 +8,14 @@
 #include <string>
 #include <type_traits>
 
-#include "device/environment_types.hpp"
-#include "device/forward_types.hpp"
-#include "device/host_block.hpp"
-#include "device/host_place.hpp"
-#include "device/policy_rollout.hpp"
-#include "device/returns.hpp"
-#include "device/rollout_memory.hpp"
-#include "device/stepwise_rollout.hpp"
+#include "device/learning/returns.hpp"
+#include "device/networks/forward_types.hpp"
+#include "device/platform/host_block.hpp"
+#include "device/platform/host_place.hpp"
+#include "device/rollouts/policy_rollout.hpp"
+#include "device/rollouts/rollout_memory.hpp"
+#include "device/rollouts/stepwise_rollout.hpp"
+#include "device/stepping/environment_types.hpp"
 
 namespace prl {
 namespace {

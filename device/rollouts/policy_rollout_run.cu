@@ -1,5 +1,5 @@
 // The device's form: one launch a segment, or three a step.
-#include "device/policy_rollout_run.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
 
 #include <cstddef>
 #include <new>
@@ -11,12 +11,12 @@
 #include "device/platform/cuda_block.cuh"
 #include "device/platform/cuda_check.cuh"
 #include "device/platform/cuda_place.cuh"
-#include "device/environment_types.hpp"
-#include "device/forward_types.hpp"
-#include "device/policy_rollout.hpp"
-#include "device/returns.hpp"
-#include "device/rollout_memory.hpp"
-#include "device/stepwise_rollout.hpp"
+#include "device/stepping/environment_types.hpp"
+#include "device/networks/forward_types.hpp"
+#include "device/rollouts/policy_rollout.hpp"
+#include "device/learning/returns.hpp"
+#include "device/rollouts/rollout_memory.hpp"
+#include "device/rollouts/stepwise_rollout.hpp"
 
 namespace prl {
 namespace {

@@ -8,15 +8,15 @@
 #include <string_view>
 #include <vector>
 
-#include "core/network_layout.hpp"
-#include "core/resident_rollouts.hpp"
-#include "device/episode_tally.hpp"
-#include "device/thread_index.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/rollouts/resident_rollouts.hpp"
+#include "device/platform/thread_index.hpp"
+#include "device/stepping/episode_tally.hpp"
 
 namespace prl {
 
-// What is one launch: a segment, the policy inside (device/policy_rollout.hpp), or each part of a step, the policy
-// outside (device/stepwise_rollout.hpp). The bits are the same.
+// What is one launch: a segment, the policy inside (device/rollouts/policy_rollout.hpp), or each part of a step, the policy
+// outside (device/rollouts/stepwise_rollout.hpp). The bits are the same.
 enum class RolloutLaunches { kWholeSegment, kEachStep };
 
 struct PolicyRolloutSetting {
@@ -39,7 +39,7 @@ struct SegmentReturns {
 class PolicyRolloutRun : public ResidentRollouts {
  public:
   // Of the networks' products: "fp32", with the bits of the processor's policy, for hidden layers of 64 units; half
-  // precision on tensor cores, within bounds of it, for 256 (device/wide_forward.hpp).
+  // precision on tensor cores, within bounds of it, for 256 (device/networks/wide_forward.hpp).
   virtual std::string_view arithmetic() const = 0;
 
   // One segment with `parameters` (flat, NetworkLayout); episodes go on where the last one left them. Returns the seconds
@@ -54,7 +54,7 @@ class PolicyRolloutRun : public ResidentRollouts {
   // The training episodes that ended in the last segment. To be asked once after every segment, from the first on.
   virtual EndedEpisodes ended_episodes() = 0;
 
-  // Computed where the segment lies (device/returns.hpp), and copied. `log_ratios`: [T][N], on the host.
+  // Computed where the segment lies (device/learning/returns.hpp), and copied. `log_ratios`: [T][N], on the host.
   virtual SegmentReturns generalised_advantage(float gamma, float lambda) = 0;
   virtual SegmentReturns vtrace(const float* log_ratios, const VtraceCoefficients& coefficients) = 0;
 };

@@ -1,10 +1,10 @@
-#include "device/rollout_memory.hpp"
+#include "device/rollouts/rollout_memory.hpp"
 
 #include <cstdint>
 #include <stdexcept>
 #include <string>
 
-#include "device/cuda_device.hpp"
+#include "device/platform/cuda_device.hpp"
 
 namespace prl {
 

@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "device/policy_rollout_run.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
 
 namespace prl {
 

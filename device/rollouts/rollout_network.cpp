@@ -1,4 +1,4 @@
-#include "device/rollout_network.hpp"
+#include "device/rollouts/rollout_network.hpp"
 
 #include <algorithm>
 #include <stdexcept>

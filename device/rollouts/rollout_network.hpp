@@ -6,13 +6,13 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/host_device.hpp"
-#include "core/network_layout.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 
-inline constexpr std::int32_t kRolloutWidth = 64;  // device/narrow_forward.hpp
-inline constexpr std::int32_t kWideWidth = 256;    // device/wide_forward.hpp
+inline constexpr std::int32_t kRolloutWidth = 64;  // device/networks/narrow_forward.hpp
+inline constexpr std::int32_t kWideWidth = 256;    // device/networks/wide_forward.hpp
 inline constexpr std::int32_t kRolloutMostLayers = 3;
 
 // What the networks are applied for in a step: the action (and V(s_t) with a shared trunk), V(s_t) where its network is

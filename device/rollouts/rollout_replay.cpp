@@ -1,4 +1,4 @@
-#include "device/rollout_replay.hpp"
+#include "device/rollouts/rollout_replay.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
-#include "core/action_distribution.hpp"
 #include "core/environment.hpp"
-#include "core/episode_end.hpp"
-#include "core/larger.hpp"
-#include "core/policy_kernel.hpp"
-#include "core/random.hpp"
-#include "device/environment_types.hpp"
+#include "core/numerics/larger.hpp"
+#include "core/numerics/random.hpp"
+#include "core/policies/action_distribution.hpp"
+#include "core/policies/policy_kernel.hpp"
+#include "core/rollouts/episode_end.hpp"
+#include "device/stepping/environment_types.hpp"
 
 namespace prl {
 namespace {

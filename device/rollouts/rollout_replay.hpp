@@ -2,15 +2,15 @@
 //
 // Two policies that round differently choose another action sooner or later, and nothing is alike from then on. So the
 // segment's own actions are played again, from the same states with the same random numbers: what environments answer
-// must have the same bits, and the policy's numbers are held, row by row, against those of core/policy_kernel.hpp in
+// must have the same bits, and the policy's numbers are held, row by row, against those of core/policies/policy_kernel.hpp in
 // single precision for the same observation.
 #pragma once
 
 #include <memory>
 
-#include "core/network_layout.hpp"
-#include "core/time_major_segment.hpp"
-#include "device/policy_rollout_run.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/rollouts/time_major_segment.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
 
 namespace prl {
 

@@ -1,5 +1,5 @@
 // The same segment with the policy outside: three launches a step, as a program has it that calls a network, then an
-// environment. What threads keep in registers through device/policy_rollout.hpp's one launch goes through memory:
+// environment. What threads keep in registers through device/rollouts/policy_rollout.hpp's one launch goes through memory:
 //
 //   networks(t): heads and V(s_t) of all environments    step(t): the action, written, and its step
 //   finish(t):   V of what follows, in blocks where some environment is cut; then rewards, ends, new episodes
@@ -10,7 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "device/policy_rollout.hpp"
+#include "device/rollouts/policy_rollout.hpp"
 
 namespace prl {
 

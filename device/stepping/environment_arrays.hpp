@@ -1,5 +1,5 @@
 // Environments in flat arrays, one of each member of the state, so that neighbouring threads read neighbouring words;
-// and the step of one of them with its autoreset, as core/vector_env.hpp does it: same order, same random numbers.
+// and the step of one of them with its autoreset, as core/stepping/vector_env.hpp does it: same order, same random numbers.
 #pragma once
 
 #include <array>
@@ -8,10 +8,10 @@
 #include <cstdint>
 
 #include "core/environment.hpp"
-#include "core/episode_end.hpp"
-#include "core/host_device.hpp"
-#include "core/random.hpp"
-#include "device/thread_index.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/random.hpp"
+#include "core/rollouts/episode_end.hpp"
+#include "device/platform/thread_index.hpp"
 
 namespace prl {
 

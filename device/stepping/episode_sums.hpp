@@ -1,13 +1,13 @@
-// Returns of the training episodes that ended in a segment, a thread an environment: what core/episode_returns.hpp keeps
+// Returns of the training episodes that ended in a segment, a thread an environment: what core/rollouts/episode_returns.hpp keeps
 // of blocks.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 
-#include "core/host_device.hpp"
-#include "core/time_major_segment.hpp"
-#include "device/thread_index.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/rollouts/time_major_segment.hpp"
+#include "device/platform/thread_index.hpp"
 
 namespace prl {
 

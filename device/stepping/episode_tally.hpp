@@ -1,5 +1,5 @@
-// Returns of the training episodes that end in a run's segments, added up where the segments lie (device/host_place.hpp,
-// device/cuda_place.cuh): a few numbers of each environment cross to the host, no rewards.
+// Returns of the training episodes that end in a run's segments, added up where the segments lie (device/platform/host_place.hpp,
+// device/platform/cuda_place.cuh): a few numbers of each environment cross to the host, no rewards.
 #pragma once
 
 #include <algorithm>
@@ -10,8 +10,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/time_major_segment.hpp"
-#include "device/episode_sums.hpp"
+#include "core/rollouts/time_major_segment.hpp"
+#include "device/stepping/episode_sums.hpp"
 
 namespace prl {
 

@@ -9,8 +9,8 @@
 #include <cstdint>
 
 #include "core/environment.hpp"
-#include "core/host_device.hpp"
-#include "core/random.hpp"
+#include "core/numerics/host_device.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 

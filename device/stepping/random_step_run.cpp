@@ -1,13 +1,13 @@
 // The host's form: the kernels' bodies in a loop over blocks and threads.
-#include "device/random_step_run.hpp"
+#include "device/stepping/random_step_run.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <stdexcept>
 #include <string>
 
-#include "device/environment_types.hpp"
-#include "device/random_steps.hpp"
+#include "device/stepping/environment_types.hpp"
+#include "device/stepping/random_steps.hpp"
 
 namespace prl {
 namespace {

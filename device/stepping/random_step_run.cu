@@ -1,5 +1,5 @@
 // The device's form: one launch a segment, a thread an environment.
-#include "device/random_step_run.hpp"
+#include "device/stepping/random_step_run.hpp"
 
 #include <cstddef>
 #include <stdexcept>
@@ -7,8 +7,8 @@
 
 #include "device/platform/cuda_block.cuh"
 #include "device/platform/cuda_check.cuh"
-#include "device/environment_types.hpp"
-#include "device/random_steps.hpp"
+#include "device/stepping/environment_types.hpp"
+#include "device/stepping/random_steps.hpp"
 
 namespace prl {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <cstdint>
 
-#include "device/environment_arrays.hpp"
-#include "device/random_policy.hpp"
-#include "device/thread_index.hpp"
+#include "device/platform/thread_index.hpp"
+#include "device/stepping/environment_arrays.hpp"
+#include "device/stepping/random_policy.hpp"
 
 namespace prl {
 

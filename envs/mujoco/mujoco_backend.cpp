@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
-#include "core/episode_end.hpp"
-#include "core/random.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/numerics/random.hpp"
+#include "core/rollouts/episode_end.hpp"
 #include "envs/mujoco/library.hpp"
 #include "envs/runtime/owned_arrays.hpp"
 

@@ -11,7 +11,7 @@
 #include <array>
 #include <string_view>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "envs/runtime/simulator_backend.hpp"
 
 namespace prl {

@@ -4,7 +4,7 @@
 
 #include <new>
 
-#include "core/warning.hpp"
+#include "core/process/warning.hpp"
 
 namespace prl {
 

@@ -1,7 +1,7 @@
 // The arrays of a simulator that lives in this process.
 #pragma once
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "core/simulator.hpp"
 
 namespace prl {

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 #include "envs/runtime/environment_warnings.hpp"
 
 namespace prl {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/policy_evaluation.hpp"
+#include "core/policies/policy_evaluation.hpp"
 #include "envs/runtime/simulator_vector_env.hpp"
 #include "envs/runtime/simulator_workers.hpp"
 

@@ -8,8 +8,8 @@
 #include <limits>
 #include <utility>
 
-#include "core/aligned_buffer.hpp"
-#include "core/episode_end.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/rollouts/episode_end.hpp"
 
 namespace prl {
 namespace {

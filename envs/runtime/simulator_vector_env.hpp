@@ -1,4 +1,4 @@
-// A Simulator behind the interface of VectorEnv (core/vector_env.hpp), so that the same actors drive both.
+// A Simulator behind the interface of VectorEnv (core/stepping/vector_env.hpp), so that the same actors drive both.
 //
 // Environment i is seeded once, from (seed, purpose, first + i, steps so far), and again only by restart(). Its episodes
 // therefore do not depend on which worker holds it.
@@ -8,7 +8,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "core/simulator.hpp"
 #include "envs/runtime/scale_watch.hpp"
 

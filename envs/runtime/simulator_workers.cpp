@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/episode_actor.hpp"
-#include "core/rollout_actor.hpp"
+#include "core/rollouts/episode_actor.hpp"
+#include "core/rollouts/rollout_actor.hpp"
 #include "envs/runtime/simulator_vector_env.hpp"
 
 namespace prl {
@@ -18,7 +18,7 @@ constexpr int kMostCrashes = 3;
 // Each replacement draws other random numbers. The step count's low bits, which exploration schedules read, stay.
 constexpr std::uint64_t kStepsBetweenReplacements = std::uint64_t{1} << 52U;
 
-// The counterpart of BuiltIn<E> (core/vector_env.hpp).
+// The counterpart of BuiltIn<E> (core/stepping/vector_env.hpp).
 struct Simulated {
   using Environments = SimulatorVectorEnv;
 

@@ -22,7 +22,7 @@ struct SimulatorContext {
   std::function<void(const std::string& cause)> fail;  // may be called from any thread
 };
 
-// In segments that note restarts (core/segment.hpp), a crashed simulator is replaced and the segment collected again.
+// In segments that note restarts (core/rollouts/segment.hpp), a crashed simulator is replaced and the segment collected again.
 std::unique_ptr<Actor> make_simulator_actor(const SimulatorContext& context, const ActorSetting& setting, int first,
                                             int count);
 

@@ -11,7 +11,7 @@
 #include <span>
 #include <vector>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "core/tabular_transition.hpp"
 
 namespace prl {

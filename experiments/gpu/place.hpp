@@ -6,11 +6,11 @@
 #include <string_view>
 #include <vector>
 
-#include "core/network_layout.hpp"
-#include "core/random.hpp"
-#include "device/policy_rollout_run.hpp"
-#include "device/q_learning_run.hpp"
-#include "device/random_step_run.hpp"
+#include "core/numerics/random.hpp"
+#include "core/policies/network_layout.hpp"
+#include "device/learning/q_learning_run.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
+#include "device/stepping/random_step_run.hpp"
 #include "envs/registry.hpp"
 
 namespace prl::gpu {

@@ -3,7 +3,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "device/cuda_device.hpp"
+#include "device/platform/cuda_device.hpp"
 
 namespace prl::gpu {
 namespace {

@@ -7,7 +7,7 @@
 #include <limits>
 #include <numeric>
 
-#include "core/policy_evaluation.hpp"
+#include "core/policies/policy_evaluation.hpp"
 #include "experiments/gpu/place.hpp"
 
 namespace prl::gpu {

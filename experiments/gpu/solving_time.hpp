@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 #include "experiments/gpu/report.hpp"
 
 namespace prl::gpu {

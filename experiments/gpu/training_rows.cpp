@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "device/ppo_training_run.hpp"
+#include "device/learning/ppo_training_run.hpp"
 #include "envs/registry.hpp"
 #include "experiments/gpu/solving_time.hpp"
 

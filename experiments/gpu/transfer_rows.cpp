@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "device/transfer_run.hpp"
+#include "device/platform/transfer_run.hpp"
 
 namespace prl::gpu {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "device/rollout_replay.hpp"
-#include "device/wide_forward.hpp"
+#include "device/networks/wide_forward.hpp"
+#include "device/rollouts/rollout_replay.hpp"
 
 namespace prl::gpu {
 

@@ -7,7 +7,7 @@
 namespace prl::gpu {
 
 // check/rollout_256x256/ENV: two segments against the processor's policy in single precision
-// (device/rollout_replay.hpp).
+// (device/rollouts/rollout_replay.hpp).
 void check_wide_rollouts(const Place& place, Report& report);
 
 // rollout_256x256/ENV/environments:N.

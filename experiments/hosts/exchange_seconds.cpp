@@ -21,7 +21,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/all_reduce/compressed_gradients.hpp"
 #include "parallel/agree/all_reduce/transport_gradients.hpp"
 #include "parallel/agree/gossip/parameter_gossip.hpp"

@@ -15,7 +15,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/agree/gossip/parameter_gossip.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"

@@ -14,12 +14,12 @@
 #include <string>
 #include <vector>
 
-#include "core/network_layout.hpp"
-#include "core/random.hpp"
-#include "device/cuda_device.hpp"
-#include "device/policy_rollout_run.hpp"
-#include "device/q_learning_run.hpp"
-#include "device/random_step_run.hpp"
+#include "core/numerics/random.hpp"
+#include "core/policies/network_layout.hpp"
+#include "device/learning/q_learning_run.hpp"
+#include "device/platform/cuda_device.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
+#include "device/stepping/random_step_run.hpp"
 #include "envs/registry.hpp"
 #include "envs/tabular/optimal_values.hpp"
 #include "envs/tabular/random_mdp.hpp"

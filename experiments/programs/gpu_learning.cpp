@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "algorithms/tensor/tensor_learner.hpp"
-#include "device/cuda_device.hpp"
+#include "device/platform/cuda_device.hpp"
 #include "experiments/gpu/place.hpp"
 #include "experiments/gpu/report.hpp"
 #include "experiments/gpu/solving_time.hpp"

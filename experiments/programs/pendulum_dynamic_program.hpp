@@ -18,8 +18,8 @@
 
 #include <oneapi/tbb/parallel_for.h>
 
-#include "core/aligned_buffer.hpp"
-#include "core/vector_env.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/stepping/vector_env.hpp"
 #include "envs/pendulum.hpp"
 
 namespace prl {

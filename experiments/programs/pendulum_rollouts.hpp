@@ -12,7 +12,7 @@
 #include <oneapi/tbb/blocked_range.h>
 #include <oneapi/tbb/parallel_for.h>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "envs/pendulum.hpp"
 #include "experiments/programs/pendulum_dynamic_program.hpp"
 

@@ -13,8 +13,8 @@
 #include <span>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
-#include "core/relaxed_floats.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/numerics/relaxed_floats.hpp"
 #include "core/run_state.hpp"
 #include "parallel/transport/shared_lock.hpp"
 #include "parallel/transport/shared_region.hpp"

@@ -19,8 +19,8 @@
 #include <thread>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
 #include "core/learner.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/shared_barrier.hpp"
 #include "parallel/transport/turn_gate.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "core/segment.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 
@@ -19,8 +19,9 @@ struct CollectionPlan {
   int grain = 0;         // environments that threads take at a time; 0: each has a range of its own
   int slow_worker = -1;  // pays slow_factor times the others' step cost; -1: none does
   double slow_factor = 1.0;
-  double cut_share = 0.0;  // of the workers, when the others' rounds are cut (core/early_cut.hpp); 0: they are whole
-  bool by_speed = false;   // environments move to faster workers (environment_division.hpp); blocks keep states then
+  double cut_share =
+      0.0;  // of the workers, when the others' rounds are cut (core/rollouts/early_cut.hpp); 0: they are whole
+  bool by_speed = false;  // environments move to faster workers (environment_division.hpp); blocks keep states then
   Broadcast broadcast = Broadcast::kToRanks;
   bool slow_start = false;  // making an actor takes long, so threads make theirs at the same time
 
@@ -31,7 +32,7 @@ struct CollectionPlan {
   int working_together() const { return workers + beside; }
   int core_share_of(int worker) const { return worker + beside; }
 
-  // What `worker` pays for a step, in step costs (core/step_cost.hpp).
+  // What `worker` pays for a step, in step costs (core/stepping/step_cost.hpp).
   double slowness_of(int worker) const { return worker == slow_worker ? slow_factor : 1.0; }
 };
 

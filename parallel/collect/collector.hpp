@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/actor.hpp"
-#include "core/segment.hpp"
+#include "core/rollouts/segment.hpp"
 #include "parallel/transport/communication.hpp"
 #include "parallel/transport/worker_died.hpp"
 

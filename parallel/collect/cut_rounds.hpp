@@ -1,4 +1,4 @@
-// A worker's rounds, which are cut early where the plan says so (core/early_cut.hpp).
+// A worker's rounds, which are cut early where the plan says so (core/rollouts/early_cut.hpp).
 #pragma once
 
 #include <atomic>
@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "core/actor.hpp"
-#include "core/early_cut.hpp"
+#include "core/rollouts/early_cut.hpp"
 
 namespace prl {
 

@@ -8,7 +8,7 @@
 #include <span>
 
 #include "core/actor.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/collect/step_link.hpp"
 
 namespace prl {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 
 namespace prl {
 namespace {

@@ -1,6 +1,6 @@
 #include "parallel/collect/process_step_link.hpp"
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/transport/core_share.hpp"
 
 namespace prl {

@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 
 namespace prl {
 namespace {

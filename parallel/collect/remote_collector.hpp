@@ -7,9 +7,9 @@
 
 #include <memory>
 
-#include "core/aligned_buffer.hpp"
-#include "core/exploration.hpp"
-#include "core/rollout_recorder.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/exploration.hpp"
+#include "core/rollouts/rollout_recorder.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/collect/collector.hpp"
 #include "parallel/collect/step_link.hpp"

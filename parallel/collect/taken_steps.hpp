@@ -2,13 +2,13 @@
 // short episodes has a small part of the steps that its quota can take.
 //
 // Message of one environment with n steps taken: n (4 bytes), then the first n rows of every column in the order of the
-// block (core/segment.hpp), without gaps. Observations at cuts are of rollouts, not of whole episodes.
+// block (core/rollouts/segment.hpp), without gaps. Observations at cuts are of rollouts, not of whole episodes.
 #pragma once
 
 #include <cstddef>
 #include <span>
 
-#include "core/segment.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <future>
 
-#include "core/episode_returns.hpp"
-#include "core/step_cost.hpp"
+#include "core/rollouts/episode_returns.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/collect/run_task.hpp"
 #include "parallel/collect/taken_steps.hpp"
 #include "parallel/transport/core_share.hpp"

@@ -21,7 +21,7 @@
 
 #include <memory>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/collect/collector.hpp"
 #include "parallel/collect/cut_rounds.hpp"

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/collect/collector.hpp"
 
 namespace prl {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/collect/taken_steps.hpp"
 #include "parallel/transport/core_share.hpp"
 

@@ -22,7 +22,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/collect/collector.hpp"
 #include "parallel/transport/turn_gate.hpp"

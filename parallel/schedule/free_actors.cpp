@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "core/step_cost.hpp"
-#include "core/successor_steps.hpp"
+#include "core/rollouts/successor_steps.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/transport/core_share.hpp"
 
 namespace prl {

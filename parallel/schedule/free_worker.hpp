@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "core/actor.hpp"
-#include "core/episode_returns.hpp"
 #include "core/learner.hpp"
+#include "core/rollouts/episode_returns.hpp"
 #include "parallel/schedule/segment_tickets.hpp"
 
 namespace prl {

@@ -13,7 +13,7 @@
 #include <cstdint>
 #include <span>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/shared_region.hpp"
 
 namespace prl {

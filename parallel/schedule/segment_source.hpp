@@ -6,7 +6,7 @@
 #include <optional>
 #include <span>
 
-#include "core/segment.hpp"
+#include "core/rollouts/segment.hpp"
 #include "parallel/schedule/trajectory_queues.hpp"
 #include "parallel/transport/communication.hpp"
 #include "parallel/transport/fault_counts.hpp"

@@ -13,8 +13,8 @@
 #include <optional>
 #include <span>
 
-#include "core/aligned_buffer.hpp"
 #include "core/learner.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/doorbell.hpp"
 #include "parallel/transport/fault_counts.hpp"
 #include "parallel/transport/shared_lock.hpp"

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <span>
 
-#include "core/segment.hpp"
+#include "core/rollouts/segment.hpp"
 #include "parallel/transport/doorbell.hpp"
 #include "parallel/transport/shared_region.hpp"
 

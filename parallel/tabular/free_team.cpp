@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/nursery.hpp"
 #include "parallel/transport/shared_region.hpp"

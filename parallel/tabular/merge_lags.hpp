@@ -7,7 +7,7 @@
 #include <bit>
 #include <cstdint>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 
 namespace prl {
 

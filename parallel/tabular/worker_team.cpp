@@ -7,7 +7,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/process_group.hpp"
 #include "parallel/transport/shared_region.hpp"

@@ -12,7 +12,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "core/trace.hpp"
+#include "core/process/trace.hpp"
 
 namespace prl {
 

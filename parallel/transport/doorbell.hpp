@@ -13,7 +13,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/waiting.hpp"
 
 namespace prl {

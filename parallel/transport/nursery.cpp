@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/error_text.hpp"
+#include "core/process/error_text.hpp"
 #include "parallel/transport/worker_died.hpp"
 
 namespace prl {

@@ -17,7 +17,7 @@
 #include <thread>
 #include <utility>
 
-#include "core/error_text.hpp"
+#include "core/process/error_text.hpp"
 #include "parallel/host/process_watch.hpp"
 #include "parallel/transport/communication.hpp"
 #include "parallel/transport/stop_signals.hpp"

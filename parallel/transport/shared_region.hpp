@@ -12,7 +12,7 @@
 #include <string_view>
 #include <type_traits>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 
 namespace prl {
 

@@ -11,7 +11,7 @@
 #include <cstring>
 #include <span>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-"""Reads prl-policy-1, -2 and -3 (runner/io/policy_file.hpp) into named tensors (core/network_layout.hpp)."""
+"""Reads prl-policy-1, -2 and -3 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
 
 from __future__ import annotations
 

@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <tuple>
 
-#include "core/error_text.hpp"
-#include "core/warning.hpp"
+#include "core/process/error_text.hpp"
+#include "core/process/warning.hpp"
 #include "envs/registry.hpp"
 #include "parallel/transport/communication.hpp"
 #include "runner/cli/commands.hpp"

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "algorithms/tensor/tensor_learner.hpp"
-#include "device/cuda_device.hpp"
+#include "device/platform/cuda_device.hpp"
 #include "envs/mujoco/tasks.hpp"
 #include "envs/multi_agent/simple_spread.hpp"
 #include "envs/registry.hpp"

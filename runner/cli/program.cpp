@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "core/error_text.hpp"
+#include "core/process/error_text.hpp"
 #include "core/simulator.hpp"
 #include "runner/cli/add_option.hpp"
 #include "runner/cli/commands.hpp"

@@ -9,7 +9,7 @@
 #include <cstring>
 #include <stdexcept>
 
-#include "core/installed_file.hpp"
+#include "core/process/installed_file.hpp"
 #include "envs/external/python_request.hpp"
 #include "runner/cli/spelling.hpp"
 #include "runner/launch/processor_level.hpp"

@@ -9,8 +9,8 @@
 #include <functional>
 
 #include "algorithms/tensor/torch_library.hpp"
-#include "core/warning.hpp"
-#include "device/cuda_device.hpp"
+#include "core/process/warning.hpp"
+#include "device/platform/cuda_device.hpp"
 #include "envs/registry.hpp"
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/process_group.hpp"

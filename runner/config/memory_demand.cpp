@@ -8,7 +8,7 @@
 #include <numeric>
 
 #include "algorithms/replay/frame_store.hpp"
-#include "core/error_text.hpp"
+#include "core/process/error_text.hpp"
 #include "core/tabular_transition.hpp"
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/io/run_record.hpp"

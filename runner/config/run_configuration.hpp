@@ -13,9 +13,9 @@
 
 #include "algorithms/registry.hpp"
 #include "core/evaluation_plan.hpp"
-#include "core/network_layout.hpp"
-#include "core/segment.hpp"
-#include "core/step_cost.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/rollouts/segment.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/agree/all_reduce/gradient_collective.hpp"
 #include "parallel/agree/gossip/gossip_graph.hpp"
 #include "parallel/agree/hogwild_parameters.hpp"

@@ -5,7 +5,7 @@
 
 #include "algorithms/descriptor.hpp"
 #include "algorithms/networks/network_setting.hpp"
-#include "device/rollout_network.hpp"
+#include "device/rollouts/rollout_network.hpp"
 #include "envs/registry.hpp"
 #include "parallel/agree/thread_update.hpp"
 #include "runner/config/cell_matrix.hpp"

@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include "algorithms/descriptor.hpp"
-#include "core/early_cut.hpp"
+#include "core/rollouts/early_cut.hpp"
 #include "runner/config/validation_parts.hpp"
 
 namespace prl {

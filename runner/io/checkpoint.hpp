@@ -11,8 +11,8 @@
 #include <memory>
 
 #include "core/environment_states.hpp"
+#include "core/rollouts/segment.hpp"
 #include "core/run_state.hpp"
-#include "core/segment.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/checkpoint_file.hpp"
 #include "runner/trainers/round_runner.hpp"

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <stdexcept>
 
-#include "core/warning.hpp"
+#include "core/process/warning.hpp"
 
 namespace prl {
 namespace {

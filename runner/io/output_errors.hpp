@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "core/error_text.hpp"
-#include "core/warning.hpp"
+#include "core/process/error_text.hpp"
+#include "core/process/warning.hpp"
 
 namespace prl {
 

@@ -1,5 +1,5 @@
 // A trained policy on disk: one line of JSON that describes the network, then its flat parameters as little-endian
-// 32-bit floats. prl-policy-2 adds normalisation statistics (core/network_layout.hpp), MultiDiscrete actions, gSDE, SAC's
+// 32-bit floats. prl-policy-2 adds normalisation statistics (core/policies/network_layout.hpp), MultiDiscrete actions, gSDE, SAC's
 // squashed policy, agents and images; a policy with none of them is written as prl-policy-1. prl-policy-3 adds rescaled
 // actions, which an older reader must not pass over. `checksum` is the digest of the
 // saved parameters; released files have none.
@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -6,8 +6,8 @@
 
 #include "algorithms/networks/network_setting.hpp"
 #include "build_info.hpp"
-#include "device/cuda_device.hpp"
-#include "device/policy_rollout_run.hpp"
+#include "device/platform/cuda_device.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
 #include "runner/trainers/resident_rounds.hpp"
 
 namespace prl {

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "core/trace.hpp"
+#include "core/process/trace.hpp"
 
 namespace prl {
 

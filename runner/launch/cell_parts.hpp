@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "core/actor.hpp"
-#include "core/network_layout.hpp"
-#include "core/step_cost.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "envs/registry.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "runner/config/run_configuration.hpp"

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/server/mpi_gradient_server.hpp"
 #include "parallel/agree/share_parameters.hpp"
 #include "parallel/schedule/mpi/mpi_segment_desk.hpp"

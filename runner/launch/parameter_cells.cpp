@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/schedule/companions.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"

@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <exception>
 
-#include "core/error_text.hpp"
+#include "core/process/error_text.hpp"
 
 namespace prl {
 

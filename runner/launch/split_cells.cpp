@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/all_reduce/compressed_gradients.hpp"
 #include "parallel/agree/all_reduce/gradient_board.hpp"
 #include "parallel/agree/all_reduce/mpi_gradient_board.hpp"

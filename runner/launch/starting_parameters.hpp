@@ -4,7 +4,7 @@
 
 #include <span>
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 #include "runner/config/run_configuration.hpp"
 
 namespace prl {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "algorithms/tabular/tabular_agent.hpp"
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "runner/config/run_configuration.hpp"
 
 namespace prl {

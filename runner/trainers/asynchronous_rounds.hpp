@@ -8,7 +8,7 @@
 #include <memory>
 #include <optional>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/schedule/free_worker.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/trainers/round_runner.hpp"

@@ -5,8 +5,8 @@
 #include <memory>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
-#include "core/episode_returns.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/rollouts/episode_returns.hpp"
 #include "parallel/agree/thread_update.hpp"
 #include "parallel/collect/collector.hpp"
 #include "parallel/schedule/delayed_parameters.hpp"

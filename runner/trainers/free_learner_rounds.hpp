@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "core/actor.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/gossip/pair_averaging.hpp"
 #include "parallel/agree/hogwild_parameters.hpp"
 #include "parallel/agree/parameter_agreement.hpp"

@@ -8,9 +8,9 @@
 #include <memory>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
-#include "core/episode_returns.hpp"
 #include "core/learner.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/rollouts/episode_returns.hpp"
 #include "parallel/agree/thread_update.hpp"
 #include "parallel/schedule/segment_source.hpp"
 #include "runner/config/run_configuration.hpp"

@@ -1,4 +1,4 @@
-// Collecting on a GPU: one launch a round steps all environments with the policy inside (device/policy_rollout.hpp), and
+// Collecting on a GPU: one launch a round steps all environments with the policy inside (device/rollouts/policy_rollout.hpp), and
 // the round is copied to the processor's learner. Random numbers and order of operations are those of the other modes, so
 // a run ends in the serial run's bits.
 //
@@ -12,9 +12,9 @@
 #include <memory>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
-#include "core/network_layout.hpp"
-#include "device/policy_rollout_run.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/network_layout.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/collect/collector.hpp"
 

@@ -7,7 +7,7 @@
 #include <functional>
 #include <span>
 
-#include "core/episode_returns.hpp"
+#include "core/rollouts/episode_returns.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/trainers/round_runner.hpp"
 
@@ -37,9 +37,10 @@ void serve_rounds(const RunConfiguration& configuration, RoundRunner& rounds, co
 
 // How workers that learn beside worker 0 hear of the run's end, and of each other's rounds. In memory that all of them share.
 struct EndWords {
-  std::atomic<bool> stop{false};              // give up this round, together
-  std::atomic<bool> given_up{false};          // worker 0 is leaving: wait for nobody
-  std::atomic<std::uint64_t> left_rounds{0};  // by all workers, where rounds may be cut early (core/early_cut.hpp)
+  std::atomic<bool> stop{false};      // give up this round, together
+  std::atomic<bool> given_up{false};  // worker 0 is leaving: wait for nobody
+  std::atomic<std::uint64_t> left_rounds{
+      0};  // by all workers, where rounds may be cut early (core/rollouts/early_cut.hpp)
 };
 
 // Thrown where such a worker waits for the others and there is nothing left to wait for: worker 0 says why.

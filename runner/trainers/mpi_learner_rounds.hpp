@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "core/actor.hpp"
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/gossip/mpi_pair_averaging.hpp"
 #include "parallel/agree/server/mpi_gradient_server.hpp"
 #include "parallel/schedule/free_worker.hpp"

@@ -16,8 +16,8 @@
 #include <memory>
 
 #include "core/actor.hpp"
-#include "core/aligned_buffer.hpp"
-#include "core/episode_returns.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/rollouts/episode_returns.hpp"
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/agree/ordered_sum.hpp"
 #include "parallel/agree/parameter_agreement.hpp"

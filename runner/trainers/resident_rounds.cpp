@@ -1,6 +1,6 @@
 #include "runner/trainers/resident_rounds.hpp"
 
-#include "device/cuda_device.hpp"
+#include "device/platform/cuda_device.hpp"
 #include "runner/launch/starting_parameters.hpp"
 #include "runner/trainers/central_rounds.hpp"
 

@@ -11,9 +11,9 @@
 #include <string>
 
 #include "algorithms/tensor/tensor_learner.hpp"
-#include "core/aligned_buffer.hpp"
-#include "core/network_layout.hpp"
-#include "device/policy_rollout_run.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/network_layout.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/trainers/round_runner.hpp"
 

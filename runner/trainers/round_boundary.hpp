@@ -4,8 +4,8 @@
 
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
-#include "core/episode_returns.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/rollouts/episode_returns.hpp"
 #include "core/run_state.hpp"
 #include "parallel/collect/collector.hpp"
 #include "runner/config/run_configuration.hpp"

@@ -6,8 +6,8 @@
 #include <memory>
 
 #include "core/actor.hpp"
-#include "core/aligned_buffer.hpp"
-#include "core/episode_returns.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/rollouts/episode_returns.hpp"
 #include "parallel/agree/gradient_agreement.hpp"
 #include "parallel/collect/cut_rounds.hpp"
 #include "runner/config/run_configuration.hpp"

@@ -7,7 +7,7 @@
 #include <cstring>
 #include <stdexcept>
 
-#include "core/error_text.hpp"
+#include "core/process/error_text.hpp"
 #include "envs/runtime/environment_warnings.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/io/curve_limit.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 namespace {

@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <cmath>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 namespace {
 
-// Numbers of a study, apart from those of its runs (core/random.hpp).
+// Numbers of a study, apart from those of its runs (core/numerics/random.hpp).
 constexpr auto kDrawSetting = static_cast<RandomPurpose>(32);
 constexpr auto kPerturbSetting = static_cast<RandomPurpose>(33);
 

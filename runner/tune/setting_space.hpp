@@ -5,7 +5,7 @@
 //   int            x = low + floor(u (high - low + 1)), a whole number
 //   choice         values[floor(u values)]
 //
-// u is uniform in [0, 1), of the counter-based generator (core/random.hpp): keyed by the study's seed and counted by
+// u is uniform in [0, 1), of the counter-based generator (core/numerics/random.hpp): keyed by the study's seed and counted by
 // (trial, dimension), so that a trial's setting depends on nothing but its number. Real numbers are rounded to six
 // significant digits, the text that the option is given.
 #pragma once

@@ -10,7 +10,7 @@
 #include <stdexcept>
 #include <system_error>
 
-#include "core/error_text.hpp"
+#include "core/process/error_text.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/option_spellings.hpp"

@@ -9,7 +9,7 @@
 
 #include "algorithms/sac/sac_loss.hpp"
 #include "algorithms/trpo/trust_region.hpp"
-#include "core/agent_slot.hpp"
+#include "core/rollouts/agent_slot.hpp"
 #include "envs/pendulum.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/owned_learner.hpp"

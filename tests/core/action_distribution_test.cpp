@@ -1,6 +1,6 @@
 // The two action distributions against their closed forms in double precision, and their samples against the law.
 // Seeds are fixed, so each statistic is one number: the bounds are the 99.9 % points of its law.
-#include "core/action_distribution.hpp"
+#include "core/policies/action_distribution.hpp"
 
 #include <array>
 #include <cmath>
@@ -9,7 +9,7 @@
 #include <numbers>
 #include <vector>
 
-#include "core/rollout_recorder.hpp"
+#include "core/rollouts/rollout_recorder.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {

@@ -1,11 +1,11 @@
 // ActionRows against the functions of one row, bit by bit: what an environment does must not depend on its neighbours.
-#include "core/action_rows.hpp"
+#include "core/policies/action_rows.hpp"
 
 #include <cstdint>
 #include <utility>
 #include <vector>
 
-#include "core/rollout_recorder.hpp"
+#include "core/rollouts/rollout_recorder.hpp"
 #include "tests/support/catch2.hpp"
 
 using prl::ActionKind;

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/early_cut.hpp"
+#include "core/rollouts/early_cut.hpp"
 #include "envs/cartpole.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/owned_learner.hpp"

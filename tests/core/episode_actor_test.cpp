@@ -1,5 +1,5 @@
 // Whole episodes: each environment plays its quota from new starts, and nothing depends on how long others play.
-#include "core/episode_actor.hpp"
+#include "core/rollouts/episode_actor.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/episode_returns.hpp"
+#include "core/rollouts/episode_returns.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/pendulum.hpp"
 #include "tests/support/catch2.hpp"

@@ -1,13 +1,13 @@
 // Returns of training episodes, also of those that reach over several segments.
-#include "core/episode_returns.hpp"
+#include "core/rollouts/episode_returns.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <utility>
 #include <vector>
 
-#include "core/episode_end.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
+#include "core/rollouts/episode_end.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/small_run.hpp"
 

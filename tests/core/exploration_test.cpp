@@ -1,6 +1,6 @@
 // Exploration by epsilon: the schedules by their formulas, the frequencies and probabilities of actions, and that the
 // numbers do not depend on how environments are divided.
-#include "core/exploration.hpp"
+#include "core/policies/exploration.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "algorithms/registry.hpp"
-#include "core/rollout_recorder.hpp"
-#include "core/successor_steps.hpp"
+#include "core/rollouts/rollout_recorder.hpp"
+#include "core/rollouts/successor_steps.hpp"
 #include "envs/cartpole.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/small_run.hpp"

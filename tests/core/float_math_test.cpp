@@ -1,5 +1,5 @@
 // The elementary functions against double precision over their stated ranges, and loops over them against single calls.
-#include "core/float_math.hpp"
+#include "core/numerics/float_math.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -9,7 +9,7 @@
 #include <limits>
 #include <vector>
 
-#include "core/larger.hpp"
+#include "core/numerics/larger.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/episode_end.hpp"
-#include "core/rollout_actor.hpp"
-#include "core/rollout_recorder.hpp"
+#include "core/rollouts/episode_end.hpp"
+#include "core/rollouts/rollout_actor.hpp"
+#include "core/rollouts/rollout_recorder.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/pendulum.hpp"
 #include "tests/support/catch2.hpp"

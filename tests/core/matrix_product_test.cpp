@@ -1,13 +1,13 @@
 // The matrix product against one chain of multiply-adds an element, bit for bit, in every shape of tile and tail.
-#include "core/matrix_product.hpp"
+#include "core/numerics/matrix_product.hpp"
 
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
-#include "core/float_math.hpp"
-#include "core/random.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/random.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {

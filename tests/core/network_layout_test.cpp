@@ -1,5 +1,5 @@
 // The flat layout: every parameter has exactly one place, in the order that the header gives.
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,12 +1,12 @@
 // Evaluation against an independent loop over the environment's own step, one episode an environment.
-#include "core/policy_evaluation.hpp"
+#include "core/policies/policy_evaluation.hpp"
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
-#include "core/rollout_actor.hpp"
+#include "core/rollouts/rollout_actor.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/pendulum.hpp"
 #include "tests/support/catch2.hpp"

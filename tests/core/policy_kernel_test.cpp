@@ -1,5 +1,5 @@
 // The acting kernel: a row's bits depend on its observation alone, and are those of the sums written in the headers.
-#include "core/policy_kernel.hpp"
+#include "core/policies/policy_kernel.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/float_math.hpp"
+#include "core/numerics/float_math.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/network_cases.hpp"
 

@@ -1,6 +1,6 @@
 // Philox against the authors' known answers; the distributions against their closed forms. Seeds are fixed, so each
 // statistic is one number: the bounds are the 99.9 % points of its law.
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,5 @@
 // What a recorded step holds: the policy's own figures, and bootstrap values exactly where the recursion is cut.
-#include "core/rollout_recorder.hpp"
+#include "core/rollouts/rollout_recorder.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/action_distribution.hpp"
-#include "core/episode_end.hpp"
+#include "core/policies/action_distribution.hpp"
+#include "core/rollouts/episode_end.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/small_run.hpp"
 

@@ -1,5 +1,5 @@
 // A segment's blocks: their size in closed form, and every field in its own bytes.
-#include "core/segment.hpp"
+#include "core/rollouts/segment.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,6 +1,6 @@
 // The cost of a step: its text form, and that at least what was asked for is paid. Never more than that is checked of
 // times, since machines are noisy.
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 
 #include <pthread.h>
 #include <sys/prctl.h>
@@ -16,8 +16,8 @@
 #include <string>
 #include <thread>
 
-#include "core/environment_cost.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
+#include "core/stepping/environment_cost.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {

@@ -3,9 +3,9 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/episode_returns.hpp"
-#include "core/rollout_actor.hpp"
-#include "core/successor_steps.hpp"
+#include "core/rollouts/episode_returns.hpp"
+#include "core/rollouts/rollout_actor.hpp"
+#include "core/rollouts/successor_steps.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/pendulum.hpp"
 #include "tests/support/catch2.hpp"

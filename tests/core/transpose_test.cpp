@@ -1,5 +1,5 @@
 // Transposing a matrix in blocks, in every shape of block and remainder.
-#include "core/transpose.hpp"
+#include "core/numerics/transpose.hpp"
 
 #include <cstddef>
 #include <numeric>

@@ -1,5 +1,5 @@
 // VectorEnv against the scalar step, and its independence of how environments are split over workers.
-#include "core/vector_env.hpp"
+#include "core/stepping/vector_env.hpp"
 
 #include <array>
 #include <bit>

@@ -1,5 +1,5 @@
 // The body of the rollout kernel, run on the host, against the processor's actors.
-#include "device/policy_rollout_run.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <vector>
 
-#include "core/segment.hpp"
+#include "core/rollouts/segment.hpp"
 #include "envs/acrobot.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/mountain_car.hpp"

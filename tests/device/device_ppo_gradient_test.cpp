@@ -1,5 +1,5 @@
 // PPO's gradient and step on the device, run on the host, against the processor's network, loss and optimiser.
-#include "device/ppo_gradient.hpp"
+#include "device/learning/ppo_gradient.hpp"
 
 #include <algorithm>
 #include <array>
@@ -12,10 +12,10 @@
 #include "algorithms/optimisers/adam.hpp"
 #include "algorithms/optimisers/gradient_step.hpp"
 #include "algorithms/ppo/ppo_loss.hpp"
-#include "device/adam_step.hpp"
-#include "device/advantage_moments.hpp"
-#include "device/host_place.hpp"
-#include "device/policy_rollout_run.hpp"
+#include "device/learning/adam_step.hpp"
+#include "device/learning/advantage_moments.hpp"
+#include "device/platform/host_place.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
 #include "envs/acrobot.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/pendulum.hpp"

@@ -1,11 +1,11 @@
 // Whole rounds of PPO by the device's kernels, run on the host, against the processor's actors and learner.
-#include "device/ppo_training_run.hpp"
+#include "device/learning/ppo_training_run.hpp"
 
 #include <cstddef>
 #include <stdexcept>
 #include <vector>
 
-#include "core/episode_returns.hpp"
+#include "core/rollouts/episode_returns.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/pendulum.hpp"
 #include "tests/support/catch2.hpp"

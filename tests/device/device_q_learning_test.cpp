@@ -1,5 +1,5 @@
 // The bodies of the Q-learning kernels, run on the host, against value iteration.
-#include "device/q_learning_run.hpp"
+#include "device/learning/q_learning_run.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/larger.hpp"
+#include "core/numerics/larger.hpp"
 #include "envs/tabular/optimal_values.hpp"
 #include "envs/tabular/random_mdp.hpp"
 #include "envs/tabular/registry.hpp"

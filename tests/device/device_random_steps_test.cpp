@@ -1,5 +1,5 @@
 // The body of the random-step kernel, run on the host, against VectorEnv.
-#include "device/random_steps.hpp"
+#include "device/stepping/random_steps.hpp"
 
 #include <algorithm>
 #include <array>
@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/vector_env.hpp"
-#include "device/environment_types.hpp"
+#include "core/stepping/vector_env.hpp"
+#include "device/stepping/environment_types.hpp"
 #include "envs/acrobot.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/mountain_car.hpp"
@@ -34,7 +34,7 @@ using prl::ThreadIndex;
 constexpr std::uint64_t kSeed = 0x123456789ABCDEFu;
 constexpr std::uint32_t kFirst = 1000;
 
-// The documented rule of device/random_policy.hpp, word by word.
+// The documented rule of device/stepping/random_policy.hpp, word by word.
 template <typename E>
 float documented_action(std::uint32_t environment, std::uint64_t step) {
   Rng rng(kSeed, RandomPurpose::kAction, environment, step / 4);

@@ -1,5 +1,5 @@
 // Returns of the device's kernels, run on the host, against the rules' own.
-#include "device/returns.hpp"
+#include "device/learning/returns.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -7,8 +7,8 @@
 
 #include "algorithms/returns/generalised_advantage.hpp"
 #include "algorithms/returns/vtrace.hpp"
-#include "core/random.hpp"
-#include "device/policy_rollout_run.hpp"
+#include "core/numerics/random.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {
@@ -16,7 +16,7 @@ namespace {
 constexpr int kSteps = 60;
 constexpr int kEnvironments = 37;
 
-// A made-up segment with ends of every kind; bootstrap values where core/segment.hpp has them.
+// A made-up segment with ends of every kind; bootstrap values where core/rollouts/segment.hpp has them.
 struct MadeUp {
   MadeUp() : segment(prl::SegmentShape{kSteps, kEnvironments, 1, 1}), log_ratios(segment.view().rows()) {
     prl::Rng rng(3, prl::RandomPurpose::kTable, 0, 0);

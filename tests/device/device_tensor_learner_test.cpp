@@ -13,7 +13,7 @@
 
 #include "algorithms/tensor/tensor_learner.hpp"
 #include "algorithms/tensor/tensor_rule.hpp"
-#include "device/policy_rollout_run.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/pendulum.hpp"
 #include "tests/support/catch2.hpp"

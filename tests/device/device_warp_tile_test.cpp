@@ -1,5 +1,5 @@
 // A warp's product of tiles on the host: half precision, and who holds what, by entries read off the PTX ISA's figures.
-#include "device/warp_tile.hpp"
+#include "device/networks/warp_tile.hpp"
 
 #include <array>
 #include <cmath>
@@ -8,9 +8,9 @@
 #include <limits>
 #include <vector>
 
-#include "core/random.hpp"
-#include "device/half_pair.hpp"
-#include "device/host_warp.hpp"
+#include "core/numerics/random.hpp"
+#include "device/platform/half_pair.hpp"
+#include "device/platform/host_warp.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/half_policy.hpp"
 

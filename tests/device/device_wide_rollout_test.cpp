@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
-#include "core/larger.hpp"
-#include "device/cuda_device.hpp"
-#include "device/policy_rollout_run.hpp"
-#include "device/rollout_memory.hpp"
-#include "device/rollout_network.hpp"
-#include "device/rollout_replay.hpp"
-#include "device/wide_forward.hpp"
-#include "device/wide_weights.hpp"
+#include "core/numerics/larger.hpp"
+#include "device/networks/wide_forward.hpp"
+#include "device/networks/wide_weights.hpp"
+#include "device/platform/cuda_device.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
+#include "device/rollouts/rollout_memory.hpp"
+#include "device/rollouts/rollout_network.hpp"
+#include "device/rollouts/rollout_replay.hpp"
 #include "envs/acrobot.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/mountain_car.hpp"

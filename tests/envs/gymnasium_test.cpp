@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/larger.hpp"
-#include "core/vector_env.hpp"
+#include "core/numerics/larger.hpp"
+#include "core/stepping/vector_env.hpp"
 #include "envs/acrobot.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/mountain_car.hpp"

@@ -7,7 +7,7 @@
 #include <numbers>
 #include <vector>
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl::test {
 

@@ -1,4 +1,4 @@
-// The policy of device/wide_forward.hpp and its rollouts, written a number at a time from the equations: what the
+// The policy of device/networks/wide_forward.hpp and its rollouts, written a number at a time from the equations: what the
 // kernel's bodies are held against, bit by bit.
 #pragma once
 
@@ -9,13 +9,13 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/action_distribution.hpp"
 #include "core/environment.hpp"
-#include "core/episode_end.hpp"
-#include "core/float_math.hpp"
-#include "core/network_layout.hpp"
-#include "core/random.hpp"
-#include "core/time_major_segment.hpp"
+#include "core/numerics/float_math.hpp"
+#include "core/numerics/random.hpp"
+#include "core/policies/action_distribution.hpp"
+#include "core/policies/network_layout.hpp"
+#include "core/rollouts/episode_end.hpp"
+#include "core/rollouts/time_major_segment.hpp"
 
 namespace prl::test {
 

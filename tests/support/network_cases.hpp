@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
-#include "core/network_layout.hpp"
-#include "core/random.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/numerics/random.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl::test {
 

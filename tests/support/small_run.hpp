@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/rollout_actor.hpp"
-#include "core/segment.hpp"
+#include "core/rollouts/rollout_actor.hpp"
+#include "core/rollouts/segment.hpp"
 #include "tests/support/network_cases.hpp"
 
 namespace prl::test {

@@ -13,7 +13,7 @@
 #include <span>
 #include <vector>
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 #undef CHECK
 

@@ -6,9 +6,9 @@
 #include <cstddef>
 
 #include "benchmarks/micro/support/preset_network.hpp"
-#include "core/aligned_buffer.hpp"
 #include "core/learner.hpp"
-#include "core/segment.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/episode_end.hpp"
-#include "core/random.hpp"
-#include "core/segment.hpp"
+#include "core/numerics/random.hpp"
+#include "core/rollouts/episode_end.hpp"
+#include "core/rollouts/segment.hpp"
 
 namespace prl {
 

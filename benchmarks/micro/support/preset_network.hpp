@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "algorithms/registry.hpp"
-#include "core/aligned_buffer.hpp"
-#include "core/network_layout.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/network_layout.hpp"
 #include "envs/registry.hpp"
 
 namespace prl {

@@ -4,7 +4,7 @@
 
 #include <benchmark/benchmark.h>
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -6,7 +6,7 @@
 
 #include <memory>
 
-#include "core/network_layout.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

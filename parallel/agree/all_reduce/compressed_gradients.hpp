@@ -17,7 +17,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/gradient_agreement.hpp"
 #include "parallel/agree/ordered_sum.hpp"
 #include "parallel/transport/codec/codec.hpp"

@@ -11,7 +11,7 @@
 // A sum's order depends on the range: bits differ from DirectCollective's by rounding, and are the same in every run.
 #pragma once
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/all_reduce/gradient_collective.hpp"
 #include "parallel/agree/gradient_agreement.hpp"
 

@@ -8,7 +8,7 @@
 
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/all_reduce/gradient_collective.hpp"
 #include "parallel/agree/gradient_agreement.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"

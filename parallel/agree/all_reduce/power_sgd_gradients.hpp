@@ -10,7 +10,7 @@
 
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/gradient_agreement.hpp"
 #include "parallel/agree/ordered_sum.hpp"
 #include "parallel/transport/codec/power_sgd.hpp"

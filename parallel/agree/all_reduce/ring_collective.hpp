@@ -9,7 +9,7 @@
 // Deviation from the paper: chunks are shifted by one, so that a member's number is its chunk's.
 #pragma once
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/all_reduce/gradient_collective.hpp"
 #include "parallel/agree/gradient_agreement.hpp"
 

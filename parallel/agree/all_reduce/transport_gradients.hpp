@@ -10,7 +10,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/all_reduce/gradient_collective.hpp"
 #include "parallel/agree/gradient_agreement.hpp"
 #include "parallel/agree/ordered_sum.hpp"

@@ -15,7 +15,7 @@
 #include <span>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "core/run_state.hpp"
 #include "parallel/agree/gossip/gossip_graph.hpp"
 #include "parallel/transport/transport.hpp"

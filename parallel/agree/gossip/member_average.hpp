@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <span>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/transport.hpp"
 
 namespace prl {

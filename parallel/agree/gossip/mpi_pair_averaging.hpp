@@ -22,7 +22,7 @@
 #include <span>
 #include <thread>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/gossip/pair_member.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
 

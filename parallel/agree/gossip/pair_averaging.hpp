@@ -35,7 +35,7 @@
 #include <span>
 #include <utility>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/gossip/pair_member.hpp"
 #include "parallel/transport/shared_lock.hpp"
 #include "parallel/transport/shared_region.hpp"

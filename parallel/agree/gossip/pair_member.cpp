@@ -2,7 +2,7 @@
 
 #include <stdexcept>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 namespace {

@@ -12,7 +12,7 @@
 // Deviation: a sender sends x_j whole and the receiver multiplies by its share, which it knows: one message for all.
 #pragma once
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/gossip/gossip_exchange.hpp"
 #include "parallel/agree/parameter_agreement.hpp"
 

@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/parameter_agreement.hpp"
 #include "parallel/agree/server/mpi_server_messages.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"

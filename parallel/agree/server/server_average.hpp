@@ -21,8 +21,8 @@
 #include <span>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
 #include "core/learner.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/parameter_agreement.hpp"
 #include "parallel/transport/transport.hpp"
 

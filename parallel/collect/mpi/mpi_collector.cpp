@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/collect/mpi/mpi_messages.hpp"
 #include "parallel/collect/taken_steps.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <exception>
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/collect/mpi/mpi_messages.hpp"
 
 namespace prl {

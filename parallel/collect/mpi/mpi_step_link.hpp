@@ -2,7 +2,7 @@
 // step. Every rank after 0 runs serve_mpi_steps().
 #pragma once
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/collect/outcome_message.hpp"
 #include "parallel/collect/round_header.hpp"

@@ -16,7 +16,7 @@
 #include <span>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
 #include "parallel/transport/shared_region.hpp"

@@ -8,7 +8,7 @@
 
 #include <optional>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/collect/mpi/mpi_messages.hpp"
 #include "parallel/schedule/parameter_versions.hpp"
 #include "parallel/schedule/trajectory_queues.hpp"

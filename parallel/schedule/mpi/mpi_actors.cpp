@@ -7,8 +7,8 @@
 #include <stdexcept>
 #include <utility>
 
-#include "core/step_cost.hpp"
-#include "core/successor_steps.hpp"
+#include "core/rollouts/successor_steps.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/collect/collector.hpp"
 #include "parallel/transport/core_share.hpp"
 

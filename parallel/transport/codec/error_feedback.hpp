@@ -10,7 +10,7 @@
 #include <memory>
 #include <utility>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/codec/codec.hpp"
 
 namespace prl {

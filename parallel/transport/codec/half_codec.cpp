@@ -2,7 +2,7 @@
 
 #include <cstring>
 
-#include "core/half_lanes.hpp"
+#include "core/numerics/half_lanes.hpp"
 #include "parallel/transport/codec/half_float.hpp"
 
 namespace prl {

@@ -7,7 +7,7 @@
 #include <cstring>
 #include <limits>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 namespace {
@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kBlocks = Int8Codec::kChunk / 8;  // of Philox, eight 16-bit numbers each
 constexpr float kLevels = 127.0F;
 
-// Words of Philox blocks `first` .. `first + kBlocks - 1` of a stream, as core/random.hpp's, one block a lane.
+// Words of Philox blocks `first` .. `first + kBlocks - 1` of a stream, as core/numerics/random.hpp's, one block a lane.
 struct Words {
   std::array<std::array<std::uint32_t, kBlocks>, 4> counter;
 

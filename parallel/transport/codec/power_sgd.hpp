@@ -19,9 +19,9 @@
 #include <span>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
 #include "core/learner.hpp"
-#include "core/network_layout.hpp"
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/network_layout.hpp"
 
 namespace prl {
 

@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 
 namespace prl {
 

@@ -10,7 +10,7 @@
 // Places follow from (seed, update), so they are not sent, and members' values add up place by place.
 #pragma once
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/codec/codec.hpp"
 
 namespace prl {

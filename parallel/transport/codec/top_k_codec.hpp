@@ -8,7 +8,7 @@
 //   bytes = 8 k:  k 32-bit places in ascending order, then k floats
 #pragma once
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/codec/codec.hpp"
 
 namespace prl {

@@ -11,7 +11,7 @@
 #include <stdexcept>
 #include <thread>
 
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
 #include "parallel/transport/mpi/mpi_leaks.hpp"

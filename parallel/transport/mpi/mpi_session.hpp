@@ -74,7 +74,7 @@ class MpiSession {
 
   // A word that all ranks of this host see. Whoever learns that the run is to end, by a signal or from rank 0, sets it.
   std::atomic<bool>& stop() { return words_->stop; }
-  // How often ranks of this host have left a round that may be cut early (core/early_cut.hpp), all together.
+  // How often ranks of this host have left a round that may be cut early (core/rollouts/early_cut.hpp), all together.
   std::atomic<std::uint64_t>& left_rounds() { return words_->left_rounds; }
 
   // Keeps what messages that will never end were given, until MPI is finalised.

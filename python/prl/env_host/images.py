@@ -1,4 +1,4 @@
-"""Which observations are images, and how their bytes lie in a row (core/image_shape.hpp)."""
+"""Which observations are images, and how their bytes lie in a row (core/rollouts/image_shape.hpp)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A PettingZoo parallel environment as one Gymnasium environment, in the slots of core/agent_slot.hpp."""
+"""A PettingZoo parallel environment as one Gymnasium environment, in the slots of core/rollouts/agent_slot.hpp."""
 
 from __future__ import annotations
 

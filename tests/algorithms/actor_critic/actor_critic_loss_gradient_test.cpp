@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "algorithms/actor_critic/actor_critic_loss.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/double_policy.hpp"
 

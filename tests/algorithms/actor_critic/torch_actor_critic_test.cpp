@@ -12,7 +12,7 @@
 #include "tests/support/torch_reference.hpp"
 
 #include "algorithms/registry.hpp"
-#include "core/episode_end.hpp"
+#include "core/rollouts/episode_end.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/pendulum.hpp"
 #include "tests/support/catch2.hpp"

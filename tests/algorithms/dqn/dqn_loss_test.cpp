@@ -9,7 +9,7 @@
 #include <limits>
 #include <vector>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {

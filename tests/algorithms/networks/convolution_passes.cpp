@@ -9,7 +9,7 @@
 #include <string>
 
 #include "algorithms/networks/backpropagation.hpp"
-#include "core/policy_kernel.hpp"
+#include "core/policies/policy_kernel.hpp"
 #include "runner/io/policy_file.hpp"
 
 namespace prl {

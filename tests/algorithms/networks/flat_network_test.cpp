@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "algorithms/networks/backpropagation.hpp"
-#include "core/larger.hpp"
-#include "core/policy_kernel.hpp"
+#include "core/numerics/larger.hpp"
+#include "core/policies/policy_kernel.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/network_cases.hpp"
 

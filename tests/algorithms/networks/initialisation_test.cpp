@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "algorithms/networks/orthogonal.hpp"
-#include "core/larger.hpp"
+#include "core/numerics/larger.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/network_cases.hpp"
 

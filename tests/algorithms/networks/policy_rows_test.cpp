@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "algorithms/networks/policy_derivative.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {

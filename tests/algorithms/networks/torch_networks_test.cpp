@@ -9,9 +9,9 @@
 #include "tests/support/torch_reference.hpp"
 
 #include "algorithms/networks/flat_network.hpp"
-#include "core/action_distribution.hpp"
-#include "core/matrix_product.hpp"
-#include "core/policy_kernel.hpp"
+#include "core/numerics/matrix_product.hpp"
+#include "core/policies/action_distribution.hpp"
+#include "core/policies/policy_kernel.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/network_cases.hpp"
 

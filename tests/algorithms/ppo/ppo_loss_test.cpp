@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/action_distribution.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
+#include "core/policies/action_distribution.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {

@@ -13,7 +13,7 @@
 
 #include "algorithms/optimisers/adam.hpp"
 #include "algorithms/ppo/minibatch_plan.hpp"
-#include "core/episode_end.hpp"
+#include "core/rollouts/episode_end.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/pendulum.hpp"
 #include "tests/support/catch2.hpp"

@@ -10,8 +10,8 @@
 #include "tests/support/torch_reference.hpp"
 
 #include "algorithms/registry.hpp"
-#include "core/episode_actor.hpp"
-#include "core/episode_returns.hpp"
+#include "core/rollouts/episode_actor.hpp"
+#include "core/rollouts/episode_returns.hpp"
 #include "envs/cartpole.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/owned_learner.hpp"

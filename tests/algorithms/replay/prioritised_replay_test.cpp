@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "algorithms/replay/reduction_tree.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {

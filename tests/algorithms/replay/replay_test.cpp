@@ -9,7 +9,7 @@
 
 #include "algorithms/replay/n_step_assembler.hpp"
 #include "algorithms/replay/replay_buffer.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/network_cases.hpp"
 

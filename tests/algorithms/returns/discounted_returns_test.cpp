@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/episode_end.hpp"
+#include "core/rollouts/episode_end.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/trajectory_cases.hpp"
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "algorithms/returns/generalised_advantage.hpp"
-#include "core/episode_end.hpp"
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
+#include "core/rollouts/episode_end.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/trajectory_cases.hpp"
 

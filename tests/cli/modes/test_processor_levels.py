@@ -1,4 +1,4 @@
-"""Kernels compiled for each level of x86-64 compute the same (core/lanes.hpp, core/half_lanes.hpp): with fused multiply-add
+"""Kernels compiled for each level of x86-64 compute the same (core/numerics/lanes.hpp, core/numerics/half_lanes.hpp): with fused multiply-add
 the same bits whatever the registers' width, without it the same but for rounding. A portable build starts the program of the
 processor's level (runner/launch/processor_level.hpp)."""
 

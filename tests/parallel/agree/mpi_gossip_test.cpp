@@ -3,7 +3,7 @@
 #include <cstring>
 #include <vector>
 
-#include "core/larger.hpp"
+#include "core/numerics/larger.hpp"
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/agree/gossip/parameter_gossip.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"

@@ -4,7 +4,7 @@
 #include <numbers>
 #include <vector>
 
-#include "core/larger.hpp"
+#include "core/numerics/larger.hpp"
 #include "parallel/agree/gossip/gossip_mixing.hpp"
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/agree/gossip/push_sum.hpp"

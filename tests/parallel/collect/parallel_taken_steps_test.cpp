@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "core/aligned_buffer.hpp"
+#include "core/numerics/aligned_buffer.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/parallel_fakes.hpp"
 

@@ -6,7 +6,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "parallel/agree/hogwild_parameters.hpp"
 #include "parallel/agree/server/merging_server.hpp"
 #include "parallel/schedule/companions.hpp"

@@ -14,7 +14,7 @@
 #include "algorithms/tabular/table_learners.hpp"
 #include "algorithms/tabular/tabular_agent.hpp"
 #include "algorithms/tabular/transition_source.hpp"
-#include "core/step_cost.hpp"
+#include "core/stepping/step_cost.hpp"
 #include "envs/tabular/optimal_values.hpp"
 #include "envs/tabular/registry.hpp"
 #include "parallel/tabular/free_team.hpp"

@@ -6,8 +6,8 @@
 #include <numeric>
 #include <vector>
 
-#include "core/larger.hpp"
-#include "core/random.hpp"
+#include "core/numerics/larger.hpp"
+#include "core/numerics/random.hpp"
 #include "parallel/transport/codec/codec_setting.hpp"
 #include "parallel/transport/codec/error_feedback.hpp"
 #include "parallel/transport/codec/half_codec.hpp"

@@ -2,7 +2,7 @@
 #include <cmath>
 #include <vector>
 
-#include "core/random.hpp"
+#include "core/numerics/random.hpp"
 #include "parallel/transport/codec/power_sgd.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/relative_distance.hpp"
