@@ -32,7 +32,7 @@ class StepCosts:
 
     document: float = 0.004  # T of the first equation
     learning: float = 0.0001  # T of the second one, for one worker
-    reinforce: float = 0.0003  # T of experiments/reinforce.py
+    reinforce: float = 0.0003  # T of experiments/reinforce_cost.py
 
     def fill(self, text: str, workers: int) -> str:
         """`text` with its {document}, {learning} and {reinforce}. Raises ValueError for another name."""

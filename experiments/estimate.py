@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from statistics import geometric_mean
 
-from experiments.plan import Run, Stage
+from experiments.runs import Run, Stage
 from experiments.task import Costs
 from prl import core_distance
 

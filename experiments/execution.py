@@ -14,7 +14,7 @@ from typing import Any
 
 from experiments.build import Build
 from experiments.freshness import RecordError, check_provenance, is_fresh, read_measurement, remove_stale
-from experiments.plan import THEN, Run, Stage
+from experiments.runs import THEN, Run, Stage
 from experiments.progress import Progress
 from prl import core_distance
 from prl.core_distance import CoreDistance

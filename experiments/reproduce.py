@@ -27,7 +27,7 @@ from experiments.documents import load_documents
 from experiments.estimate import slowness, wall_seconds
 from experiments.execution import Execution
 from experiments.freshness import RecordError, read_run_record, write_json
-from experiments.plan import Run, Stage, plan_document
+from experiments.runs import Run, Stage, plan_document
 from experiments.profile import load_profile, profile_names
 from experiments.progress import Progress, clock
 from experiments.study import load_studies

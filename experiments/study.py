@@ -17,7 +17,7 @@ from experiments.calibration import StepCosts
 from experiments.configuration import Amounts, Configuration, fill, named_function
 from experiments.definitions import Experiment, experiment_of
 from experiments.freshness import digest_of_sources
-from experiments.plan import Run, Stage, interleave, planned_run
+from experiments.runs import Run, Stage, interleave, planned_run
 from experiments.profile import Profile, load_profile, profile_names
 from experiments.worker_counts import sweep_sizes, worker_counts
 

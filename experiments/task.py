@@ -7,12 +7,12 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from experiments import calibration, optimum, reinforce
+from experiments import calibration, optimum, reinforce_cost
 from experiments.build import Build
 from experiments.calibration import StepCosts
 from experiments.documents import load_documents
 from experiments.freshness import read_run_record
-from experiments.plan import Run, Stage
+from experiments.runs import Run, Stage
 from experiments.profile import Profile
 from experiments.study import Study, study_named
 
@@ -76,13 +76,13 @@ class Task:
         return study.run(replace(serial, name=calibration.CELL_NAME), amounts, 1, self.build, StepCosts())
 
     def reinforce_calibration_run(self) -> Run:
-        return reinforce.whole_training(
+        return reinforce_cost.whole_training(
             study_named("reinforce"), load_documents(), self.build, self.profile.seed_offset
         )
 
     def reinforce_calibration(self, run: Run) -> dict[str, Any]:
         record = read_run_record(self.records / run.record)
-        return reinforce.calibrate(record, run.record, reinforce.target_seconds(load_documents()))
+        return reinforce_cost.calibrate(record, run.record, reinforce_cost.target_seconds(load_documents()))
 
     def optimum_due(self) -> bool:
         return (not self.only or "ppo" in self.only) and not self.optimum_record().is_file()

@@ -6,7 +6,8 @@ from pathlib import Path
 
 from experiments.build import Build
 from experiments.calibration import StepCosts
-from experiments.plan import Run, Stage
+from experiments.runs import *  # noqa: F403 (the old module offered them all)
+from experiments.runs import Run, Stage
 from experiments.profile import Profile, ppo_amounts
 from experiments.released import built_in
 from experiments.released.cell import Cell

@@ -10,9 +10,10 @@ from experiments.build import Build
 from experiments.calibration import StepCosts
 from experiments.definitions import REGIMES
 from experiments.documents import Documents
-from experiments.plan import Run, Stage
+from experiments.runs import Run, Stage
 from experiments.profile import Profile
-from experiments.reinforce import whole_training
+from experiments.reinforce_cost import *  # noqa: F403 (the old module offered them all)
+from experiments.reinforce_cost import whole_training
 from experiments.released import View, built_in, entries
 from experiments.study import StudyCell
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from experiments.build import Build
 from experiments.calibration import StepCosts
-from experiments.plan import Stage
+from experiments.runs import Stage
 from experiments.profile import Profile
 from experiments.released import View, built_in, entries
 from experiments.study import StudyCell

@@ -19,7 +19,7 @@ import gymnasium
 from experiments.build import Build, BuildError, describe_build
 from experiments.freshness import SCHEMA_VERSION
 from experiments.hosts.link import parse_delay
-from experiments.plan import THEN
+from experiments.runs import THEN
 from experiments.subjects.launch import Document, run_subject
 
 ROOT = Path(__file__).resolve().parents[2]

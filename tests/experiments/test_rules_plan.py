@@ -11,7 +11,7 @@ import synthetic
 from experiments.build import Build
 from experiments.calibration import StepCosts
 from experiments.definitions import load_experiments
-from experiments.plan import Stage
+from experiments.runs import Stage
 from experiments.profile import load_profile
 from experiments.released.rules import load_rules
 from experiments.study import StudyCell

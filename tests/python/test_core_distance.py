@@ -12,7 +12,7 @@ from small_task import FAKE_RUNNER, small_task
 
 from experiments.build import describe_build
 from experiments.execution import Execution
-from experiments.plan import Run
+from experiments.runs import Run
 from experiments.progress import Progress
 from experiments.reproduce import Costs
 from plots.records import RecordSet

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import cache
-from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +17,7 @@ from experiments.build import Build
 from experiments.calibration import StepCosts
 from experiments.definitions import Experiment, load_experiments
 from experiments.documents import Documents
-from experiments.plan import Run
+from experiments.runs import Run
 from experiments.profile import Profile
 from experiments.study import Study
 
@@ -82,10 +81,3 @@ def calibrate(record: dict[str, Any], record_name: str, target: float) -> dict[s
         "target_seconds": target,
         "step_cost_seconds": round(cost * 1e8) / 1e8,
     }
-
-
-def __getattr__(name: str) -> Any:
-    """Names of the first release."""
-    if name in ("ReinforceCell", "calibration_run", "estimate_seconds", "left_out", "load_reinforce_cells", "reinforce_stages"):
-        return getattr(import_module("experiments.released.reinforce"), name)
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass
-from importlib import import_module
 from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
@@ -116,10 +115,3 @@ def plan_document(
         "unavailable": {name: reason for name, reason in unavailable.items() if reason},
         "failures": failures,
     }
-
-
-def __getattr__(name: str) -> Any:
-    """Names of the first release."""
-    if name in ("Planner", "estimate_seconds", "launches_of", "left_out"):
-        return getattr(import_module("experiments.released.plan"), name)
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
