@@ -57,6 +57,8 @@ add_subdirectory(parallel)
 add_subdirectory(runner)
 add_subdirectory(benchmarks)
 add_subdirectory(experiments)
+add_executable(ppo_from_parts examples/ppo_from_parts.cpp)
+target_link_libraries(ppo_from_parts PRIVATE prl_runner)
 include(Install)
 
 if(BUILD_TESTING)

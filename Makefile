@@ -120,8 +120,9 @@ regress: build $(python_packages)
 build: $(build_dir)/configured.stamp
 	@ninja -C $(build_dir) -j $(JOBS)
 
+# A library that is there must fit the program that loads it.
 prl: $(build_dir)/configured.stamp
-	@ninja -C $(build_dir) -j $(JOBS) prl
+	@ninja -C $(build_dir) -j $(JOBS) prl $(if $(wildcard $(build_dir)/lib/libprl_torch.so),prl_torch_library)
 
 install: build
 	@cmake --install $(build_dir) --prefix "$(PREFIX)"

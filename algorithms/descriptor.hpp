@@ -35,6 +35,9 @@ struct Capabilities {
   bool images = false;           // it learns through convolutions
   bool splits_networks = false;  // threads can compute the gradients of separate networks at the same time
   int minibatch = 0;             // samples; 0 if an update does not depend on the length of a round
+  bool recurrent = false;
+  // Vector environments that spend a step on each reset leave rollouts of different lengths.
+  std::string_view why_not_reset_steps = {};
 };
 
 // What one learner gets in a round.

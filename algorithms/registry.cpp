@@ -111,8 +111,10 @@ int gradient_parts_of(const RuleSetting& setting, const NetworkSpec& network) {
   return descriptor_of(setting).capabilities.splits_networks && !network.shared_trunk && !network.image ? 2 : 1;
 }
 
-std::unique_ptr<Learner> make_learner(const RuleSetting& setting, const NetworkLayout& layout, const LearnerPlan& plan,
-                                      LearnerStorage storage) {
+std::unique_ptr<Learner> make_learner(const RuleSetting& setting, const NetworkLayout& layout,
+                                      const LearnerPlan& planned, LearnerStorage storage) {
+  LearnerPlan plan = planned;
+  plan.absent_steps = plan.absent_steps || layout.spec.reset_steps;
   const SharedParameters* const shared = storage.shared;
   auto learner = descriptor_of(setting).make_learner(setting, layout, plan, std::move(storage));
   if (layout.buffers.size() > 0 && !descriptor_of(setting).normalises)

@@ -36,6 +36,9 @@ class ActingPolicy {
  public:
   virtual ~ActingPolicy() = default;
 
+  // Of a recurrent policy, as PolicyKernel::use_states().
+  virtual void use_states(const float* /*before*/, float* /*after*/) {}
+
   // Actions for training, with exploration.
   virtual void act(const float* parameters, const ObservationBatch& batch, const Decisions& out) = 0;
 

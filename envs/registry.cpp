@@ -1,5 +1,6 @@
 #include "envs/registry.hpp"
 
+#include <algorithm>
 #include <stdexcept>
 
 #include "envs/acrobot.hpp"
@@ -50,6 +51,9 @@ NetworkSpec EnvironmentInfo::fitted(NetworkSpec network) const {
   network.action_high = action_high;
   network.agents = agents;
   network.image = image;
+  network.further_images = further_images;
+  network.masked = masked;
+  network.reset_steps = reset_steps;
   network.clip_rewards = clip_rewards;
   return network;
 }
@@ -57,7 +61,8 @@ NetworkSpec EnvironmentInfo::fitted(NetworkSpec network) const {
 bool EnvironmentInfo::fits(const NetworkSpec& network) const {
   return network.observation_size == observation_size && network.head_size == head_size &&
          network.action_kind == action_kind() && network.action_counts == action_counts && network.agents == agents &&
-         network.image.same_pixels(image);
+         network.masked == masked &&
+         std::ranges::equal(network.images(), fitted({}).images(), &ImageShape::same_pixels);
 }
 
 const std::vector<const EnvironmentEntry*>& environments() { return entries(); }

@@ -29,12 +29,21 @@ struct EnvironmentInfo {
   std::string software = {};           // the simulator's version, for the record
   std::vector<float> action_low = {};  // of continuous actions
   std::vector<float> action_high = {};
-  int agents = 0;  // of a multi-agent world (core/rollouts/agent_slot.hpp); the sizes above are then of one agent
+  int agents =
+      0;  // of a multi-agent world (core/rollouts/observation_fields.hpp); the sizes above are then of one agent
   ImageShape image = {};
   bool clip_rewards = false;                // its protocol has learners see rewards clipped to [-1, 1]
   std::string action_space = {};            // of a Python environment, as JSON (python/prl/env_host/actions.py)
   std::vector<std::string> info_keys = {};  // whose values evaluations average
   std::vector<std::string> warnings = {};   // about how it is made
+  std::vector<ImageShape> further_images = {};
+  bool masked = false;       // a single agent's observations end with an action mask
+  bool vectorised = false;   // a vector environment of the user's, whose members cannot be truncated one by one
+  bool reset_steps = false;  // it is one with next-step autoreset
+  // Of a Python environment, what --images and --action-masks came to, and its observation's parts as JSON, if it has some.
+  std::string images_choice = "whole";
+  std::string mask_source = "none";
+  std::string observation_parts = {};
 
   ActionKind action_kind() const;
   // Floats of a step, of all agents.

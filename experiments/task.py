@@ -12,8 +12,8 @@ from experiments.build import Build
 from experiments.calibration import StepCosts
 from experiments.documents import load_documents
 from experiments.freshness import read_run_record
-from experiments.runs import Run, Stage
 from experiments.profile import Profile
+from experiments.runs import Run, Stage
 from experiments.study import Study, study_named
 
 if TYPE_CHECKING:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "algorithms/networks/policy_deviations.hpp"
+#include "algorithms/networks/sequences.hpp"
 #include "algorithms/returns/explained_variance.hpp"
 #include "algorithms/returns/generalised_advantage.hpp"
 #include "algorithms/returns/vtrace.hpp"
@@ -25,8 +26,9 @@ struct BehaviourColumns {
         rewards(area(rows, 1)),
         bootstrap(area(rows, 1)),
         ends(area(rows, 1)),
-        cut_observations(area(environments * cut_rows, layout.spec.observation_size)),
+        cut_observations(area(environments * cut_rows, layout.spec.sample_size())),
         cut_values(area(environments, cut_rows)),
+        cut_states(area(environments * cut_rows, layout.spec.state_size())),
         kernel(layout, environments * cut_rows, Batching::kWholeBatch) {}
 
   AlignedBuffer<float> log_probs;
@@ -36,6 +38,7 @@ struct BehaviourColumns {
   AlignedBuffer<std::uint8_t> ends;
   AlignedBuffer<float> cut_observations;  // of all environments, one after the other, without gaps
   AlignedBuffer<float> cut_values;
+  AlignedBuffer<float> cut_states;  // recurrent ones, before those observations
   int cuts = 0;
   PolicyKernel kernel;
 };
@@ -48,7 +51,7 @@ struct ActorCriticLearner::Shard {
         count(plan.first_environment(s + 1) - first),
         rows(count * plan.steps),
         begins(static_cast<std::size_t>(count) + 1),
-        observations(area(rows, layout.spec.observation_size)),
+        observations(area(rows, layout.spec.sample_size())),
         actions(area(rows, layout.spec.action_size())),
         advantages(area(rows, 1)),
         returns(area(rows, 1)),
@@ -56,9 +59,11 @@ struct ActorCriticLearner::Shard {
         values(area(rows, 1)),
         d_heads(heads.size()),
         d_values(values.size()),
-        deviations(layout, rows) {
+        deviations(layout, rows),
+        sequences(layout.spec, count, plan.steps) {
     if (count == 0) return;
     network = make_network(setting.backpropagation, layout, rows);
+    for (int own = 0; layout.spec.recurrent && own < network->parts(); ++own) network->set_sequences(own, sequences);
     if (off_policy) behaviour = std::make_unique<BehaviourColumns>(layout, count, rows, plan.cut_rows);
   }
 
@@ -75,6 +80,7 @@ struct ActorCriticLearner::Shard {
   AlignedBuffer<float> d_heads;
   AlignedBuffer<float> d_values;
   PolicyDeviations deviations;
+  Sequences sequences;
   std::unique_ptr<DifferentiableNetwork> network;
   std::unique_ptr<BehaviourColumns> behaviour;  // null where targets do not need it
   ActorCriticTerms terms;
@@ -103,6 +109,7 @@ void ActorCriticLearner::ingest(const SegmentView& segment) {
   std::fill(statistics_.begin(), statistics_.end(), 0.0);
   for (const auto& shard : shards_) {
     shard->rows = 0;
+    shard->sequences.clear();
     if (shard->behaviour != nullptr) shard->behaviour->cuts = 0;
     for (int i = 0; i < shard->count; ++i) {
       take_trajectory(segment.trajectory(shard->first + i - segment.first()), i, *shard);
@@ -113,10 +120,11 @@ void ActorCriticLearner::ingest(const SegmentView& segment) {
 
 void ActorCriticLearner::take_trajectory(const TrajectoryView& trajectory, int environment, Shard& shard) const {
   const int steps = present_steps(trajectory.ends, plan_.steps);
-  const int observation_size = layout_.spec.observation_size;
+  const int observation_size = layout_.spec.sample_size();
   const int action_size = layout_.spec.action_size();
   const int at = shard.rows;
   shard.rows += steps;
+  if (layout_.spec.recurrent) shard.sequences.add(trajectory, steps);
   shard.begins[static_cast<std::size_t>(environment) + 1] = shard.rows;
   std::copy_n(trajectory.observations, steps * observation_size, shard.observations.data() + at * observation_size);
   std::copy_n(trajectory.actions, steps * action_size, shard.actions.data() + at * action_size);
@@ -138,6 +146,16 @@ void ActorCriticLearner::take_trajectory(const TrajectoryView& trajectory, int e
 
 void ActorCriticLearner::bootstrap_cuts(Shard& shard) const {
   BehaviourColumns& behaviour = *shard.behaviour;
+  float* state = behaviour.cut_states.data();
+  behaviour.kernel.use_states(state, nullptr);
+  for (int i = 0; i < shard.sequences.count(); ++i) {
+    const int at = shard.sequences.begin(i);
+    for (int t = 0; t < shard.sequences.length(i); ++t) {
+      if (!is_cut(behaviour.ends.data() + at, shard.sequences.length(i), t)) continue;
+      shard.network->copy_state_after(at + t, state);
+      state += layout_.spec.state_size();
+    }
+  }
   behaviour.kernel.forward_value(storage_.parameters.data(), behaviour.cut_observations.data(), behaviour.cuts,
                                  behaviour.cut_values.data());
   const float* next = behaviour.cut_values.data();

@@ -19,8 +19,10 @@ Descriptor describe(const A2cSetting& setting) {
           .presets = [](std::string_view environment, ActionKind) { return a2c_presets(environment); },
           .make_learner = construct<A2cSetting>,
           .check_round = check_steps_of<A2cSetting>,
-          .capabilities = {
-              .why_not_on_tensors = "", .why_not_sde = why_not_sde(setting.learner.backpropagation), .images = true}};
+          .capabilities = {.why_not_on_tensors = "",
+                           .why_not_sde = why_not_sde(setting.learner.backpropagation),
+                           .images = true,
+                           .recurrent = true}};
 }
 
 Descriptor describe(const VtraceSetting& /*setting*/) {
@@ -29,7 +31,7 @@ Descriptor describe(const VtraceSetting& /*setting*/) {
           .make_learner = construct<VtraceSetting>,
           .check_round = check_steps_of<VtraceSetting>,
           .needs = {.cut_observations = true},
-          .capabilities = {.why_not_on_tensors = "", .images = true}};
+          .capabilities = {.why_not_on_tensors = "", .images = true, .recurrent = true}};
 }
 
 }  // namespace prl

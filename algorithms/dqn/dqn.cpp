@@ -168,10 +168,11 @@ int DqnLearner::take_steps(const SegmentView& segment, Shard& shard) {
     for (int environment = begin; environment < end; ++environment) {
       const auto i = static_cast<std::size_t>(environment - shard.first_environment);
       const TrajectoryView trajectory = segment.trajectory(environment - segment.first());
+      if (trajectory.ends[t] == kAbsent) continue;
       const bool cut = segment.layout().cut_rows > 0 && is_cut(trajectory.ends, plan_.steps, t);
       const float* final_observation =
-          cut ? trajectory.cut_observations + area(shard.cuts[i]++, spec.observation_size) : nullptr;
-      EnvironmentStep step{.observation = trajectory.observations + area(t, spec.observation_size),
+          cut ? trajectory.cut_observations + area(shard.cuts[i]++, spec.sample_size()) : nullptr;
+      EnvironmentStep step{.observation = trajectory.observations + area(t, spec.sample_size()),
                            .action = trajectory.actions + area(t, spec.action_size()),
                            .reward = trajectory.rewards[t],
                            .ends = trajectory.ends[t],

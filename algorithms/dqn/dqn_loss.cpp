@@ -45,8 +45,11 @@ double dqn_loss(const NetworkSpec& spec, const DqnLossSetting& setting, const Dq
                                                 action, setting.dueling);
     const ErrorLoss loss = loss_of(setting.loss, errors[r]);
     const float d_action_value = -weight * loss.d_error;
-    const float d_mean = setting.dueling ? d_action_value / static_cast<float>(actions) : 0.0F;
-    for (int k = 0; k < actions; ++k) d_heads[r * actions + k] = (k == action ? d_action_value : 0.0F) - d_mean;
+    const float* head = batch.outputs.heads + r * actions;
+    const float d_mean = setting.dueling ? d_action_value / static_cast<float>(legal_actions(head, actions)) : 0.0F;
+    for (int k = 0; k < actions; ++k) {
+      d_heads[r * actions + k] = head[k] == kMaskedLogit ? 0.0F : (k == action ? d_action_value : 0.0F) - d_mean;
+    }
     d_values[r] = setting.dueling ? d_action_value : 0.0F;
     sum += static_cast<double>(weight * loss.loss);
   }

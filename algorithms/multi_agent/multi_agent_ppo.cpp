@@ -6,7 +6,6 @@
 #include "algorithms/forwarding_learner.hpp"
 #include "algorithms/normalisation/normalising_learner.hpp"
 #include "algorithms/ppo/ppo.hpp"
-#include "core/rollouts/agent_slot.hpp"
 
 namespace prl {
 namespace {
@@ -17,6 +16,7 @@ class AgentTrajectories final : public ForwardingLearner {
   AgentTrajectories(std::unique_ptr<Learner> learner, const NetworkLayout& layout, const LearnerPlan& plan)
       : ForwardingLearner(std::move(learner)),
         spec_(layout.spec),
+        fields_(layout.fields),
         unfolded_{plan.steps, spec_.sample_size(), spec_.action_size()},
         blocks_(unfolded_.block_bytes() *
                 area(plan.environments / plan.shards.total * plan.shards.count, spec_.agents)),
@@ -55,10 +55,9 @@ class AgentTrajectories final : public ForwardingLearner {
 
   void write_sample(const float* world, int agent, float* sample) const {
     for (int k = 0; k < (spec_.central_critic ? spec_.agents : 1); ++k) {
-      sample = std::copy_n(AgentSlot(spec_, world, (agent + k) % spec_.agents).observation(), spec_.observation_size,
-                           sample);
+      sample = std::copy_n(fields_.vector.of(world, (agent + k) % spec_.agents), spec_.observation_size, sample);
     }
-    std::copy_n(AgentSlot(spec_, world, agent).mask(), spec_.mask_size(), sample);
+    std::copy_n(fields_.mask.of(world, agent), spec_.mask_size(), sample);
   }
 
   void unfold(const TrajectoryView& world, int agent, const TrajectoryView& own) {
@@ -70,15 +69,15 @@ class AgentTrajectories final : public ForwardingLearner {
     for (int t = 0; t < steps; ++t) {
       const float* now = world.observations + area(t, size);
       const float* next = is_cut(world.ends, steps, t) ? world.cut_observations + area(world_cuts++, size) : now + size;
-      if (!AgentSlot(spec_, now, agent).active()) continue;
-      const AgentSlot outcome(spec_, next, agent);
+      if (*fields_.active.of(now, agent) == 0.0F) continue;
+      const auto end = static_cast<std::uint8_t>(*fields_.end.of(next, agent));
       const int column = t * spec_.agents + agent;
       write_sample(now, agent, own.observations + area(at, spec_.sample_size()));
       std::copy_n(world.actions + area(column, spec_.action_size()), spec_.action_size(),
                   own.actions + area(at, spec_.action_size()));
       own.log_probs[at] = world.log_probs[column];
-      own.rewards[at] = outcome.reward();
-      own.ends[at] = outcome.end() != 0 ? outcome.end() : world.ends[t];
+      own.rewards[at] = *fields_.reward.of(next, agent);
+      own.ends[at] = end != 0 ? end : world.ends[t];
       own.bootstrap[at] = 0.0F;
       if (own.ends[at] == kTruncated || (own.ends[at] == 0 && t == steps - 1)) {
         write_sample(next, agent, cut_samples_.data() + area(cuts, spec_.sample_size()));
@@ -97,6 +96,7 @@ class AgentTrajectories final : public ForwardingLearner {
   }
 
   NetworkSpec spec_;
+  ObservationFields fields_;
   SegmentLayout unfolded_;
   AlignedBuffer<std::byte> blocks_;
   std::unique_ptr<DifferentiableNetwork> network_;

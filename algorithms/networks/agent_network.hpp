@@ -11,14 +11,13 @@
 
 #include "algorithms/networks/differentiable_network.hpp"
 #include "core/policies/observation_normaliser.hpp"
-#include "core/rollouts/agent_slot.hpp"
 
 namespace prl {
 
 class AgentNetwork final : public DifferentiableNetwork {
  public:
   AgentNetwork(std::unique_ptr<DifferentiableNetwork> network, const NetworkLayout& layout, int max_rows)
-      : network_(std::move(network)), spec_(layout.spec) {
+      : network_(std::move(network)), spec_(layout.spec), mask_(layout.fields.sample_mask) {
     for (const std::vector<DenseLayer>& stack : layout.stacks) {
       const int width = stack.front().inputs;
       inputs_.push_back({width, AlignedBuffer<float>(area(max_rows, width)),
@@ -36,10 +35,7 @@ class AgentNetwork final : public DifferentiableNetwork {
     const float* inputs =
         own.normaliser.apply(parameters, own.rows.data(), rows * (own.width / spec_.observation_size));
     network_->forward_part(part, parameters, inputs, rows, heads, values);
-    for (int r = 0; part == 0 && r < rows; ++r) {
-      mask_logits(observations + area(r, spec_.sample_size()) + spec_.value_inputs(), spec_.mask_size(),
-                  heads + area(r, spec_.head_size));
-    }
+    if (part == 0) mask_heads(mask_, observations, rows, heads);
   }
 
   void backward_part(int part, const float* parameters, const float* d_heads, const float* d_values,
@@ -56,6 +52,7 @@ class AgentNetwork final : public DifferentiableNetwork {
 
   std::unique_ptr<DifferentiableNetwork> network_;
   NetworkSpec spec_;
+  TypedField<float> mask_;
   std::vector<Inputs> inputs_;  // one a part
 };
 

@@ -17,6 +17,8 @@ class AutogradNetwork final : public DifferentiableNetwork {
 
   // One graph: both networks are passed together.
   int parts() const override { return 1; }
+  void set_sequences(int part, const Sequences& sequences) override;
+  void copy_state_after(int row, float* state) const override;
   void forward_part(int part, const float* parameters, const float* observations, int rows, float* heads,
                     float* values) override;
   void backward_part(int part, const float* parameters, const float* d_heads, const float* d_values,

@@ -12,7 +12,7 @@ std::unique_ptr<DifferentiableNetwork> make_network(Backpropagation kind, const 
                                                        ? torch_library().make_autograd_network(layout)
                                                        : std::make_unique<FlatNetwork>(layout, max_rows);
   if (layout.spec.agents > 0) return std::make_unique<AgentNetwork>(std::move(network), layout, max_rows);
-  if (!layout.spec.normalise_observations) return network;
+  if (!layout.spec.normalise_observations && !layout.spec.masked) return network;
   return std::make_unique<NormalisedNetwork>(std::move(network), layout, max_rows);
 }
 

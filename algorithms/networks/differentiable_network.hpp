@@ -8,6 +8,8 @@
 
 namespace prl {
 
+class Sequences;
+
 class DifferentiableNetwork {
  public:
   virtual ~DifferentiableNetwork() = default;
@@ -30,6 +32,11 @@ class DifferentiableNetwork {
 
   // The policy's last hidden activations in the last forward pass, [rows][width], for gSDE. Null if they are not kept.
   virtual const float* features() const { return nullptr; }
+
+  // Of a recurrent network, before a part's forward pass: how its rows follow each other. They must outlive the passes.
+  virtual void set_sequences(int /*part*/, const Sequences& /*sequences*/) {}
+  // The state after a row of the last forward(), [state_size].
+  virtual void copy_state_after(int /*row*/, float* /*state*/) const {}
 
   // The passes of one part: it reads and writes only its own outputs, parameters and gradient.
   virtual void forward_part(int part, const float* parameters, const float* observations, int rows, float* heads,

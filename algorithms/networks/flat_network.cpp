@@ -16,10 +16,19 @@ FlatNetwork::FlatNetwork(const NetworkLayout& layout, int max_rows) : layout_(la
   for (const auto& layers : layout_.stacks) {
     Stack& stack = stacks_.emplace_back();
     for (const DenseLayer& layer : layers) stack.activations.emplace_back(area(max_rows, layer.outputs));
+    if (const std::size_t index = stacks_.size() - 1; layout_.spec.recurrent) {
+      stack.core.emplace(layout_.cores[index], static_cast<int>(index) * 2 * layout_.spec.hidden.back(), max_rows);
+    }
     stack.delta = Delta(max_rows, width);
     stack.joined_outputs = AlignedBuffer<float>(area(max_rows, layout_.spec.head_size + 1));
     stack.joined_weights = AlignedBuffer<float>(area(layout_.spec.head_size + 1, width));
     stack.head_scratch = AlignedBuffer<float>(area(layout_.spec.head_size, width));
+  }
+}
+
+void FlatNetwork::copy_state_after(int row, float* state) const {
+  for (const Stack& stack : stacks_) {
+    if (stack.core) stack.core->copy_state_after(row, state);
   }
 }
 
@@ -37,6 +46,7 @@ void FlatNetwork::forward_part(int part, const float* parameters, const float* o
     activate(layout_.spec.activation, outputs, area(rows, layer.outputs));
     inputs = outputs;
   }
+  if (stack.core) inputs = stack.core->forward(parameters, inputs, *stack.sequences);
   float* weights = stack.joined_weights.data();
   const auto forward_head = [&](const DenseLayer& head, float* results) {
     transpose(parameters + head.weight_offset, head.inputs, head.outputs, weights);
@@ -85,11 +95,12 @@ void FlatNetwork::backward_part(int part, const float* parameters, const float* 
                                         HeadOutputs{layout_.value_head, d_values}};
   std::span<const HeadOutputs> heads(both);
   if (!layout_.spec.shared_trunk) heads = heads.subspan(index, 1);
+  const float* features = stack.core ? stack.core->outputs() : stack.activations.back().data();
   for (const HeadOutputs& head : heads) {
-    head_gradient(head.head, stack.activations.back().data(), head.d_outputs, stack.rows, stack.head_scratch.data(),
-                  gradient);
+    head_gradient(head.head, features, head.d_outputs, stack.rows, stack.head_scratch.data(), gradient);
   }
   pass_back_heads(stack, heads);
+  if (stack.core) stack.core->backward(parameters, stack.delta.data(), gradient);
   backward_stack(index, parameters, gradient);
 }
 

@@ -8,10 +8,12 @@
 // PolicyKernel, so the importance ratio of the first minibatch is exactly 1.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "algorithms/networks/dense_passes.hpp"
 #include "algorithms/networks/differentiable_network.hpp"
+#include "algorithms/networks/lstm_passes.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 
 namespace prl {
@@ -23,6 +25,8 @@ class FlatNetwork final : public DifferentiableNetwork {
 
   int parts() const override { return static_cast<int>(stacks_.size()); }
   const float* features() const override { return stacks_.front().activations.back().data(); }
+  void set_sequences(int part, const Sequences& sequences) override { stacks_[area(part, 1)].sequences = &sequences; }
+  void copy_state_after(int row, float* state) const override;
   void forward_part(int part, const float* parameters, const float* observations, int rows, float* heads,
                     float* values) override;
   void backward_part(int part, const float* parameters, const float* d_heads, const float* d_values,
@@ -34,6 +38,8 @@ class FlatNetwork final : public DifferentiableNetwork {
     int rows = 0;
     const float* observations = nullptr;
     std::vector<AlignedBuffer<float>> activations;  // one a layer, [rows][outputs]
+    std::optional<LstmPasses> core;
+    const Sequences* sequences = nullptr;
     Delta delta;
     AlignedBuffer<float> joined_outputs;  // [rows][head_size + 1]
     AlignedBuffer<float> joined_weights;  // [head_size + 1][width], from the forward pass

@@ -53,6 +53,10 @@ void initialise_parameters(const NetworkLayout& layout, std::uint64_t seed, std:
   }
   initialise(layout.policy_head, 0.01F);
   if (layout.critics.empty()) initialise(layout.value_head, 1.0F);
+  for (const LstmLayer& core : layout.cores) {
+    initialise(core.input, 1.0F);
+    initialise(core.hidden, 1.0F);
+  }
   for (const MlpLayout& critic : layout.critics) {
     for (const DenseLayer& layer : critic.hidden) initialise(layer, std::sqrt(2.0F));
     initialise(critic.head, 1.0F);

@@ -21,7 +21,9 @@ std::vector<SettingField> fields_of(NetworkSpec& network) {
           truth_field("uniform_initialisation", network.uniform_initialisation,
                       "initialise layers as PyTorch does by default, not orthogonally"),
           truth_field("sde", network.sde, "state-dependent exploration (gSDE) for continuous actions"),
-          count_field("sde_interval", network.sde_interval, "steps between draws of gSDE's noise; 0: once a round", 0)};
+          count_field("sde_interval", network.sde_interval, "steps between draws of gSDE's noise; 0: once a round", 0),
+          choice_field("recurrent", network.recurrent, {"none", "lstm"},
+                       "an LSTM behind the hidden layers, as wide as the last (ppo, a2c, vtrace)")};
 }
 
 }  // namespace prl

@@ -1,5 +1,5 @@
 // A differentiable network behind an input layer that normalises observations (core/policies/observation_normaliser.hpp). The
-// statistics have no gradient.
+// statistics have no gradient. Where observations end with a mask, it takes that off them and masks the heads.
 #pragma once
 
 #include <memory>
@@ -14,17 +14,21 @@ namespace prl {
 class NormalisedNetwork final : public DifferentiableNetwork {
  public:
   NormalisedNetwork(std::unique_ptr<DifferentiableNetwork> network, const NetworkLayout& layout, int max_rows)
-      : network_(std::move(network)) {
-    for (int part = 0; part < network_->parts(); ++part) inputs_.emplace_back(layout, max_rows);
+      : network_(std::move(network)), mask_(layout.fields.sample_mask) {
+    for (int part = 0; part < network_->parts(); ++part)
+      inputs_.emplace_back(layout, max_rows, layout.spec.sample_size());
   }
 
   int parts() const override { return network_->parts(); }
   const float* features() const override { return network_->features(); }
+  void set_sequences(int part, const Sequences& sequences) override { network_->set_sequences(part, sequences); }
+  void copy_state_after(int row, float* state) const override { network_->copy_state_after(row, state); }
 
   void forward_part(int part, const float* parameters, const float* observations, int rows, float* heads,
                     float* values) override {
     const float* inputs = inputs_[static_cast<std::size_t>(part)].apply(parameters, observations, rows);
     network_->forward_part(part, parameters, inputs, rows, heads, values);
+    if (part == 0) mask_heads(mask_, observations, rows, heads);
   }
 
   void backward_part(int part, const float* parameters, const float* d_heads, const float* d_values,
@@ -34,6 +38,7 @@ class NormalisedNetwork final : public DifferentiableNetwork {
 
  private:
   std::unique_ptr<DifferentiableNetwork> network_;
+  TypedField<float> mask_;
   std::vector<ObservationNormaliser> inputs_;  // one a part, since parts run at the same time
 };
 

@@ -9,6 +9,7 @@ RunningMoments::RunningMoments(const NetworkLayout& layout, float gamma, int env
     : features_(layout.buffers.features),
       observed_(features_ - (layout.spec.normalise_rewards ? 1 : 0)),
       row_size_(static_cast<std::size_t>(layout.spec.sample_size())),
+      vector_(layout.fields.vector),
       gamma_(static_cast<double>(gamma)),
       values_(layout.buffers.size()),
       discounted_returns_(static_cast<std::size_t>(environments)),
@@ -41,8 +42,8 @@ void RunningMoments::add_trajectory(const TrajectoryView& trajectory, int steps,
     squares[feature] += deviation * deviation;
   };
   shard_sums_[0] += steps;
-  const float* observation = trajectory.observations;
-  for (int t = 0; t < steps; ++t, observation += row_size_) {
+  for (int t = 0; t < steps; ++t) {
+    const float* observation = vector_.of(trajectory.observations + area(t, 1) * row_size_);
     for (std::size_t k = 0; k < observed_; ++k) add(k, static_cast<double>(observation[k]));
     if (observed_ == features_) continue;
     discounted_return = gamma_ * discounted_return + static_cast<double>(trajectory.rewards[t]);
@@ -53,6 +54,7 @@ void RunningMoments::add_trajectory(const TrajectoryView& trajectory, int steps,
 
 void RunningMoments::merge() {
   const auto before = static_cast<double>(values_[0]);
+  if (sums_[0] == 0.0) return;  // every step was a reset
   const double count = before + sums_[0];
   values_[0] = static_cast<float>(count);
   for (std::size_t mean = 1; mean <= features_; ++mean) {

@@ -41,6 +41,7 @@ class RunningMoments {
   std::size_t features_;
   std::size_t observed_;  // features that are observations; a further one is G
   std::size_t row_size_;  // an agent's row begins with its own observation
+  TypedField<float> vector_;
   double gamma_;
   std::vector<float> values_;
   std::vector<double> discounted_returns_;

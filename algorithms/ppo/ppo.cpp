@@ -4,39 +4,59 @@
 #include <cmath>
 
 #include "algorithms/networks/policy_deviations.hpp"
+#include "algorithms/networks/sequences.hpp"
 #include "algorithms/optimisers/gradient_step.hpp"
 #include "algorithms/returns/explained_variance.hpp"
 
 namespace prl {
+namespace {
+
+MinibatchPlan minibatches_of(const NetworkSpec& spec, const PpoSetting& setting, const LearnerPlan& plan) {
+  const int samples = plan.environments * plan.steps;
+  if (!spec.recurrent) return {samples, setting.minibatch, setting.epochs, plan.shards.total};
+  const int minibatches =
+      std::clamp(samples / setting.minibatch, 1, std::max(1, plan.environments / plan.shards.total));
+  return {plan.environments, (plan.environments - 1) / minibatches + 1, setting.epochs, plan.shards.total};
+}
+
+}  // namespace
 
 // A minibatch as one part of the network needs it. Parts are computed at the same time, so they share nothing that is
 // written.
 struct alignas(kCacheLineBytes) PpoLearner::Part {
-  Part(const NetworkSpec& spec, int rows) : batch(spec, rows) {}
+  Part(const NetworkSpec& spec, int units, int unit) : batch(spec, units * unit), sequences(spec, units, unit) {
+    if (spec.recurrent) rows.reserve(area(units, unit));
+  }
 
   SampleColumns batch;
+  Sequences sequences;
+  std::vector<int> rows;  // of those
   PpoLossTerms terms;
   double minibatches = 0.0;  // that the terms are of; a shard has a share of each
 };
 
 struct PpoLearner::Shard {
-  Shard(const NetworkLayout& layout, const PpoSetting& setting, const MinibatchPlan& plan, int shard_index)
+  Shard(const NetworkLayout& layout, const PpoSetting& setting, const MinibatchPlan& plan, int unit, int shard_index)
       : index(shard_index),
-        samples(layout.spec, plan.sample_count(shard_index)),
+        samples(layout.spec, plan.sample_count(shard_index) * unit),
+        sequences(layout.spec, plan.sample_count(shard_index), unit),
         order(static_cast<std::size_t>(plan.sample_count(shard_index)) * static_cast<std::size_t>(setting.epochs)),
-        heads(static_cast<std::size_t>(plan.most_rows()) * static_cast<std::size_t>(layout.spec.head_size)),
-        values(static_cast<std::size_t>(plan.most_rows())),
+        heads(area(plan.most_rows() * unit, layout.spec.head_size)),
+        values(area(plan.most_rows(), unit)),
         d_heads(heads.size()),
         d_values(values.size()),
-        deviations(layout, plan.most_rows()),
-        network(make_network(setting.backpropagation, layout, plan.most_rows())) {
+        deviations(layout, plan.most_rows() * unit),
+        network(make_network(setting.backpropagation, layout, plan.most_rows() * unit)) {
     for (int part = 0; part < network->parts(); ++part) {
-      parts.push_back(std::make_unique<Part>(layout.spec, plan.most_rows()));
+      parts.push_back(std::make_unique<Part>(layout.spec, plan.most_rows(), unit));
+      if (layout.spec.recurrent) network->set_sequences(part, parts.back()->sequences);
     }
   }
 
   int index;  // of all shards, not only the local ones
+  int rows = 0;
   SampleColumns samples;
+  Sequences sequences;
   std::vector<int> order;
   AlignedBuffer<float> heads;
   AlignedBuffer<float> values;
@@ -55,14 +75,15 @@ PpoLearner::PpoLearner(const NetworkLayout& layout, const PpoSetting& setting, c
       seed_(plan.seed),
       total_rounds_(std::max(1L, plan.total_rounds)),
       storage_(std::move(storage)),
-      plan_(plan.environments * plan.steps, setting.minibatch, setting.epochs, plan.shards.total),
+      unit_(layout.spec.recurrent ? plan.steps : 1),
+      plan_(minibatches_of(layout.spec, setting, plan)),
       adam_(layout.parameter_count, setting.adam, storage_.shared),
       rounds_(storage_.shared),
       absent_steps_(plan.absent_steps),
       advantage_sums_(setting.normalise_advantages ? 2 * static_cast<std::size_t>(plan_.updates()) : 0),
       statistics_(advantage_sums_ + (absent_steps_ ? static_cast<std::size_t>(plan_.updates()) : 0)) {
   for (int s = 0; s < plan.shards.count; ++s) {
-    shards_.push_back(std::make_unique<Shard>(layout_, setting_, plan_, plan.shards.first + s));
+    shards_.push_back(std::make_unique<Shard>(layout_, setting_, plan_, unit_, plan.shards.first + s));
   }
 }
 
@@ -71,8 +92,15 @@ PpoLearner::~PpoLearner() = default;
 void PpoLearner::ingest(const SegmentView& segment) {
   std::fill(statistics_.begin(), statistics_.end(), 0.0);
   for (const auto& shard : shards_) {
-    const int count =
-        sampler_.take(segment, plan_.first_sample(shard->index), plan_.first_sample(shard->index + 1), shard->samples);
+    const int first = plan_.first_sample(shard->index);
+    const int end = plan_.first_sample(shard->index + 1);
+    shard->rows = sampler_.take(segment, first * unit_, end * unit_, shard->samples);
+    shard->sequences.clear();
+    for (int environment = first; layout_.spec.recurrent && environment < end; ++environment) {
+      const TrajectoryView trajectory = segment.trajectory(environment - segment.first());
+      shard->sequences.add(trajectory, present_steps(trajectory.ends, unit_));
+    }
+    const int count = layout_.spec.recurrent ? end - first : shard->rows;
     shard->order.resize(static_cast<std::size_t>(count) * static_cast<std::size_t>(setting_.epochs));
     plan_.shuffle(seed_, static_cast<std::uint64_t>(round_), shard->index, shard->order);
     for (const auto& part : shard->parts) {
@@ -83,9 +111,21 @@ void PpoLearner::ingest(const SegmentView& segment) {
   }
 }
 
+std::span<const int> PpoLearner::rows_of(const Shard& shard, int update, Part& part) const {
+  const std::span<const int> drawn = plan_.part(shard.order, update, shard.index);
+  if (!layout_.spec.recurrent) return drawn;
+  part.sequences.clear();
+  part.rows.clear();
+  for (const int sequence : drawn) {
+    part.sequences.add(shard.sequences, sequence);
+    for (int t = 0; t < shard.sequences.length(sequence); ++t) part.rows.push_back(shard.sequences.begin(sequence) + t);
+  }
+  return part.rows;
+}
+
 void PpoLearner::add_statistics(const Shard& shard) {
   for (int update = 0; update < plan_.updates(); ++update) {
-    const std::span<const int> rows = plan_.part(shard.order, update, shard.index);
+    const std::span<const int> rows = rows_of(shard, update, *shard.parts.front());
     if (absent_steps_) {
       statistics_[advantage_sums_ + static_cast<std::size_t>(update)] += static_cast<double>(rows.size());
     }
@@ -141,7 +181,7 @@ void PpoLearner::normalise(Part& part, int update, int rows) const {
 }
 
 int PpoLearner::total_rows(int update) const {
-  if (!absent_steps_) return plan_.total_rows(update);
+  if (!absent_steps_) return plan_.total_rows(update) * unit_;
   // Where most agents have left, a minibatch may be empty.
   return std::max(1, static_cast<int>(statistics_[advantage_sums_ + static_cast<std::size_t>(update)]));
 }
@@ -161,7 +201,7 @@ void PpoLearner::compute_gradient_part(int update, int local_shard, int part_ind
   Part& part = *shard.parts[static_cast<std::size_t>(part_index)];
   const std::span<float> gradient = storage_.gradients[static_cast<std::size_t>(local_shard)];
   const float* parameters = storage_.parameters.data();
-  const auto rows = plan_.part(shard.order, update, shard.index);
+  const auto rows = rows_of(shard, update, part);
   const int row_count = static_cast<int>(rows.size());
   gather_rows(shard, rows, part_index, part);
   shard.network->forward_part(part_index, parameters, part.batch.observations.data(), row_count, shard.heads.data(),
@@ -226,8 +266,7 @@ Diagnostics PpoLearner::diagnostics() const {
   ExplainedVariance explained;
   for (const auto& shard : shards_) {
     minibatches += shard->parts.front()->minibatches;
-    explained.add(shard->samples.returns.data(), shard->samples.values.data(),
-                  static_cast<int>(shard->order.size()) / setting_.epochs);
+    explained.add(shard->samples.returns.data(), shard->samples.values.data(), shard->rows);
   }
   if (minibatches == 0.0) return {};
   const PpoLossTerms sum = loss_terms();

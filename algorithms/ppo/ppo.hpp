@@ -8,6 +8,8 @@
 // follow Huang et al., "The 37 implementation details of proximal policy optimization" (2022): orthogonal
 // initialisation, Adam's epsilon 1e-5, annealing, advantage normalisation by minibatch, clipping by the global norm.
 // Deviation: with several shards a minibatch is stratified by shard (minibatch_plan.hpp).
+//
+// A recurrent network's minibatches are whole sequences, one an environment, as many as come nearest to the minibatch's size.
 #pragma once
 
 #include <cstdint>
@@ -61,6 +63,8 @@ class PpoLearner final : public Learner {
   bool has_policy(int part) const { return part == 0; }
   bool has_value(int part) const { return part == gradient_parts() - 1; }
   void add_statistics(const Shard& shard);
+  // Valid until the next call with that part, which gets their sequences.
+  std::span<const int> rows_of(const Shard& shard, int update, Part& part) const;
   void gather_rows(const Shard& shard, std::span<const int> rows, int part, Part& to) const;
   void normalise(Part& batch, int update, int rows) const;
   float learning_rate() const;
@@ -74,6 +78,7 @@ class PpoLearner final : public Learner {
   std::uint64_t seed_;
   long total_rounds_;
   LearnerStorage storage_;
+  int unit_;  // rows that the plan counts as one sample: a sequence's, or 1
   MinibatchPlan plan_;
   Adam adam_;
   RoundCount rounds_;

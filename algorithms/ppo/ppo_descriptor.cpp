@@ -14,7 +14,8 @@ Descriptor describe(const PpoSetting& setting) {
               .why_not_sde = why_not_sde(setting.backpropagation),
               .images = true,
               .splits_networks = setting.backpropagation == Backpropagation::kFlat,
-              .minibatch = setting.minibatch}};
+              .minibatch = setting.minibatch,
+              .recurrent = true}};
 }
 
 }  // namespace prl

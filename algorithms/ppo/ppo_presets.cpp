@@ -65,10 +65,44 @@ RulePreset fast_preset(std::string_view environment) {
   return preset;
 }
 
+// Chosen on seeds 1 and 2 of CartPole without velocities.
+RulePreset lstm_preset() {
+  RulePreset preset;
+  preset.name = "lstm";
+  preset.description = "for --recurrent lstm: a layer and an LSTM of 64, sequences of 64 steps, normalisation, lr 2e-3";
+  preset.network.hidden = {64};
+  preset.network.shared_trunk = false;
+  preset.network.recurrent = true;
+  preset.network.normalise_observations = preset.network.normalise_rewards = true;
+  preset.steps_per_round = 1024;
+  PpoSetting setting;
+  setting.learning_rate = 2e-3F;
+  setting.anneal_learning_rate = true;
+  setting.epochs = 4;
+  setting.minibatch = 256;
+  preset.setting = setting;
+  return preset;
+}
+
+// Tried on seeds 1 to 3 of MiniGrid-Empty-5x5. Most cells of a grid never change, which normalisation takes out.
+RulePreset symbols_preset() {
+  RulePreset preset;
+  preset.name = "symbols";
+  preset.description = "for small symbolic images: 64x64 tanh with normalisation, 8 environments of 128 steps";
+  preset.network.hidden = {64, 64};
+  preset.network.shared_trunk = false;
+  preset.network.normalise_observations = true;
+  preset.steps_per_round = 1024;
+  preset.environments = 8;
+  preset.setting = PpoSetting();
+  return preset;
+}
+
 }  // namespace
 
 std::vector<RulePreset> ppo_presets(std::string_view environment) {
-  return {document_preset(), stable_baselines_preset(), tuned_preset(environment), fast_preset(environment)};
+  return {document_preset(), stable_baselines_preset(), tuned_preset(environment), fast_preset(environment),
+          lstm_preset(),     symbols_preset()};
 }
 
 }  // namespace prl

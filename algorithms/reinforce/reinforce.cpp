@@ -19,7 +19,7 @@ struct ReinforceLearner::Shard {
   Shard(const NetworkLayout& layout, const ReinforceSetting& setting, const LearnerPlan& plan, int s)
       : first(plan.first_environment(s)),
         count(plan.first_environment(s + 1) - first),
-        observations(area(count * plan.steps, layout.spec.observation_size)),
+        observations(area(count * plan.steps, layout.spec.sample_size())),
         actions(area(count * plan.steps, layout.spec.action_size())),
         returns(area(count * plan.steps, 1)),
         advantages(area(count * plan.steps, 1)),
@@ -79,8 +79,8 @@ void ReinforceLearner::ingest(const SegmentView& segment) {
 void ReinforceLearner::take_trajectory(const TrajectoryView& trajectory, Shard& shard) const {
   const int steps = present_steps(trajectory.ends, plan_.steps);
   const int at = shard.rows;
-  std::copy_n(trajectory.observations, area(steps, layout_.spec.observation_size),
-              shard.observations.data() + area(at, layout_.spec.observation_size));
+  std::copy_n(trajectory.observations, area(steps, layout_.spec.sample_size()),
+              shard.observations.data() + area(at, layout_.spec.sample_size()));
   std::copy_n(trajectory.actions, area(steps, layout_.spec.action_size()),
               shard.actions.data() + area(at, layout_.spec.action_size()));
   const auto returns = shard.returns.span().subspan(static_cast<std::size_t>(at), static_cast<std::size_t>(steps));
@@ -134,7 +134,7 @@ void ReinforceLearner::compute_gradient(int /*update*/, int shard_index) {
 
 void ReinforceLearner::chunk_gradient(Shard& shard, int begin, int rows, std::span<float> gradient) const {
   const float* parameters = storage_.parameters.data();
-  shard.network->forward(parameters, shard.observations.data() + area(begin, layout_.spec.observation_size), rows,
+  shard.network->forward(parameters, shard.observations.data() + area(begin, layout_.spec.sample_size()), rows,
                          shard.heads.data(), shard.values.data());
   const std::span<float> d_log_std = gradient.subspan(layout_.log_std_offset, layout_.log_std_count);
   std::fill(d_log_std.begin(), d_log_std.end(), 0.0F);

@@ -10,7 +10,8 @@ Descriptor describe(const ReinforceSetting& setting) {
           .make_learner = construct_learner<ReinforceLearner, ReinforceSetting>,
           .check_round = check_steps_of<ReinforceSetting>,
           .divide = [](RuleSetting& own, int workers) { std::get<ReinforceSetting>(own).episodes /= workers; },
-          .needs = {.episodes = setting.episodes}};
+          .needs = {.episodes = setting.episodes},
+          .capabilities = {.why_not_reset_steps = "its rounds are whole episodes, one after the other"}};
 }
 
 }  // namespace prl

@@ -33,7 +33,8 @@ double FrameStore::bytes_for(const ImageShape& image, int capacity) {
 }
 
 FrameStore::FrameStore(const ImageShape& image, int capacity)
-    : plane_bytes_(area(image.height(), image.width())),
+    : pixels_("image", {image.channels(), image.height(), image.width()}, 0, 0),
+      plane_bytes_(area(image.height(), image.width())),
       channels_(area(image.channels(), 1)),
       recent_(recent_planes(image, capacity)),
       ring_planes_(ring_planes(image, capacity)),
@@ -64,7 +65,7 @@ std::uint64_t FrameStore::add(int slot, const Transition& transition) {
   std::uint32_t* place = places_.data() + area(slot, 2) * channels_;
   for (const float* image : {transition.observation, transition.next_observation}) {
     for (std::size_t c = 0; c < channels_; ++c) {
-      *place++ = image != nullptr ? find_or_store(pixels_of(image) + c * plane_bytes_) : kNoPlane;
+      *place++ = image != nullptr ? find_or_store(pixels_.of(image) + c * plane_bytes_) : kNoPlane;
     }
   }
   return counts_.transitions - counts_.lost;
@@ -74,7 +75,7 @@ void FrameStore::gather(int slot, float* observation, float* next_observation) c
   const std::uint32_t* place = places_.data() + area(slot, 2) * channels_;
   for (float* image : {observation, next_observation}) {
     for (std::size_t c = 0; c < channels_; ++c, ++place) {
-      std::uint8_t* to = pixels_of(image) + c * plane_bytes_;
+      std::uint8_t* to = pixels_.of(image) + c * plane_bytes_;
       if (*place == kNoPlane) {
         std::memset(to, 0, plane_bytes_);
       } else {

@@ -50,6 +50,7 @@ class FrameStore {
   std::uint32_t find_or_store(const std::uint8_t* plane);
   std::uint8_t* plane_at(std::size_t place) const { return ring_.get() + place * plane_bytes_; }
 
+  TypedField<std::uint8_t> pixels_;
   std::size_t plane_bytes_;
   std::size_t channels_;
   std::size_t recent_;  // how many of the newest planes may be shared

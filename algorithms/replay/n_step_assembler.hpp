@@ -39,7 +39,7 @@ struct EnvironmentStep {
 class NStepAssembler {
  public:
   NStepAssembler(const NetworkSpec& spec, int n, float gamma)
-      : observation_size_(static_cast<std::size_t>(spec.observation_size)),
+      : observation_size_(static_cast<std::size_t>(spec.sample_size())),
         action_size_(static_cast<std::size_t>(spec.action_size())),
         capacity_(static_cast<std::size_t>(n)),
         gamma_(gamma),

@@ -17,19 +17,19 @@ int checked_capacity(int capacity) {
 
 ReplayBuffer::ReplayBuffer(const NetworkSpec& spec, int capacity)
     : capacity_(checked_capacity(capacity)),
-      observation_size_(spec.image ? 0 : spec.observation_size),
+      observation_size_(spec.sample_size() - spec.image.words()),
       action_size_(spec.action_size()),
       record_floats_(static_cast<std::size_t>(2 * observation_size_ + action_size_ + 2)),
       records_(static_cast<std::size_t>(capacity) * record_floats_),
-      image_size_(spec.observation_size) {
+      image_size_(spec.image.words()) {
   if (spec.image) frames_.emplace(spec.image, capacity);
 }
 
 int ReplayBuffer::add(const Transition& transition) {
   float* record = records_.data() + static_cast<std::size_t>(next_) * record_floats_;
-  record = std::copy_n(transition.observation, observation_size_, record);
+  record = std::copy_n(transition.observation + image_size_, observation_size_, record);
   if (transition.next_observation != nullptr) {
-    record = std::copy_n(transition.next_observation, observation_size_, record);
+    record = std::copy_n(transition.next_observation + image_size_, observation_size_, record);
   } else {
     record = std::fill_n(record, observation_size_, 0.0F);
   }
@@ -62,11 +62,13 @@ int ReplayBuffer::slot_of_age(int age) const {
 void ReplayBuffer::gather(std::span<const int> slots, TransitionColumns& batch) const {
   const auto observation_size = static_cast<std::size_t>(observation_size_);
   const auto action_size = static_cast<std::size_t>(action_size_);
+  const auto image_size = static_cast<std::size_t>(image_size_);
+  const std::size_t row_size = image_size + observation_size;
   for (std::size_t row = 0; row < slots.size(); ++row) {
     const float* record = records_.data() + static_cast<std::size_t>(slots[row]) * record_floats_;
-    std::copy_n(record, observation_size, batch.observations.data() + row * observation_size);
+    std::copy_n(record, observation_size, batch.observations.data() + row * row_size + image_size);
     record += observation_size;
-    std::copy_n(record, observation_size, batch.next_observations.data() + row * observation_size);
+    std::copy_n(record, observation_size, batch.next_observations.data() + row * row_size + image_size);
     record += observation_size;
     std::copy_n(record, action_size, batch.actions.data() + row * action_size);
     record += action_size;
@@ -75,7 +77,7 @@ void ReplayBuffer::gather(std::span<const int> slots, TransitionColumns& batch) 
   }
   if (!frames_) return;
   for (std::size_t row = 0; row < slots.size(); ++row) {
-    const std::size_t at = row * static_cast<std::size_t>(image_size_);
+    const std::size_t at = row * row_size;
     frames_->gather(slots[row], batch.observations.data() + at, batch.next_observations.data() + at);
   }
 }

@@ -1,7 +1,7 @@
 // The last transitions of a run, in one preallocated ring.
 //
 // A transition is one record of 2 observation_size + action_size + 2 floats, so that gathering a random one touches one
-// or two cache lines; columns would touch one for each of the five. Images lie apart, in a FrameStore.
+// or two cache lines; columns would touch one for each of the five. An observation's first image lies apart, in a FrameStore.
 #pragma once
 
 #include <cstddef>
@@ -52,12 +52,12 @@ class ReplayBuffer {
 
  private:
   int capacity_;
-  int observation_size_;  // in a record; 0 of images
+  int observation_size_;  // in a record: all but the first image
   int action_size_;
   std::size_t record_floats_;
   AlignedBuffer<float> records_;
   std::optional<FrameStore> frames_;
-  int image_size_;  // floats of a row
+  int image_size_;  // words of that image
   int dropped_ = 0;
   int size_ = 0;
   int next_ = 0;

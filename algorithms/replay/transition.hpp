@@ -22,7 +22,7 @@ struct Transition {
 // Transitions as columns: what a batch is gathered into.
 struct TransitionColumns {
   TransitionColumns(const NetworkSpec& spec, int rows)
-      : observations(static_cast<std::size_t>(rows) * static_cast<std::size_t>(spec.observation_size)),
+      : observations(static_cast<std::size_t>(rows) * static_cast<std::size_t>(spec.sample_size())),
         next_observations(observations.size()),
         actions(static_cast<std::size_t>(rows) * static_cast<std::size_t>(spec.action_size())),
         rewards(static_cast<std::size_t>(rows)),

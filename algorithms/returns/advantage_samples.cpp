@@ -20,7 +20,7 @@ int AdvantageSampler::take(const SegmentView& segment, int begin, int end, Sampl
     // A shard may begin or end inside an environment's trajectory, where shards do not divide environments.
     const int from = std::max(begin - environment * steps, 0);
     const int to = std::min(end - environment * steps, taken);
-    const int count = to - from;
+    const int count = std::max(0, to - from);
     std::copy_n(trajectory.observations + area(from, spec_.sample_size()), area(count, spec_.sample_size()),
                 samples.observations.data() + area(at, spec_.sample_size()));
     std::copy_n(trajectory.actions + area(from, spec_.action_size()), area(count, spec_.action_size()),

@@ -79,7 +79,7 @@ void SacLearner::take_steps(const SegmentView& segment, Shard& shard) {
   for (int environment = begin / steps; environment * steps < end; ++environment) {
     const TrajectoryView trajectory = segment.trajectory(environment - segment.first());
     int cuts = 0;
-    for (int t = 0; t < std::min(steps, end - environment * steps); ++t) {
+    for (int t = 0; t < std::min(steps, end - environment * steps) && trajectory.ends[t] != kAbsent; ++t) {
       const float* observation = trajectory.observations + area(t, spec.observation_size);
       const float* next = observation + spec.observation_size;
       if (is_cut(trajectory.ends, steps, t)) next = trajectory.cut_observations + area(cuts++, spec.observation_size);

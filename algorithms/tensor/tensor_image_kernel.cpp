@@ -20,7 +20,7 @@ class TensorImageKernel final : public ImageKernel {
       const TensorNetwork network(layout_, parameters);
       for (int row = 0; row < rows; ++row) {
         copy_out(network.inputs(images + area(row, layout_.spec.observation_size), 1),
-                 features + area(row, 1) * layout_.convolutions.back().activations);
+                 features + area(row, layout_.stacks.front().front().inputs));
       }
     });
   }

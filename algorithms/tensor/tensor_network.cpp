@@ -1,5 +1,6 @@
 #include "algorithms/tensor/tensor_network.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace prl {
@@ -19,6 +20,10 @@ TensorNetwork::TensorNetwork(const NetworkLayout& layout, const float* parameter
   }
   for (const auto& stack : layout.stacks) {
     for (const DenseLayer& layer : stack) add(layer);
+  }
+  for (const LstmLayer& core : layout.cores) {
+    add(core.input);
+    add(core.hidden);
   }
   add(layout.policy_head);
   add(layout.value_head);
@@ -40,9 +45,9 @@ torch::Tensor TensorNetwork::apply(const Layer& layer, const torch::Tensor& x) c
   return torch::addmm(layer.bias, x, layer.weight);
 }
 
-torch::Tensor TensorNetwork::convolve(const torch::Tensor& pixels) const {
+torch::Tensor TensorNetwork::convolve(const torch::Tensor& pixels, std::size_t first_layer, std::size_t layers) const {
   torch::Tensor x = pixels.to(device_).to(torch::kFloat32).mul_(1.0 / 255.0);
-  for (std::size_t l = 0; l < layout_->convolutions.size(); ++l) {
+  for (std::size_t l = first_layer; l < first_layer + layers; ++l) {
     x = torch::conv2d(x, layers_[l].weight, layers_[l].bias, layout_->convolutions[l].stride).relu_();
   }
   return x.flatten(1);
@@ -52,15 +57,66 @@ torch::Tensor TensorNetwork::inputs(const float* observations, int rows) const {
   const NetworkSpec& spec = layout_->spec;
   const torch::Tensor all = view_of(observations, {rows, spec.observation_size});
   if (!spec.image) return all.to(device_);
-  const torch::Tensor pixels = all.view(torch::kUInt8)
-                                   .narrow(1, 0, static_cast<std::int64_t>(spec.image.bytes()))
-                                   .unflatten(1, {spec.image.channels(), spec.image.height(), spec.image.width()});
   // So many Atari images and their activations fit a CPU's cache.
   constexpr int kImagesAtOnce = 32;
-  if (device_.is_cuda() || rows <= kImagesAtOnce) return convolve(pixels);
-  std::vector<torch::Tensor> parts;
-  for (const torch::Tensor& part : pixels.split(kImagesAtOnce)) parts.push_back(convolve(part));
-  return torch::cat(parts);
+  const auto joined = [](const std::vector<torch::Tensor>& parts, int axis) {
+    return parts.size() == 1 ? parts.front() : torch::cat(parts, axis);
+  };
+  std::vector<torch::Tensor> features;
+  std::size_t first_layer = 0;
+  for (const Field& image : layout_->fields.images) {
+    const std::size_t layers = area(layout_->convolutions_of_image[features.size()], 1);
+    const torch::Tensor pixels = all.view(torch::kUInt8)
+                                     .narrow(1, static_cast<std::int64_t>(image.offset), image.size())
+                                     .unflatten(1, {image.shape[0], image.shape[1], image.shape[2]});
+    std::vector<torch::Tensor> parts;
+    for (const torch::Tensor& part : pixels.split(device_.is_cuda() ? std::max(1, rows) : kImagesAtOnce)) {
+      parts.push_back(convolve(part, first_layer, layers));
+    }
+    features.push_back(joined(parts, 0));
+    first_layer += layers;
+  }
+  if (const int size = spec.vector_size(); size > 0)
+    features.push_back(all.narrow(1, spec.observation_size - size, size).to(device_));
+  return joined(features, 1);
+}
+
+torch::Tensor TensorNetwork::run_core(std::size_t stack, const torch::Tensor& inputs,
+                                      const Sequences& sequences) const {
+  const int width = layout_->cores[stack].width();
+  const Layer* const core = &layers_[layers_.size() - 2 - 2 * (layout_->cores.size() - stack)];
+  int longest = 0;
+  for (int s = 0; s < sequences.count(); ++s) longest = std::max(longest, sequences.length(s));
+  if (longest == 0) return torch::cat({apply(core[0], inputs), apply(core[1], inputs)}, 1).narrow(1, 0, 2L * width);
+  // [step][sequence]. A sequence that is over takes row 0, and nobody reads what comes of that.
+  std::vector<std::int64_t> rows(area(longest, sequences.count()));
+  std::vector<float> goes_on(rows.size());
+  std::vector<std::int64_t> places;
+  for (int s = 0; s < sequences.count(); ++s) {
+    for (int t = 0; t < sequences.length(s); ++t) {
+      const std::size_t place = area(t, sequences.count()) + area(s, 1);
+      rows[place] = sequences.begin(s) + t;
+      goes_on[place] = sequences.ends_episode(sequences.begin(s) + t) ? 0.0F : 1.0F;
+      places.push_back(static_cast<std::int64_t>(place));
+    }
+  }
+  const auto by_step = [&](const torch::Tensor& all) {
+    return all.to(device_).view({longest, sequences.count(), -1}).unbind();
+  };
+  const std::vector<torch::Tensor> kept = by_step(torch::tensor(goes_on));
+  torch::Tensor state = view_of(sequences.first_state(0), {sequences.count(), layout_->spec.state_size()})
+                            .narrow(1, static_cast<std::int64_t>(stack) * 2 * width, 2L * width)
+                            .to(device_);
+  std::vector<torch::Tensor> states;
+  for (const torch::Tensor& of_inputs :
+       by_step(apply(core[0], inputs).index_select(0, torch::tensor(rows).to(device_)))) {
+    const std::vector<torch::Tensor> before = state.chunk(2, 1);
+    const std::vector<torch::Tensor> gates = (of_inputs + apply(core[1], before[0])).chunk(4, 1);
+    const torch::Tensor c = gates[1].sigmoid() * before[1] + gates[0].sigmoid() * gates[2].tanh();
+    states.push_back(torch::cat({gates[3].sigmoid() * c.tanh(), c}, 1));
+    state = states.back() * kept[states.size() - 1];
+  }
+  return torch::cat(states).index_select(0, torch::tensor(places).to(device_));
 }
 
 torch::Tensor TensorNetwork::run_stack(std::size_t stack, torch::Tensor x) const {
@@ -72,10 +128,17 @@ torch::Tensor TensorNetwork::run_stack(std::size_t stack, torch::Tensor x) const
   return x;
 }
 
-TensorNetwork::Outputs TensorNetwork::forward(const torch::Tensor& observations) const {
-  const torch::Tensor policy = run_stack(0, observations);
-  const torch::Tensor value = layout_->spec.shared_trunk ? policy : run_stack(layout_->value_stack(), observations);
-  return {apply(policy_head(), policy), apply(value_head(), value)};
+TensorNetwork::Outputs TensorNetwork::forward(const torch::Tensor& observations, const Sequences* sequences) const {
+  std::vector<torch::Tensor> features;
+  std::vector<torch::Tensor> states;
+  for (std::size_t stack = 0; stack < layout_->stacks.size(); ++stack) {
+    features.push_back(run_stack(stack, observations));
+    if (sequences == nullptr) continue;
+    states.push_back(run_core(stack, features.back(), *sequences));
+    features.back() = states.back().narrow(1, 0, layout_->cores[stack].width());
+  }
+  return {apply(policy_head(), features.front()), apply(value_head(), features.back()),
+          states.empty() ? torch::Tensor() : torch::cat(states, 1).detach()};
 }
 
 torch::Tensor TensorNetwork::values(const torch::Tensor& observations) const {

@@ -8,6 +8,7 @@
 
 #include <vector>
 
+#include "algorithms/networks/sequences.hpp"
 #include "core/policies/network_layout.hpp"
 
 namespace prl {
@@ -26,8 +27,9 @@ inline void copy_out(const torch::Tensor& tensor, float* target) {
 class TensorNetwork {
  public:
   struct Outputs {
-    torch::Tensor heads;   // [rows][head_size]
-    torch::Tensor values;  // [rows][1]
+    torch::Tensor heads;        // [rows][head_size]
+    torch::Tensor values;       // [rows][1]
+    torch::Tensor states = {};  // [rows][state_size] after each row, of a recurrent network
   };
   struct Layer {
     DenseLayer place;
@@ -38,23 +40,26 @@ class TensorNetwork {
   // `parameters` are flat (NetworkLayout) and must outlive this, as must the layout.
   TensorNetwork(const NetworkLayout& layout, const float* parameters, torch::Device device = torch::kCPU);
 
-  // What forward() takes, for rows of observations on the host: these themselves, or the features of images.
+  // What forward() takes, for rows of observations on the host: these themselves, or the features of images and then the vector.
   torch::Tensor inputs(const float* observations, int rows) const;
 
-  Outputs forward(const torch::Tensor& observations) const;
+  // A recurrent network needs the rows' sequences.
+  Outputs forward(const torch::Tensor& observations, const Sequences* sequences = nullptr) const;
   // The values alone.
   torch::Tensor values(const torch::Tensor& observations) const;
 
   // Backward passes add to `gradient`, [parameter_count] floats on the same device, from now on.
   void accumulate_in(float* gradient);
 
-  // All layers: the convolutions, the stacks, the heads.
+  // All layers: the convolutions, the stacks, the LSTMs, the heads.
   const std::vector<Layer>& layers() const { return layers_; }
   // [head_size] of a Gaussian policy, else undefined.
   const torch::Tensor& log_std() const { return log_std_; }
 
  private:
-  torch::Tensor convolve(const torch::Tensor& pixels) const;
+  torch::Tensor convolve(const torch::Tensor& pixels, std::size_t first_layer, std::size_t layers) const;
+  // Returns h and c side by side.
+  torch::Tensor run_core(std::size_t stack, const torch::Tensor& inputs, const Sequences& sequences) const;
   torch::Tensor run_stack(std::size_t stack, torch::Tensor x) const;
   torch::Tensor apply(const Layer& layer, const torch::Tensor& x) const;
   const Layer& policy_head() const { return layers_[layers_.size() - 2]; }

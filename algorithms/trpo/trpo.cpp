@@ -14,7 +14,7 @@ struct TrpoLearner::Shard {
       : index(shard),
         rows(plan.sample_count(shard)),
         samples(layout.spec, rows),
-        normaliser(layout, rows),
+        normaliser(layout, rows, layout.spec.sample_size()),
         region(layout, samples, rows, total_rows),
         values({layout.stacks.back(), layout.value_head}, layout.spec.activation, plan.most_rows()),
         order(area(rows, epochs)),
@@ -25,6 +25,7 @@ struct TrpoLearner::Shard {
   int rows;
   SampleColumns samples;
   ObservationNormaliser normaliser;
+  const float* all_inputs = nullptr;  // of the samples
   TrustRegion region;
   Mlp values;
   std::vector<int> order;
@@ -60,9 +61,8 @@ void TrpoLearner::ingest(const SegmentView& segment) {
   for (const auto& shard : shards_) {
     const int first = minibatches_.first_sample(shard->index);
     sampler_.take(segment, first, first + shard->rows, shard->samples);
-    const std::span<float> observations = shard->samples.observations.span();
-    const float* inputs = shard->normaliser.apply(start_.data(), observations.data(), shard->rows);
-    if (inputs != observations.data()) std::copy_n(inputs, observations.size(), observations.begin());
+    shard->all_inputs = shard->normaliser.apply(start_.data(), shard->samples.observations.data(), shard->rows);
+    shard->region.use_inputs(shard->all_inputs);
     minibatches_.shuffle(seed_, static_cast<std::uint64_t>(round_), shard->index, shard->order);
     shard->squared_errors = 0.0;
     std::array<double, 2> sums{};
@@ -111,7 +111,7 @@ void TrpoLearner::value_gradient(int update, Shard& shard, std::span<float> resu
   const int size = layout_.spec.observation_size;
   const std::span<const int> rows = minibatches_.part(shard.order, update, shard.index);
   float* input = shard.inputs.data();
-  for (const int row : rows) input = std::copy_n(shard.samples.observations.data() + area(row, size), size, input);
+  for (const int row : rows) input = std::copy_n(shard.all_inputs + area(row, size), size, input);
   const float* values = shard.values.forward(theta, shard.inputs.data(), static_cast<int>(rows.size()));
   const float weight = 2.0F / static_cast<float>(minibatches_.total_rows(update));
   for (std::size_t r = 0; r < rows.size(); ++r) {

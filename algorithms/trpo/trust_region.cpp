@@ -11,6 +11,9 @@ TrustRegion::TrustRegion(const NetworkLayout& layout, const SampleColumns& sampl
     : spec_(layout.spec),
       counts_(spec_.action_kind == ActionKind::kDiscrete ? std::vector{spec_.head_size} : spec_.action_counts),
       samples_(samples),
+      inputs_(samples.observations.data()),
+      mask_(layout.fields.sample_mask),
+      masked_heads_(area(rows, mask_.size())),
       rows_(rows),
       weight_(1.0F / static_cast<float>(total_rows)),
       network_({layout.stacks.front(), layout.policy_head}, spec_.activation, rows),
@@ -22,7 +25,12 @@ TrustRegion::TrustRegion(const NetworkLayout& layout, const SampleColumns& sampl
       d_heads_(first_heads_.size()) {}
 
 void TrustRegion::forward(const float* parameters) {
-  heads_ = network_.forward(parameters, samples_.observations.data(), rows_);
+  heads_ = network_.forward(parameters, inputs_, rows_);
+  if (spec_.masked) {
+    std::copy_n(heads_, masked_heads_.size(), masked_heads_.data());
+    mask_heads(mask_, samples_.observations.data(), rows_, masked_heads_.data());
+    heads_ = masked_heads_.data();
+  }
   log_stds_ = deviations_.forward(parameters, network_.features(), rows_);
 }
 
@@ -55,7 +63,8 @@ double TrustRegion::gradient(const float* parameters, std::span<float> result) {
   for (int row = 0; row < rows_; ++row) {
     for (const int count : counts_) {
       const float normaliser = log_sum_exp(heads_ + n, count);
-      for (int k = 0; k < count; ++k, ++n) metric_[n] = fast_exp(heads_[n] - normaliser);
+      for (int k = 0; k < count; ++k, ++n)
+        metric_[n] = heads_[n] == kMaskedLogit ? 0.0F : fast_exp(heads_[n] - normaliser);
     }
     const float* log_std = log_stds_ + area(row, spec_.log_std_stride());
     for (int j = 0; counts_.empty() && j < spec_.head_size; ++j) metric_[n++] = fast_exp(-2.0F * log_std[j]);
@@ -91,9 +100,10 @@ double TrustRegion::divergence_of(int row) const {
   for (const int count : counts_) {
     const auto normaliser_before = static_cast<double>(log_sum_exp(before, count));
     const auto normaliser_now = static_cast<double>(log_sum_exp(now, count));
-    for (int k = 0; k < count; ++k) {
-      const double log_p = static_cast<double>(*before++) - normaliser_before;
-      sum += std::exp(log_p) * (log_p - static_cast<double>(*now++) + normaliser_now);
+    for (int k = 0; k < count; ++k, ++before, ++now) {
+      if (*before == kMaskedLogit) continue;
+      const double log_p = static_cast<double>(*before) - normaliser_before;
+      sum += std::exp(log_p) * (log_p - static_cast<double>(*now) + normaliser_now);
     }
   }
   for (int j = 0; counts_.empty() && j < spec_.head_size; ++j) {

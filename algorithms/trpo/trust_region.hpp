@@ -26,8 +26,9 @@ class TrustRegion {
     double divergence = 0.0;
   };
 
-  // `samples` must outlive this; their observations are the network's inputs.
+  // `samples` must outlive this; their observations are the network's inputs, unless use_inputs() gives others.
   TrustRegion(const NetworkLayout& layout, const SampleColumns& samples, int rows, int total_rows);
+  void use_inputs(const float* inputs) { inputs_ = inputs; }
 
   // Makes `parameters` theta_0 and writes the policy's part of grad L. Returns the mean entropy.
   double gradient(const float* parameters, std::span<float> result);
@@ -42,6 +43,9 @@ class TrustRegion {
   NetworkSpec spec_;
   std::vector<int> counts_;  // of each categorical distribution; none for a Gaussian
   const SampleColumns& samples_;
+  const float* inputs_;
+  TypedField<float> mask_;
+  AlignedBuffer<float> masked_heads_;
   int rows_;
   float weight_;
   Mlp network_;

@@ -2,6 +2,7 @@
 //
 //   image/forward/rows|whole/batch:B   inference as actors do it, each image by itself, or as learners do
 //   image/gradient/batch:B             the forward and the backward pass
+//   image/gradient/dict/batch:32       the same for two such images and a vector
 //   image/replay/add                   a transition with one new frame, into a full replay
 //   image/replay/sample/batch:32       a batch drawn and gathered
 #include <algorithm>
@@ -33,21 +34,34 @@ NetworkSpec pong_network() {
           .image = {.shape = {4, 84, 84}, .stack = 4}};
 }
 
+NetworkSpec dict_network() {
+  NetworkSpec spec = pong_network();
+  spec.image.nested = true;
+  spec.further_images = {spec.image};
+  spec.observation_size = 2 * spec.observation_size + 16;
+  return spec;
+}
+
 AlignedBuffer<float> random_frames(int count) {
   AlignedBuffer<float> frames(area(count, kFrameFloats));
   Rng rng(1, RandomPurpose::kReset, 0, 0);
-  std::generate_n(pixels_of(frames.data()), frames.size() * sizeof(float),
+  std::generate_n(NetworkLayout(pong_network()).fields.images.front().of(frames.data()), frames.size() * sizeof(float),
                   [&rng] { return static_cast<std::uint8_t>(rng.next_word()); });
   return frames;
 }
 
 struct Pass {
-  explicit Pass(int rows)
-      : images(random_frames(4 * rows)), heads(area(rows, layout.spec.head_size)), values(area(rows, 1)) {
+  explicit Pass(int rows, const NetworkSpec& spec = pong_network())
+      : layout(spec),
+        images(random_frames(spec.observation_size * rows / kFrameFloats + 1)),
+        heads(area(rows, layout.spec.head_size)),
+        values(area(rows, 1)) {
+    for (int row = 0; row < rows; ++row)
+      std::fill_n(layout.fields.vector.of(images.data(), row), spec.vector_size(), 0.5F);
     initialise_parameters(layout, 1, parameters.span());
   }
 
-  NetworkLayout layout{pong_network()};
+  NetworkLayout layout;
   AlignedBuffer<float> parameters{layout.parameter_count};
   AlignedBuffer<float> images;
   AlignedBuffer<float> heads;
@@ -66,8 +80,8 @@ void forward(benchmark::State& state, Batching batching, int rows) {
   require(state, {.flops = rows * forward_flops(pass.layout)});
 }
 
-void gradient(benchmark::State& state, int rows) {
-  Pass pass(rows);
+void gradient(benchmark::State& state, int rows, const NetworkSpec& spec) {
+  Pass pass(rows, spec);
   const auto network = make_network(Backpropagation::kAutograd, pass.layout, rows);
   AlignedBuffer<float> sum(pass.layout.parameter_count);
   const auto run = [&] {
@@ -138,7 +152,9 @@ void register_all() {
     benchmark::RegisterBenchmark(("image/forward/whole" + batch).c_str(), forward, Batching::kWholeBatch, rows);
   }
   for (const int rows : {32, 256})
-    benchmark::RegisterBenchmark(("image/gradient/batch:" + std::to_string(rows)).c_str(), gradient, rows);
+    benchmark::RegisterBenchmark(("image/gradient/batch:" + std::to_string(rows)).c_str(), gradient, rows,
+                                 pong_network());
+  benchmark::RegisterBenchmark("image/gradient/dict/batch:32", gradient, kBatch, dict_network());
   benchmark::RegisterBenchmark("image/replay/add", add);
   benchmark::RegisterBenchmark("image/replay/sample/batch:32", sample);
 }

@@ -1,8 +1,10 @@
-// Learning of SAC, TRPO and multi-agent PPO, on one thread.
+// Learning of SAC, TRPO, and PPO with several agents, an LSTM or masks, on one thread.
 //
 //   sac/update/PRESET      one update of policy, critics and temperature on Pendulum-v1; zoo is 256x256 with batches of 256
 //   trpo/update/zoo        a round of Acrobot-v1: gradient, conjugate gradient, line search and the value network's epochs
 //   ippo|mappo/update/tuned   a round of simple_spread_v4
+//   ppo/update/lstm        a round of CartPole-v1
+//   ppo/update/masks       a round of Gymnasium's Taxi, with preset sb3
 #include <string>
 #include <variant>
 
@@ -10,6 +12,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/learned_round.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
+#include "core/simulator.hpp"
 
 namespace prl {
 namespace {
@@ -65,15 +68,29 @@ void trpo(benchmark::State& state) {
   require(state, {.flops = samples * (row + setting.epochs * value.gradient())});
 }
 
-void agents(benchmark::State& state, const std::string& rule) {
-  LearnedRound learned(make_preset_network("tuned", "simple_spread_v4", LearnedRound::kSeed, rule), 32);
+void ppo_round(benchmark::State& state, PresetNetwork network, int environments) {
+  LearnedRound learned(std::move(network), environments);
   while (state.KeepRunning()) learned.once();
   const NetworkLayout& layout = learned.network.layout;
-  const double samples = static_cast<double>(learned.network.preset.steps_per_round) * layout.spec.agents;
+  const double samples = static_cast<double>(learned.network.preset.steps_per_round) * std::max(1, layout.spec.agents);
   set_rate(state, "samples/s", static_cast<double>(state.iterations()) * samples);
   const double rows = static_cast<double>(learned.learner->updates_due()) *
                       descriptor_of(learned.network.preset.setting).capabilities.minibatch;
   require(state, {.flops = rows * gradient_flops(layout)});
+}
+
+void agents(benchmark::State& state, const std::string& rule) {
+  ppo_round(state, make_preset_network("tuned", "simple_spread_v4", LearnedRound::kSeed, rule), 32);
+}
+
+void lstm(benchmark::State& state) {
+  ppo_round(state, make_preset_network("lstm", "CartPole-v1", LearnedRound::kSeed), 16);
+}
+
+void masks(benchmark::State& state) try {
+  ppo_round(state, make_preset_network("sb3", "gym:Taxi-v4", LearnedRound::kSeed), 16);
+} catch (const EnvironmentError& error) {
+  state.SkipWithError(error.what());
 }
 
 }  // namespace
@@ -85,5 +102,7 @@ int main(int argc, char** argv) {
   benchmark::RegisterBenchmark("trpo/update/zoo", prl::trpo)->Unit(benchmark::kMicrosecond);
   for (const std::string rule : {"ippo", "mappo"})
     benchmark::RegisterBenchmark((rule + "/update/tuned").c_str(), prl::agents, rule)->Unit(benchmark::kMicrosecond);
+  benchmark::RegisterBenchmark("ppo/update/lstm", prl::lstm)->Unit(benchmark::kMicrosecond);
+  benchmark::RegisterBenchmark("ppo/update/masks", prl::masks)->Unit(benchmark::kMicrosecond);
   return prl::run_benchmarks(argc, argv);
 }

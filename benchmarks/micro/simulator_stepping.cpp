@@ -25,6 +25,7 @@ constexpr int kEnvironments = 8;
 constexpr int kRolloutSteps = 256;
 // A short cycle of actions would settle into a gait, whose contacts decide what a step costs.
 constexpr int kActionSets = 1024;
+constexpr std::string_view kVector = "vector:";  // of Gymnasium's own vector environment
 const std::atomic<bool> kNever{false};
 
 class RandomActions {
@@ -50,7 +51,7 @@ class Worker {
   Worker(const EnvironmentEntry& entry, int first, int count)
       : batch_(entry.batches({NetworkLayout(entry.info().fitted({})), 1, {}})(first, count)),
         actions_(entry.info(), first, count),
-        observations_(area(count, entry.info().observation_size)) {}
+        observations_(area(count, entry.info().step_observation_size())) {}
 
   void step(int steps) {
     for (int t = 0; t < steps; ++t) {
@@ -92,8 +93,11 @@ void time_workers(benchmark::State& state, std::vector<Worker>& workers, int ste
 
 void step_simulators(benchmark::State& state, const std::string& name, int count, int steps) try {
   const MujocoTask* task = find_mujoco_task(name);
+  PythonRequest request{.name = name, .masks = "auto"};
+  if (name.starts_with(kVector))
+    request = {.name = "py:gymnasium:make_vec", .arguments = {"id=" + name.substr(kVector.size())}};
   const auto entry =
-      make_simulator_entry(task != nullptr ? mujoco_backend(*task) : python_backend({name}, kNever), kNever);
+      make_simulator_entry(task != nullptr ? mujoco_backend(*task) : python_backend(request, kNever), kNever);
   std::vector<Worker> workers;
   workers.reserve(static_cast<std::size_t>(count));
   const int each = kEnvironments / count;
@@ -137,6 +141,7 @@ void register_all() {
     if (is_python_environment(name)) register_stepping(name, 1, kRolloutSteps);
     for (const int steps : {1, kRolloutSteps}) register_stepping(name, 2, steps);
   }
+  for (const std::string name : {"gym:Taxi-v4", "vector:CartPole-v1"}) register_stepping(name, 1, kRolloutSteps);
   for (const int workers : {1, 2}) register_stepping("ALE/Pong-v5", workers, kRolloutSteps);
 }
 

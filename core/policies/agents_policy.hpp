@@ -1,4 +1,4 @@
-// One policy with shared parameters for all agents of a world (core/rollouts/agent_slot.hpp).
+// One policy with shared parameters for all agents of a world (core/rollouts/observation_fields.hpp).
 //
 // Every agent acts on its own observation alone. The learner computes values, so they are written as 0 here.
 #pragma once
@@ -21,8 +21,6 @@ class AgentsPolicy final : public ActingPolicy {
   float* head(int row) { return heads_.data() + area(row, spec().head_size); }
   // Writes the masked heads of all agents and returns their numbers in the run.
   std::span<const std::uint32_t> forward(const float* parameters, const ObservationBatch& batch);
-  // Rounding can let a sample fall on an action of probability 0. Returns whether it had to be replaced.
-  bool replace_if_masked(int row, float* action);
 
   std::uint64_t seed_;
   PolicyKernel kernel_;

@@ -17,6 +17,7 @@
 #include "core/numerics/float_math.hpp"
 #include "core/numerics/random.hpp"
 #include "core/policies/action_distribution.hpp"
+#include "core/policies/action_values.hpp"
 #include "core/rollouts/successor_steps.hpp"
 
 namespace prl {
@@ -47,13 +48,18 @@ inline float epsilon_of(const ExplorationSetting& setting, int environment, std:
   return static_cast<float>(start + (static_cast<double>(setting.epsilon_end) - start) * share);
 }
 
-// The greatest of `values`, or with probability epsilon any of them, itself included. Returns its index and writes the
+// The greatest of `values`, or with probability epsilon any of them that is not masked, itself included. Returns its index and writes the
 // logarithm of the probability with which it is chosen.
 inline int epsilon_greedy(const float* values, int count, float epsilon, Rng& rng, float& log_prob) {
   const int greedy = greedy_categorical(values, count);
   const bool explores = rng.uniform<float>() < epsilon;
-  const int chosen = explores ? static_cast<int>(rng.below(static_cast<std::uint32_t>(count))) : greedy;
-  const float any = epsilon / static_cast<float>(count);
+  const int legal = legal_actions(values, count);
+  int chosen = greedy;
+  if (explores) {
+    chosen = static_cast<int>(rng.below(static_cast<std::uint32_t>(legal)));
+    for (int k = 0; legal < count && k <= chosen; ++k) chosen += values[k] == kMaskedLogit ? 1 : 0;
+  }
+  const float any = epsilon / static_cast<float>(legal);
   log_prob = fast_log(chosen == greedy ? 1.0F - epsilon + any : any);
   return chosen;
 }

@@ -8,12 +8,12 @@
 
 namespace prl {
 
-// `images` are [rows][observation_size], as core/rollouts/image_shape.hpp says.
+// `images` are [rows][observation_size], as core/rollouts/observation_fields.hpp says, without a mask.
 class ImageKernel {
  public:
   virtual ~ImageKernel() = default;
 
-  // The last convolution's activations, on the CPU. LibTorch chooses its algorithm by the size of the batch, so it is
+  // Each image's last activations and then the observation's vector, on the CPU. LibTorch chooses its algorithm by the size of the batch, so it is
   // given one image at a time: a row's bits then do not depend on the others.
   virtual void features(const float* parameters, const float* images, int rows, float* features) = 0;
 

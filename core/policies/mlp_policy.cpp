@@ -27,6 +27,19 @@ float choose_action(const NetworkSpec& spec, const float* head, const float* log
   return categorical_log_prob(head, spec.head_size, index);
 }
 
+bool replace_masked_actions(const NetworkSpec& spec, const float* head, float* action) {
+  bool replaced = false;
+  for (int d = 0; spec.mask_size() > 0 && d < spec.action_size(); ++d) {
+    const int count = spec.action_counts.empty() ? spec.head_size : spec.action_counts[area(d, 1)];
+    if (head[static_cast<int>(action[d])] == kMaskedLogit) {
+      action[d] = static_cast<float>(greedy_categorical(head, count));
+      replaced = true;
+    }
+    head += count;
+  }
+  return replaced;
+}
+
 MlpPolicy::MlpPolicy(const NetworkLayout& layout, std::uint64_t seed, int max_rows,
                      const ExplorationSetting& exploration)
     : seed_(seed),
@@ -56,6 +69,11 @@ void MlpPolicy::act(const float* parameters, const ObservationBatch& batch, cons
   if (exploration_.kind == Exploration::kSampled) {
     ActionRows(spec(), parameters + kernel_.layout().log_std_offset)
         .sample(heads_.data(), seed_, batch.step, batch.environments, out.actions, out.log_probs);
+    for (int i = 0; spec().masked && i < batch.rows(); ++i) {
+      float* const action = out.actions + area(i, spec().action_size());
+      if (!replace_masked_actions(spec(), head(i), action)) continue;
+      out.log_probs[i] = ActionRows(spec(), nullptr).log_probs(head(i), action, 1).front();
+    }
     return;
   }
   const int count = spec().head_size;
@@ -88,8 +106,14 @@ void MlpPolicy::evaluate(const float* parameters, const ObservationBatch& batch,
   if (spec().sde) log_stds = deviations_.compute(log_stds, features, batch.rows());
   for (int i = 0; i < batch.rows(); ++i) {
     Rng rng(seed_, RandomPurpose::kEvaluationAction, batch.environments[static_cast<std::size_t>(i)], batch.step);
+    float* const action = actions + area(i, spec().action_size());
+    if (float log_prob = 0.0F; mode == EvaluationAction::kEpsilonGreedy) {
+      *action = static_cast<float>(epsilon_greedy(head(i), spec().head_size, kEvaluationEpsilon, rng, log_prob));
+      continue;
+    }
     choose_action(spec(), head(i), log_stds + area(i, spec().log_std_stride()),
-                  mode == EvaluationAction::kSampled ? &rng : nullptr, actions + area(i, spec().action_size()));
+                  mode == EvaluationAction::kSampled ? &rng : nullptr, action);
+    replace_masked_actions(spec(), head(i), action);
   }
 }
 

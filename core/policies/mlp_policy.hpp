@@ -12,6 +12,7 @@ class MlpPolicy final : public ActingPolicy {
  public:
   MlpPolicy(const NetworkLayout& layout, std::uint64_t seed, int max_rows, const ExplorationSetting& exploration);
 
+  void use_states(const float* before, float* after) override { kernel_.use_states(before, after); }
   void act(const float* parameters, const ObservationBatch& batch, const Decisions& out) override;
   void values(const float* parameters, const float* observations, int rows, bool action_values, float* values) override;
   void evaluate(const float* parameters, const ObservationBatch& batch, EvaluationAction mode, float* actions) override;
@@ -32,5 +33,8 @@ class MlpPolicy final : public ActingPolicy {
 // One action from the policy head's outputs: sampled with `rng`, or the mode of the distribution where `rng` is null.
 // Writes spec.action_size() floats; returns the action's log-probability.
 float choose_action(const NetworkSpec& spec, const float* head, const float* log_std, Rng* rng, float* action);
+
+// Rounding can give a masked action the rest of a uniform number. Replaces it by the most likely one, and says whether it did.
+bool replace_masked_actions(const NetworkSpec& spec, const float* head, float* action);
 
 }  // namespace prl

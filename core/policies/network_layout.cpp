@@ -1,6 +1,7 @@
 #include "core/policies/network_layout.hpp"
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <numeric>
 #include <stdexcept>
@@ -45,15 +46,18 @@ std::vector<Filters> filters_for(const ImageShape& image) {
   return {{32, 8, 4}, {64, 4, 2}, {64, 3, 1}};
 }
 
-void check_image(const NetworkSpec& spec) {
+void check_images(const NetworkSpec& spec) {
   constexpr double kMostPixels = 1 << 26;
-  const std::vector<int>& shape = spec.image.shape;
-  const bool sound = shape.size() >= (spec.image.channels_last ? 3U : 2U) && std::ranges::min(shape) >= 1 &&
-                     std::accumulate(shape.begin(), shape.end(), 1.0, std::multiplies<>()) <= kMostPixels;
-  if (!sound || (spec.image.bytes() + 3) / sizeof(float) != area(spec.observation_size, 1)) {
+  for (const ImageShape& image : spec.images()) {
+    const std::vector<int>& shape = image.shape;
+    const bool sound = shape.size() >= (image.channels_last ? 3U : 2U) && std::ranges::min(shape) >= 1 &&
+                       std::accumulate(shape.begin(), shape.end(), 1.0, std::multiplies<>()) <= kMostPixels;
+    if (!sound) throw std::invalid_argument("the image's shape does not fit the observation");
+  }
+  if (spec.image.nested ? spec.vector_size() < 0 : spec.vector_size() != 0) {
     throw std::invalid_argument("the image's shape does not fit the observation");
   }
-  if (spec.normalise_observations) {
+  if (spec.normalise_observations && !spec.image.nested) {
     throw std::invalid_argument("pixels are scaled to [0, 1], not normalised: give --normalise-observations false");
   }
   if (spec.sde || spec.squashed || spec.agents > 0) {
@@ -61,23 +65,57 @@ void check_image(const NetworkSpec& spec) {
   }
 }
 
-std::vector<Convolution> place_convolutions(const NetworkSpec& spec, std::size_t& next) {
-  check_image(spec);
-  std::vector<Convolution> convolutions;
-  int channels = spec.image.channels();
-  int height = spec.image.height();
-  int width = spec.image.width();
-  for (const auto& [count, kernel, stride] : filters_for(spec.image)) {
+// Appends the image's convolutions.
+void place_convolutions(const ImageShape& image, std::vector<Convolution>& convolutions, std::size_t& next) {
+  // The Nature CNN leaves 59,904 features of ViZDoom's screen, and the next layer would have 30 million weights. An
+  // image that is the whole observation keeps the network that released policies have.
+  constexpr std::size_t kMostFeatures = 8192;
+  int channels = image.channels();
+  int height = image.height();
+  int width = image.width();
+  const auto place = [&](const Filters& filters) {
+    const auto [count, kernel, stride] = filters;
     height = (height - kernel) / stride + 1;
     width = (width - kernel) / stride + 1;
     convolutions.push_back(
         {channels, kernel, stride, area(count, height * width), place_layer(channels * kernel * kernel, count, next)});
     channels = count;
+  };
+  for (const Filters& filters : filters_for(image)) place(filters);
+  while (image.nested && convolutions.back().activations > kMostFeatures && std::min(height, width) >= 3) {
+    place({channels, 3, 2});
   }
-  return convolutions;
+}
+
+ObservationFields fields_of_observation(const NetworkSpec& spec) {
+  const std::size_t stride = area(spec.step_observation_size() / std::max(1, spec.agents), sizeof(float));
+  std::size_t offset = 0;
+  ObservationFields fields;
+  for (const ImageShape& image : spec.images()) {
+    fields.images.emplace_back("image", std::array{image.channels(), image.height(), image.width()}, offset, stride);
+    offset += area(image.words(), sizeof(float));
+  }
+  const auto floats = [&](std::string_view name, int size) {
+    return TypedField<float>(name, {size, 1, 1}, std::exchange(offset, offset + area(size, sizeof(float))), stride);
+  };
+  const int of_agent = spec.agents > 0 ? 1 : 0;
+  fields.vector = floats("vector", spec.vector_size());
+  fields.mask = floats("mask", spec.mask_size());
+  fields.reward = floats("reward", of_agent);
+  fields.end = floats("end", of_agent);
+  fields.active = floats("active", of_agent);
+  fields.sample_mask = {"mask", fields.mask.shape, area(spec.value_inputs(), sizeof(float)),
+                        area(spec.sample_size(), sizeof(float))};
+  return fields;
 }
 
 }  // namespace
+
+std::vector<ImageShape> NetworkSpec::images() const {
+  std::vector<ImageShape> all = further_images;
+  if (image) all.insert(all.begin(), image);
+  return all;
+}
 
 NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
   if (spec.hidden.empty()) throw std::invalid_argument("a network needs at least one hidden layer: give its width");
@@ -97,11 +135,28 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
     throw std::invalid_argument("a squashed policy needs the bounds of every action");
   }
   const int features = spec.hidden.back();
-  if (spec.image) convolutions = place_convolutions(spec, next);
-  const int inputs = spec.image ? static_cast<int>(convolutions.back().activations) : spec.observation_size;
-  stacks.push_back(place_stack(inputs, spec.hidden, next));
-  if (!spec.shared_trunk && !spec.squashed)
-    stacks.push_back(place_stack(spec.image ? inputs : spec.value_inputs(), spec.hidden, next));
+  if (spec.recurrent && (spec.sde || spec.squashed || spec.agents > 0)) {
+    throw std::invalid_argument("--recurrent lstm needs the plain policy of a single agent: give --sde false");
+  }
+  if (spec.masked && (spec.action_kind == ActionKind::kContinuous || spec.agents > 0)) {
+    throw std::invalid_argument("an action mask needs the discrete actions of a single agent");
+  }
+  if (spec.image) check_images(spec);
+  fields = fields_of_observation(spec);
+  int inputs = spec.vector_size();
+  for (const ImageShape& image : spec.images()) {
+    const std::size_t before = convolutions.size();
+    place_convolutions(image, convolutions, next);
+    convolutions_of_image.push_back(static_cast<int>(convolutions.size() - before));
+    inputs += static_cast<int>(convolutions.back().activations);
+  }
+  const auto place_trunk = [&](int its_inputs) {
+    stacks.push_back(place_stack(its_inputs, spec.hidden, next));
+    if (spec.recurrent)
+      cores.push_back({place_layer(features, 4 * features, next), place_layer(features, 4 * features, next)});
+  };
+  place_trunk(inputs);
+  if (!spec.shared_trunk && !spec.squashed) place_trunk(spec.image ? inputs : spec.value_inputs());
   // Without gSDE, a squashed policy's head has the means and then the log standard deviations.
   const bool head_has_log_std = spec.squashed && !spec.sde;
   policy_head = place_layer(features, (head_has_log_std ? 2 : 1) * spec.head_size, next);
@@ -110,8 +165,8 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
   if (spec.action_kind == ActionKind::kContinuous && !head_has_log_std)
     log_std_count = area(spec.sde ? features : 1, spec.head_size);
   next += log_std_count;
-  buffers.features = static_cast<std::size_t>(spec.normalise_observations ? spec.observation_size : 0) +
-                     (spec.normalise_rewards ? 1 : 0);
+  buffers.features =
+      static_cast<std::size_t>(spec.normalise_observations ? spec.vector_size() : 0) + (spec.normalise_rewards ? 1 : 0);
   // Parameters that are shared without locks are written in pairs (core/numerics/relaxed_floats.hpp).
   buffers.offset = buffers.features > 0 ? next + next % 2 : next;
   parameter_count = acting_count = next = buffers.offset + buffers.size();

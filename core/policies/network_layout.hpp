@@ -10,13 +10,16 @@
 // A squashed policy has no value network. Its temperature and its two critics, each on a cache line, come last, so that
 // actors get the first acting_count parameters alone.
 //
-// Images first pass through convolutions, which policy and value share and whose parameters come first.
+// In full, a network is encoders, an optional recurrent core, and heads. Each image passes through convolutions of its
+// own, which policy and value share and whose parameters come first. Their outputs and the observation's vector are the
+// inputs of the hidden layers. A recurrent network has an LSTM behind each stack, as wide as its last layer.
 #pragma once
 
 #include <cstddef>
 #include <vector>
 
 #include "core/rollouts/image_shape.hpp"
+#include "core/rollouts/observation_fields.hpp"
 
 namespace prl {
 
@@ -30,8 +33,8 @@ enum class ActionKind { kContinuous, kDiscrete, kMultiDiscrete };
 enum class Device { kCpu, kCuda, kEmulated };
 
 struct NetworkSpec {
-  int observation_size = 0;
-  int head_size = 0;  // action dimensions, or number of discrete actions
+  int observation_size = 0;  // floats, or with images words of four bytes, without the mask
+  int head_size = 0;         // action dimensions, or number of discrete actions
   ActionKind action_kind = ActionKind::kContinuous;
   std::vector<int> hidden = {256, 256};
   bool shared_trunk = true;
@@ -46,21 +49,34 @@ struct NetworkSpec {
   bool squashed = false;                // SAC's policy and critics (core/policies/squashed_policy.hpp)
   std::vector<float> action_low = {};   // of continuous actions; empty if not known
   std::vector<float> action_high = {};
-  int agents = 0;               // of a multi-agent world (core/rollouts/agent_slot.hpp); sizes above are of one agent
+  int agents = 0;  // of a multi-agent world (core/rollouts/observation_fields.hpp); sizes above are of one agent
   bool central_critic = false;  // the value network sees the observations of all agents
   ImageShape image = {};
   bool clip_rewards = false;  // to [-1, 1], for learning alone
   Device device = Device::kCpu;
+  std::vector<ImageShape> further_images = {};  // beside `image`
+  bool masked = false;                          // a single agent's observations end with an action mask
+  bool recurrent = false;
+  bool reset_steps = false;  // the environment spends a step on each reset (kResetStep)
+
+  std::vector<ImageShape> images() const;
+  int vector_size() const {
+    int size = observation_size - image.words();
+    for (const ImageShape& further : further_images) size -= further.words();
+    return size;
+  }
+  // Floats of a recurrent state: h and c of each stack's LSTM.
+  int state_size() const { return recurrent ? (shared_trunk ? 2 : 4) * hidden.back() : 0; }
 
   // Floats that describe one action: its vector, or the index of a discrete one.
   int action_size() const {
     if (action_kind == ActionKind::kMultiDiscrete) return static_cast<int>(action_counts.size());
     return action_kind == ActionKind::kContinuous ? head_size : 1;
   }
-  int mask_size() const { return agents > 0 && action_kind == ActionKind::kDiscrete ? head_size : 0; }
+  int mask_size() const { return masked || (agents > 0 && action_kind == ActionKind::kDiscrete) ? head_size : 0; }
   // Floats that an environment gives and takes in a step, of all its agents.
   int step_observation_size() const {
-    return agents > 0 ? agents * (observation_size + mask_size() + 3) : observation_size;
+    return agents > 0 ? agents * (observation_size + mask_size() + 3) : observation_size + mask_size();
   }
   int step_action_size() const { return agents > 0 ? agents * action_size() : action_size(); }
   int value_inputs() const { return central_critic && agents > 0 ? agents * observation_size : observation_size; }
@@ -85,6 +101,13 @@ struct Convolution {
   int stride = 0;
   std::size_t activations = 0;  // of one image
   DenseLayer filters;           // but stored as PyTorch has them, [outputs][channels][kernel][kernel]
+};
+
+// core/policies/lstm.hpp. Both layers have 4 outputs for each of their inputs.
+struct LstmLayer {
+  DenseLayer input;
+  DenseLayer hidden;
+  int width() const { return hidden.inputs; }
 };
 
 // Hidden layers with one linear head.
@@ -122,6 +145,9 @@ struct NetworkLayout {
   std::size_t acting_count = 0;    // the parameters that actors need, from the first on
   std::vector<MlpLayout> critics;  // Q(observation, action) of a squashed policy
   std::size_t log_temperature_offset = 0;
+  std::vector<int> convolutions_of_image;  // how many of `convolutions` each image has
+  std::vector<LstmLayer> cores;            // one a stack, or none
+  ObservationFields fields;
 
   std::size_t value_stack() const { return stacks.size() - 1; }
   // The network that a parameter belongs to: 0 the policy's, 1 the value's. With a shared trunk all is one network, 0.

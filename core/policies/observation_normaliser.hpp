@@ -23,23 +23,28 @@ inline float inverse_deviation(float variance) { return 1.0F / std::sqrt(std::ma
 
 class ObservationNormaliser {
  public:
-  ObservationNormaliser(const NetworkLayout& layout, int max_rows)
+  // `stride`: floats from one observation to the next, where a mask lies between them.
+  ObservationNormaliser(const NetworkLayout& layout, int max_rows, int stride = 0)
       : buffers_(layout.buffers),
-        scales_(layout.spec.normalise_observations ? area(1, layout.spec.observation_size) : 0),
-        rows_(static_cast<std::size_t>(max_rows) * scales_.size()) {}
+        size_(area(layout.spec.observation_size, 1)),
+        stride_(std::max(size_, area(stride, 1))),
+        scales_(layout.spec.normalise_observations ? area(1, layout.spec.vector_size()) : 0),
+        rows_(scales_.size() > 0 || stride_ > size_ ? static_cast<std::size_t>(max_rows) * size_ : 0) {}
 
-  // The network's inputs for `observations` [rows][observation_size], valid until the next call. They are the observations
-  // themselves if the network does not normalise.
+  // The network's inputs, [rows][observation_size], valid until the next call. They are the observations themselves if
+  // these have no mask and the network does not normalise. Images stay as they are.
   const float* apply(const float* parameters, const float* observations, int rows) {
     const std::size_t size = scales_.size();
-    if (size == 0) return observations;
-    const float* means = parameters + buffers_.means_offset();
-    const float* variances = parameters + buffers_.variances_offset();
+    if (size == 0 && stride_ == size_) return observations;
+    const float* means = parameters + (size > 0 ? buffers_.means_offset() : 0);
+    const float* variances = parameters + (size > 0 ? buffers_.variances_offset() : 0);
     std::transform(variances, variances + size, scales_.data(), inverse_deviation);
-    float* to = rows_.data();
-    for (int row = 0; row < rows; ++row, to += size, observations += size) {
+    const std::size_t copied = size_ - size;
+    for (std::size_t row = 0; row < area(rows, 1); ++row) {
+      const float* from = observations + row * stride_ + copied;
+      float* to = std::copy_n(from - copied, copied, rows_.data() + row * size_);
       for (std::size_t k = 0; k < size; ++k) {
-        to[k] = std::min(std::max((observations[k] - means[k]) * scales_[k], -kNormalisedBound), kNormalisedBound);
+        to[k] = std::min(std::max((from[k] - means[k]) * scales_[k], -kNormalisedBound), kNormalisedBound);
       }
     }
     return rows_.data();
@@ -47,6 +52,8 @@ class ObservationNormaliser {
 
  private:
   BufferLayout buffers_;
+  std::size_t size_;
+  std::size_t stride_;
   AlignedBuffer<float> scales_;
   AlignedBuffer<float> rows_;
 };

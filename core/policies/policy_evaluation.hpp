@@ -6,6 +6,7 @@
 // actions have random numbers of their own, so evaluating does not move training.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <numeric>
@@ -36,19 +37,18 @@ std::vector<double> play_episodes(Environments& environments, const NetworkLayou
   AlignedBuffer<float> actions(rows * static_cast<std::size_t>(spec.step_action_size()));
   std::vector<double> returns(rows, 0.0);
   std::vector<bool> finished(rows, false);
+  AlignedBuffer<float> states(area(episodes, spec.state_size()));
+  policy->use_states(states.data(), states.data());
   int running = episodes;
   for (std::uint64_t step = 0; running > 0; ++step) {
     if (stop.load(std::memory_order_relaxed)) return {};
     environments.observe(observations.data());
     policy->evaluate(parameters, {observations.data(), numbers, step}, mode, actions.data());
-    for (std::size_t i = 0; mode == EvaluationAction::kEpsilonGreedy && i < rows; ++i) {
-      Rng rng(seed, RandomPurpose::kEvaluationAction, numbers[i], step);
-      if (uniform_float(rng.next_word()) >= kEvaluationEpsilon) continue;
-      actions[i] = static_cast<float>(rng.below(static_cast<std::uint32_t>(spec.head_size)));
-    }
     environments.step(actions.data());
     for (std::size_t i = 0; i < rows; ++i) {
       if (finished[i]) continue;
+      if (environments.ends()[i] != 0)
+        std::fill_n(states.data() + i * area(spec.state_size(), 1), spec.state_size(), 0.0F);
       returns[i] += static_cast<double>(environments.rewards()[i]);
       if (ends_the_game(environments.ends()[i])) {
         finished[i] = true;

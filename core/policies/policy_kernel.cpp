@@ -2,7 +2,10 @@
 
 #include "core/numerics/float_math.hpp"
 #include "core/numerics/matrix_product.hpp"
+#include "core/policies/lstm.hpp"
 #include "core/policies/output_head.hpp"
+
+#include <algorithm>
 
 namespace prl {
 
@@ -30,17 +33,26 @@ void forward_dense(const DenseLayer& layer, const float* parameters, const float
 
 PolicyKernel::PolicyKernel(const NetworkLayout& layout, int max_rows, Batching batching)
     : layout_(layout),
-      inputs_(layout, max_rows),
+      inputs_(layout, max_rows, layout.spec.masked ? layout.spec.step_observation_size() : 0),
       images_(layout.spec.image ? make_image_kernel(layout) : nullptr),
-      whole_batch_(images_ != nullptr && (batching == Batching::kWholeBatch || layout.spec.device != Device::kCpu)),
+      whole_batch_(images_ != nullptr && !layout.spec.recurrent &&
+                   (batching == Batching::kWholeBatch || layout.spec.device != Device::kCpu)),
       features_(images_ != nullptr && !whole_batch_ ? area(max_rows, layout.stacks.front().front().inputs) : 0) {
   for (auto& buffer : hidden_) buffer = AlignedBuffer<float>(area(max_rows, layout_.widest_layer()));
   head_weights_ = AlignedBuffer<float>(layout_.policy_head.weight_count());
+  if (!layout.spec.recurrent) return;
+  for (auto* state : {&h_, &c_}) *state = AlignedBuffer<float>(area(max_rows, layout.spec.hidden.back()));
+  for (auto* gates : {&gates_, &scratch_}) *gates = AlignedBuffer<float>(4 * h_.size());
+}
+
+void PolicyKernel::mask(const float* observations, int rows, float* heads) const {
+  if (layout_.spec.masked) mask_heads(layout_.fields.mask, observations, rows, heads);
 }
 
 const float* PolicyKernel::inputs_of(const float* parameters, const float* observations, int rows) {
-  if (images_ == nullptr) return inputs_.apply(parameters, observations, rows);
-  images_->features(parameters, observations, rows, features_.data());
+  const float* inputs = inputs_.apply(parameters, observations, rows);
+  if (images_ == nullptr || whole_batch_) return inputs;
+  images_->features(parameters, inputs, rows, features_.data());
   return features_.data();
 }
 
@@ -55,7 +67,30 @@ const float* PolicyKernel::forward_stack(const float* parameters, std::size_t st
     inputs = outputs;
     target = 1 - target;
   }
-  return inputs;
+  return layout_.spec.recurrent ? forward_core(parameters, stack, inputs, rows) : inputs;
+}
+
+const float* PolicyKernel::forward_core(const float* parameters, std::size_t stack, const float* inputs, int rows) {
+  const LstmLayer& core = layout_.cores[stack];
+  const int width = core.width();
+  const auto place = [&](int row) { return area(row, layout_.spec.state_size()) + stack * area(2, width); };
+  for (int row = 0; row < rows; ++row) {
+    for (int k = 0; k < 2; ++k) {
+      float* const to = (k == 0 ? h_ : c_).data() + area(row, width);
+      if (states_before_ == nullptr) {
+        std::fill_n(to, width, 0.0F);
+      } else {
+        std::copy_n(states_before_ + place(row) + area(k, width), width, to);
+      }
+    }
+  }
+  forward_dense(core.input, parameters, inputs, rows, gates_.data());
+  lstm_step(core, parameters, {rows, gates_.data(), h_.data(), c_.data(), h_.data(), c_.data()}, scratch_.data());
+  for (int row = 0; states_after_ != nullptr && row < rows; ++row) {
+    float* const after_h = std::copy_n(h_.data() + area(row, width), width, states_after_ + place(row));
+    std::copy_n(c_.data() + area(row, width), width, after_h);
+  }
+  return h_.data();
 }
 
 void PolicyKernel::forward_head(const DenseLayer& head, const float* parameters, const float* hidden, int rows,
@@ -65,28 +100,35 @@ void PolicyKernel::forward_head(const DenseLayer& head, const float* parameters,
 }
 
 void PolicyKernel::forward(const float* parameters, const float* observations, int rows, float* heads, float* values) {
-  if (whole_batch_) return images_->forward(parameters, unchanged_, observations, rows, heads, values);
-  observations = inputs_of(parameters, observations, rows);
-  const float* hidden = forward_stack(parameters, 0, observations, rows);
-  forward_head(layout_.policy_head, parameters, hidden, rows, heads);
-  if (!layout_.spec.shared_trunk) hidden = forward_stack(parameters, layout_.value_stack(), observations, rows);
-  forward_head(layout_.value_head, parameters, hidden, rows, values);
+  const float* inputs = inputs_of(parameters, observations, rows);
+  if (whole_batch_) {
+    images_->forward(parameters, unchanged_, inputs, rows, heads, values);
+  } else {
+    const float* hidden = forward_stack(parameters, 0, inputs, rows);
+    forward_head(layout_.policy_head, parameters, hidden, rows, heads);
+    if (!layout_.spec.shared_trunk) hidden = forward_stack(parameters, layout_.value_stack(), inputs, rows);
+    forward_head(layout_.value_head, parameters, hidden, rows, values);
+  }
+  mask(observations, rows, heads);
 }
 
 const float* PolicyKernel::forward_policy(const float* parameters, const float* observations, int rows, float* heads) {
+  const float* inputs = inputs_of(parameters, observations, rows);
+  const float* hidden = nullptr;
   if (whole_batch_) {
-    images_->forward(parameters, unchanged_, observations, rows, heads, nullptr);
-    return nullptr;
+    images_->forward(parameters, unchanged_, inputs, rows, heads, nullptr);
+  } else {
+    hidden = forward_stack(parameters, 0, inputs, rows);
+    forward_head(layout_.policy_head, parameters, hidden, rows, heads);
   }
-  const float* hidden = forward_stack(parameters, 0, inputs_of(parameters, observations, rows), rows);
-  forward_head(layout_.policy_head, parameters, hidden, rows, heads);
+  mask(observations, rows, heads);
   return hidden;
 }
 
 void PolicyKernel::forward_value(const float* parameters, const float* observations, int rows, float* values) {
-  if (whole_batch_) return images_->forward(parameters, unchanged_, observations, rows, nullptr, values);
-  observations = inputs_of(parameters, observations, rows);
-  const float* hidden = forward_stack(parameters, layout_.value_stack(), observations, rows);
+  const float* inputs = inputs_of(parameters, observations, rows);
+  if (whole_batch_) return images_->forward(parameters, unchanged_, inputs, rows, nullptr, values);
+  const float* hidden = forward_stack(parameters, layout_.value_stack(), inputs, rows);
   forward_head(layout_.value_head, parameters, hidden, rows, values);
 }
 

@@ -28,6 +28,14 @@ class PolicyKernel {
   // Whether the following calls have the parameters of the last one, so that a GPU needs no new copy.
   void parameters_unchanged(bool unchanged) { unchanged_ = unchanged; }
 
+  // Of a recurrent network: the following calls step from the states `before`, [rows][state_size], and write `after`, which
+  // may be the same or null. Without, they start from zeros.
+  void use_states(const float* before, float* after) {
+    states_before_ = before;
+    states_after_ = after;
+  }
+
+  // Heads are masked where a single agent's observations have a mask.
   // `parameters`: flat buffer of layout.parameter_count floats. `observations`: [rows][observation_size]. Writes
   // `heads` [rows][head_size] and `values` [rows]. Does not allocate. rows <= max_rows.
   void forward(const float* parameters, const float* observations, int rows, float* heads, float* values);
@@ -42,10 +50,12 @@ class PolicyKernel {
   const NetworkLayout& layout() const { return layout_; }
 
  private:
+  void mask(const float* observations, int rows, float* heads) const;
   // What the first dense layer takes.
   const float* inputs_of(const float* parameters, const float* observations, int rows);
   // Runs one stack of hidden layers and returns its last activations, [rows][width].
   const float* forward_stack(const float* parameters, std::size_t stack, const float* observations, int rows);
+  const float* forward_core(const float* parameters, std::size_t stack, const float* inputs, int rows);
   void forward_head(const DenseLayer& head, const float* parameters, const float* hidden, int rows, float* outputs);
 
   NetworkLayout layout_;
@@ -56,6 +66,9 @@ class PolicyKernel {
   bool whole_batch_;  // of images
   bool unchanged_ = false;
   AlignedBuffer<float> features_;
+  const float* states_before_ = nullptr;
+  float* states_after_ = nullptr;
+  AlignedBuffer<float> h_, c_, gates_, scratch_;  // of an LSTM
 };
 
 // y = x W + b for `rows` rows, without activation.

@@ -14,6 +14,8 @@ inline constexpr std::uint8_t kTruncated = 2;
 inline constexpr std::uint8_t kAbsent = 4;
 // With kTerminated: a life was lost. Learners see an episode end, and the reported return goes on to the game's end.
 inline constexpr std::uint8_t kGameGoesOn = 8;
+// With both of those: a vector environment has spent the step on a reset. The recorder takes it out of the rollout.
+inline constexpr std::uint8_t kResetStep = 16;
 
 inline bool ends_the_game(std::uint8_t end) { return end != 0 && (end & kGameGoesOn) == 0; }
 

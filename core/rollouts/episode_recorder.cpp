@@ -20,7 +20,7 @@ EpisodeRecorder::EpisodeRecorder(const NetworkLayout& layout, std::uint64_t seed
       episodes_(product(count, 1)),
       policy_(make_policy(layout, seed, count)),
       numbers_(product(count, 1)),
-      live_observations_(product(count, layout.spec.observation_size)),
+      live_observations_(product(count, layout.spec.step_observation_size())),
       values_(product(count, 1)),
       live_actions_(product(count, layout.spec.action_size())),
       log_probs_(product(count, 1)),
@@ -35,7 +35,7 @@ void EpisodeRecorder::begin(std::uint64_t first_step) {
 
 const float* EpisodeRecorder::act(const float* parameters, const float* observations, int t, const SegmentView& out) {
   const NetworkSpec& spec = layout_.spec;
-  const int observation_size = spec.observation_size;
+  const int observation_size = spec.step_observation_size();
   const int action_size = spec.action_size();
   for (int l = 0; l < live_count_; ++l) {
     const int i = live_[static_cast<std::size_t>(l)];

@@ -37,6 +37,7 @@ class BasicRolloutActor final : public Actor {
         cost_(setting.step_cost, setting.reset_cost, setting.seed, first, count) {
     if (setting.states != nullptr) {
       recorder_.continue_at(setting.states->steps);
+      recorder_.restore_states(*setting.states);
       go_on_from(*setting.states, first, environments_);
       cost_.continue_at(setting.states->steps);
     }
@@ -70,7 +71,10 @@ class BasicRolloutActor final : public Actor {
     cost_.pay_for(kept.first(), kept.count());
     recorder_.continue_at(steps);
     environments_.continue_at(steps);
-    for (int i = 0; i < environments_.count(); ++i) environments_.restore(i, kept.trajectory(i).kept_state);
+    for (int i = 0; i < environments_.count(); ++i) {
+      environments_.restore(i, kept.trajectory(i).kept_state);
+      recorder_.set_state(i, kept.trajectory(i).last_state);
+    }
     environments_.observe(observations_.data());
   }
 
@@ -79,6 +83,7 @@ class BasicRolloutActor final : public Actor {
 
   void start_anew(std::uint64_t step) override {
     environments_.restart(step);
+    for (int i = 0; i < environments_.count(); ++i) recorder_.set_state(i, nullptr);
     recorder_.continue_at(step);
     cost_.continue_at(step);
     environments_.observe(observations_.data());

@@ -11,6 +11,25 @@ namespace {
 
 std::size_t product(int a, int b) { return static_cast<std::size_t>(a) * static_cast<std::size_t>(b); }
 
+// Closes the gaps that reset steps leave among the first `steps` steps of block i, whose last steps are then absent.
+void take_out_reset_steps(const SegmentView& segment, int i, int steps) {
+  std::uint8_t* const ends = segment.trajectory(i).ends;
+  const auto is_reset = [](std::uint8_t end) { return (end & kResetStep) != 0; };
+  const auto first = static_cast<int>(std::find_if(ends, ends + steps, is_reset) - ends);
+  int kept = first;
+  // Ends are the last field with a row a step, so they say what to keep until they move themselves.
+  for (const Field& field : segment.layout().fields()) {
+    if (field.rows != Rows::kEveryStep) continue;
+    std::byte* const rows = segment.block(i) + field.offset;
+    kept = first;
+    for (int t = first + 1; t < steps; ++t) {
+      if (is_reset(ends[t])) continue;
+      std::copy_n(rows + product(t, 1) * field.stride, field.stride, rows + product(kept++, 1) * field.stride);
+    }
+  }
+  std::fill(ends + kept, ends + steps, kAbsent);
+}
+
 }  // namespace
 
 RolloutRecorder::RolloutRecorder(const NetworkLayout& layout, std::uint64_t seed, int first, int count,
@@ -25,8 +44,24 @@ RolloutRecorder::RolloutRecorder(const NetworkLayout& layout, std::uint64_t seed
       log_probs_(product(count, std::max(1, layout.spec.agents))),
       cut_observations_(product(count, layout.spec.step_observation_size())),
       cut_rows_(product(count, 1)),
-      cuts_so_far_(product(count, 1)) {
+      cuts_so_far_(product(count, 1)),
+      states_(product(count, layout.spec.state_size())),
+      cut_states_(states_.size()) {
   std::iota(numbers_.span().begin(), numbers_.span().end(), static_cast<std::uint32_t>(first));
+}
+
+void RolloutRecorder::set_state(int i, const float* state) {
+  if (state == nullptr) {
+    std::fill_n(state_of(i), layout_.spec.state_size(), 0.0F);
+  } else {
+    std::copy_n(state, layout_.spec.state_size(), state_of(i));
+  }
+}
+
+void RolloutRecorder::restore_states(const EnvironmentStates& kept) {
+  if (kept.recurrent.empty()) return;
+  std::copy_n(kept.recurrent.data() + numbers_[0] * product(layout_.spec.state_size(), 1), states_.size(),
+              states_.data());
 }
 
 const float* RolloutRecorder::act(const float* parameters, const float* observations, int t, const SegmentView& out) {
@@ -34,6 +69,12 @@ const float* RolloutRecorder::act(const float* parameters, const float* observat
   const int action_size = layout_.spec.step_action_size();
   const int agents = out.layout().agents;
   float* const chosen_values = out.layout().action_values ? chosen_values_.data() : nullptr;
+  if (layout_.spec.recurrent) {
+    for (int i = 0; t == 0 && i < count_; ++i) {
+      std::copy_n(state_of(i), out.layout().recurrent_size, out.trajectory(i).first_state);
+    }
+    policy_->use_states(states_.data(), states_.data());
+  }
   policy_->act(parameters, {observations, numbers_.span(), step_, t},
                {actions_.data(), log_probs_.data(), values_.data(), chosen_values});
   for (int i = 0; i < count_; ++i) {
@@ -69,6 +110,12 @@ void RolloutRecorder::record(const float* parameters, const float* rewards, cons
     any_cut = any_cut || ends[i] == kTruncated;
   }
   if (any_cut) write_bootstrap(parameters, ends, final_observations, next_observations, t, last, out);
+  for (int i = 0; layout_.spec.recurrent && i < count_; ++i) {
+    if (ends[i] != 0) set_state(i, nullptr);
+    if (last && out.layout().state_bytes > 0)
+      std::copy_n(state_of(i), out.layout().recurrent_size, out.trajectory(i).last_state);
+  }
+  for (int i = 0; last && layout_.spec.reset_steps && i < count_; ++i) take_out_reset_steps(out, i, t + 1);
 }
 
 void RolloutRecorder::write_bootstrap(const float* parameters, const std::uint8_t* ends,
@@ -82,6 +129,7 @@ void RolloutRecorder::write_bootstrap(const float* parameters, const std::uint8_
     if (!truncated && !segment_ends) continue;
     const float* observation = (truncated ? final_observations : next_observations) + i * observation_size;
     std::copy_n(observation, observation_size, cut_observations_.data() + cuts * observation_size);
+    std::copy_n(state_of(i), layout_.spec.state_size(), cut_states_.data() + product(cuts, layout_.spec.state_size()));
     cut_rows_[static_cast<std::size_t>(cuts++)] = i;
     if (out.layout().cut_rows == 0) continue;
     const int row = cuts_so_far_[static_cast<std::size_t>(i)]++;
@@ -91,6 +139,7 @@ void RolloutRecorder::write_bootstrap(const float* parameters, const std::uint8_
     std::copy_n(observation, observation_size, out.trajectory(i).cut_observations + row * observation_size);
   }
   if (cuts == 0) return;
+  policy_->use_states(cut_states_.data(), nullptr);
   policy_->values(parameters, cut_observations_.data(), cuts, out.layout().action_values, values_.data());
   for (int c = 0; c < cuts; ++c) {
     out.trajectory(cut_rows_[static_cast<std::size_t>(c)]).bootstrap[t] = values_[static_cast<std::size_t>(c)];

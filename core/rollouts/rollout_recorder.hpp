@@ -8,6 +8,7 @@
 
 #include <cstdint>
 
+#include "core/environment_states.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/policies/mlp_policy.hpp"
 #include "core/rollouts/segment.hpp"
@@ -37,12 +38,17 @@ class RolloutRecorder {
 
   // From now on random numbers are those of that step of the run.
   void continue_at(std::uint64_t step) { step_ = step; }
+  // A recurrent policy's state of environment i, [state_size], from which it goes on; with null, of a new episode.
+  void set_state(int i, const float* state);
+  // Those that a run had kept, if it had.
+  void restore_states(const EnvironmentStates& kept);
   // Steps of the run so far.
   std::uint64_t step() const { return step_; }
 
  private:
   void write_bootstrap(const float* parameters, const std::uint8_t* ends, const float* final_observations,
                        const float* next_observations, int t, bool last, const SegmentView& out);
+  float* state_of(int i) { return states_.data() + area(i, layout_.spec.state_size()); }
 
   NetworkLayout layout_;
   int count_;
@@ -56,6 +62,8 @@ class RolloutRecorder {
   AlignedBuffer<float> cut_observations_;
   AlignedBuffer<int> cut_rows_;
   AlignedBuffer<int> cuts_so_far_;  // of each environment in this segment
+  AlignedBuffer<float> states_;     // recurrent ones, before the next step
+  AlignedBuffer<float> cut_states_;
 };
 
 }  // namespace prl

@@ -1,4 +1,4 @@
-// simple_spread_v4 as a Simulator, in the slots of core/rollouts/agent_slot.hpp.
+// simple_spread_v4 as a Simulator, in the slots of core/rollouts/observation_fields.hpp.
 #include <algorithm>
 #include <cstring>
 #include <vector>

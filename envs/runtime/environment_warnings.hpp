@@ -12,13 +12,14 @@
 
 namespace prl {
 
-// python/prl/env_host/warn.py has the first five.
+// python/prl/env_host/warn.py has the first six.
 enum class WarningKind : std::uint8_t {
   kLostPrecision,
   kGlobalRandom,
   kDeadAgentStays,
   kDeadAgentReward,
   kMissingInfo,
+  kEmptyMask,
   kOverflow,
   kHugeReward,
   kHugeObservation,

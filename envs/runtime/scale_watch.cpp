@@ -52,7 +52,7 @@ void ScaleWatch::report_reward(float reward) {
 void ScaleWatch::report_observation(float value, int index) {
   // An agent's slot also holds its reward, which is reported as such.
   index %= network_.step_observation_size() / std::max(1, network_.agents);
-  if (index >= network_.observation_size || overflows("an observation", value, observation_limit_)) return;
+  if (index >= network_.vector_size() || overflows("an observation", value, observation_limit_)) return;
   warnings_.raise(WarningKind::kHugeObservation,
                   fmt::format("the environment returned an observation of {:.3g} at index {}, and networks need inputs "
                               "near 1: give --normalise-observations true, or scale the observations",

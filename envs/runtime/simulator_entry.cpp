@@ -26,7 +26,7 @@ class SimulatorEntry final : public EnvironmentEntry {
   EnvironmentInfo info() const override {
     EnvironmentInfo info = context_.backend.info;
     info.name = context_.backend.name;
-    info.autoreset = "same-step";
+    info.autoreset = info.reset_steps ? "next-step" : "same-step";
     info.built_in = false;
     if (info.state_bytes > 0) info.state_bytes += SimulatorVectorEnv::own_state_bytes(info.step_observation_size());
     return info;
@@ -78,12 +78,12 @@ class SimulatorEntry final : public EnvironmentEntry {
     const bool limited = context_.backend.impose_time_limit || info.time_limit >= kLongestEvaluationEpisode;
     const SimulatorEnvSetting setting{.observation_size = info.step_observation_size(),
                                       .action_size = info.action_size(),
-                                      .images = static_cast<bool>(info.image),
                                       .time_limit = limited ? info.time_limit : kLongestEvaluationEpisode,
                                       .episodes = 1,
                                       .seed = seed,
                                       .purpose = RandomPurpose::kEvaluationReset,
-                                      .stop = &stop};
+                                      .stop = &stop,
+                                      .image_words = info.observation_size - info.fitted({}).vector_size()};
     std::shared_ptr<Simulator> simulator = take_idle();
     if (simulator == nullptr) {
       const int count = std::min(episodes.count, kEvaluationBatch);

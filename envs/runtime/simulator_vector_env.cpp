@@ -55,12 +55,12 @@ void SimulatorVectorEnv::restart(std::uint64_t steps) {
 
 void SimulatorVectorEnv::check_observation(const float* rows, int i, const char* what) const {
   if (setting_.images) return;
-  const int size = setting_.observation_size;
-  const float* row = rows + area(i, size);
+  const int size = setting_.observation_size - setting_.image_words;
+  const float* row = rows + area(i, setting_.observation_size) + setting_.image_words;
   ScaleWatch* const watch = setting_.watch.get();
   const float limit = watch != nullptr ? watch->observation_limit() : std::numeric_limits<float>::max();
   if (std::all_of(row, row + size, [limit](float value) { return std::abs(value) <= limit; })) return;
-  require_finite(rows, i, size, what);
+  require_finite(row, 0, size, what);
   for (int index = 0; watch != nullptr && index < size; ++index) {
     if (std::abs(row[index]) > watch->observation_limit()) watch->report_observation(row[index], index);
   }

@@ -17,7 +17,7 @@ namespace prl {
 struct SimulatorEnvSetting {
   int observation_size = 0;
   int action_size = 0;
-  bool images = false;  // observations are bytes, which need no check
+  bool images = false;  // observations are bytes alone, which need no check
   int time_limit = 0;   // 0: none is imposed
   int episodes = 0;     // after so many an environment idles until restart(); 0: never
   std::uint64_t seed = 0;
@@ -25,6 +25,7 @@ struct SimulatorEnvSetting {
   // Points to the flag that ends waits. The owner may exchange the flag between calls.
   const std::atomic<bool>* const* stop = nullptr;
   std::shared_ptr<ScaleWatch> watch = {};  // null: any finite value passes in silence
+  int image_words = 0;                     // at the start of an observation, which need no check
 };
 
 // Whatever resets or steps throws as Simulator::run() does.

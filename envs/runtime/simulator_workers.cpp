@@ -36,14 +36,15 @@ struct Simulated {
   Environments make(std::uint64_t seed, int first, int count) const {
     // Segments of whole episodes have no room for an episode that outlasts its declared limit.
     const bool limited = backend->impose_time_limit || episodes_each > 0;
-    const SimulatorEnvSetting setting{.observation_size = observation_size(),
-                                      .action_size = backend->info.action_size(),
-                                      .images = static_cast<bool>(backend->info.image),
-                                      .time_limit = limited ? backend->info.time_limit : 0,
-                                      .episodes = episodes_each,
-                                      .seed = seed,
-                                      .stop = stop,
-                                      .watch = watch};
+    const SimulatorEnvSetting setting{
+        .observation_size = observation_size(),
+        .action_size = backend->info.action_size(),
+        .time_limit = limited ? backend->info.time_limit : 0,
+        .episodes = episodes_each,
+        .seed = seed,
+        .stop = stop,
+        .watch = watch,
+        .image_words = backend->info.observation_size - backend->info.fitted({}).vector_size()};
     return {backend->start(first, count, **stop), setting, first, count};
   }
 };

@@ -24,6 +24,9 @@ class RemoteCollector final : public Collector {
                   const EnvironmentBatchFactory& make_batch, std::unique_ptr<StepLink> link,
                   const ExplorationSetting& exploration = {}, std::uint64_t steps_before = 0);
 
+  // Of a run that goes on, before its first round.
+  void restore_states(const EnvironmentStates& kept) { recorder_.restore_states(kept); }
+
   std::span<float> parameters() override { return parameters_.span(); }
   bool collect(const std::atomic<bool>& stop) override;
   SegmentView segment() const override { return segment_; }

@@ -1,35 +1,25 @@
 #include "parallel/collect/taken_steps.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <cstring>
 
 namespace prl {
 namespace {
 
-// A column of a block: where it starts, and the bytes of a row.
-struct Column {
-  std::byte* start;
-  std::size_t row_bytes;
-};
-
-std::array<Column, 7> columns_of(const SegmentLayout& layout, const TrajectoryView& block) {
-  const auto of_floats = [](float* start, int width) {
-    return Column{reinterpret_cast<std::byte*>(start), static_cast<std::size_t>(width) * sizeof(float)};
-  };
-  return {of_floats(block.observations, layout.observation_size),
-          of_floats(block.actions, layout.action_size),
-          of_floats(block.log_probs, 1),
-          of_floats(block.values, 1),
-          of_floats(block.rewards, 1),
-          of_floats(block.bootstrap, 1),
-          Column{reinterpret_cast<std::byte*>(block.ends), 1}};
+// Calls visit(start, bytes) for the first `steps` rows of each field of block i that has one a step.
+template <typename Visit>
+void for_step_fields(const SegmentView& part, int i, std::size_t steps, const Visit& visit) {
+  for (const Field& field : part.layout().fields()) {
+    if (field.rows == Rows::kEveryStep) visit(part.block(i) + field.offset, steps * field.stride);
+  }
 }
 
 std::size_t message_bytes(const SegmentLayout& layout, int steps) {
-  const auto row_bytes = static_cast<std::size_t>(layout.observation_size + layout.action_size + 4) * sizeof(float) + 1;
-  return sizeof(std::uint32_t) + static_cast<std::size_t>(steps) * row_bytes;
+  std::size_t bytes = sizeof(std::uint32_t);
+  for (const Field& field : layout.fields())
+    bytes += field.rows == Rows::kEveryStep ? area(steps, 1) * field.stride : 0;
+  return bytes;
 }
 
 }  // namespace
@@ -55,9 +45,8 @@ std::size_t pack_taken_steps(const SegmentView& part, std::span<std::byte> to) {
     const auto steps = static_cast<std::uint32_t>(present_steps(block.ends, part.layout().steps));
     std::memcpy(next, &steps, sizeof(steps));
     next += sizeof(steps);
-    for (const Column& column : columns_of(part.layout(), block)) {
-      next = std::copy_n(column.start, steps * column.row_bytes, next);
-    }
+    for_step_fields(part, i, steps,
+                    [&next](const std::byte* rows, std::size_t bytes) { next = std::copy_n(rows, bytes, next); });
   }
   return static_cast<std::size_t>(next - to.data());
 }
@@ -69,10 +58,10 @@ void unpack_taken_steps(std::span<const std::byte> from, const SegmentView& part
     std::uint32_t steps = 0;
     std::memcpy(&steps, next, sizeof(steps));
     next += sizeof(steps);
-    for (const Column& column : columns_of(part.layout(), block)) {
-      std::copy_n(next, steps * column.row_bytes, column.start);
-      next += steps * column.row_bytes;
-    }
+    for_step_fields(part, i, steps, [&next](std::byte* rows, std::size_t bytes) {
+      std::copy_n(next, bytes, rows);
+      next += bytes;
+    });
     std::fill(block.ends + steps, block.ends + part.layout().steps, kAbsent);
   }
 }

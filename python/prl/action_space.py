@@ -7,11 +7,21 @@ from typing import Any
 import numpy as np
 
 
+def _nested(space: dict[str, Any], indices: Any) -> Any:
+    """The member of a Dict or Tuple of discrete spaces, or of one of its parts."""
+    if "parts" not in space:
+        shape = indices.shape[:-1] + tuple(space["shape"])
+        return (indices + space.get("start", 0)).reshape(shape).astype(space["dtype"])[()]
+    cuts = np.cumsum([np.prod(part["shape"], dtype=int) for part in space["parts"]])[:-1]
+    members = map(_nested, space["parts"], np.split(indices, cuts, -1))
+    return dict(zip(space["keys"], members, strict=True)) if "keys" in space else tuple(members)
+
+
 class ActionSpace:
     """A member is clip(offset + scale * action, low, high), rounded for an integer dtype, in this shape and dtype."""
 
     def __init__(self, header: dict[str, Any]) -> None:
-        space = header["action_space"]
+        self._space = space = header["action_space"]
         self.shape, self.dtype = tuple(space["shape"]), np.dtype(space["dtype"])
         size = int(np.prod(self.shape))
         self.low, self.high = (
@@ -25,6 +35,8 @@ class ActionSpace:
         self.is_index = header["discrete"] and not header.get("action_counts")
 
     def members(self, actions: Any) -> Any:
+        if "parts" in self._space:
+            return _nested(self._space, actions)
         values = self.offset + self.scale * (np.expand_dims(actions, -1) if self.is_index else actions)
         values = np.clip(values if self.dtype.kind == "f" else np.rint(values), self.low, self.high)
         members = values.reshape(values.shape[:-1] + self.shape).astype(self.dtype)

@@ -2,79 +2,33 @@
 
 from __future__ import annotations
 
-import math
 import os
+import warnings
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
-from numpy.lib.stride_tricks import sliding_window_view
 from numpy.typing import ArrayLike
 
-from prl.action_space import ActionSpace
+from prl import network
 from prl.errors import Error
-from prl.policy_file import Floats, planes_of, read_policy
+from prl.observation_parts import MASK_KEYS, flat_mask
+from prl.policy_file import Floats, read_policy
 
 if TYPE_CHECKING:
     from prl.torch_policy import TorchPolicy
 
-OBSERVATION_BOUND = 10.0
-SDE_MEAN_BOUND = 2.0
+OBSERVATION_BOUND, SDE_MEAN_BOUND = network.OBSERVATION_BOUND, network.SDE_MEAN_BOUND
 LOG_STD_BOUNDS = (-20.0, 2.0)  # of SAC
 EPSILON = 0.01  # of action values that are sampled
 
 
-class Policy:
-    """`header` is the file's description of the network, and `tensors` are its parameters by name."""
-
+class Policy(network.Network):
     def __init__(self, header: dict[str, Any], tensors: dict[str, Floats], env: Any = None) -> None:
-        self.header, self.tensors = header, tensors
-        self.squashed = "action_low" in header
-        self.action_counts: list[int] = header.get("action_counts", [])
-        low, high = np.array(header.get("action_bounds", [[None] * header["head_size"]] * 2), np.float32)
-        self.low: Floats = np.where(np.isnan(low), np.float32(-np.inf), low)
-        self.high: Floats = np.where(np.isnan(high), np.float32(np.inf), high)
-        size = header["observation_size"]
-        self.mean = tensors.get("observation_mean", np.zeros(size, np.float32))
-        variance = tensors.get("observation_variance")
-        self.scale = None if variance is None else 1 / np.sqrt(np.maximum(variance, 0) + np.float32(1e-8))
-        self.action_space = ActionSpace(header) if "action_space" in header else None
+        super().__init__(header, tensors)
         self._env = env
+        self._observation_space = getattr(env, "observation_space", None)
         self._rng = np.random.default_rng()
-
-    def _layer(self, name: str, inputs: Floats) -> Floats:
-        return inputs @ self.tensors[f"{name}.weight"].T + self.tensors[f"{name}.bias"]
-
-    def _features(self, images: Floats) -> Floats:
-        shape = tuple(self.header["image_shape"])
-        if images.shape[-len(shape) :] != shape:
-            raise Error(f"the observation has shape {images.shape}, and the policy takes images of shape {shape}")
-        x = np.moveaxis(images, -1, -3) if self.header["channels_last"] else images
-        x = x.reshape(-1, *planes_of(self.header)) * np.float32(1 / 255)
-        for index, (_, kernel, stride) in enumerate(self.header["convolutions"]):
-            weight, bias = (self.tensors[f"convolutions.{index}.{part}"] for part in ("weight", "bias"))
-            windows = sliding_window_view(x, (kernel, kernel), (2, 3))[:, :, ::stride, ::stride]
-            x = np.moveaxis(np.maximum(np.tensordot(windows, weight, ((1, 4, 5), (1, 2, 3))) + bias, 0), -1, 1)
-        return x.reshape(*images.shape[: -len(shape)], math.prod(x.shape[1:]))
-
-    def outputs(self, observation: ArrayLike) -> Floats:
-        """Logits, or means before any squashing, for flat observations or images. DQN's rank as its values do."""
-        return self._layer("head", self._last_hidden(observation))[..., : self.header["head_size"]]
-
-    def _last_hidden(self, observation: ArrayLike) -> Floats:
-        x, size = np.asarray(observation, np.float32), self.header["observation_size"]
-        if "image_shape" in self.header:
-            x = self._features(x)
-        elif x.shape[-1:] != (size,):
-            raise Error(
-                f"the observation has shape {x.shape}, and the policy takes {size} values: see load_policy's env"
-            )
-        if self.scale is not None:
-            x = np.clip((x - self.mean) * self.scale, -OBSERVATION_BOUND, OBSERVATION_BOUND)
-        for index in range(len(self.header["hidden"])):
-            x = self._layer(f"hidden.{index}", x)
-            x = np.tanh(x) if self.header["activation"] == "tanh" else np.maximum(x, 0)
-        return x
 
     def _perturbed(self, outputs: Floats, hidden: Floats, rng: np.random.Generator) -> Any:
         """Outputs whose most likely action is a sample of the policy. A masked one, -inf, stays so."""
@@ -109,22 +63,46 @@ class Policy:
         deterministic: bool = True,
         rng: np.random.Generator | None = None,
     ) -> Any:
-        """The action for a flat observation or image, or actions for a batch. Of several agents it acts for one.
+        """The action for an observation, or actions for a batch. Of several agents it acts for one.
 
         Unless `deterministic`, it samples with `rng`; DQN then takes a random action in 1 % of the steps.
+        A policy that was trained with masks finds them in the observation or in `env`; give it one from `info`.
+        An LSTM remembers the observations since reset().
         """
         rng = None if deterministic else rng or self._rng
+        if self.header.get("masked") and action_mask is None:
+            action_mask = self._own_mask(observation)
         if self._env is not None:
             return self._predict_in_spaces(observation, action_mask, rng)
         chosen = self._choose(observation, action_mask, rng)
         return self.action_space.members(chosen) if self.action_space else chosen
 
-    def _choose(self, observation: ArrayLike, action_mask: ArrayLike | None, rng: np.random.Generator | None) -> Any:
+    def _own_mask(self, observation: Any) -> Any:
+        if self._env is not None:
+            from prl.env_host.masks import mask_method
+
+            if method := mask_method(self._env):
+                return method()
+        if isinstance(observation, Mapping):
+            for key in observation.keys() & MASK_KEYS:
+                return observation[key]
+        elif "image_shape" not in self.header:
+            begin = 0
+            for part in self.header.get("observation_parts", ()):
+                if part["path"] and part["path"][0] in MASK_KEYS and part["size"] == self.header["head_size"]:
+                    return np.asarray(observation)[..., begin : begin + part["size"]]
+                begin += part["size"]
+        warnings.warn("the policy was trained with action masks, and may act illegally without one", stacklevel=3)
+        return None
+
+    def _choose(self, observation: Any, action_mask: Any, rng: np.random.Generator | None) -> Any:
         hidden = self._last_hidden(observation)
         outputs = self._layer("head", hidden)[..., : self.header["head_size"]]
         if self.squashed and self.header.get("sde"):
             outputs = np.clip(outputs, -SDE_MEAN_BOUND, SDE_MEAN_BOUND)
         if action_mask is not None:
+            if self.action_counts and outputs.ndim == 1:
+                action_mask = flat_mask(action_mask, self.header.get("action_space", {}).get("keys"))
             if not self.header["discrete"] or not np.any(action_mask, axis=-1).all():
                 raise Error("an action mask needs discrete actions, and must allow one of them")
             outputs = np.where(action_mask, outputs, np.float32(-np.inf))
@@ -143,14 +121,14 @@ class Policy:
             if isinstance(observation, Mapping) and "action_mask" in observation:
                 action_mask = observation["action_mask"]
                 observed = spaces.Dict({key: part for key, part in observed.items() if key != "action_mask"})
-        if "image_shape" not in self.header:
+        if not {"image_shape", "observation_parts"} & self.header.keys():
             observation = spaces.flatten(observed, observation)
-        chosen = self._choose(np.asarray(observation), action_mask, rng)
+        chosen = self._choose(observation, action_mask, rng)
         read = reader_of([actions], self.header.get("rescaled_actions", False))
         return read(np.asarray(chosen, np.float32).reshape(1, -1))[0]
 
     def to_torch(self) -> TorchPolicy:
-        """A module from flat observations or images to actions, with the normalisation inside."""
+        """A module from flat observations, images or what inputs() gives to actions, with the normalisation inside."""
         try:
             from prl.torch_policy import TorchPolicy
         except ModuleNotFoundError as error:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import math
 import os
-from itertools import pairwise
+from itertools import accumulate, pairwise, starmap
 from pathlib import Path
 from typing import Any
 
@@ -33,6 +33,20 @@ def planes_of(header: dict[str, Any]) -> tuple[int, int, int]:
     return math.prod(shape) // (height * width), height, width
 
 
+def encoders_of(header: dict[str, Any]) -> list[tuple[dict[str, Any], range]]:
+    """Each image's shape, as planes_of takes it, and which of the convolutions are its own."""
+    if "image_shape" not in header:
+        return []
+    ends = accumulate(header.get("convolutions_of_image", [len(header["convolutions"])]), initial=0)
+    return list(zip([header, *header.get("further_images", [])], starmap(range, pairwise(ends)), strict=True))
+
+
+def vector_size(header: dict[str, Any]) -> int:
+    """Of what is no image. An image's bytes count as words of four in the observation's size."""
+    words = sum((math.prod(image["image_shape"]) + 3) // 4 for image, _ in encoders_of(header))
+    return int(header["observation_size"] - words)
+
+
 def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
     """Weights are [outputs][inputs], as PyTorch has them."""
     tensors: dict[str, Floats] = {}
@@ -46,22 +60,27 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
     def layer(name: str, inputs: int, outputs: int) -> None:
         tensors[f"{name}.weight"], tensors[f"{name}.bias"] = take(inputs, outputs).T.copy(), take(outputs)
 
-    def stack(name: str, inputs: int) -> None:
+    def stack(prefix: str, inputs: int) -> None:
         for index, sizes in enumerate(pairwise([inputs, *header["hidden"]])):
-            layer(f"{name}.{index}", *sizes)
+            layer(f"{prefix}hidden.{index}", *sizes)
+        for side in ("ih", "hh") if "recurrent" in header else ():
+            tensors[f"{prefix}lstm.weight_{side}"] = take(features, 4 * features).T.copy()
+            tensors[f"{prefix}lstm.bias_{side}"] = take(4 * features)
 
-    size, actions, features = header["observation_size"], header["head_size"], header["hidden"][-1]
+    size, actions, features = vector_size(header), header["head_size"], header["hidden"][-1]
     squashed, sde = "action_low" in header, header.get("sde", False)
-    if "image_shape" in header:
-        channels, height, width = planes_of(header)
-        for index, (filters, kernel, stride) in enumerate(header["convolutions"]):
+    inputs = size
+    for image, layers in encoders_of(header):
+        channels, height, width = planes_of(image)
+        for index in layers:
+            filters, kernel, stride = header["convolutions"][index]
             tensors[f"convolutions.{index}.weight"] = take(filters, channels, kernel, kernel)
             tensors[f"convolutions.{index}.bias"] = take(filters)
             channels, height, width = filters, (height - kernel) // stride + 1, (width - kernel) // stride + 1
-        size = channels * height * width
-    stack("hidden", size)
+        inputs += channels * height * width
+    stack("", inputs)
     if header["trunk"] == "separate" and not squashed:
-        stack("value_hidden", size * (header["agents"] if header.get("central_critic") else 1))
+        stack("value_", inputs * (header["agents"] if header.get("central_critic") else 1))
     layer("head", features, actions * (2 if squashed and not sde else 1))
     if not squashed:
         layer("value_head", features, 1)

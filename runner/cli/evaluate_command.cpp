@@ -19,10 +19,21 @@
 namespace prl {
 namespace {
 
+// The value of --images that gives the network its images again (python/prl/env_host/fields.py).
+std::string images_choice_of(const NetworkSpec& network) {
+  constexpr int kSmallestLargeSide = 36;
+  if (!network.image.nested) return network.image ? "whole" : "none";
+  const auto is_large = [](const ImageShape& image) {
+    return std::min(image.height(), image.width()) >= kSmallestLargeSide;
+  };
+  return std::ranges::all_of(network.images(), is_large) ? "large" : "all";
+}
+
 constexpr int kMostWorkers = 4096;
 
-// By name, time limit and rescaling: policies of the same environment share its interpreters.
-using OpenEnvironments = std::map<std::tuple<std::string, int, bool>, std::shared_ptr<const EnvironmentEntry>>;
+// By name and what a policy needs of it: policies of the same environment share its interpreters.
+using OpenEnvironments = std::map<std::tuple<std::string, int, bool, bool, std::string, std::string>,
+                                  std::shared_ptr<const EnvironmentEntry>>;
 
 // Escaped as in JSON, since what a file says may hold any character.
 std::string trained_on(const Policy& policy) {
@@ -43,7 +54,11 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
     given.max_episode_steps = policy.max_episode_steps;
   }
   given.rescale_actions = policy.rescaled_actions;
-  std::shared_ptr<const EnvironmentEntry>& entry = open[{name, given.max_episode_steps, given.rescale_actions}];
+  given.action_masks = policy.network.masked;
+  given.images = images_choice_of(policy.network);
+  if (given.ignored_keys.empty()) given.ignored_keys = policy.ignored_keys;
+  std::shared_ptr<const EnvironmentEntry>& entry = open[{name, given.max_episode_steps, given.rescale_actions,
+                                                         given.action_masks, given.images, given.ignored_keys}];
   if (entry == nullptr) {
     given.first_worker_index += kIndicesOfRun * static_cast<int>(open.size() - 1);
     entry = open_environment(name, given);

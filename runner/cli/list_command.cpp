@@ -30,18 +30,16 @@ constexpr std::array<KnownName, 9> kKnownNames = {
     {{"A2C", "--algorithm a2c --env CartPole-v1"},
      {"A2C, gradients summed",
       "--algorithm a2c --env CartPole-v1 --collect processes --workers 2 --agreement all-reduce"},
-     {"A3C",
-      "--algorithm a2c --env CartPole-v1 --collect threads --workers 2 --schedule free-running --agreement hogwild"},
+     {"A3C", "--algorithm a2c --env CartPole-v1 --collect threads --workers 2 --schedule async --agreement hogwild"},
      {"Parameter server, synchronous",
       "--algorithm dqn --env CartPole-v1 --collect processes --workers 2 --agreement server"},
      {"Gossip", "--algorithm a2c --env CartPole-v1 --collect processes --workers 2 --agreement gossip"},
      {"AD-PSGD",
-      "--algorithm a2c --env CartPole-v1 --collect processes --workers 2 --schedule free-running --agreement gossip"},
+      "--algorithm a2c --env CartPole-v1 --collect processes --workers 2 --schedule async --agreement gossip"},
      {"Parameter server, asynchronous",
-      "--algorithm dqn --env CartPole-v1 --collect processes --workers 2 --schedule free-running --agreement server"},
-     {"IMPALA", "--algorithm vtrace --env CartPole-v1 --collect processes --workers 2 --schedule free-running"},
-     {"Ape-X",
-      "--algorithm dqn --preset apex --env CartPole-v1 --collect threads --workers 2 --schedule free-running"}}};
+      "--algorithm dqn --env CartPole-v1 --collect processes --workers 2 --schedule async --agreement server"},
+     {"IMPALA", "--algorithm vtrace --env CartPole-v1 --collect processes --workers 2 --schedule async"},
+     {"Ape-X", "--algorithm dqn --preset apex --env CartPole-v1 --collect threads --workers 2 --schedule async"}}};
 
 Json known_names_json() {
   Json json = Json::array();

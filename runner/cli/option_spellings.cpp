@@ -90,9 +90,9 @@ TrainOptions without_shorthand(TrainOptions options) {
     unless_given("--schedule", c.schedule, Schedule::kFreeRunning);
     unless_given("--agreement", c.agreement, shorthand.agreement);
     if (!c.free_running() || c.agreement != shorthand.agreement) {
-      throw UsageError(fmt::format(
-          "--algorithm {} means --schedule free-running --agreement {}: for another mode give --algorithm {}",
-          shorthand.name, name_of(shorthand.agreement), shorthand.algorithm));
+      throw UsageError(
+          fmt::format("--algorithm {} means --schedule async --agreement {}: for another mode give --algorithm {}",
+                      shorthand.name, name_of(shorthand.agreement), shorthand.algorithm));
     }
   }
   return options;

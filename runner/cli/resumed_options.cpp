@@ -118,6 +118,13 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
   if (typed.contains("--checkpoint")) take(mode, "checkpoint_every", "--checkpoint-every", options);
   take(settings, "/steps", "--steps", options);
   if (typed.contains("--rounds")) options.erase("--steps");
+  // What the environment was found to have stays as it was found then. Earlier releases looked for neither.
+  if (is_python_environment(settings.at("/environment").get<std::string>())) {
+    options["--action-masks"] = settings.value("/action_masks", false) ? "true" : "false";
+    options["--images"] = "whole";
+    take(settings, "/images", "--images", options);
+    take(settings, "/ignore_keys", "--ignore-keys", options);
+  }
   options["--env"] = settings.at("/environment").get<std::string>();
   if (!typed.contains("--env") && is_python_environment(options["--env"])) {
     throw UsageError(

@@ -52,7 +52,9 @@ Policy RunOutputs::policy_of(std::span<const float> parameters) const {
           .environment_arguments = c.environment_options.keyword_arguments(),
           .max_episode_steps = c.environment_options.max_episode_steps,
           .action_space = environment_of(c).info().action_space,
-          .rescaled_actions = c.environment_options.rescale_actions};
+          .rescaled_actions = c.environment_options.rescale_actions,
+          .observation_parts = environment_of(c).info().observation_parts,
+          .ignored_keys = c.environment_options.ignored_keys};
 }
 
 void RunOutputs::after_evaluation(const Evaluation& evaluation, std::span<const float> parameters) {

@@ -40,10 +40,11 @@ std::string return_text(const TrainingResult& result) {
 
 std::string network_text(const NetworkSpec& network) {
   const NetworkLayout layout(network);
-  const std::size_t convolutions = layout.convolutions.size();
-  return fmt::format("{} {} {}, {} parameters", network.image ? fmt::format("{}-layer CNN +", convolutions) : "MLP",
-                     fmt::join(network.hidden, "x"), network.activation == Activation::kTanh ? "tanh" : "ReLU",
-                     layout.parameter_count);
+  const std::size_t images = layout.convolutions_of_image.size();
+  const std::string encoder = images == 0 ? "MLP" : images == 1 ? "CNN +" : fmt::format("{} CNNs +", images);
+  return fmt::format("{} {} {}{}, {} parameters{}", encoder, fmt::join(network.hidden, "x"),
+                     network.activation == Activation::kTanh ? "tanh" : "ReLU", network.recurrent ? " + LSTM" : "",
+                     layout.parameter_count, network.masked ? ", action masks" : "");
 }
 
 }  // namespace

@@ -37,6 +37,13 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
   add_environment_options(command, c.environment_options);
   add_value(command, "--rescale-actions", c.environment_options.rescale_actions, "true|false",
             "the policy acts in [-1, 1], which is mapped to the bounds of a Python environment's Box");
+  add_value(command, "--action-masks", c.environment_options.action_masks, "true|false",
+            "take only legal actions, where a Python environment has a mask");
+  add_choice<std::string>(
+      command, "--images", c.environment_options.images,
+      {{"auto", "auto"}, {"all", "all"}, {"large", "large"}, {"whole", "whole"}, {"none", "none"}},
+      "which images get a CNN and are not flattened: all but small symbolic ones, all, those from 36x36, one that "
+      "is the whole observation, or none [auto]");
   add_value(command, "--preset", c.preset, "NAME", "hyperparameters and network (see prl list)");
   add_value(command, "--steps", o.steps, kWhole, "environment steps, in whole rounds [100000]");
   add_value(
@@ -100,8 +107,11 @@ void add_mode_options(CLI::App& command, TrainOptions& o) {
   add_choice<Schedule>(command, "--schedule", c.schedule,
                        {{"lock-step", Schedule::kLockStep},
                         {"pipelined", Schedule::kPipelined},
-                        {"free-running", Schedule::kFreeRunning}},
-                       "synchronous, one round ahead, or asynchronous [lock-step]");
+                        {"free-running", Schedule::kFreeRunning},
+                        {"sync", Schedule::kLockStep},
+                        {"async", Schedule::kFreeRunning}},
+                       "synchronous, one round ahead, or asynchronous [sync]")
+      ->type_name("sync|pipelined|async");
   add_value(command, "--queue-depth", c.queue_depth, kWhole, "rollouts that an asynchronous worker may queue");
   add_value(command, "--spawn-actors", c.spawn.actors, "true|false",
             "start asynchronous MPI actors as jobs of their own, so that one that dies is replaced; they use TCP");
@@ -169,7 +179,7 @@ void require_images(const std::string& algorithm, const std::string& environment
   if (descriptor_of(default_setting(algorithm)).capabilities.images) return;
   throw UsageError(
       fmt::format("{} gives images, and {} has no convolutional network: give --algorithm ppo, a2c, vtrace or "
-                  "dqn, or wrap the environment in FlattenObservation",
+                  "dqn, or flatten them with --images none or FlattenObservation",
                   environment, algorithm));
 }
 
@@ -235,6 +245,21 @@ void fit_network(RunConfiguration& c) {
   }
 }
 
+template <typename Value>
+std::optional<Value> given_setting(const TrainOptions& options, std::string_view name) {
+  const auto found = options.settings.find(name);
+  return found == options.settings.end() ? std::nullopt : std::get<std::optional<Value>>(found->second);
+}
+
+// What "auto" means beside the other options. Those that no CNN has go on with flattened Dicts, as they always have.
+std::string images_beside(const TrainOptions& options) {
+  const bool has_cnn = descriptor_of(default_setting(options.algorithm)).capabilities.images &&
+                       !given_setting<bool>(options, "sde").value_or(false) &&
+                       given_setting<std::string>(options, "backpropagation") != "flat";
+  if (!has_cnn) return "flat";
+  return options.base.preset.ends_with("atari") ? "all" : "auto";
+}
+
 // Every rank describes the environment at the same time, and a spawned actor while others train.
 int describing_index(const RunConfiguration& c) {
   if (c.spawn.place.empty()) return launched_rank();
@@ -298,6 +323,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (!options.save_best_policy.empty() && c.evaluation.every_rounds == 0 && c.evaluation.final_episodes == 0) {
     throw UsageError("--save-best-policy needs evaluations: give --evaluate-every");
   }
+  if (c.environment_options.images == "auto") c.environment_options.images = images_beside(options);
   c.environment_options.describing_index = describing_index(c);
   c.opened_environment = open_environment(c.environment, c.environment_options);
   const EnvironmentInfo info = c.opened_environment->info();
@@ -305,6 +331,12 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (info.image) {
     require_images(options.algorithm, c.environment);
     if (typed.base.preset.empty()) c.preset = c.preset.starts_with("apex") ? "apex-atari" : "atari";
+  } else if (c.preset.empty() && options.algorithm == "ppo" &&
+             given_setting<std::string>(options, "recurrent") == "lstm") {
+    c.preset = "lstm";
+  } else if (c.preset.empty() && options.algorithm == "ppo" && info.images_choice == "none" &&
+             options.base.environment_options.images == "auto") {
+    c.preset = "symbols";
   }
   const RulePreset preset = known_preset(options.algorithm, c.preset, info);
   if (!preset.caveat.empty() && (!c.preset.empty() || preset.name == "zoo")) {

@@ -14,7 +14,7 @@ std::string why_not_gpu(const ParallelMode& mode) {
     return "GPU collection has one learner; use --agreement none";
   }
   if (mode.schedule == Schedule::kFreeRunning) {
-    return "a launch collects a whole round of all environments; use --schedule lock-step or pipelined";
+    return "a launch collects a whole round of all environments; use --schedule sync or pipelined";
   }
   return "";
 }
@@ -67,7 +67,7 @@ std::string why_not_hogwild(const ParallelMode& mode) {
     return "data-parallel learners run the policy themselves; use --inference workers";
   }
   if (mode.schedule != Schedule::kFreeRunning) {
-    return "Hogwild is asynchronous; use --schedule free-running";
+    return "Hogwild is asynchronous; use --schedule async";
   }
   return "";
 }
@@ -89,7 +89,7 @@ std::string why_not_whole_episodes(const ParallelMode& mode) {
     return "central inference does not collect whole episodes; use --inference workers";
   }
   if (mode.schedule == Schedule::kFreeRunning) {
-    return "an update takes all episodes of a round, played by one policy; use --schedule lock-step";
+    return "an update takes all episodes of a round, played by one policy; use --schedule sync";
   }
   return "";
 }

@@ -29,7 +29,7 @@ void require_utf8(const std::string& name, const std::vector<std::string>& argum
   try {
     nlohmann::json::array({name, arguments}).dump();
   } catch (const nlohmann::json::type_error&) {
-    throw UsageError("--env, --env-arg or --log-info holds bytes that are not UTF-8: give UTF-8 text");
+    throw UsageError("--env, --env-arg, --log-info or --ignore-keys holds bytes that are not UTF-8: give UTF-8 text");
   }
 }
 
@@ -38,10 +38,11 @@ SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& o
     if (const MujocoTask* task = find_mujoco_task(name)) return mujoco_backend(*task);
     if (name == SimpleSpread::kName) return simple_spread_backend();
     require_utf8(name, options.arguments);
-    require_utf8(name, options.info_keys);
+    require_utf8(options.ignored_keys, options.info_keys);
     return python_backend(
         {name, options.keyword_arguments(), options.python, options.timeout_seconds, options.rescale_actions,
-         options.info_keys, options.first_worker_index, options.describing_index},
+         options.info_keys, options.first_worker_index, options.describing_index,
+         options.action_masks ? "auto" : "none", options.images, options.ignored_keys},
         stop_requested());
   } catch (const EnvironmentError& error) {
     throw UsageError(fmt::format("{}: {}", name, error.what()));
@@ -87,7 +88,8 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
   const EnvironmentEntry* built_in = simulated ? nullptr : &known_environment(name);
   for (const auto& [option, given] : {std::pair{"--env-arg", !options.arguments.empty()},
                                       {"--rescale-actions", options.rescale_actions},
-                                      {"--log-info", !options.info_keys.empty()}}) {
+                                      {"--log-info", !options.info_keys.empty()},
+                                      {"--ignore-keys", !options.ignored_keys.empty()}}) {
     require(python || !given,
             fmt::format("{} is for Python environments, and {} is native: give --env {}", option, name,
                         name == SimpleSpread::kName ? "py:mpe2.simple_spread_v4:parallel_env" : "gym:" + name));
@@ -106,6 +108,8 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
   }
   SimulatorBackend backend = backend_of(name, passed);
   if (options.max_episode_steps > 0) {
+    require(!backend.info.vectorised,
+            "--max-episode-steps cannot truncate one member of a vector environment: give it a time limit of its own");
     backend.info.time_limit = options.max_episode_steps;
     backend.impose_time_limit = true;
   }

@@ -22,6 +22,9 @@ struct EnvironmentOptions {
   std::vector<std::string> info_keys = {};
   int first_worker_index = 0;
   int describing_index = 0;  // envs/external/python_request.hpp
+  bool action_masks = true;  // where the environment has them
+  std::string images = "auto";
+  std::string ignored_keys = {};
 
   // The arguments sorted by key, with the last value of each. Throws UsageError.
   std::vector<std::string> keyword_arguments() const;

@@ -29,6 +29,8 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
       .add_option("--log-info", assign_keys,
                   "numbers in an episode's last info that evaluations average, like is_success,episode.l")
       ->type_name("KEYS");
+  add_value(command, "--ignore-keys", options.ignored_keys, "KEYS",
+            "entries of a Dict or Tuple observation that the network does not get, like mission,state.name");
   add_value(command, "--first-worker-index", options.first_worker_index, "N",
             "the smallest worker_index that a factory with this parameter gets");
 }

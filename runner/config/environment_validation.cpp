@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "algorithms/descriptor.hpp"
 #include "runner/config/validation_parts.hpp"
 
 namespace prl {
@@ -18,6 +19,12 @@ void validate_environment(const RunConfiguration& c) {
     require(!c.network.normalise_observations && !c.network.normalise_rewards,
             "--collect gpu does not normalise: give --normalise-observations false --normalise-rewards false");
   }
+  const std::string_view why_not = descriptor_of(c.rule).capabilities.why_not_reset_steps;
+  require(
+      !info.reset_steps || why_not.empty(),
+      fmt::format("{} spends a step on each reset, which {} cannot leave out because {}: make the vector environment "
+                  "with autoreset_mode SameStep",
+                  c.environment, c.algorithm(), why_not));
   require(!info.image || !c.network.sde,
           "a convolutional network has no state-dependent exploration: give --sde false");
   if (c.device == Device::kCuda) {

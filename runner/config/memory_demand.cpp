@@ -52,7 +52,9 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
   const double network = sizeof(float) * static_cast<double>(layout.parameter_count);
   const double learners = c.meets_on_parameters() ? c.workers : 1;
   const double rollouts = static_cast<double>(segment_layout(c).block_bytes()) * c.environments;
-  const auto image = static_cast<double>(c.network.image.bytes());
+  const double image = sizeof(float) * static_cast<double>(c.network.observation_size);
+  const double beside_first_image =
+      sizeof(float) * static_cast<double>(c.network.sample_size() - c.network.image.words());
   double activations = sizeof(float) * image;
   for (const Convolution& layer : layout.convolutions)
     activations += sizeof(float) * static_cast<double>(layer.activations);
@@ -67,8 +69,9 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
       {network * c.lag, "delayed parameters", "--lag"},
       {rollouts * (c.queue_depth + (capacity > 0 ? 0 : 1)), "rollouts",
        c.queue_depth > 1 ? "--steps-per-round or --queue-depth" : "--steps-per-round"},
-      {capacity > 0 ? learners * FrameStore::bytes_for(c.network.image, capacity) : 0.0, "the replay buffer",
-       "--replay-capacity"},
+      {capacity > 0 ? learners * (FrameStore::bytes_for(c.network.image, capacity) + 2 * beside_first_image * capacity)
+                    : 0.0,
+       "the replay buffer", "--replay-capacity"},
       {image * c.environments * settings.value("n_step", 0.0), "n-step returns", "--n-step"},
       {c.network.device == Device::kCuda ? 0.0 : learners * activations * rows, "activations", batch}};
   advise_on_largest(demands);

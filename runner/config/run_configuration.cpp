@@ -33,6 +33,7 @@ const EnvironmentEntry& environment_of(const RunConfiguration& c) {
 
 SegmentLayout segment_layout(const RunConfiguration& c) {
   SegmentLayout layout{c.steps_per_environment(), c.network.step_observation_size(), c.network.step_action_size()};
+  layout.recurrent_size = c.network.state_size();
   layout.agents = std::max(1, c.network.agents);
   const EnvironmentInfo info = environment_of(c).info();
   if (needs_of(c.rule).cut_observations) {

@@ -105,18 +105,17 @@ void validate_schedule(const RunConfiguration& c) {
           fmt::format("--publish-weights false and --lag {}: parameters that never come have no lag; give one of them",
                       c.lag));
   require(c.queue_depth == 1 || c.central_learner_runs_free(),
-          "--queue-depth is for --schedule free-running with --agreement none: omit it");
+          "--queue-depth is for --schedule async with --agreement none: omit it");
   require(!c.spawn.actors || (c.collect == CollectMode::kMpi && c.central_learner_runs_free()),
           "--spawn-actors is for MPI ranks that are asynchronous rollout workers: give --collect mpi --schedule "
-          "free-running with it, and no --agreement");
+          "async with it, and no --agreement");
   require(c.averages == AverageSharing::kShared || c.agreement == Agreement::kHogwild,
           "--averages is for --agreement hogwild: omit it");
   if (!c.free_running()) return;
-  require(
-      c.environments % c.workers == 0,
-      fmt::format("--schedule free-running learns from one worker's segment at a time, and {} workers do not divide "
-                  "{} environments: give a multiple of the workers as --envs",
-                  c.workers, c.environments));
+  require(c.environments % c.workers == 0,
+          fmt::format("--schedule async learns from one worker's segment at a time, and {} workers do not divide "
+                      "{} environments: give a multiple of the workers as --envs",
+                      c.workers, c.environments));
 }
 
 void validate_actions(const RunConfiguration& c) {
@@ -139,6 +138,19 @@ void validate_actions(const RunConfiguration& c) {
                       c.algorithm()));
 }
 
+void validate_recurrence(const RunConfiguration& c) {
+  if (!c.network.recurrent) return;
+  require(
+      descriptor_of(c.rule).capabilities.recurrent,
+      fmt::format("--recurrent lstm learns from whole sequences, and {} does not: give --algorithm ppo, a2c or vtrace",
+                  c.algorithm()));
+  require(c.collect != CollectMode::kGpu && c.device == Device::kCpu,
+          "--recurrent lstm has no GPU kernels: omit --collect gpu and --device cuda");
+  require(
+      c.shards <= c.environments / (c.learns_from_parts() ? c.workers : 1),
+      "--recurrent lstm gives every shard whole sequences, one an environment: give fewer --shards, or more --envs");
+}
+
 void validate_round(const RunConfiguration& c) {
   try {
     NetworkLayout{c.network};
@@ -156,7 +168,7 @@ void validate_broadcast(const RunConfiguration& c) {
           "--collect mpi with it");
   require(c.agreement == Agreement::kNone && c.inference == InferencePlace::kWorkers && !c.free_running(),
           "--broadcast hosts is for ranks that all act with the same weights of a central learner: omit --agreement, "
-          "--inference and --schedule free-running");
+          "--inference and --schedule async");
 }
 
 void validate_agreement(const RunConfiguration& c) {
@@ -176,18 +188,18 @@ void validate_agreement(const RunConfiguration& c) {
           fmt::format("--graph {} is the topology of a gossip: give --agreement gossip with it", name_of(c.graph)));
   require(!c.gossips() || !c.free_running() || is_symmetric(c.graph),
           fmt::format("--graph {} is directed, and asynchronous gossip needs an undirected graph: give --graph ring, "
-                      "hypercube or random-pairs, or --schedule lock-step",
+                      "hypercube or random-pairs, or --schedule sync",
                       name_of(c.graph)));
   const bool merges =
       c.agreement == Agreement::kServer && c.free_running() && c.server_takes == ServerTakes::kParameters;
   require(c.server_takes == ServerTakes::kParameters || (c.agreement == Agreement::kServer && c.free_running()),
-          "--server-takes gradients is for --agreement server --schedule free-running; for synchronous gradients give "
+          "--server-takes gradients is for --agreement server --schedule async; for synchronous gradients give "
           "--agreement all-reduce");
   require(c.merge_rate_or_mean() > 0.0 && c.merge_rate_or_mean() <= 1.0,
           fmt::format("--merge-rate is {}: give a number above 0, at most 1", c.merge_rate_or_mean()));
   require(merges || (!c.merge_rate && c.refresh_after_merge),
           "--merge-rate and --refresh-after-merge are for an asynchronous parameter server: give --agreement server "
-          "--schedule free-running with them, and omit --server-takes");
+          "--schedule async with them, and omit --server-takes");
   require(c.server_takes == ServerTakes::kParameters || c.agree_every == 1,
           "--agree-every is for learners that synchronise parameters: omit it or --server-takes gradients");
   const Capabilities can = descriptor_of(c.rule).capabilities;
@@ -294,6 +306,7 @@ void validate(const RunConfiguration& c) {
   }
   validate_environment(c);
   validate_actions(c);
+  validate_recurrence(c);
   validate_agreement(c);
   validate_broadcast(c);
   validate_division(c);

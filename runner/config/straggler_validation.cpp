@@ -29,7 +29,7 @@ void validate_grain(const RunConfiguration& c) {
           fmt::format("--grain {} of {} environments: give a number from 1 to that", c.grain, c.environments));
   require(c.collect == CollectMode::kThreads && !c.free_running(),
           "--grain divides the environments among synchronous threads: give --collect threads with it, and no "
-          "--schedule free-running");
+          "--schedule async");
 }
 
 void validate_balance(const RunConfiguration& c) {
@@ -84,7 +84,7 @@ void validate_early_cut(const RunConfiguration& c) {
 void validate_cost_rounds(const RunConfiguration& c) {
   if (c.cost_rounds.empty()) return;
   require(costs_something(c), "--cost-rounds selects the rounds with a step cost, and there is none: give --step-cost");
-  require(!c.free_running(), "--cost-rounds is for --schedule lock-step: asynchronous workers have no common rounds");
+  require(!c.free_running(), "--cost-rounds is for --schedule sync: asynchronous workers have no common rounds");
   const int last = c.cost_rounds.back();
   require(last <= c.rounds,
           fmt::format("--cost-rounds names round {} of {}: give rounds that there are", last, c.rounds));

@@ -16,6 +16,8 @@
 namespace prl {
 namespace {
 
+constexpr const char* kKeptRecurrent = "recurrent states";
+
 // What population based training copies; the rest is the run's own progress.
 const std::set<std::string> kOfLearner = {kKeptParameters, "target parameters", "first moment",
                                           "second moment", "mean square",       "updates"};
@@ -66,6 +68,11 @@ Json defining_settings(const RunConfiguration& c) {
                             : Json(fmt::format("{}", fmt::join(arguments.get<std::vector<std::string>>(), " ")));
   defining["max_episode_steps"] = all.at("max_episode_steps");
   defining["rescale_actions"] = c.environment_options.rescale_actions;
+  const EnvironmentInfo info = environment_of(c).info();
+  defining["action_masks"] = info.masked;
+  defining["images"] = info.images_choice == "whole" ? Json(nullptr) : Json(info.images_choice);
+  defining["ignore_keys"] =
+      c.environment_options.ignored_keys.empty() ? Json(nullptr) : Json(c.environment_options.ignored_keys);
   defining["lag"] = c.pipelined() ? 1 : c.lag;
   defining["agreement"] = agreement_of_bits(c);
   return defining.flatten();
@@ -106,6 +113,10 @@ void add_environments(const SegmentView& segment, int environments, RunState& st
     state.add_piece(kKeptEnvironments, std::span(segment.trajectory(i).kept_state, bytes),
                     static_cast<std::size_t>(segment.first() + i) * bytes,
                     static_cast<std::size_t>(environments) * bytes);
+    const int size = segment.layout().recurrent_size;
+    if (size == 0) continue;
+    state.add_piece(kKeptRecurrent, std::span(segment.trajectory(i).last_state, area(size, 1)),
+                    area(segment.first() + i, size), area(environments, size));
   }
 }
 
@@ -153,6 +164,10 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
     environments->bytes.resize(bytes);
     environments->bytes_each = bytes / static_cast<std::size_t>(c.environments);
     file_.restore({kKeptEnvironments, 0, bytes, environments->bytes});
+    environments->recurrent.resize(area(c.environments, c.network.state_size()));
+    RunState of_policy;
+    if (c.network.recurrent) of_policy.add(kKeptRecurrent, std::span(environments->recurrent));
+    file_.restore(of_policy);
   }
   environments_ = std::move(environments);
 }

@@ -189,8 +189,11 @@ void CheckpointFile::check_settings(const Json& settings,
     const Json& of_file = header.at("settings");
     for (const auto& [name, value] : settings.items()) {
       if (may_differ(name)) continue;
-      // A switch or count that was added after the file was written is off or 0 in it.
-      const Json off = value.is_boolean() ? Json(false) : value.is_number_integer() ? Json(0) : Json(nullptr);
+      // A switch, count or choice that was added after the file was written is off, 0 or none in it.
+      const Json off = value.is_boolean()                     ? Json(false)
+                       : value.is_number_integer()            ? Json(0)
+                       : value == "none" && name != "/images" ? value
+                                                              : Json(nullptr);
       const Json there = of_file.value(name, off);
       if (there == value) continue;
       throw UsageError(

@@ -23,7 +23,7 @@ static_assert(std::endian::native == std::endian::little, "policy files are litt
 
 constexpr const char* kPolicyFormat = "prl-policy-1";
 constexpr const char* kExtendedFormat = "prl-policy-2";
-constexpr const char* kRescaledFormat = "prl-policy-3";
+constexpr const char* kTypedFormat = "prl-policy-3";
 constexpr std::size_t kLongestHeader = 1 << 22;
 
 [[noreturn]] void refuse(const std::filesystem::path& path, const std::string& why) {
@@ -54,7 +54,20 @@ NetworkSpec network_from(const nlohmann::json& json) {
   network.agents = json.value("agents", 0);
   network.central_critic = json.value("central_critic", false);
   network.image = {json.value("image_shape", std::vector<int>()), json.value("channels_last", false)};
+  network.image.nested = json.contains("further_images");
+  for (const nlohmann::json& image : json.value("further_images", nlohmann::json::array())) {
+    network.further_images.push_back(
+        {image.at("image_shape").get<std::vector<int>>(), image.at("channels_last").get<bool>(), 1, true});
+  }
+  network.masked = json.value("masked", false);
+  network.recurrent = json.contains("recurrent");
   return network;
+}
+
+bool needs_third_format(const Policy& policy) {
+  const NetworkSpec& network = policy.network;
+  return policy.rescaled_actions || network.masked || network.recurrent || network.image.nested ||
+         !policy.ignored_keys.empty();
 }
 
 }  // namespace
@@ -73,8 +86,8 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
                                    {"parameters", policy.parameters.size()},
                                    {"checksum", digest_of(policy.parameters)}};
   if (network.normalise_observations || network.normalise_rewards || !network.action_counts.empty() || network.sde ||
-      network.squashed || network.agents > 0 || network.image || policy.rescaled_actions) {
-    header["format"] = policy.rescaled_actions ? kRescaledFormat : kExtendedFormat;
+      network.squashed || network.agents > 0 || network.image || needs_third_format(policy)) {
+    header["format"] = needs_third_format(policy) ? kTypedFormat : kExtendedFormat;
     header["normalise_observations"] = network.normalise_observations;
     header["normalise_rewards"] = network.normalise_rewards;
     header["action_counts"] = network.action_counts;
@@ -90,7 +103,19 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
     for (const Convolution& layer : layout.convolutions) {
       header["convolutions"].push_back({layer.filters.outputs, layer.kernel, layer.stride});
     }
+    if (network.image.nested) {
+      header.update({{"convolutions_of_image", layout.convolutions_of_image},
+                     {"further_images", nlohmann::ordered_json::array()}});
+    }
+    for (const ImageShape& image : network.further_images) {
+      header["further_images"].push_back({{"image_shape", image.shape}, {"channels_last", image.channels_last}});
+    }
   }
+  if (network.masked) header["masked"] = true;
+  if (network.recurrent) header["recurrent"] = "lstm";
+  if (!policy.observation_parts.empty())
+    header["observation_parts"] = nlohmann::ordered_json::parse(policy.observation_parts);
+  if (!policy.ignored_keys.empty()) header["ignored_keys"] = policy.ignored_keys;
   if (!policy.environment_arguments.empty()) header["environment_arguments"] = policy.environment_arguments;
   if (policy.max_episode_steps > 0) header["max_episode_steps"] = policy.max_episode_steps;
   if (!policy.action_space.empty()) header["action_space"] = nlohmann::ordered_json::parse(policy.action_space);
@@ -119,11 +144,12 @@ Policy load_policy(const std::filesystem::path& path) {
     const nlohmann::json header = nlohmann::json::parse(line);
     const char* format = header.contains("normalise_observations") ? kExtendedFormat : kPolicyFormat;
     policy.rescaled_actions = header.value("rescaled_actions", false);
-    if (policy.rescaled_actions) format = kRescaledFormat;
+    policy.ignored_keys = header.value("ignored_keys", "");
+    policy.network = network_from(header);
+    if (needs_third_format(policy)) format = kTypedFormat;
     if (header.contains("evaluation_return")) policy.evaluation_return = header.at("evaluation_return").get<double>();
     if (header.at("format") != format) refuse(path, "is no policy of this format");
     policy.environment = header.at("environment").get<std::string>();
-    policy.network = network_from(header);
     policy.action_values = header.value("action_values", false);
     policy.environment_arguments = header.value("environment_arguments", std::vector<std::string>());
     policy.max_episode_steps = header.value("max_episode_steps", 0);

@@ -1,7 +1,7 @@
 // A trained policy on disk: one line of JSON that describes the network, then its flat parameters as little-endian
 // 32-bit floats. prl-policy-2 adds normalisation statistics (core/policies/network_layout.hpp), MultiDiscrete actions, gSDE, SAC's
-// squashed policy, agents and images; a policy with none of them is written as prl-policy-1. prl-policy-3 adds rescaled
-// actions, which an older reader must not pass over. `checksum` is the digest of the
+// squashed policy, agents and images; a policy with none of them is written as prl-policy-1. prl-policy-3 adds what an
+// older reader must not pass over: rescaled actions, masks, images in a Dict or Tuple, and an LSTM. `checksum` is the digest of the
 // saved parameters; released files have none.
 #pragma once
 
@@ -25,6 +25,8 @@ struct Policy {
   std::string action_space = {};  // JSON of a Python environment's (python/prl/env_host/actions.py); or empty
   bool rescaled_actions = false;  // the network acts in [-1, 1], which stands for that space's bounds
   std::optional<double> evaluation_return = {};  // that made it the best of its run
+  std::string observation_parts = {};  // JSON of a Dict's or Tuple's (python/prl/observation_parts.py); or empty
+  std::string ignored_keys = {};
 };
 
 // Written whole or not at all; throws std::runtime_error.

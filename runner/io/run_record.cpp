@@ -246,6 +246,11 @@ Json record_header(const std::string& command, Json configuration, const Machine
 Json record_json(const std::string& command, const RunConfiguration& c, const Machine& machine,
                  const TrainingResult& result) {
   Json json = record_header(command, configuration_json(c), machine);
+  if (c.network.masked) json["configuration"]["action_masks"] = true;
+  if (!c.environment_options.ignored_keys.empty())
+    json["configuration"]["ignore_keys"] = c.environment_options.ignored_keys;
+  if (const std::string images = environment_of(c).info().images_choice; images != "whole")
+    json["configuration"]["images"] = images;
   if (c.environment_options.rescale_actions) json["configuration"]["rescale_actions"] = true;
   if (const EnvironmentInfo info = environment_of(c).info(); !info.built_in) json["simulator"] = info.software;
   json["counts"] = {{"rounds", result.counted_rounds()},

@@ -122,9 +122,11 @@ void learn_centrally(const CellParts& parts, std::unique_ptr<Collector> collecto
 
 std::unique_ptr<Collector> make_remote_collector(const CellParts& parts, std::unique_ptr<StepLink> link) {
   const RunConfiguration& c = parts.configuration;
-  return std::make_unique<RemoteCollector>(parts.plan, parts.layout, c.seed, parts.batches, std::move(link),
-                                           exploration_of(c.rule, c.environments),
-                                           c.checkpoint.resumed ? states_before(c)->steps : 0);
+  auto collector = std::make_unique<RemoteCollector>(parts.plan, parts.layout, c.seed, parts.batches, std::move(link),
+                                                     exploration_of(c.rule, c.environments),
+                                                     c.checkpoint.resumed ? states_before(c)->steps : 0);
+  if (c.checkpoint.resumed) collector->restore_states(*states_before(c));
+  return collector;
 }
 
 std::unique_ptr<PolicyRolloutRun> make_rollouts(const CellParts& parts) {

@@ -18,7 +18,8 @@ bool same_network(const NetworkSpec& a, const NetworkSpec& b) {
          a.hidden == b.hidden && a.shared_trunk == b.shared_trunk && a.activation == b.activation &&
          a.action_counts == b.action_counts && a.normalise_observations == b.normalise_observations &&
          a.normalise_rewards == b.normalise_rewards && a.sde == b.sde && a.squashed == b.squashed &&
-         a.agents == b.agents && a.central_critic == b.central_critic && a.image.same_pixels(b.image);
+         a.agents == b.agents && a.central_critic == b.central_critic && a.recurrent == b.recurrent &&
+         std::ranges::equal(a.images(), b.images(), &ImageShape::same_pixels);
 }
 
 Policy initial_policy(const RunConfiguration& c) {

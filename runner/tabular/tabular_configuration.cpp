@@ -35,16 +35,16 @@ void validate_server(const TabularConfiguration& c) {
           fmt::format("--graph {} is the topology of a gossip: give --agreement gossip with it", name_of(c.graph)));
   require(c.schedule == Schedule::kLockStep || is_symmetric(c.graph),
           fmt::format("--graph {} is directed, and asynchronous gossip needs an undirected graph: give --graph ring, "
-                      "hypercube or random-pairs, or --schedule lock-step",
+                      "hypercube or random-pairs, or --schedule sync",
                       name_of(c.graph)));
   require_between("server-shards", c.server_shards, 1, 64);
   require(c.server_shards == 1 || c.serving_ranks() > 0,
-          "--server-shards are ranks that serve a range of the table each: give --collect mpi --schedule free-running "
+          "--server-shards are ranks that serve a range of the table each: give --collect mpi --schedule async "
           "with it");
   require(c.merge_rate > 0.0 && c.merge_rate <= 1.0,
           fmt::format("--merge-rate is {}: give a number above 0, at most 1", c.merge_rate));
   require(c.refresh_after_merge || (server && c.schedule == Schedule::kFreeRunning),
-          "--refresh-after-merge false without merges: give --agreement server --schedule free-running");
+          "--refresh-after-merge false without merges: give --agreement server --schedule async");
 }
 
 void validate_agents(const TabularConfiguration& c) {
@@ -79,7 +79,7 @@ void validate_checkpoints(const TabularConfiguration& c) {
   if (checkpoint.file.empty() && checkpoint.resume.empty()) return;
   require(c.schedule == Schedule::kLockStep || c.agreement == TableAgreement::kShared,
           fmt::format("{}: asynchronous workers with their own tables do not support checkpoints: give --schedule "
-                      "lock-step, or --agreement shared",
+                      "sync, or --agreement shared",
                       checkpoint.file.empty() ? "--resume" : "--checkpoint"));
 }
 

@@ -46,8 +46,13 @@ void add_mode_options(CLI::App& command, TabularOptions& o) {
       "how workers share the table: rows divided by state (partition), lock-free (shared), gossip, or a server of "
       "tables, experience or gradients [none if serial, server with mpi, shared with agents, else partition]");
   add_choice<Schedule>(
-      command, "--schedule", o.schedule, {{"lock-step", Schedule::kLockStep}, {"free-running", Schedule::kFreeRunning}},
-      "synchronous or asynchronous, with server and gossip [free-running with shared and gradients, else lock-step]");
+      command, "--schedule", o.schedule,
+      {{"lock-step", Schedule::kLockStep},
+       {"free-running", Schedule::kFreeRunning},
+       {"sync", Schedule::kLockStep},
+       {"async", Schedule::kFreeRunning}},
+      "synchronous or asynchronous, with server and gossip [async with shared and gradients, else sync]")
+      ->type_name("sync|async");
   add_value(command, "--local-updates", c.local_updates, kCount, "a worker's updates between synchronisations");
   add_value(command, "--agents", o.agents, kCount, "agents of all workers together [workers]");
   add_value(command, "--batch", c.batch, kCount, "transitions per sweep or per message of experience");

@@ -1,7 +1,8 @@
-// SAC, TRPO, gSDE and multi-agent PPO against LibTorch's autograd in double precision. One program, because LibTorch's
+// SAC, TRPO, gSDE, multi-agent PPO, masks, images and LSTMs against LibTorch's autograd in double precision. One program, because LibTorch's
 // headers take long to compile.
 // clang-format off
 #include <torch/torch.h>
+#include "algorithms/dqn/dqn_loss.hpp"
 #include "tests/support/torch_reference.hpp"
 // clang-format on
 
@@ -9,7 +10,7 @@
 
 #include "algorithms/sac/sac_loss.hpp"
 #include "algorithms/trpo/trust_region.hpp"
-#include "core/rollouts/agent_slot.hpp"
+#include "core/rollouts/observation_fields.hpp"
 #include "envs/pendulum.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/owned_learner.hpp"
@@ -67,8 +68,9 @@ double distance(std::span<const float> ours, const Tensor& theirs) {
 struct Distribution {
   Distribution(const Tensor& theta, const NetworkLayout& layout, const Tensor& x)
       : discrete(layout.spec.action_kind == ActionKind::kDiscrete) {
-    const Tensor f = features(theta, layout, layout.stacks.front(), x);
+    const Tensor f = features(theta, layout, layout.stacks.front(), x.narrow(1, 0, layout.spec.observation_size));
     heads = dense(theta, layout.policy_head, f);
+    if (layout.spec.masked) heads = heads.masked_fill(x.narrow(1, -heads.size(1), heads.size(1)).eq(0), -1e30);
     deviations = layout.spec.sde ? sde_deviations(theta, layout, f.detach())
                                  : part(theta, layout.log_std_offset, layout.log_std_count).exp().unsqueeze(0);
   }
@@ -142,7 +144,151 @@ RuleSetting plain(std::string_view rule, float gamma, int samples) {
                              {"entropy_coefficient", 0.5F}});
 }
 
+// What the hidden layers get of `rows` observations: each image's features, and the vector.
+Tensor encoded(const Tensor& theta, const NetworkLayout& layout, float* observations, int rows) {
+  const Tensor words = torch::from_blob(observations, {rows, layout.spec.step_observation_size()});
+  std::vector<Tensor> parts;
+  auto layer = layout.convolutions.begin();
+  int word = 0;
+  for (const ImageShape& image : layout.spec.images()) {
+    Tensor x = words.view(torch::kUInt8).narrow(1, 4L * word, static_cast<std::int64_t>(image.bytes()));
+    x = x.reshape({rows, image.channels(), image.height(), image.width()}).to(torch::kFloat64) / 255;
+    for (int left = layout.convolutions_of_image[parts.size()]; left > 0; --left, ++layer) {
+      const DenseLayer& filters = layer->filters;
+      const Tensor weights = part(theta, filters.weight_offset, filters.weight_count());
+      x = torch::conv2d(x, weights.view({filters.outputs, -1, layer->kernel, layer->kernel}),
+                        part(theta, filters.bias_offset, area(filters.outputs, 1)), layer->stride)
+              .relu();
+    }
+    parts.push_back(x.flatten(1));
+    word += image.words();
+  }
+  parts.push_back(words.narrow(1, word, layout.spec.observation_size - word).to(torch::kFloat64));
+  return torch::cat(parts, 1);
+}
+
+// The features of one stack, after PyTorch's own LSTM cell where the network has one.
+Tensor remembered(const Tensor& theta, const NetworkLayout& layout, std::size_t stack, const Tensor& x,
+                  const TrajectoryView& steps) {
+  Tensor inputs = features(theta, layout, layout.stacks[stack], x);
+  if (!layout.spec.recurrent) return inputs;
+  const LstmLayer& core = layout.cores[stack];
+  const auto weights = [&](const DenseLayer& of) {
+    return part(theta, of.weight_offset, of.weight_count()).view({of.inputs, -1}).t();
+  };
+  const auto bias = [&](const DenseLayer& of) { return part(theta, of.bias_offset, area(of.outputs, 1)); };
+  std::vector<Tensor> state = matrix(steps.first_state + stack * area(2, core.width()), 2, core.width()).split(1);
+  std::vector<Tensor> outputs;
+  for (int t = 0; t < x.size(0); ++t) {
+    const auto [h, c] = torch::lstm_cell(inputs.narrow(0, t, 1), state, weights(core.input), weights(core.hidden),
+                                         bias(core.input), bias(core.hidden));
+    outputs.push_back(h);
+    const double goes_on = steps.ends[t] == 0 ? 1.0 : 0.0;
+    state = {goes_on * h, goes_on * c};
+  }
+  return torch::cat(outputs);
+}
+
+// Random observations, states and rewards. Action t % 4 is taken, and the one after it is masked.
+void fill_at_random(const NetworkLayout& layout, const TrajectoryView& steps, int count, std::uint32_t stream) {
+  const NetworkSpec& spec = layout.spec;
+  std::ranges::copy(random_normals(area(count, spec.step_observation_size()), stream).span(), steps.observations);
+  std::ranges::copy(random_normals(area(spec.state_size(), 1), stream + 1, 0.5F).span(), steps.first_state);
+  std::ranges::copy(random_normals(area(count, 1), stream + 2).span(), steps.rewards);
+  for (int t = 0; t < count; ++t) {
+    steps.actions[t] = static_cast<float>(t % 4);
+    steps.ends[t] = (area(t, 1) + stream) % 5 == 0 ? kTerminated : 0;
+    for (int k = 0; k < spec.mask_size(); ++k)
+      layout.fields.mask.of(steps.observations, t)[k] = k == (t + 1) % 4 ? 0.0F : 1.0F;
+  }
+}
+
 }  // namespace
+
+TEST_CASE("With masks, images in a Dict or an LSTM, the gradients of PPO, A2C and V-trace are autograd's") {
+  constexpr int kSteps = 9;
+  constexpr int kEnvironments = 3;
+  const std::string rule = GENERATE("ppo", "a2c", "vtrace");
+  NetworkSpec spec = network_spec(3, 4, ActionKind::kDiscrete, {9, 11}, GENERATE(false, true), Activation::kTanh);
+  spec.masked = true;
+  spec.recurrent = GENERATE(false, true);
+  const int form = GENERATE(0, 1, 2);  // flat passes, autograd, and autograd with images
+  if (form == 2) {
+    spec.image = {.shape = {2, 7, 9}, .nested = true};
+    spec.further_images = {{.shape = {1, 5, 5}, .nested = true}};
+    spec.observation_size += spec.image.words() + spec.further_images.front().words();
+  }
+  CAPTURE(rule, spec.shared_trunk, spec.recurrent, form);
+  RuleSetting setting = plain(rule, 0.0F, kEnvironments * kSteps);
+  const Backpropagation passes = form == 0 ? Backpropagation::kFlat : Backpropagation::kAutograd;
+  if (auto* ppo = std::get_if<PpoSetting>(&setting)) ppo->backpropagation = passes;
+  if (auto* other = std::get_if<ActorCriticSetting>(&setting)) other->backpropagation = passes;
+  OwnedRule owned(spec, setting, {{}, kEnvironments, kSteps, kRunSeed, 1, 1});
+  const NetworkLayout& layout = owned.layout();
+  const Blocks blocks({.steps = kSteps,
+                       .observation_size = spec.step_observation_size(),
+                       .action_size = 1,
+                       .cut_rows = 1,
+                       .recurrent_size = spec.state_size()},
+                      kEnvironments);
+
+  const Tensor theta = column(owned.parameters(), layout.parameter_count).requires_grad_();
+  Tensor loss = torch::zeros({}, torch::kFloat64);
+  for (int i = 0; i < kEnvironments; ++i) {
+    const TrajectoryView steps = blocks.view().trajectory(i);
+    fill_at_random(layout, steps, kSteps, 3 * static_cast<std::uint32_t>(i));
+    const Tensor x = encoded(theta, layout, steps.observations, kSteps);
+    const Tensor illegal = matrix(steps.observations, kSteps, spec.step_observation_size()).narrow(1, -4, 4).eq(0);
+    const Tensor logs = dense(theta, layout.policy_head, remembered(theta, layout, 0, x, steps))
+                            .masked_fill(illegal, -1e30)
+                            .log_softmax(1);
+    const Tensor values =
+        dense(theta, layout.value_head, remembered(theta, layout, layout.value_stack(), x, steps)).squeeze(1);
+    const Tensor log_probs = logs.gather(1, matrix(steps.actions, kSteps, 1).to(torch::kLong)).squeeze(1);
+    for (int t = 0; t < kSteps; ++t) {
+      steps.log_probs[t] = log_probs[t].item<float>();
+      steps.values[t] = values[t].item<float>();
+    }
+    const Tensor errors = column(steps.rewards, kSteps) - values;
+    loss = loss - (errors.detach() * log_probs).sum() + 0.01 * errors.square().sum() + 0.5 * (logs.exp() * logs).sum();
+  }
+  owned.learner().ingest(blocks.view());
+  const std::span<const float> ours = owned.summed_gradient(0);
+  const Tensor theirs = gradient_of(loss / (kEnvironments * kSteps), theta);
+  CHECK(distance(ours, theirs) < kClose);
+  // The first layers' gradients are small beside the heads'.
+  const std::size_t first = layout.stacks.front().front().bias_offset;
+  CHECK(distance(ours.first(first), part(theirs, 0, first)) < 10 * kClose);
+}
+
+TEST_CASE("DQN's targets and dueling gradient leave out masked actions, as autograd's do") {
+  const NetworkSpec spec = network_spec(3, 4, ActionKind::kDiscrete, {9}, true, Activation::kTanh);
+  const DqnLossSetting setting{.loss = TdLoss::kSquared, .double_q = GENERATE(false, true), .dueling = true};
+  auto heads = random_normals(area(kRows, 4), 1);
+  const auto values = random_normals(kRows, 2);
+  const auto rewards = random_normals(kRows, 3);
+  const Tensor advantages = matrix(heads.data(), kRows, 4).requires_grad_();
+  std::vector<float> actions(kRows);
+  for (std::size_t r = 0; r < kRows; ++r) {
+    actions[r] = static_cast<float>(r % 4);
+    heads[4 * r + (r + 1) % 4] = kMaskedLogit;
+  }
+  const std::vector<float> discounts(kRows, 0.5F);
+  AlignedBuffer<float> targets(kRows);
+  AlignedBuffer<float> d_heads(heads.size());
+  AlignedBuffer<float> d_values(kRows);
+  AlignedBuffer<float> errors(kRows);
+  const NetworkOutputs outputs{heads.data(), values.data()};
+  td_targets(spec, setting, kRows, rewards.data(), discounts.data(), outputs, outputs, targets.data());
+  dqn_loss(spec, setting, {kRows, kRows, outputs, actions.data(), targets.data()}, d_heads.data(), d_values.data(),
+           errors.data());
+
+  const Tensor legal = matrix(heads.data(), kRows, 4).isfinite();
+  const Tensor q = matrix(values.data(), kRows, 1) + advantages - (advantages * legal).sum(1, true) / 3;
+  const Tensor y = column(rewards.data(), kRows) + 0.5 * q.detach().masked_fill(~legal, -1e30).amax(1);
+  const Tensor taken = q.gather(1, matrix(actions.data(), kRows, 1).to(torch::kLong)).squeeze(1);
+  CHECK(distance(d_heads.span(), gradient_of((y - taken).square().mean(), advantages).flatten()) < kClose);
+}
 
 TEST_CASE("SAC's three gradients and its log-probabilities are autograd's, also where actions saturate") {
   NetworkSpec spec = network_spec(5, 3, ActionKind::kContinuous, {19, 33}, false, Activation::kRelu);
@@ -192,20 +338,23 @@ TEST_CASE("SAC's three gradients and its log-probabilities are autograd's, also 
 }
 
 TEST_CASE("TRPO's gradient is autograd's, and its Fisher product is that with the divergence's explicit Hessian") {
-  const int form = GENERATE(0, 1, 2);
-  const ActionKind kind = form == 0 ? ActionKind::kDiscrete : ActionKind::kContinuous;
+  const int form = GENERATE(0, 1, 2, 3);
+  const ActionKind kind = form % 3 == 0 ? ActionKind::kDiscrete : ActionKind::kContinuous;
   NetworkSpec spec = network_spec(4, 3, kind, {7, 5}, false, GENERATE(Activation::kTanh, Activation::kRelu));
   spec.sde = form == 2;
+  spec.masked = form == 3;
   CAPTURE(form, describe(spec));
   const NetworkLayout layout(spec);
   const auto parameters = random_parameters(layout);
   SampleColumns samples(spec, kRows);
-  samples.observations = random_normals(area(kRows, 4), 2);
+  samples.observations = random_normals(area(kRows, spec.sample_size()), 2);
+  for (int r = 0; spec.masked && r < kRows; ++r)
+    layout.fields.mask.of(samples.observations.data(), r)[(r + 1) % 3] = 0.0F;
   samples.advantages = random_normals(kRows, 3);
   const Tensor theta = column(parameters.data(), parameters.size()).requires_grad_();
-  const Tensor x = matrix(samples.observations.data(), kRows, 4);
+  const Tensor x = matrix(samples.observations.data(), kRows, spec.sample_size());
   const Distribution old(theta.detach(), layout, x);
-  const Tensor drawn = form == 0 ? torch::arange(kRows).remainder(3) : (old.heads + 0.7 * old.deviations).flatten();
+  const Tensor drawn = form % 3 == 0 ? torch::arange(kRows).remainder(3) : (old.heads + 0.7 * old.deviations).flatten();
   for (int i = 0; i < drawn.size(0); ++i) samples.actions[area(i, 1)] = drawn[i].item<float>();
   std::fill_n(samples.log_probs.data(), kRows, -1.5F);
   const auto surrogate = [&](const Distribution& policy) {
@@ -213,6 +362,8 @@ TEST_CASE("TRPO's gradient is autograd's, and its Fisher product is that with th
     return (ratios * column(samples.advantages.data(), kRows)).mean();
   };
   TrustRegion region(layout, samples, kRows, kRows);
+  const Tensor inputs = x.narrow(1, 0, 4).to(torch::kFloat32).contiguous();
+  region.use_inputs(inputs.data_ptr<float>());
   AlignedBuffer<float> result(layout.parameter_count);
   region.gradient(parameters.data(), result.span());
   const Distribution now(theta, layout, x);

@@ -37,6 +37,7 @@ class CollectedRound {
     SegmentLayout layout{network.preset.steps_per_round / environments, network.layout.spec.step_observation_size(),
                          network.layout.spec.step_action_size()};
     layout.agents = std::max(1, network.layout.spec.agents);
+    layout.recurrent_size = network.layout.spec.state_size();
     if (needs.episodes > 0) layout.steps = needs.episodes / environments * time_limit;
     if (needs.cut_observations) layout.cut_rows = most_cuts(layout.steps, time_limit);
     return layout;

@@ -1,11 +1,13 @@
 #include "benchmarks/micro/support/preset_network.hpp"
 
+#include <map>
 #include <stdexcept>
 #include <string>
 #include <utility>
 
 #include "algorithms/descriptor.hpp"
 #include "algorithms/networks/initialisation.hpp"
+#include "envs/external/python_backend.hpp"
 #include "envs/multi_agent/simple_spread.hpp"
 #include "envs/runtime/simulator_entry.hpp"
 
@@ -13,8 +15,14 @@ namespace prl {
 namespace {
 
 const EnvironmentEntry& known_environment(std::string_view name) {
+  static const std::atomic<bool> never(false);
+  if (is_python_environment(name)) {
+    static std::map<std::string, std::shared_ptr<const EnvironmentEntry>> entries;
+    const PythonRequest request{.name = std::string(name), .masks = "auto"};
+    return *entries.try_emplace(request.name, make_simulator_entry(python_backend(request, never), never))
+                .first->second;
+  }
   if (name == SimpleSpread::kName) {
-    static const std::atomic<bool> never(false);
     static const auto world = make_simulator_entry(simple_spread_backend(), never);
     return *world;
   }

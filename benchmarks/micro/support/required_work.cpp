@@ -17,6 +17,7 @@ double weights_of(const NetworkLayout& layout) {
   for (const auto& layers : layout.stacks) {
     for (const DenseLayer& layer : layers) weights += static_cast<double>(layer.weight_count());
   }
+  for (const LstmLayer& core : layout.cores) weights += 2.0 * static_cast<double>(core.hidden.weight_count());
   for (const Convolution& layer : layout.convolutions) weights += weights_of(layer);
   return weights;
 }

@@ -16,6 +16,23 @@ from prl.env_host.errors import ContractError
 Reader = Callable[[NDArray[np.float32]], Any]
 
 
+def _parts(space: Any) -> list[Any]:
+    return list(space.values()) if isinstance(space, spaces.Dict) else list(space.spaces)
+
+
+def _is_composite(space: Any) -> bool:
+    return isinstance(space, (spaces.Dict, spaces.Tuple))
+
+
+def _joined(space: Any, members: Sequence[Any]) -> Any:
+    return dict(zip(space.spaces, members, strict=True)) if isinstance(space, spaces.Dict) else tuple(members)
+
+
+def action_size(space: Any) -> int:
+    """Floats in a row."""
+    return sum(map(action_size, _parts(space))) if _is_composite(space) else math.prod(space.shape)
+
+
 def head_of(space: Any) -> tuple[str, tuple[int, ...]]:
     """The kind of policy head, and its size or, of "multi", the choices in each dimension."""
     if isinstance(space, spaces.Box):
@@ -26,8 +43,13 @@ def head_of(space: Any) -> tuple[str, tuple[int, ...]]:
         return "multi", tuple(int(count) for count in space.nvec.flat)
     if isinstance(space, spaces.MultiBinary):
         return "multi", (2,) * spaces.flatdim(space)
+    if _is_composite(space):
+        heads = [head_of(part) for part in _parts(space)]
+        if heads and all(kind != "box" for kind, _ in heads):
+            return "multi", sum((counts for _, counts in heads), ())
     raise ContractError(
-        f"the action space {space} is not supported: use Gymnasium's Discrete, Box, MultiDiscrete or MultiBinary"
+        f"the action space {space} is not supported: use Gymnasium's Discrete, Box, MultiDiscrete or MultiBinary, "
+        "or a Dict or Tuple of discrete ones"
     )
 
 
@@ -45,13 +67,20 @@ def require_rescalable(space: Any) -> None:
 
 def json_of(space: Any) -> str:
     """What a saved policy needs to give members of the space: bounds in their own precision, with null for none."""
+    return json.dumps(_known_of(space), default=str)
+
+
+def _known_of(space: Any) -> dict[str, Any]:
+    if _is_composite(space):
+        keys = {"keys": list(space.spaces)} if isinstance(space, spaces.Dict) else {}
+        return {"shape": [action_size(space)], "dtype": "int64", "parts": list(map(_known_of, _parts(space))), **keys}
     known: dict[str, Any] = {"shape": list(map(int, space.shape)), "dtype": space.dtype.name}
     if isinstance(space, spaces.Box):
         for name, bounds in (("low", space.low), ("high", space.high)):
             known[name] = [bound if math.isfinite(bound) else None for bound in map(float, bounds.flat)]
     elif np.any(getattr(space, "start", 0)):
         known["start"] = np.ravel(space.start).tolist()
-    return json.dumps(known)
+    return known
 
 
 def _box_reader(boxes: Sequence[Any], rescale: bool) -> Reader:
@@ -71,11 +100,28 @@ def _box_reader(boxes: Sequence[Any], rescale: bool) -> Reader:
     return read
 
 
+def _by_parts(space: Any, readers: Sequence[Reader]) -> Reader:
+    cuts = np.cumsum([action_size(part) for part in _parts(space)])[:-1]
+    return lambda rows: [read(own) for read, own in zip(readers, np.split(rows, cuts, 1), strict=True)]
+
+
+def batch_reader_of(space: Any, count: int, rescale: bool = False) -> Reader:
+    """A function from rows to the one batched action that a vector environment takes."""
+    if not _is_composite(space):
+        read = reader_of([space] * count, rescale)
+        return read if space.shape or not isinstance(space, spaces.Box) else lambda rows: np.array(read(rows))
+    read = _by_parts(space, [batch_reader_of(part, count) for part in _parts(space)])
+    return lambda rows: _joined(space, read(rows))
+
+
 def reader_of(action_spaces: Sequence[Any], rescale: bool = False) -> Reader:
     """A function from rows to one action an environment. Actions are new objects, which environments may keep."""
     first = action_spaces[0]
     if isinstance(first, spaces.Box):
         return _box_reader(action_spaces, rescale)
+    if _is_composite(first):
+        read = _by_parts(first, [reader_of(parts) for parts in zip(*map(_parts, action_spaces), strict=True)])
+        return lambda rows: [_joined(first, members) for members in zip(*read(rows), strict=True)]
     starts = np.stack([getattr(space, "start", np.zeros(space.shape)) for space in action_spaces]).astype(first.dtype)
     if not starts.any():
         return lambda rows: rows.reshape(starts.shape).astype(starts.dtype)

@@ -3,25 +3,25 @@
 from __future__ import annotations
 
 import functools
-import math
 import operator
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
-from prl.env_host.actions import head_of, reader_of
+from prl.env_host import inspection
+from prl.env_host.actions import action_size, head_of, reader_of
 from prl.env_host.description import Description
 from prl.env_host.errors import ContractError
+from prl.env_host.fields import Fields
 from prl.env_host.global_random import LateUseWatch, OnTrial, seeded_reset
-from prl.env_host.images import image_of
 from prl.env_host.infos import number_of
-from prl.env_host.observations import Writer, flat_size, writer_of
+from prl.env_host.masks import mask_in, mask_method
+from prl.env_host.observations import Writer
+from prl.env_host.setting import Setting
 from prl.env_host.shared_batch import IDLE, LAST_STEP, RESET, TERMINATED, TRUNCATED, SharedBatch
-from prl.env_host.warn import wrapper_warnings
 from prl.env_host.world import World, scalar_reward
 
-# Indices cross as float32, which counts exactly up to here.
-LARGEST_SIZE = 2**24
-LARGEST_INT = 2**31 - 1
+LARGEST_SIZE, LARGEST_INT = inspection.LARGEST_SIZE, inspection.LARGEST_INT
 OLD_API = "that is the old Gym API, which Shimmy's GymV21CompatibilityV0 wrapper converts"
 
 
@@ -33,56 +33,56 @@ def _step_error(result: Any) -> ContractError:
 
 
 class Batch:
-    def __init__(self, environments: Sequence[Any], rescale: bool = False, info_keys: Sequence[str] = ()) -> None:
+    def __init__(self, environments: Sequence[Any], setting: Setting | None = None) -> None:
+        setting, first = setting or Setting(), environments[0]
         if len({id(getattr(each, "unwrapped", each)) for each in environments}) < len(environments):
             raise ContractError("it returned the same object twice: every call must make a new environment")
-        sizes = {
-            (image_of(each), flat_size(each.observation_space), *head_of(each.action_space)) for each in environments
-        }
-        if len(sizes) > 1:
+        if isinstance(first, World):
+            if setting.ignored:
+                raise ContractError("--ignore-keys is for a single agent: wrap the PettingZoo environment instead")
+            setting = replace(setting, masks="none")
+        self._mask_methods = [mask_method(each) if setting.masks != "none" else None for each in environments]
+        self._found = found = inspection.Inspection(
+            first,
+            (first.observation_space, first.action_space),
+            setting,
+            lambda: seeded_reset(first, 0)[0],
+            self._mask_methods[0],
+        )
+        self._fields = [Fields(each, each.observation_space, found.images, setting.ignored) for each in environments]
+        heads = {head_of(each.action_space) for each in environments}
+        if len(heads) > 1 or any(fields.parts != found.fields.parts for fields in self._fields):
             raise ContractError("its spaces differ from one instance to the next")
-        self._image, self._observation_size, _, head = sizes.pop()
-        for name, size in (("observation", self._observation_size), ("action", sum(head))):
-            if not 1 <= size <= LARGEST_SIZE:
-                raise ContractError(f"its {name} space flattens to {size} values: prl takes 1 to {LARGEST_SIZE}")
-        if self._image:
-            self._observation_size = self._image.floats
         self._environments = environments
         self._seeded = list(environments)
         self._passed_trial = [False] * len(environments)
         self._late_use, self._steps = LateUseWatch(), 0
-        self._rescale, self._info_keys = rescale, info_keys
+        self._info_keys = setting.info_keys
         # A world rescales the actions of its agents itself.
-        own = rescale and not isinstance(environments[0], World)
+        own = setting.rescale and not isinstance(first, World)
         self._read_actions = reader_of([each.action_space for each in environments], own)
         self._writers: list[Writer] = []
 
     @property
     def description(self) -> Description:
         first = self._environments[0]
-        limit = getattr(getattr(first, "spec", None), "max_episode_steps", None) or 0
-        limit = int(limit) if 0 < limit <= LARGEST_INT else 0
-        more: dict[str, Any] = {"rescaled": self._rescale, "warnings": tuple(wrapper_warnings(first))}
-        if isinstance(first, World):
-            return Description(
-                first.agent_observation_size, limit, first.agent_actions, agents=len(first.agents), **more
-            )
-        return Description(self._observation_size, limit, first.action_space, self._image, **more)
+        if not isinstance(first, World):
+            return self._found.description()
+        return self._found.description(
+            observation_size=first.agent_observation_size, action_space=first.agent_actions, agents=len(first.agents)
+        )
 
     def map(self, descriptor: int) -> SharedBatch:
-        action_size = math.prod(self._environments[0].action_space.shape)
-        shared = SharedBatch(
-            descriptor, len(self._environments), self._observation_size, action_size, len(self._info_keys)
-        )
-        self._writers = [
-            self._image.writer(row) if self._image else writer_of(each.observation_space, row)
-            for each, row in zip(self._environments, shared.observations, strict=True)
-        ]
+        size = action_size(self._environments[0].action_space)
+        shared = SharedBatch(descriptor, len(self._environments), self._found.row_size, size, len(self._info_keys))
+        self._writers = [fields.writer(row) for fields, row in zip(self._fields, shared.observations, strict=True)]
+        self._mask_rows = list(shared.observations[:, self._found.fields.size :])
         return shared
 
     def run(self, shared: SharedBatch) -> None:
         actions = self._read_actions(shared.actions)
         progress, rewards, ends = shared.progress, shared.rewards, shared.ends
+        masked = self._found.masks is not None
         for i, command in enumerate(shared.commands):
             if command == IDLE:
                 continue
@@ -106,6 +106,8 @@ class Batch:
             except ValueError:
                 raise ContractError("step() returned an array as terminated or truncated, not a bool") from None
             ends[i] = end
+            if masked:
+                self._write_mask(i, observation, info, end)
             if end:
                 shared.final_observations[i] = shared.observations[i]
                 if self._info_keys:
@@ -149,3 +151,14 @@ class Batch:
         if not pair or not (result[1] is None or isinstance(result[1], Mapping)):
             raise ContractError(f"reset() did not return (observation, info); if it returns no info, {OLD_API}")
         self._writers[i](result[0])
+        self._write_mask(i, result[0], result[1], 0)
+
+    def _write_mask(self, i: int, observation: Any, info: Any, end: int) -> None:
+        if masks := self._found.masks:
+            method, source = self._mask_methods[i], self._found.mask_source
+            if source == "method":
+                # Nothing is bootstrapped after a termination, where a game may have no answer.
+                mask = method() if method and not end & TERMINATED else None
+            else:
+                mask = mask_in(info if source == "info" else observation)
+            masks.write(mask, self._mask_rows[i], bool(end))

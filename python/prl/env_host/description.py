@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import platform
 from dataclasses import dataclass
 from typing import Any
@@ -24,6 +25,13 @@ class Description:
     software: str = ""  # beside Python and Gymnasium
     rescaled: bool = False
     warnings: tuple[str, ...] = ()
+    mask_source: str = "none"
+    images_choice: str = "whole"
+    further_images: tuple[Image, ...] = ()
+    nested: bool = False
+    parts: str = ""
+    vectorised: bool = False
+    reset_steps: bool = False
 
     def __str__(self) -> str:
         kind, head = head_of(self.action_space)
@@ -32,11 +40,15 @@ class Description:
         if self.rescaled:
             require_rescalable(self.action_space)
             bounds = [-1.0, 1.0] * sum(head)
+        further = [(int(each.channels_last), len(each.shape), *each.shape) for each in self.further_images]
+        switches = map(int, (self.reset_steps, self.vectorised, self.nested))
         lines = (
             (self.observation_size, self.time_limit, kind, *head, "agents", self.agents, *bounds),
             (int(self.truncates_anywhere), int(self.clip_rewards), *image),
             (f"Python {platform.python_version()}, Gymnasium {gymnasium.__version__}{self.software}",),
             (json_of(self.action_space),),
+            (self.mask_source, self.images_choice, *switches, *itertools.chain(*further)),
+            (self.parts,),
             *((warning,) for warning in self.warnings),
         )
         return "\n".join(" ".join(map(str, line)) for line in lines)

@@ -31,15 +31,15 @@ class Image:
             return pixels.reshape(*rows.shape[:-1], *shape)
         return np.moveaxis(pixels.reshape(*rows.shape[:-1], *shape[:-3], shape[-1], *shape[-3:-1]), -3, -1)
 
-    def writer(self, row: NDArray[np.float32]) -> Writer:
+    def writer(self, row: NDArray[np.float32], name: str = "the observation") -> Writer:
         target = self.view(row)
 
         def write(value: Any) -> None:
             array = np.asarray(value)
             if array.shape != self.shape:
-                raise ContractError(f"the observation has shape {array.shape}, but its space has shape {self.shape}")
+                raise ContractError(f"{name} has shape {array.shape}, but its space has shape {self.shape}")
             if array.dtype != np.uint8 and not _are_bytes(array):
-                raise ContractError(f"the observation is {array.dtype} with values that its space, of uint8, has not")
+                raise ContractError(f"{name} is {array.dtype} with values that its space, of uint8, has not")
             target[...] = array
 
         return write
@@ -49,18 +49,25 @@ def _are_bytes(array: NDArray[Any]) -> bool:
     return array.dtype.kind in "biuf" and bool((np.clip(np.rint(array), 0, 255) == array).all())
 
 
-def image_of(environment: Any) -> Image | None:
+def image_in(space: Any, stack: int = 1) -> Image | None:
     """An image is a Box of uint8 from 0 to 255, with 2 to 4 axes. Channels are last if that axis is the shortest."""
-    space = environment.observation_space
     if type(space) is not spaces.Box or space.dtype != np.uint8 or not 2 <= len(space.shape) <= 4:
         return None
     if space.low.size == 0 or space.low.any() or (space.high != 255).any():
         return None
     shape = tuple(map(int, space.shape))
     last = len(shape) > 2 and shape[-1] < min(shape[-3:-1])
+    channels = math.prod(shape) // math.prod(shape[-3:-1] if last else shape[-2:])
+    return Image(shape, last, stack if channels % stack == 0 else 1)
+
+
+def stack_of(environment: Any) -> int:
     try:
         stack = getattr(environment, "get_wrapper_attr", lambda name: getattr(environment, name))("stack_size")
     except AttributeError:
-        stack = 1
-    channels = math.prod(shape) // math.prod(shape[-3:-1] if last else shape[-2:])
-    return Image(shape, last, stack if isinstance(stack, int) and stack > 0 and channels % stack == 0 else 1)
+        return 1
+    return stack if isinstance(stack, int) and stack > 0 else 1
+
+
+def image_of(environment: Any) -> Image | None:
+    return image_in(environment.observation_space, stack_of(environment))

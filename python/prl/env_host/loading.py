@@ -90,9 +90,15 @@ def make_registered(name: str, /, **keywords: Any) -> Any:
         raise ContractError(f"{error} (If a module registers it, give gym:MODULE:ID.)") from None
 
 
+def is_vector(environment: Any) -> bool:
+    return isinstance(environment, gymnasium.vector.VectorEnv)
+
+
 def check_interface(environment: Any) -> None:
-    if isinstance(environment, gymnasium.vector.VectorEnv):
-        raise ContractError("it is a vector environment: return a single one, and give their number as --envs")
+    if is_vector(environment):
+        raise ContractError(
+            "it is a vector environment: name a function that takes num_envs and makes one of that size"
+        )
     for member in ("reset", "step", "observation_space", "action_space"):
         if getattr(environment, member, None) is None:
             raise ContractError(f"it is a {type(environment).__name__} without {member}: return a gymnasium.Env")
@@ -105,32 +111,62 @@ def check_interface(environment: Any) -> None:
         )
 
 
-def _takes_index(construct: Callable[..., Any]) -> bool:
-    try:
-        parameter = inspect.signature(construct).parameters.get(INDEX)
-    except (TypeError, ValueError):
-        return False
-    # functools.partial turns a value that the user has bound into a default.
-    return parameter is not None and INDEX not in getattr(construct, "keywords", ())
+class Factory:
+    """The user's callable with the user's arguments."""
 
+    def __init__(self, name: str, arguments: Sequence[str], rescale: bool = False) -> None:
+        sys.path.insert(0, os.getcwd())
+        kind, _, source = name.partition(":")
+        self._construct = functools.partial(make_registered, source) if kind == "gym" else find_callable(source)
+        self._arguments, self._rescale = arguments, rescale
+        try:
+            self._parameters = dict(inspect.signature(self._construct).parameters)
+        except (TypeError, ValueError):
+            self._parameters = {}
+        # functools.partial turns a value that the user has bound into a default.
+        self._given = {*getattr(self._construct, "keywords", ()), *keywords_of(arguments), *pickled.arguments()}
 
-def factory_of(name: str, arguments: Sequence[str], rescale: bool = False) -> Callable[..., Any]:
-    sys.path.insert(0, os.getcwd())
-    kind, _, source = name.partition(":")
-    construct = functools.partial(make_registered, source) if kind == "gym" else find_callable(source)
+    def names(self, parameter: str) -> bool:
+        """Whether it has that parameter, and the user has left it open."""
+        return parameter in self._parameters and parameter not in self._given
 
-    numbered = _takes_index(construct)
+    def takes(self, parameter: str) -> bool:
+        any_name = any(each.kind == each.VAR_KEYWORD for each in self._parameters.values())
+        return self.names(parameter) or (any_name and parameter not in self._given)
 
-    def make(index: int = 0) -> Any:
+    def call(self, index: int, **own: Any) -> Any:
+        if self.names(INDEX):
+            own[INDEX] = index
+        if "num_envs" in own and self.names("seed") and self._parameters["seed"].default is inspect.Parameter.empty:
+            own.setdefault("seed", 0)
         # Parsed for each environment, since one may change a list or a dictionary that it is given.
-        keywords = ({INDEX: index} if numbered else {}) | keywords_of(arguments) | pickled.arguments()
-        environment = construct(**keywords)
+        environment = self._construct(**own | keywords_of(self._arguments) | pickled.arguments())
         # The make_env of CleanRL and of Stable-Baselines3 returns a function that makes it.
         if isinstance(environment, type) or (callable(environment) and not hasattr(environment, "step")):
             environment = environment()
+        return environment
+
+    def single(self, environment: Any) -> Any:
         if hasattr(environment, "possible_agents"):
-            return World(environment, rescale)
+            return World(environment, self._rescale)
         check_interface(environment)
         return environment
 
-    return make
+    def first(self, index: int, count: int) -> Any:
+        """A vector environment of `count`, if that is what it makes, or else the first single one."""
+        sized = self.names("num_envs")
+        made = self.call(index, **({"num_envs": count} if sized else {}))
+        vector = is_vector(made)
+        if vector != sized and self.takes("num_envs"):
+            getattr(made, "close", lambda: None)()
+            made = self.call(index, **({"num_envs": count} if vector else {}))
+        if not vector or not self.takes("num_envs"):
+            return self.single(made)
+        if made.num_envs != count:
+            raise ContractError(f"it was given num_envs={count}, and made a vector environment of {made.num_envs}")
+        return made
+
+
+def factory_of(name: str, arguments: Sequence[str], rescale: bool = False) -> Callable[..., Any]:
+    factory = Factory(name, arguments, rescale)
+    return lambda index=0: factory.single(factory.call(index))

@@ -4,20 +4,21 @@ from __future__ import annotations
 
 import contextlib
 import faulthandler
-import itertools
 import os
 import signal
 import sys
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from prl.env_host import warn
 from prl.env_host.errors import ContractError, explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
+from prl.env_host.setting import split_words
 
 if TYPE_CHECKING:
     from prl.env_host.atari import AtariBatch
     from prl.env_host.batch import Batch
+    from prl.env_host.vector_batch import VectorBatch
 
 REQUESTS, ANSWERS, MEMORY, LIFELINE = range(3, 7)
 # parallel/transport/stop_signals.hpp
@@ -62,29 +63,33 @@ def prepare_process() -> None:
     del sys.argv[1:]
 
 
-def make_batch(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> Batch | AtariBatch:
+def make_batch(
+    name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack
+) -> Batch | AtariBatch | VectorBatch:
     # Imported here, so that a missing package is reported like any other error.
     from prl.env_host.atari import AtariBatch
     from prl.env_host.batch import Batch
-    from prl.env_host.loading import factory_of, keywords_of
+    from prl.env_host.loading import Factory, is_vector, keywords_of
+    from prl.env_host.vector_batch import VectorBatch
 
     answer("P")
-    # prl's own options stand before the user's arguments.
-    own = [argument.split("=", 1) for argument in itertools.takewhile(lambda word: word[:2] == "--", arguments)]
-    arguments = arguments[len(own) :]
-    first, rescale = int(dict(own).get("--first-index", 0)), "--rescale-actions" in dict(own)
-    info_keys = [os.fsencode(key).decode() for option, key in own if option == "--info"]
+    setting, arguments = split_words(arguments)
+    first = setting.first_index
     if name.startswith("ALE/"):
-        if info_keys:
-            raise ContractError("--log-info is for gym: and py: environments: omit it")
-        return AtariBatch(name, count, keywords_of(arguments), rescale)
-    make = factory_of(name, arguments, rescale)
-    environments = []
+        if setting.info_keys or setting.ignored or setting.images == "none":
+            raise ContractError("--log-info, --ignore-keys and --images none are for gym: and py: environments")
+        return AtariBatch(name, count, keywords_of(arguments), setting.rescale)
+    factory = Factory(name, arguments, setting.rescale)
+    environments: list[Any] = []
     for index in range(first, first + count):
         answer("P")
-        environments.append(make(index))
-        closing.callback(getattr(environments[-1], "close", lambda: None))
-    return Batch(environments, rescale, info_keys)
+        made = factory.single(factory.call(index)) if environments else factory.first(index, count)
+        if is_vector(made):
+            remake = (lambda seeds: factory.call(first, num_envs=count, seed=seeds)) if factory.takes("seed") else None
+            return closing.enter_context(contextlib.closing(VectorBatch(made, setting, remake)))
+        environments.append(made)
+        closing.callback(getattr(made, "close", lambda: None))
+    return Batch(environments, setting)
 
 
 def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> None:

@@ -9,7 +9,7 @@ import numpy as np
 from numpy.typing import DTypeLike, NDArray
 
 IDLE, RESET, STEP, LAST_STEP = range(4)
-TERMINATED, TRUNCATED, GAME_GOES_ON = 1, 2, 8
+TERMINATED, TRUNCATED, GAME_GOES_ON, RESET_STEP = 1, 2, 8, 16
 
 
 class SharedBatch:

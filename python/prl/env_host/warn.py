@@ -14,6 +14,7 @@ class Kind(IntEnum):
     DEAD_AGENT_STAYS = 2
     DEAD_AGENT_REWARD = 3
     MISSING_INFO = 4
+    EMPTY_MASK = 5
 
 
 unsent: list[tuple[Kind, str]] = []

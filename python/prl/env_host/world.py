@@ -1,8 +1,7 @@
-"""A PettingZoo parallel environment as one Gymnasium environment, in the slots of core/rollouts/agent_slot.hpp."""
+"""A PettingZoo parallel environment as one Gymnasium environment (core/rollouts/observation_fields.hpp)."""
 
 from __future__ import annotations
 
-import math
 from collections.abc import Mapping
 from typing import Any
 
@@ -10,7 +9,7 @@ import numpy as np
 from gymnasium import spaces
 from numpy.typing import NDArray
 
-from prl.env_host.actions import reader_of
+from prl.env_host.actions import action_size, head_of, reader_of
 from prl.env_host.errors import ContractError
 from prl.env_host.infos import AgentInfos
 from prl.env_host.observations import flat_size, writer_of
@@ -43,6 +42,7 @@ class World:
         if not self.agents:
             raise ContractError("it has no possible_agents")
         observed, self.agent_actions = (self._common(name) for name in ("observation_space", "action_space"))
+        head_of(self.agent_actions)  # refuses a space that has no size
         self._mask_in_observation = isinstance(observed, spaces.Dict) and MASK in observed.spaces
         if self._mask_in_observation:
             observed = spaces.Dict(_without_mask(observed.spaces))
@@ -53,7 +53,7 @@ class World:
         names = (f"the observation of {agent!r}" for agent in self.agents)
         self._writers = [writer_of(observed, slot[:size], name) for name, slot in zip(names, self._slots)]
         self.observation_space = spaces.Box(-np.inf, np.inf, self._slots.shape)
-        self.action_space = spaces.Box(-np.inf, np.inf, (len(self.agents), math.prod(self.agent_actions.shape or ())))
+        self.action_space = spaces.Box(-np.inf, np.inf, (len(self.agents), action_size(self.agent_actions)))
         self._read_actions: Any = None
         self._rescale = rescale
         self._active: list[int] = []

@@ -31,7 +31,7 @@ std::string bytes_of(const float* row) {
 
 // Pushes `count` random frames into a stack.
 void push_frames(float* row, int count, Rng& rng) {
-  std::uint8_t* pixels = pixels_of(row);
+  std::uint8_t* pixels = TypedField<std::uint8_t>().of(row);
   std::memmove(pixels, pixels + area(count, kPlane), area(4 - count, kPlane));
   std::generate_n(pixels + area(4 - count, kPlane), area(count, kPlane),
                   [&] { return static_cast<std::uint8_t>(rng.next_word()); });

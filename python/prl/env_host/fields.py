@@ -1,0 +1,150 @@
+"""Splits an observation space into the fields of core/rollouts/observation_fields.hpp: images, a vector, a mask."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+import numpy as np
+from gymnasium import spaces
+from numpy.typing import NDArray
+
+from prl.env_host.errors import ContractError
+from prl.env_host.images import Image, image_in, stack_of
+from prl.env_host.observations import Writer, flat_size, writer_of
+from prl.observation_parts import entry_at
+
+Path = tuple[Any, ...]
+# The Nature CNN needs this side. Smaller images whose values stay as low hold symbols, and are better flattened.
+SMALLEST_LARGE_SIDE, LARGEST_SYMBOL = 36, 32
+
+
+def key_of(path: Path) -> str:
+    return ".".join(map(str, path))
+
+
+def name_of(path: Path) -> str:
+    return "the observation" + "".join(f"[{key!r}]" for key in path)
+
+
+def _leaves(space: Any, ignored: Sequence[str], unused: set[str], path: Path = ()) -> Iterator[tuple[Path, Any]]:
+    if key_of(path) in ignored:
+        unused.discard(key_of(path))
+    # By exact type, since a subclass may have registered its own way to flatten.
+    elif type(space) is spaces.Tuple or (type(space) is spaces.Dict and {*map(type, space.spaces)} <= {str, int}):
+        for key, part in space.spaces.items() if type(space) is spaces.Dict else enumerate(space.spaces):
+            yield from _leaves(part, ignored, unused, (*path, key))
+    else:
+        yield path, space
+
+
+def leaves_of(space: Any, ignored: Sequence[str]) -> list[tuple[Path, Any]]:
+    unused = set(ignored)
+    leaves = list(_leaves(space, ignored, unused))
+    if unused:
+        keys = ", ".join(key_of(path) for path, _ in _leaves(space, (), set())) or "none"
+        raise ContractError(f"--ignore-keys: the observation has no entry {min(unused)!r}; its entries: {keys}")
+    return leaves
+
+
+def _is_large(image: Image) -> bool:
+    return min(image.shape[-3:-1] if image.channels_last else image.shape[-2:]) >= SMALLEST_LARGE_SIDE
+
+
+def has_small_images(space: Any, ignored: Sequence[str]) -> bool:
+    return any((image := image_in(leaf)) and not _is_large(image) for _, leaf in leaves_of(space, ignored))
+
+
+def choose_images(space: Any, ignored: Sequence[str], asked: str, observation: Any) -> str:
+    """What --images comes to, given a first observation or None. It is `whole` wherever that means the same."""
+    images = {path: image for path, leaf in leaves_of(space, ignored) if (image := image_in(leaf))}
+    if asked in ("auto", "flat"):
+        try:
+            small = (path for path, image in images.items() if not _is_large(image))
+            symbolic = any(0 < np.max(entry_at(observation, path)) <= LARGEST_SYMBOL for path in small)
+        except (LookupError, TypeError, ValueError):
+            symbolic = False
+        asked = "whole" if asked == "flat" and not (symbolic and () in images) else "large" if symbolic else "all"
+    kept = [path for path, image in images.items() if _gets_cnn(asked, path, image)]
+    if kept == [path for path in images if not path]:
+        return "whole"
+    return "none" if not kept else "all" if len(kept) == len(images) else "large"
+
+
+def _gets_cnn(choice: str, path: Path, image: Image) -> bool:
+    return choice == "all" or (choice == "whole" and not path) or (choice == "large" and _is_large(image))
+
+
+@dataclasses.dataclass(frozen=True)
+class Part:
+    path: Path
+    space: Any = dataclasses.field(compare=False)
+    image: Image | None
+    begin: int  # in words of the row
+    end: int
+
+    def json(self) -> dict[str, Any]:
+        """What prl/observation_parts.py reads."""
+        known: dict[str, Any] = {"path": self.path, "size": self.end - self.begin, "kind": "other"}
+        if type(self.space) in (spaces.Box, spaces.MultiBinary):
+            known |= {"kind": "image" if self.image else "values", "shape": list(map(int, self.space.shape))}
+        elif type(self.space) in (spaces.Discrete, spaces.MultiDiscrete):
+            counts = self.space.n if type(self.space) is spaces.Discrete else self.space.nvec
+            known |= {"kind": "one_hot", "shape": list(map(int, self.space.shape))}
+            known |= {"counts": np.ravel(counts).tolist(), "start": np.ravel(self.space.start).tolist()}
+        return known
+
+
+class Fields:
+    """`size` is in words of four bytes, without the mask."""
+
+    def __init__(self, environment: Any, space: Any, images: str, ignored: Sequence[str]) -> None:
+        found = []
+        for path, leaf in leaves_of(space, ignored):
+            image = image_in(leaf, 1 if path else stack_of(environment))
+            found.append((path, leaf, image if image and _gets_cnn(images, path, image) else None))
+        self.parts: list[Part] = []
+        self.size = 0
+        for path, leaf, image in sorted(found, key=lambda part: part[2] is None):
+            try:
+                begin, self.size = self.size, self.size + (image.floats if image else flat_size(leaf))
+            except ContractError as error:
+                if not path:
+                    raise
+                raise ContractError(f"{error}; leave that entry out with --ignore-keys {key_of(path)}") from None
+            self.parts.append(Part(path, leaf, image, begin, self.size))
+        self.images = [part.image for part in self.parts if part.image]
+        self.nested = bool(self.images and self.parts[0].path)
+
+    def json(self) -> str:
+        """Empty where the observation is what the network takes."""
+        plain = not self.parts[0].path and (self.images or not image_in(self.parts[0].space))
+        return "" if plain else json.dumps([part.json() for part in self.parts])
+
+    def writer(self, row: NDArray[np.float32]) -> Writer:
+        """A function that copies one observation into `row`. It raises ContractError if that does not fit."""
+        writers = []
+        for part in self.parts:
+            own, name = row[part.begin : part.end], name_of(part.path)
+            writers.append(
+                (part.path, part.image.writer(own, name) if part.image else writer_of(part.space, own, name))
+            )
+        if not writers[0][0]:
+            return writers[0][1]
+
+        def write(observation: Any) -> None:
+            for path, write_part in writers:
+                write_part(required_entry(observation, path))
+
+        return write
+
+
+def required_entry(observation: Any, path: Path) -> Any:
+    for depth, key in enumerate(path):
+        try:
+            observation = observation[key]
+        except (LookupError, TypeError):
+            raise ContractError(f"{name_of(path[:depth])} has no entry {key!r}, which its space has") from None
+    return observation

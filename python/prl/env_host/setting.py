@@ -1,0 +1,37 @@
+"""prl's own options, which stand before the user's arguments (envs/external/python_request.cpp)."""
+
+from __future__ import annotations
+
+import itertools
+import os
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Setting:
+    first_index: int = 0
+    rescale: bool = False
+    info_keys: tuple[str, ...] = ()
+    # none, method, observation or info; auto takes the first that the environment has.
+    masks: str = "none"
+    # Which images get a CNN: none, whole, large or all. auto, and flat for algorithms without a CNN, leave out symbolic
+    # ones.
+    images: str = "whole"
+    ignored: tuple[str, ...] = ()
+
+
+def split_words(words: Sequence[str]) -> tuple[Setting, Sequence[str]]:
+    """The setting, and the user's KEY=VALUE arguments."""
+    # prl passes UTF-8 whatever the locale is.
+    own = [os.fsencode(word).decode().split("=", 1) for word in itertools.takewhile(lambda w: w[:2] == "--", words)]
+    last = dict(own)
+    setting = Setting(
+        int(last.get("--first-index", 0)),
+        "--rescale-actions" in last,
+        tuple(key for option, key in own if option == "--info"),
+        last.get("--masks", "none"),
+        last.get("--images", "whole"),
+        tuple(filter(None, last.get("--ignore", "").split(","))),
+    )
+    return setting, words[len(own) :]

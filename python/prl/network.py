@@ -1,0 +1,110 @@
+"""The network of a policy file in NumPy: encoders, an optional LSTM, and the head."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from typing import Any
+
+import numpy as np
+from numpy.lib.stride_tricks import sliding_window_view
+
+from prl.action_space import ActionSpace
+from prl.errors import Error
+from prl.observation_parts import split
+from prl.policy_file import Floats, encoders_of, planes_of, vector_size
+
+OBSERVATION_BOUND = 10.0
+SDE_MEAN_BOUND = 2.0
+
+
+def _sigmoid(x: Floats) -> Any:
+    return 0.5 * np.tanh(0.5 * x) + 0.5
+
+
+class Network:
+    """`header` is the file's description of the network, and `tensors` are its parameters by name.
+
+    `state` is an LSTM's (h, c) after the last observation, or None at an episode's start.
+    """
+
+    def __init__(self, header: dict[str, Any], tensors: dict[str, Floats]) -> None:
+        self.header, self.tensors = header, tensors
+        self.squashed = "action_low" in header
+        self.action_counts: list[int] = header.get("action_counts", [])
+        low, high = np.array(header.get("action_bounds", [[None] * header["head_size"]] * 2), np.float32)
+        self.low: Floats = np.where(np.isnan(low), np.float32(-np.inf), low)
+        self.high: Floats = np.where(np.isnan(high), np.float32(np.inf), high)
+        self.mean = tensors.get("observation_mean", np.zeros(header["observation_size"], np.float32))
+        variance = tensors.get("observation_variance")
+        self.scale = None if variance is None else 1 / np.sqrt(np.maximum(variance, 0) + np.float32(1e-8))
+        self.action_space = ActionSpace(header) if "action_space" in header else None
+        self.state: tuple[Floats, Floats] | None = None
+        self._observation_space: Any = None
+
+    def reset(self, ended: Any = None) -> None:
+        """Tells an LSTM that an episode starts. Of a batch, `ended` says in which environments."""
+        if ended is None or self.state is None:
+            self.state = None
+        else:
+            h, c = (np.where(np.expand_dims(ended, -1), np.float32(0), part) for part in self.state)
+            self.state = h, c
+
+    def inputs(self, observation: Any) -> list[Floats]:
+        """The images, and then the vector if there is one. Without images, a flattened observation will do."""
+        parts, size = self.header.get("observation_parts"), self.header["observation_size"]
+        if parts and not parts[0]["path"]:
+            in_parts = np.shape(observation)[-1:] != (size,)
+        else:
+            in_parts = isinstance(observation, Mapping) or (isinstance(observation, tuple) and len(observation) != size)
+        if parts and (in_parts or "further_images" in self.header or self._observation_space is not None):
+            return split(parts, observation, self._observation_space)
+        return [np.asarray(observation, np.float32)]
+
+    def _layer(self, name: str, inputs: Floats) -> Floats:
+        return inputs @ self.tensors[f"{name}.weight"].T + self.tensors[f"{name}.bias"]
+
+    def _features(self, image: dict[str, Any], layers: range, images: Floats) -> Floats:
+        shape = tuple(image["image_shape"])
+        if images.shape[-len(shape) :] != shape:
+            raise Error(f"the observation has shape {images.shape}, and the policy takes images of shape {shape}")
+        x = np.moveaxis(images, -1, -3) if image["channels_last"] else images
+        x = x.reshape(-1, *planes_of(image)) * np.float32(1 / 255)
+        for index in layers:
+            _, kernel, stride = self.header["convolutions"][index]
+            weight, bias = (self.tensors[f"convolutions.{index}.{part}"] for part in ("weight", "bias"))
+            windows = sliding_window_view(x, (kernel, kernel), (2, 3))[:, :, ::stride, ::stride]
+            x = np.moveaxis(np.maximum(np.tensordot(windows, weight, ((1, 4, 5), (1, 2, 3))) + bias, 0), -1, 1)
+        return x.reshape(*images.shape[: -len(shape)], math.prod(x.shape[1:]))
+
+    def _normalised(self, x: Floats, size: int) -> Floats:
+        if x.shape[-1:] != (size,):
+            raise Error(
+                f"the observation has shape {x.shape}, and the policy takes {size} values: see load_policy's env"
+            )
+        return x if self.scale is None else np.clip((x - self.mean) * self.scale, -OBSERVATION_BOUND, OBSERVATION_BOUND)
+
+    def _remember(self, x: Floats) -> Floats:
+        h, c = self.state or (np.zeros_like(x), np.zeros_like(x))
+        if h.shape != x.shape:
+            raise Error("the LSTM's state is of another batch of observations: call reset() first")
+        own = {name: self.tensors[f"lstm.{name}"] for name in ("weight_ih", "bias_ih", "weight_hh", "bias_hh")}
+        i, f, g, o = np.split(x @ own["weight_ih"].T + own["bias_ih"] + h @ own["weight_hh"].T + own["bias_hh"], 4, -1)
+        c = _sigmoid(f) * c + _sigmoid(i) * np.tanh(g)
+        self.state = _sigmoid(o) * np.tanh(c), c
+        return self.state[0]
+
+    def _last_hidden(self, observation: Any) -> Floats:
+        inputs = self.inputs(observation)
+        features = [self._features(*encoder, x) for encoder, x in zip(encoders_of(self.header), inputs, strict=False)]
+        if size := vector_size(self.header):
+            features.append(self._normalised(inputs[-1], size))
+        x = features[0] if len(features) == 1 else np.concatenate(features, -1)
+        for index in range(len(self.header["hidden"])):
+            x = self._layer(f"hidden.{index}", x)
+            x = np.tanh(x) if self.header["activation"] == "tanh" else np.maximum(x, 0)
+        return self._remember(x) if "recurrent" in self.header else x
+
+    def outputs(self, observation: Any) -> Floats:
+        """Logits, or means before any squashing. DQN's rank as its values do. An LSTM takes it as its next step."""
+        return self._layer("head", self._last_hidden(observation))[..., : self.header["head_size"]]
