@@ -8,7 +8,7 @@
 namespace prl {
 
 void dense_gradient(const DenseLayer& layer, const float* inputs, const float* d_outputs, int rows,
-                    std::span<float> gradient) {
+                    std::span<float> gradient, bool adds) {
   multiply({.rows = layer.inputs,
             .columns = layer.outputs,
             .depth = rows,
@@ -19,7 +19,12 @@ void dense_gradient(const DenseLayer& layer, const float* inputs, const float* d
             .b_stride = layer.outputs,
             .bias = nullptr,
             .c = gradient.data() + layer.weight_offset,
-            .c_stride = layer.outputs});
+            .c_stride = layer.outputs,
+            .adds = adds});
+  bias_gradient(layer, d_outputs, rows, gradient, adds);
+}
+
+void bias_gradient(const DenseLayer& layer, const float* d_outputs, int rows, std::span<float> gradient, bool adds) {
   // A product with a row of ones, whose sums stay in registers.
   constexpr float kOne = 1.0F;
   multiply({.rows = 1,
@@ -32,7 +37,8 @@ void dense_gradient(const DenseLayer& layer, const float* inputs, const float* d
             .b_stride = layer.outputs,
             .bias = nullptr,
             .c = gradient.data() + layer.bias_offset,
-            .c_stride = layer.outputs});
+            .c_stride = layer.outputs,
+            .adds = adds});
 }
 
 void pass_back_activation(Activation activation, const float* h, std::size_t count, float* delta) {
@@ -44,7 +50,7 @@ void pass_back_activation(Activation activation, const float* h, std::size_t cou
 }
 
 void head_gradient(const DenseLayer& head, const float* inputs, const float* d_outputs, int rows, float* scratch,
-                   std::span<float> gradient) {
+                   std::span<float> gradient, bool adds) {
   // The few outputs of a head would leave most lanes empty: the transposed product has them as rows.
   multiply({.rows = head.outputs,
             .columns = head.inputs,
@@ -56,10 +62,11 @@ void head_gradient(const DenseLayer& head, const float* inputs, const float* d_o
             .b_stride = head.inputs,
             .bias = nullptr,
             .c = scratch,
-            .c_stride = head.inputs});
+            .c_stride = head.inputs,
+            .adds = adds});
   transpose(scratch, head.outputs, head.inputs, gradient.data() + head.weight_offset);
   for (int j = 0; j < head.outputs; ++j) {
-    float sum = 0.0F;
+    float sum = adds ? gradient[head.bias_offset + static_cast<std::size_t>(j)] : 0.0F;
     for (int r = 0; r < rows; ++r) sum += d_outputs[r * head.outputs + j];
     gradient[head.bias_offset + static_cast<std::size_t>(j)] = sum;
   }

@@ -8,13 +8,14 @@
 
 namespace prl {
 
-// Writes dW and db to their places in `gradient`.
+// Writes dW and db to their places in `gradient`. With `adds` it goes on from the sums of earlier rows.
 void dense_gradient(const DenseLayer& layer, const float* inputs, const float* d_outputs, int rows,
-                    std::span<float> gradient);
+                    std::span<float> gradient, bool adds = false);
+void bias_gradient(const DenseLayer& layer, const float* d_outputs, int rows, std::span<float> gradient, bool adds);
 
-// The same for a layer with few outputs. `scratch` has room for its weights.
+// The same for a layer with few outputs. `scratch` has room for its weights, and holds those sums.
 void head_gradient(const DenseLayer& head, const float* inputs, const float* d_outputs, int rows, float* scratch,
-                   std::span<float> gradient);
+                   std::span<float> gradient, bool adds = false);
 
 // delta <- delta * act'(h), with the derivative written in terms of the activation h itself.
 void pass_back_activation(Activation activation, const float* h, std::size_t count, float* delta);

@@ -11,7 +11,20 @@
 
 namespace prl {
 
-FlatNetwork::FlatNetwork(const NetworkLayout& layout, int max_rows) : layout_(layout) {
+namespace {
+
+// Wide layers would have their weights transposed for every block, and sequences and images have blocks of their own.
+int block_rows_for(const NetworkLayout& layout, int max_rows) {
+  constexpr int kWidest = 128;
+  constexpr int kRows = 264;  // whole tiles of the product
+  const bool whole = layout.spec.recurrent || layout.spec.image || layout.widest_layer() > kWidest;
+  return std::max(1, whole ? max_rows : std::min(max_rows, kRows));
+}
+
+}  // namespace
+
+FlatNetwork::FlatNetwork(const NetworkLayout& layout, int max_rows)
+    : layout_(layout), block_rows_(block_rows_for(layout, max_rows)) {
   const int width = layout_.widest_layer();
   for (const auto& layers : layout_.stacks) {
     Stack& stack = stacks_.emplace_back();
@@ -19,10 +32,10 @@ FlatNetwork::FlatNetwork(const NetworkLayout& layout, int max_rows) : layout_(la
     if (const std::size_t index = stacks_.size() - 1; layout_.spec.recurrent) {
       stack.core.emplace(layout_.cores[index], static_cast<int>(index) * 2 * layout_.spec.hidden.back(), max_rows);
     }
-    stack.delta = Delta(max_rows, width);
-    stack.joined_outputs = AlignedBuffer<float>(area(max_rows, layout_.spec.head_size + 1));
+    stack.delta = Delta(block_rows_, layout_.spec.image ? std::max(width, layers.front().inputs) : width);
+    stack.joined_outputs = AlignedBuffer<float>(area(block_rows_, layout_.spec.head_size + 1));
     stack.joined_weights = AlignedBuffer<float>(area(layout_.spec.head_size + 1, width));
-    stack.head_scratch = AlignedBuffer<float>(area(layout_.spec.head_size, width));
+    stack.head_scratch = AlignedBuffer<float>(area(layout_.spec.head_size + 1, width));
   }
 }
 
@@ -38,52 +51,60 @@ void FlatNetwork::forward_part(int part, const float* parameters, const float* o
   Stack& stack = stacks_[index];
   stack.rows = rows;
   stack.observations = observations;
-  const float* inputs = observations;
+  for (int first = 0; first == 0 || first < rows; first += block_rows_) {
+    forward_block(index, parameters, {first, std::min(block_rows_, rows - first)}, heads, values);
+  }
+}
+
+void FlatNetwork::forward_block(std::size_t index, const float* parameters, Block block, float* heads, float* values) {
+  Stack& stack = stacks_[index];
+  const float* inputs = stack.observations + area(block.first, layout_.stacks[index].front().inputs);
   for (std::size_t l = 0; l < stack.activations.size(); ++l) {
     const DenseLayer& layer = layout_.stacks[index][l];
-    float* outputs = stack.activations[l].data();
-    forward_dense(layer, parameters, inputs, rows, outputs);
-    activate(layout_.spec.activation, outputs, area(rows, layer.outputs));
+    float* outputs = stack.activations[l].data() + area(block.first, layer.outputs);
+    forward_dense(layer, parameters, inputs, block.rows, outputs);
+    activate(layout_.spec.activation, outputs, area(block.rows, layer.outputs));
     inputs = outputs;
   }
   if (stack.core) inputs = stack.core->forward(parameters, inputs, *stack.sequences);
   float* weights = stack.joined_weights.data();
   const auto forward_head = [&](const DenseLayer& head, float* results) {
     transpose(parameters + head.weight_offset, head.inputs, head.outputs, weights);
-    apply_head(head, parameters, weights, inputs, rows, results);
+    apply_head(head, parameters, weights, inputs, block.rows, results + area(block.first, head.outputs));
     weights += head.weight_count();
   };
   if (index == 0) forward_head(layout_.policy_head, heads);
   if (index == layout_.value_stack()) forward_head(layout_.value_head, values);
 }
 
-void FlatNetwork::pass_back_heads(Stack& stack, std::span<const HeadOutputs> heads) {
+void FlatNetwork::pass_back_heads(Stack& stack, std::span<const HeadOutputs> heads, Block block) {
   const int width = heads.front().head.inputs;
   int depth = 0;
   for (const HeadOutputs& each : heads) depth += each.head.outputs;
   int column = 0;
   for (const HeadOutputs& each : heads) {
     const int outputs = each.head.outputs;
-    for (int r = 0; r < stack.rows; ++r) {
-      std::copy_n(each.d_outputs + r * outputs, outputs, stack.joined_outputs.data() + r * depth + column);
+    for (int r = 0; r < block.rows; ++r) {
+      std::copy_n(each.d_outputs + area(block.first + r, outputs), outputs,
+                  stack.joined_outputs.data() + r * depth + column);
     }
     column += outputs;
   }
-  multiply_whole(stack.rows, depth, width, stack.joined_outputs.data(), stack.joined_weights.data(),
+  multiply_whole(block.rows, depth, width, stack.joined_outputs.data(), stack.joined_weights.data(),
                  stack.delta.data());
 }
 
-void FlatNetwork::backward_stack(std::size_t index, const float* parameters, std::span<float> gradient) {
+void FlatNetwork::backward_stack(std::size_t index, const float* parameters, Block block, std::span<float> gradient) {
   Stack& stack = stacks_[index];
   const auto& layers = layout_.stacks[index];
   for (std::size_t l = layers.size(); l-- > 0;) {
     const DenseLayer& layer = layers[l];
-    pass_back_activation(layout_.spec.activation, stack.activations[l].data(), area(stack.rows, layer.outputs),
-                         stack.delta.data());
+    pass_back_activation(layout_.spec.activation, stack.activations[l].data() + area(block.first, layer.outputs),
+                         area(block.rows, layer.outputs), stack.delta.data());
     const float* inputs = l == 0 ? stack.observations : stack.activations[l - 1].data();
-    dense_gradient(layer, inputs, stack.delta.data(), stack.rows, gradient);
-    if (l == 0) return;
-    stack.delta.pass_back(layer, parameters, stack.rows);
+    dense_gradient(layer, inputs + area(block.first, layer.inputs), stack.delta.data(), block.rows, gradient,
+                   block.first > 0);
+    if (l > 0 || layout_.spec.image) stack.delta.pass_back(layer, parameters, block.rows);
   }
 }
 
@@ -96,12 +117,18 @@ void FlatNetwork::backward_part(int part, const float* parameters, const float* 
   std::span<const HeadOutputs> heads(both);
   if (!layout_.spec.shared_trunk) heads = heads.subspan(index, 1);
   const float* features = stack.core ? stack.core->outputs() : stack.activations.back().data();
-  for (const HeadOutputs& head : heads) {
-    head_gradient(head.head, features, head.d_outputs, stack.rows, stack.head_scratch.data(), gradient);
+  for (int first = 0; first == 0 || first < stack.rows; first += block_rows_) {
+    const Block block{first, std::min(block_rows_, stack.rows - first)};
+    float* scratch = stack.head_scratch.data();
+    for (const auto& [head, d_outputs] : heads) {
+      head_gradient(head, features + area(first, head.inputs), d_outputs + area(first, head.outputs), block.rows,
+                    scratch, gradient, first > 0);
+      scratch += head.weight_count();
+    }
+    pass_back_heads(stack, heads, block);
+    if (stack.core) stack.core->backward(parameters, stack.delta.data(), gradient);
+    backward_stack(index, parameters, block, gradient);
   }
-  pass_back_heads(stack, heads);
-  if (stack.core) stack.core->backward(parameters, stack.delta.data(), gradient);
-  backward_stack(index, parameters, gradient);
 }
 
 }  // namespace prl

@@ -4,8 +4,10 @@
 //   backward  dW = x^T dy,  db = sum over rows of dy,  dx = dy W^T,  dz = dh * act'(h)
 //
 // Source: Rumelhart, Hinton, Williams, "Learning representations by back-propagating errors" (1986). Deviation: none.
-// The derivative with respect to the observations is not needed and not computed. Forward bits are those of
+// The derivative with respect to the observations is computed only for the features of images. Forward bits are those of
 // PolicyKernel, so the importance ratio of the first minibatch is exactly 1.
+//
+// A large batch passes all layers in blocks that stay in the cache. Sums go on from block to block, so the bits are the same.
 #pragma once
 
 #include <optional>
@@ -31,6 +33,8 @@ class FlatNetwork final : public DifferentiableNetwork {
                     float* values) override;
   void backward_part(int part, const float* parameters, const float* d_heads, const float* d_values,
                      std::span<float> gradient) override;
+  // Of a network with images, after a part's backward pass: the derivative by its inputs, [rows][features].
+  float* input_derivative(int part) { return stacks_[area(part, 1)].delta.data(); }
 
  private:
   // What the passes of one stack and its heads keep and need: stacks share nothing that is written.
@@ -43,7 +47,7 @@ class FlatNetwork final : public DifferentiableNetwork {
     Delta delta;
     AlignedBuffer<float> joined_outputs;  // [rows][head_size + 1]
     AlignedBuffer<float> joined_weights;  // [head_size + 1][width], from the forward pass
-    AlignedBuffer<float> head_scratch;    // [head_size][width]
+    AlignedBuffer<float> head_scratch;    // [head_size + 1][width]
   };
 
   // A head with the derivatives of its outputs, [rows][outputs].
@@ -52,12 +56,19 @@ class FlatNetwork final : public DifferentiableNetwork {
     const float* d_outputs = nullptr;
   };
 
+  struct Block {
+    int first = 0;
+    int rows = 0;
+  };
+
+  void forward_block(std::size_t index, const float* parameters, Block block, float* heads, float* values);
   // delta = sum over the given heads of d_output W^T.
-  static void pass_back_heads(Stack& stack, std::span<const HeadOutputs> heads);
+  static void pass_back_heads(Stack& stack, std::span<const HeadOutputs> heads, Block block);
   // Takes d loss / d (last activations) in delta and writes the gradients of the stack's layers.
-  void backward_stack(std::size_t index, const float* parameters, std::span<float> gradient);
+  void backward_stack(std::size_t index, const float* parameters, Block block, std::span<float> gradient);
 
   NetworkLayout layout_;
+  int block_rows_;
   std::vector<Stack> stacks_;
 };
 

@@ -19,6 +19,19 @@ MinibatchPlan minibatches_of(const NetworkSpec& spec, const PpoSetting& setting,
   return {plan.environments, (plan.environments - 1) / minibatches + 1, setting.epochs, plan.shards.total};
 }
 
+// One column at a time: in so short a loop many cache misses overlap.
+void gather(const float* from, int width, std::span<const int> rows, float* to) {
+  constexpr int kNarrow = 8;
+  if (width > kNarrow) {
+    for (const int row : rows) to = std::copy_n(from + area(row, width), width, to);
+    return;
+  }
+  for (int k = 0; k < width; ++k) {
+    for (std::size_t i = 0; i < rows.size(); ++i)
+      to[i * area(width, 1) + area(k, 1)] = from[area(rows[i], width) + area(k, 1)];
+  }
+}
+
 }  // namespace
 
 // A minibatch as one part of the network needs it. Parts are computed at the same time, so they share nothing that is
@@ -143,26 +156,17 @@ void PpoLearner::add_statistics(const Shard& shard) {
 }
 
 void PpoLearner::gather_rows(const Shard& shard, std::span<const int> rows, int part, Part& to) const {
-  const auto observation_size = static_cast<std::size_t>(layout_.spec.sample_size());
-  const auto action_size = static_cast<std::size_t>(layout_.spec.action_size());
   const SampleColumns& from = shard.samples;
   SampleColumns& batch = to.batch;
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    const auto row = static_cast<std::size_t>(rows[i]);
-    for (std::size_t k = 0; k < observation_size; ++k) {
-      batch.observations[i * observation_size + k] = from.observations[row * observation_size + k];
-    }
-    if (has_policy(part)) {
-      for (std::size_t k = 0; k < action_size; ++k) {
-        batch.actions[i * action_size + k] = from.actions[row * action_size + k];
-      }
-      batch.log_probs[i] = from.log_probs[row];
-      batch.advantages[i] = from.advantages[row];
-    }
-    if (has_value(part)) {
-      batch.values[i] = from.values[row];
-      batch.returns[i] = from.returns[row];
-    }
+  gather(from.observations.data(), layout_.spec.sample_size(), rows, batch.observations.data());
+  if (has_policy(part)) {
+    gather(from.actions.data(), layout_.spec.action_size(), rows, batch.actions.data());
+    gather(from.log_probs.data(), 1, rows, batch.log_probs.data());
+    gather(from.advantages.data(), 1, rows, batch.advantages.data());
+  }
+  if (has_value(part)) {
+    gather(from.values.data(), 1, rows, batch.values.data());
+    gather(from.returns.data(), 1, rows, batch.returns.data());
   }
 }
 

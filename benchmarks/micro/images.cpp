@@ -1,6 +1,6 @@
 // The Nature CNN and the replay of images, at Pong's sizes.
 //
-//   image/forward/rows|whole/batch:B   inference as actors do it, each image by itself, or as learners do
+//   image/forward/rows|whole/batch:B   inference; the two names are the same work
 //   image/gradient/batch:B             the forward and the backward pass
 //   image/gradient/dict/batch:32       the same for two such images and a vector
 //   image/replay/add                   a transition with one new frame, into a full replay
@@ -74,7 +74,7 @@ void forward(benchmark::State& state, Batching batching, int rows) {
   const auto run = [&] {
     kernel.forward(pass.parameters.data(), pass.images.data(), rows, pass.heads.data(), pass.values.data());
   };
-  run();  // LibTorch compiles its kernels at the first call
+  run();
   while (state.KeepRunning()) run();
   set_rate(state, "images/s", static_cast<double>(state.iterations()) * rows);
   require(state, {.flops = rows * forward_flops(pass.layout)});
@@ -82,7 +82,7 @@ void forward(benchmark::State& state, Batching batching, int rows) {
 
 void gradient(benchmark::State& state, int rows, const NetworkSpec& spec) {
   Pass pass(rows, spec);
-  const auto network = make_network(Backpropagation::kAutograd, pass.layout, rows);
+  const auto network = make_network(Backpropagation::kFlat, pass.layout, rows);
   AlignedBuffer<float> sum(pass.layout.parameter_count);
   const auto run = [&] {
     network->forward(pass.parameters.data(), pass.images.data(), rows, pass.heads.data(), pass.values.data());

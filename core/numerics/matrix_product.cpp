@@ -50,6 +50,7 @@ inline void multiply_tile(const MatrixProduct& p, bool continued, int row, int c
   }
   const float* a = p.a + row * p.a_row_stride;
   const float* b = p.b + column;
+#pragma GCC unroll 2
   for (int k = 0; k < p.depth; ++k) {
     Lanes factor[Registers];
 #pragma GCC unroll 16
@@ -66,9 +67,11 @@ inline void multiply_tile(const MatrixProduct& p, bool continued, int row, int c
     a += p.a_depth_stride;
     b += p.b_stride;
   }
+  // Read once: for all the compiler knows, a store could change `p`.
+  const std::ptrdiff_t c_stride = p.c_stride;
+  float* c = p.c + row * c_stride + column;
 #pragma GCC unroll 16
-  for (int r = 0; r < Rows; ++r) {
-    float* c = p.c + (row + r) * p.c_stride + column;
+  for (int r = 0; r < Rows; ++r, c += c_stride) {
 #pragma GCC unroll 16
     for (int j = 0; j < Registers; ++j) {
       if (Partial && j == kLast) {
@@ -118,23 +121,40 @@ void copy_panel(const float* from, std::ptrdiff_t stride, int width, int depth, 
 
 // Panels of columns, each copied to where its rows lie together: rows that are a power of two apart share so few places
 // in a first-level cache that a panel would be read from the next one again for every tile.
+// A is taken in blocks that stay in the second-level cache while the panels pass.
 void multiply_packed(const MatrixProduct& p) {
+  constexpr int kBlockFloats = 1 << 16;
   alignas(64) std::array<float, static_cast<std::size_t>(kPanel) * kPanelDepth> panel;
-  for (int column = 0; column < p.columns; column += kPanel) {
-    const int width = std::min(kPanel, p.columns - column);
+  const int blocks = (p.rows - 1) / (kBlockFloats / std::min(p.depth, kPanelDepth) + 2 * kTileRows) + 1;
+  const int block_rows = ((p.rows - 1) / blocks / kTileRows + 1) * kTileRows;
+  for (int row = 0; row < p.rows; row += block_rows) {
     for (int k = 0; k < p.depth; k += kPanelDepth) {
-      const int depth = std::min(kPanelDepth, p.depth - k);
-      copy_panel(p.b + k * p.b_stride + column, p.b_stride, width, depth, panel.data());
       MatrixProduct part = p;
-      part.columns = width;
-      part.depth = depth;
-      part.a = p.a + k * p.a_depth_stride;
+      part.rows = std::min(block_rows, p.rows - row);
+      part.depth = std::min(kPanelDepth, p.depth - k);
+      part.a = p.a + row * p.a_row_stride + k * p.a_depth_stride;
       part.b = panel.data();
       part.b_stride = kPanel;
-      part.bias = p.bias != nullptr ? p.bias + column : nullptr;
-      part.c = p.c + column;
-      multiply_all_rows(part, k > 0);
+      for (int column = 0; column < p.columns; column += kPanel) {
+        part.columns = std::min(kPanel, p.columns - column);
+        part.bias = p.bias != nullptr ? p.bias + column : nullptr;
+        part.c = p.c + row * p.c_stride + column;
+        copy_panel(p.b + k * p.b_stride + column, p.b_stride, part.columns, part.depth, panel.data());
+        multiply_all_rows(part, k > 0 || p.adds);
+      }
     }
+  }
+}
+
+// For few rows and a B that no near cache holds: B is read once, in the order in which it lies in memory.
+void multiply_streamed(const MatrixProduct& p) {
+  constexpr int kDepthAtOnce = 8;
+  MatrixProduct part = p;
+  for (int k = 0; k < p.depth; k += kDepthAtOnce) {
+    part.depth = std::min(kDepthAtOnce, p.depth - k);
+    part.a = p.a + k * p.a_depth_stride;
+    part.b = p.b + k * p.b_stride;
+    multiply_all_rows(part, k > 0 || p.adds);
   }
 }
 
@@ -142,8 +162,12 @@ void multiply_packed(const MatrixProduct& p) {
 
 void multiply(const MatrixProduct& product) {
   constexpr int kFewRows = 3 * kTileRows;  // for which copying would not pay
-  if (product.rows < kFewRows || product.depth == 0) {
-    multiply_all_rows(product, false);
+  constexpr std::ptrdiff_t kCachedFloats = 1 << 18;
+  if (product.rows < kFewRows && product.depth * product.b_stride > kCachedFloats &&
+      product.columns > kLaneCount * 16) {
+    multiply_streamed(product);
+  } else if (product.rows < kFewRows || product.depth == 0) {
+    multiply_all_rows(product, product.adds);
   } else {
     multiply_packed(product);
   }

@@ -24,6 +24,8 @@ struct MatrixProduct {
   const float* bias = nullptr;  // `columns` values, or null for zero.
   float* c = nullptr;
   std::ptrdiff_t c_stride = 0;
+  // Whether the chains go on from C and not from the bias. A product in parts of the depth then has the bits of the whole.
+  bool adds = false;
 };
 
 // Computes C. Operands must not overlap C; no alignment is needed. Does not allocate.

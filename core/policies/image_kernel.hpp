@@ -1,4 +1,4 @@
-// Inference of a convolutional network. LibTorch does it, in algorithms/tensor/tensor_image_kernel.cpp, and allocates.
+// Inference of a convolutional network on a GPU. LibTorch does it, in algorithms/tensor/tensor_image_kernel.cpp, and allocates.
 #pragma once
 
 #include <memory>

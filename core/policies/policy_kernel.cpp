@@ -31,13 +31,11 @@ void forward_dense(const DenseLayer& layer, const float* parameters, const float
             .c_stride = layer.outputs});
 }
 
-PolicyKernel::PolicyKernel(const NetworkLayout& layout, int max_rows, Batching batching)
+PolicyKernel::PolicyKernel(const NetworkLayout& layout, int max_rows, Batching /*batching*/)
     : layout_(layout),
       inputs_(layout, max_rows, layout.spec.masked ? layout.spec.step_observation_size() : 0),
-      images_(layout.spec.image ? make_image_kernel(layout) : nullptr),
-      whole_batch_(images_ != nullptr && !layout.spec.recurrent &&
-                   (batching == Batching::kWholeBatch || layout.spec.device != Device::kCpu)),
-      features_(images_ != nullptr && !whole_batch_ ? area(max_rows, layout.stacks.front().front().inputs) : 0) {
+      on_device_(layout.spec.image && layout.spec.device != Device::kCpu ? make_image_kernel(layout) : nullptr) {
+  if (layout.spec.image && on_device_ == nullptr) encoder_.emplace(layout, max_rows);
   for (auto& buffer : hidden_) buffer = AlignedBuffer<float>(area(max_rows, layout_.widest_layer()));
   head_weights_ = AlignedBuffer<float>(layout_.policy_head.weight_count());
   if (!layout.spec.recurrent) return;
@@ -51,9 +49,7 @@ void PolicyKernel::mask(const float* observations, int rows, float* heads) const
 
 const float* PolicyKernel::inputs_of(const float* parameters, const float* observations, int rows) {
   const float* inputs = inputs_.apply(parameters, observations, rows);
-  if (images_ == nullptr || whole_batch_) return inputs;
-  images_->features(parameters, inputs, rows, features_.data());
-  return features_.data();
+  return encoder_ ? encoder_->forward(parameters, inputs, rows) : inputs;
 }
 
 const float* PolicyKernel::forward_stack(const float* parameters, std::size_t stack, const float* observations,
@@ -101,8 +97,8 @@ void PolicyKernel::forward_head(const DenseLayer& head, const float* parameters,
 
 void PolicyKernel::forward(const float* parameters, const float* observations, int rows, float* heads, float* values) {
   const float* inputs = inputs_of(parameters, observations, rows);
-  if (whole_batch_) {
-    images_->forward(parameters, unchanged_, inputs, rows, heads, values);
+  if (on_device_ != nullptr) {
+    on_device_->forward(parameters, unchanged_, inputs, rows, heads, values);
   } else {
     const float* hidden = forward_stack(parameters, 0, inputs, rows);
     forward_head(layout_.policy_head, parameters, hidden, rows, heads);
@@ -115,8 +111,8 @@ void PolicyKernel::forward(const float* parameters, const float* observations, i
 const float* PolicyKernel::forward_policy(const float* parameters, const float* observations, int rows, float* heads) {
   const float* inputs = inputs_of(parameters, observations, rows);
   const float* hidden = nullptr;
-  if (whole_batch_) {
-    images_->forward(parameters, unchanged_, inputs, rows, heads, nullptr);
+  if (on_device_ != nullptr) {
+    on_device_->forward(parameters, unchanged_, inputs, rows, heads, nullptr);
   } else {
     hidden = forward_stack(parameters, 0, inputs, rows);
     forward_head(layout_.policy_head, parameters, hidden, rows, heads);
@@ -127,7 +123,7 @@ const float* PolicyKernel::forward_policy(const float* parameters, const float* 
 
 void PolicyKernel::forward_value(const float* parameters, const float* observations, int rows, float* values) {
   const float* inputs = inputs_of(parameters, observations, rows);
-  if (whole_batch_) return images_->forward(parameters, unchanged_, inputs, rows, nullptr, values);
+  if (on_device_ != nullptr) return on_device_->forward(parameters, unchanged_, inputs, rows, nullptr, values);
   const float* hidden = forward_stack(parameters, layout_.value_stack(), inputs, rows);
   forward_head(layout_.value_head, parameters, hidden, rows, values);
 }

@@ -1,4 +1,4 @@
-// Inference for acting: observations in, policy head and value out. Only convolutions need LibTorch.
+// Inference for acting: observations in, policy head and value out. Only a network on a GPU needs LibTorch.
 //
 //   h_0 = observation,  h_l = act(h_{l-1} W_l + b_l),  head = h_L W_p + b_p,  value = h'_L W_v + b_v
 //
@@ -6,7 +6,10 @@
 // same whether its worker steps one environment or a thousand. Agrees with the LibTorch module within 1e-5.
 #pragma once
 
+#include <optional>
+
 #include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/image_encoder.hpp"
 #include "core/policies/image_kernel.hpp"
 #include "core/policies/network_layout.hpp"
 #include "core/policies/observation_normaliser.hpp"
@@ -16,8 +19,7 @@ namespace prl {
 // Applies the activation to `count` values in place.
 void activate(Activation activation, float* values, std::size_t count);
 
-// Whether a row's bits may depend on its batch, which makes convolutions faster. They may in a learner, whose batches are
-// the same in every parallel mode. On a GPU they always do.
+// Of the second release. It changes nothing: a row's bits never depend on its batch on the CPU, and always on a GPU.
 enum class Batching { kIndependentRows, kWholeBatch };
 
 class PolicyKernel {
@@ -41,7 +43,7 @@ class PolicyKernel {
   void forward(const float* parameters, const float* observations, int rows, float* heads, float* values);
 
   // The policy head alone, [rows][policy_head.outputs]. Returns the last hidden activations, valid until the next call;
-  // null for a whole batch of images.
+  // null on a GPU.
   const float* forward_policy(const float* parameters, const float* observations, int rows, float* heads);
 
   // The value alone, as for bootstrapping.
@@ -62,10 +64,9 @@ class PolicyKernel {
   ObservationNormaliser inputs_;
   AlignedBuffer<float> hidden_[2];
   AlignedBuffer<float> head_weights_;  // [head_size][width]
-  std::unique_ptr<ImageKernel> images_;
-  bool whole_batch_;  // of images
+  std::optional<ImageEncoder> encoder_;
+  std::unique_ptr<ImageKernel> on_device_;
   bool unchanged_ = false;
-  AlignedBuffer<float> features_;
   const float* states_before_ = nullptr;
   float* states_after_ = nullptr;
   AlignedBuffer<float> h_, c_, gates_, scratch_;  // of an LSTM

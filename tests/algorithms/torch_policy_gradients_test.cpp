@@ -212,17 +212,17 @@ TEST_CASE("With masks, images in a Dict or an LSTM, the gradients of PPO, A2C an
   NetworkSpec spec = network_spec(3, 4, ActionKind::kDiscrete, {9, 11}, GENERATE(false, true), Activation::kTanh);
   spec.masked = true;
   spec.recurrent = GENERATE(false, true);
-  const int form = GENERATE(0, 1, 2);  // flat passes, autograd, and autograd with images
-  if (form == 2) {
-    spec.image = {.shape = {2, 7, 9}, .nested = true};
+  const int form = GENERATE(0, 1, 2, 3);  // flat passes and autograd, and both with images
+  if (form >= 2) {
+    spec.image = {.shape = {2, 37, 45}, .nested = true};
     spec.further_images = {{.shape = {1, 5, 5}, .nested = true}};
     spec.observation_size += spec.image.words() + spec.further_images.front().words();
   }
   CAPTURE(rule, spec.shared_trunk, spec.recurrent, form);
   RuleSetting setting = plain(rule, 0.0F, kEnvironments * kSteps);
-  const Backpropagation passes = form == 0 ? Backpropagation::kFlat : Backpropagation::kAutograd;
-  if (auto* ppo = std::get_if<PpoSetting>(&setting)) ppo->backpropagation = passes;
-  if (auto* other = std::get_if<ActorCriticSetting>(&setting)) other->backpropagation = passes;
+  for (const SettingField& field : fields_of(setting)) {
+    if (field.name == "backpropagation") std::get<ChoiceField>(field.value).choose(area(form % 2, 1));
+  }
   OwnedRule owned(spec, setting, {{}, kEnvironments, kSteps, kRunSeed, 1, 1});
   const NetworkLayout& layout = owned.layout();
   const Blocks blocks({.steps = kSteps,

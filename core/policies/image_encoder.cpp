@@ -1,0 +1,130 @@
+#include "core/policies/image_encoder.hpp"
+
+#include <algorithm>
+#include <cstring>
+
+#include "core/numerics/matrix_product.hpp"
+#include "core/numerics/transpose.hpp"
+#include "core/policies/policy_kernel.hpp"
+
+namespace prl {
+
+ImageEncoder::ImageEncoder(const NetworkLayout& layout, int max_rows)
+    : observation_size_(layout.spec.observation_size),
+      vector_size_(layout.spec.vector_size()),
+      feature_count_(layout.stacks.front().front().inputs),
+      features_(area(max_rows, feature_count_)),
+      scaled_(area(observation_size_, sizeof(float))) {
+  int feature = 0;
+  int widest_patch = 0;
+  std::size_t most_weights = 0;
+  for (std::size_t image = 0; image < layout.fields.images.size(); ++image) {
+    const TypedField<std::uint8_t>& pixels = layout.fields.images[image];
+    int height = pixels.shape[1];
+    int width = pixels.shape[2];
+    for (int l = 0; l < layout.convolutions_of_image[image]; ++l) {
+      const Convolution& place = layout.convolutions[layers_.size()];
+      layers_.push_back({place, height, width, l == 0 ? pixels : TypedField<std::uint8_t>(), -1,
+                         AlignedBuffer<float>(place.filters.weight_count()),
+                         AlignedBuffer<float>(area(max_rows, 1) * place.activations)});
+      height = (height - place.kernel) / place.stride + 1;
+      width = (width - place.kernel) / place.stride + 1;
+      widest_patch = std::max(widest_patch, layers_.back().patch_stride());
+      most_weights = std::max(most_weights, place.filters.weight_count());
+    }
+    layers_.back().first_feature = feature;
+    feature += static_cast<int>(layers_.back().place.activations);
+  }
+  patches_ = AlignedBuffer<float>(area(kPatchesAtOnce, widest_patch));
+  transposed_ = AlignedBuffer<float>(most_weights);
+}
+
+void ImageEncoder::pack_weights(Layer& layer, const float* parameters) {
+  transpose(parameters + layer.place.filters.weight_offset, layer.outputs(), layer.depth(), transposed_.data());
+  for (int k = 0; k < layer.depth(); ++k) {
+    std::copy_n(transposed_.data() + area(layer.in_filter(k), layer.outputs()), layer.outputs(),
+                layer.weights.data() + area(k, layer.outputs()));
+  }
+}
+
+void ImageEncoder::unroll_pixels(const Layer& layer, int first, int count) {
+  constexpr int kNatureKernel = 8;
+  const int kernel = layer.place.kernel;
+  const int width = layer.width;
+  const int channels = layer.place.channels;
+  const std::size_t plane = area(layer.height, width);
+  layer.for_patches(first, count, [&](int number, int image, int offset) {
+    if (const std::uint8_t* pixels = layer.pixels.of(observations_ + area(image, observation_size_));
+        pixels != scaled_from_) {
+      std::transform(pixels, pixels + layer.pixels.size(), scaled_.data(),
+                     [](std::uint8_t pixel) { return static_cast<float>(pixel) * (1.0F / 255.0F); });
+      scaled_from_ = pixels;
+    }
+    float* to = patches_.data() + area(number, layer.patch_stride());
+    const float* corner = scaled_.data() + offset;
+    const auto copy_rows = [&](auto side) {
+      for (int channel = 0; channel < channels; ++channel, corner += plane) {
+        for (int y = 0; y < side; ++y, to += side) std::memcpy(to, corner + area(y, width), area(side, sizeof(float)));
+      }
+    };
+    // A length that the compiler knows is one move, and not a call.
+    if (kernel == kNatureKernel) {
+      copy_rows(std::integral_constant<int, kNatureKernel>());
+    } else {
+      copy_rows(kernel);
+    }
+  });
+}
+
+float* ImageEncoder::unroll(std::size_t layer, int first, int count) {
+  const Layer& own = layers_[layer];
+  if (own.is_first()) {
+    unroll_pixels(own, first, count);
+    return patches_.data();
+  }
+  const Layer& below = layers_[layer - 1];
+  const int channels = own.place.channels;
+  const int run = own.place.kernel * channels;
+  own.for_patches(first, count, [&](int number, int image, int offset) {
+    const float* from = below.activations.data() + area(image, 1) * below.place.activations + area(offset, channels);
+    float* to = patches_.data() + area(number, own.patch_stride());
+    for (int y = 0; y < own.place.kernel; ++y, from += area(own.width, channels)) to = std::copy_n(from, run, to);
+  });
+  return patches_.data();
+}
+
+const float* ImageEncoder::forward(const float* parameters, const float* observations, int rows) {
+  observations_ = observations;
+  scaled_from_ = nullptr;
+  for (std::size_t l = 0; l < layers_.size(); ++l) {
+    Layer& layer = layers_[l];
+    pack_weights(layer, parameters);
+    const int patches = rows * layer.positions();
+    for (int first = 0; first < patches; first += kPatchesAtOnce) {
+      const int count = std::min(kPatchesAtOnce, patches - first);
+      float* const outputs = layer.activations.data() + area(first, layer.outputs());
+      multiply({.rows = count,
+                .columns = layer.outputs(),
+                .depth = layer.depth(),
+                .a = unroll(l, first, count),
+                .a_row_stride = layer.patch_stride(),
+                .b = layer.weights.data(),
+                .b_stride = layer.outputs(),
+                .bias = parameters + layer.place.filters.bias_offset,
+                .c = outputs,
+                .c_stride = layer.outputs()});
+      activate(Activation::kRelu, outputs, area(count, layer.outputs()));
+    }
+    for (int row = 0; layer.first_feature >= 0 && row < rows; ++row) {
+      transpose(layer.activations.data() + area(row, 1) * layer.place.activations, layer.positions(), layer.outputs(),
+                features_.data() + area(row, feature_count_) + layer.first_feature);
+    }
+  }
+  for (int row = 1; row <= rows; ++row) {
+    std::copy_n(observations + area(row, observation_size_) - vector_size_, vector_size_,
+                features_.data() + area(row, feature_count_) - vector_size_);
+  }
+  return features_.data();
+}
+
+}  // namespace prl

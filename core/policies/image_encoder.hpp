@@ -1,0 +1,91 @@
+// The encoders of a network with images, on the suite's own matrix product.
+//
+//   y[p][o] = relu(b[o] + sum over k of patch(x, p)[k] W[k][o]),   x = pixels / 255 in the first layer
+//
+// Source: Chellapilla, Puri, Simard, "High performance convolutional neural networks for document processing" (2006),
+// which unrolls patches into the rows of a matrix. Activations have their channels last, so that a patch is a few long
+// runs, and only as many patches are unrolled at a time as the second-level cache holds.
+//
+// An image's bits depend neither on its batch nor on the width of the registers. Nothing is allocated after construction.
+#pragma once
+
+#include <vector>
+
+#include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/network_layout.hpp"
+
+namespace prl {
+
+class ImageEncoder {
+ public:
+  static constexpr int kPatchesAtOnce = 96;
+
+  struct Layer {
+    Convolution place;
+    int height = 0;  // of its input
+    int width = 0;
+    // Of an image's first layer, where that lies in an observation. Its patches are [channel][y][x], and others' are
+    // [y][x][channel].
+    TypedField<std::uint8_t> pixels;
+    int first_feature = -1;            // of an image's last layer
+    AlignedBuffer<float> weights;      // [depth][outputs], in the order of a patch
+    AlignedBuffer<float> activations;  // [rows][positions][outputs]
+
+    bool is_first() const { return pixels.size() > 0; }
+    int depth() const { return place.filters.inputs; }
+    int outputs() const { return place.filters.outputs; }
+    int positions() const { return static_cast<int>(place.activations) / outputs(); }
+    // Rows that are a power of two apart would share few places in the first-level cache.
+    int patch_stride() const { return depth() + 16; }
+    // Where a filter, which is [channel][y][x], has the patch's element k.
+    int in_filter(int k) const {
+      return is_first() ? k : k % place.channels * place.kernel * place.kernel + k / place.channels;
+    }
+
+    // Calls visit(number from 0, image, offset) for `count` patches, which count on from one image to the next. The offset
+    // is that of the patch's first position in a plane of the input.
+    template <typename Visit>
+    void for_patches(int first, int count, const Visit& visit) const {
+      const int columns = (width - place.kernel) / place.stride + 1;
+      const int rows = positions() / columns;
+      int image = first / positions();
+      int y = first % positions() / columns;
+      int x = first % columns;
+      for (int number = 0; number < count; ++number) {
+        visit(number, image, (y * width + x) * place.stride);
+        if (++x < columns) continue;
+        x = 0;
+        if (++y < rows) continue;
+        y = 0;
+        ++image;
+      }
+    }
+  };
+
+  ImageEncoder(const NetworkLayout& layout, int max_rows);
+
+  // What the hidden layers take: each image's last activations, channels first, and then the observation's vector.
+  // `observations` are [rows][observation_size], without a mask.
+  const float* forward(const float* parameters, const float* observations, int rows);
+
+  // For the backward pass, both of the last forward(). Patches are [count][patch_stride], and the caller's until the next call.
+  const std::vector<Layer>& layers() const { return layers_; }
+  float* unroll(std::size_t layer, int first, int count);
+
+ private:
+  void pack_weights(Layer& layer, const float* parameters);
+  void unroll_pixels(const Layer& layer, int first, int count);
+
+  int observation_size_;
+  int vector_size_;
+  int feature_count_;
+  const float* observations_ = nullptr;
+  std::vector<Layer> layers_;
+  AlignedBuffer<float> patches_;
+  AlignedBuffer<float> transposed_;
+  AlignedBuffer<float> features_;
+  AlignedBuffer<float> scaled_;  // one image
+  const std::uint8_t* scaled_from_ = nullptr;
+};
+
+}  // namespace prl
