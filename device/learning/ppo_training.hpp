@@ -6,7 +6,7 @@
 // Source: algorithms/ppo/ppo.hpp. Deviations: rows are shuffled by a keyed bijection (device/learning/row_shuffle.hpp) and gradients are
 // summed in another order, so parameters differ from the processor's by the order of minibatches and by rounding.
 //
-// Nothing is copied between the launches, and the host waits for none of them. Three launches an update, of some
+// Nothing is copied between the launches, and the host waits only for the rollout and the last update. Three launches an update, of some
 // microseconds, are worth a minibatch of ten thousand rows and more; smaller ones are bound by launching.
 #pragma once
 
@@ -75,7 +75,7 @@ class PpoTraining final : public PpoTrainingRun {
         ends_(rows()),
         advantages_(rows()),
         returns_(rows()),
-        episodes_(environments_, std::nullopt),
+        episodes_(environments_, setting.solved_return),
         moments_(2 * static_cast<std::size_t>(cuts_.count)),
         partial_gradients_(static_cast<std::size_t>(gradient_blocks()) * layout.parameter_count),
         gradient_(layout.parameter_count),
@@ -87,9 +87,14 @@ class PpoTraining final : public PpoTrainingRun {
     place_.for_threads(setting.environments, BeginEpisodes<E>{arrays()});
   }
 
-  double round() override {
+  double collect() override {
     place_.start();
-    collect();
+    launch_rollouts();
+    return place_.stop();
+  }
+
+  double learn() override {
+    place_.start();
     for (int epoch = 0; epoch < setting_.epochs; ++epoch) learn_epoch();
     ++round_;
     return place_.stop();
@@ -117,7 +122,7 @@ class PpoTraining final : public PpoTrainingRun {
   }
   EnvironmentArrays<E> arrays() { return {setting_.seed, 0, setting_.environments, states_.data(), elapsed_.data()}; }
 
-  void collect() {
+  void launch_rollouts() {
     PolicyRollout<E, NarrowForward> rollout;
     rollout.environments = arrays();
     rollout.forward.network = network_;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -32,6 +33,7 @@ struct PpoTrainingSetting {
   float adam_beta1 = 0.9F;
   float adam_beta2 = 0.999F;
   float adam_epsilon = 1e-5F;
+  std::optional<double> solved_return = std::nullopt;
 };
 
 class PpoTrainingRun {
@@ -40,7 +42,13 @@ class PpoTrainingRun {
 
   // Collects a round and learns from it. Returns the seconds that it took, on the device by its own events. Throws
   // DeviceError.
-  virtual double round() = 0;
+  double round() {
+    const double collecting = collect();
+    return collecting + learn();
+  }
+  // Its two halves.
+  virtual double collect() = 0;
+  virtual double learn() = 0;
 
   // Of the last round.
   virtual EndedEpisodes episodes() = 0;

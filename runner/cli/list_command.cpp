@@ -236,7 +236,7 @@ void print_cells() {
   for (const Cell& cell : all_cells()) {
     const ParallelMode& mode = cell.mode;
     fmt::print("  {} {:<9} {:<10} {:<8} {:<10} {:<12} {}\n", cell.available ? "+" : "-", cell.algorithm,
-               name_of(mode.collect), name_of(mode.inference), name_of(mode.agreement), name_of(mode.schedule),
+               name_of(mode.collect), name_of(mode.inference), name_of(mode.agreement), term_of(mode.schedule),
                cell.reason);
   }
 }

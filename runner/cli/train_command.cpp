@@ -72,7 +72,7 @@ void start_where_it_runs(const RunConfiguration& c, const RunOutputs& outputs,
         "--spawn-actors true, but this mpirun ends the run when an actor dies: start it with --enable-recovery");
   }
   if (c.needs_gpu()) require_gpu();
-  if (c.network.image) require_torch(c);
+  if (c.network.image && c.device != Device::kCpu) require_torch(c);
   if (launched_rank() == 0) outputs.check();
   if (c.spawn.actors) return prepare_to_start_ranks();
   if (c.collect == CollectMode::kMpi && launched_ranks() == 0) {

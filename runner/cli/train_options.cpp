@@ -64,11 +64,14 @@ void add_mode_options(CLI::App& command, TrainOptions& o) {
   add_choice<GpuKernels>(
       command, "--gpu-kernels", c.gpu_kernels, {{"device", GpuKernels::kDevice}, {"host", GpuKernels::kHost}},
       "where the kernels of --collect gpu or --device cuda run; host emulates them on the CPU [device]");
-  add_choice<GpuLearner>(
-      command, "--gpu-learner", c.gpu_learner,
-      {{"auto", GpuLearner::kAuto}, {"in-place", GpuLearner::kInPlace}, {"processor", GpuLearner::kProcessor}},
-      "learner of --collect gpu: LibTorch on the device without a copy (in-place), or the CPU (processor); auto takes "
-      "the first where it can [auto]");
+  add_choice<GpuLearner>(command, "--gpu-learner", c.gpu_learner,
+                         {{"auto", GpuLearner::kAuto},
+                          {"in-place", GpuLearner::kInPlace},
+                          {"processor", GpuLearner::kProcessor},
+                          {"kernels", GpuLearner::kKernels}},
+                         "learner of --collect gpu: LibTorch on the device without a copy (in-place), the CPU "
+                         "(processor), or PPO in our own "
+                         "kernels; none has run on a device yet; auto takes the first where it can [auto]");
   add_choice<Device>(command, "--device", c.device, {{"cpu", Device::kCpu}, {"cuda", Device::kCuda}},
                      "where a convolutional network learns and does central inference; cuda is untested [cpu]");
   add_value(command, "--workers", c.workers, kWhole, "threads, processes or MPI ranks");
@@ -190,7 +193,7 @@ void choose_autograd(const TrainOptions& options, RunConfiguration& c) {
     if (field.name != "backpropagation") continue;
     const auto& choice = std::get<ChoiceField>(field.value);
     if (options.given.contains("--backpropagation") && choice.index() != kAutograd) {
-      throw UsageError("--backpropagation flat has no convolutions, and " + c.environment + " gives images: omit it");
+      throw UsageError("--backpropagation flat has no convolutions on a GPU: omit it, or --device cuda");
     }
     choice.choose(kAutograd);
   }
@@ -254,8 +257,7 @@ std::optional<Value> given_setting(const TrainOptions& options, std::string_view
 // What "auto" means beside the other options. Those that no CNN has go on with flattened Dicts, as they always have.
 std::string images_beside(const TrainOptions& options) {
   const bool has_cnn = descriptor_of(default_setting(options.algorithm)).capabilities.images &&
-                       !given_setting<bool>(options, "sde").value_or(false) &&
-                       given_setting<std::string>(options, "backpropagation") != "flat";
+                       !given_setting<bool>(options, "sde").value_or(false);
   if (!has_cnn) return "flat";
   return options.base.preset.ends_with("atari") ? "all" : "auto";
 }
@@ -356,7 +358,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (!options.given.contains("--evaluation-action") && is_atari_game(c.environment)) {
     c.evaluation.action = action_on_atari(samples_actions(c));
   }
-  if (info.image) choose_autograd(options, c);
+  if (info.image && c.device != Device::kCpu) choose_autograd(options, c);
   fit_network(c);
   set_length(options, preset, info, c);
   const bool split = c.agreement == Agreement::kAllReduce;

@@ -115,6 +115,10 @@ std::string why_not(const ParallelMode& mode) {
 
 }  // namespace
 
+std::string term_of(Schedule schedule) {
+  return schedule == Schedule::kLockStep ? "sync" : schedule == Schedule::kPipelined ? "pipelined" : "async";
+}
+
 Cell find_cell(const std::string& algorithm, const ParallelMode& mode) {
   Cell cell{algorithm, mode, true, why_not(mode)};
   const RuleSetting rule = default_setting(algorithm);

@@ -23,6 +23,9 @@ struct Cell {
   std::string reason;  // of an unavailable cell: why, and what to use
 };
 
+// As help and errors call it. name_of() gives the released value, which records have.
+std::string term_of(Schedule schedule);
+
 // All cells of all rules.
 std::vector<Cell> all_cells();
 

@@ -35,7 +35,7 @@ inline constexpr std::array kCollectModes = {CollectMode::kSerial, CollectMode::
 // What runs a GPU's kernels: the device, or the processor, which tries them where there is none.
 enum class GpuKernels { kDevice, kHost };
 // Who learns from what they collect: LibTorch where the kernels leave it, or the processor's learner from a copy.
-enum class GpuLearner { kAuto, kInPlace, kProcessor };
+enum class GpuLearner { kAuto, kInPlace, kProcessor, kKernels };
 // Where the policy is evaluated while collecting: in the workers, or at the learner with a message each step.
 enum class InferencePlace { kWorkers, kLearner };
 // How several holders of gradients become one learner: there is but one; they sum their gradients; each steps parameters

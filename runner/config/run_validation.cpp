@@ -11,6 +11,7 @@
 #include "runner/config/cell_matrix.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/config/validation_parts.hpp"
+#include "runner/trainers/kernel_rounds.hpp"
 #include "runner/trainers/resident_rounds.hpp"
 
 namespace prl {
@@ -87,6 +88,10 @@ void validate_gpu(const RunConfiguration& c) {
   if (c.gpu_learner == GpuLearner::kInPlace) {
     const std::string reason = why_not_resident(c);
     require(reason.empty(), "--gpu-learner in-place: " + reason + ", or give --gpu-learner processor");
+  }
+  if (c.gpu_learner == GpuLearner::kKernels) {
+    const std::string reason = why_not_in_kernels(c);
+    require(reason.empty(), "--gpu-learner kernels: " + reason + ", or give --gpu-learner processor");
   }
   try {
     rollout_network(NetworkLayout{c.network});
@@ -302,11 +307,11 @@ void validate(const RunConfiguration& c) {
   if (!cell.available) {
     throw UsageError(fmt::format("there is no {} with --collect {} --inference {} --agreement {} --schedule {}: {}",
                                  c.algorithm(), name_of(c.collect), name_of(c.inference), name_of(c.agreement),
-                                 name_of(c.schedule), cell.reason));
+                                 term_of(c.schedule), cell.reason));
   }
+  validate_recurrence(c);
   validate_environment(c);
   validate_actions(c);
-  validate_recurrence(c);
   validate_agreement(c);
   validate_broadcast(c);
   validate_division(c);

@@ -32,7 +32,7 @@ const char* option_of(CheckpointUse use) { return use == CheckpointUse::kResume 
 // depend on; of all others "none". As the options that choose it.
 std::string agreement_of_bits(const RunConfiguration& c) {
   if (c.free_running()) {
-    std::string options = fmt::format("{} --schedule free-running --workers {}", name_of(c.agreement), c.workers);
+    std::string options = fmt::format("{} --schedule async --workers {}", name_of(c.agreement), c.workers);
     if (c.agreement == Agreement::kServer) {
       options += " --server-takes " + name_of(c.server_takes);
       if (!learns_on_own(c) && loses_averages(c)) options += " --collect mpi";

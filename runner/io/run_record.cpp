@@ -87,7 +87,7 @@ Json collecting_gpu_json(const RunConfiguration& c, const TrainingResult& result
   }
   json["arithmetic"] = rollout_arithmetic(c.network.hidden.front());
   json["kernel_seconds"] = result.kernel_seconds;
-  json["learner"] = learns_in_place(c) ? "in-place" : "processor";
+  json["learner"] = c.gpu_learner == GpuLearner::kKernels ? "kernels" : learns_in_place(c) ? "in-place" : "processor";
   return json;
 }
 

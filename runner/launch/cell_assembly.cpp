@@ -40,6 +40,7 @@
 #include "runner/trainers/free_learner_rounds.hpp"
 #include "runner/trainers/free_rounds.hpp"
 #include "runner/trainers/gpu_collector.hpp"
+#include "runner/trainers/kernel_rounds.hpp"
 #include "runner/trainers/resident_rounds.hpp"
 
 namespace prl {
@@ -275,6 +276,9 @@ bool run_cell(const RunConfiguration& c, const NetworkLayout& layout, const Envi
     learn_beside_free_actors(parts, learner_main);
   } else if (c.collect == CollectMode::kProcesses && c.agreement == Agreement::kAllReduce) {
     learn_split_in_processes(parts, learner_main);
+  } else if (c.gpu_learner == GpuLearner::kKernels) {
+    KernelRounds rounds(c, layout);
+    learner_main(rounds);
   } else if (c.collect == CollectMode::kGpu && learns_in_place(c)) {
     learn_in_place(parts, learner_main);
   } else {

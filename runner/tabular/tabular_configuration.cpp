@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "envs/tabular/registry.hpp"
+#include "runner/config/cell_matrix.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
@@ -25,7 +26,7 @@ void validate_server(const TabularConfiguration& c) {
   const bool server = c.agreement == TableAgreement::kServer;
   require(server || c.gossips() || c.schedule == usual_schedule(c.agreement),
           fmt::format("--schedule {} with --agreement {}: it is always {}; only server and gossip have both",
-                      name_of(c.schedule), agreement, name_of(usual_schedule(c.agreement))));
+                      term_of(c.schedule), agreement, term_of(usual_schedule(c.agreement))));
   require_between("local-updates", c.local_updates, 1, 1'000'000);
   require(c.local_updates == 1 || server || c.gossips() || c.agreement == TableAgreement::kGradients,
           fmt::format("--local-updates with --agreement {}: no worker has a table of its own; use server, gossip or "

@@ -19,7 +19,7 @@ std::string why_not_resident(const RunConfiguration& c) {
 }
 
 bool learns_in_place(const RunConfiguration& c) {
-  if (c.gpu_learner == GpuLearner::kProcessor) return false;
+  if (c.gpu_learner == GpuLearner::kProcessor || c.gpu_learner == GpuLearner::kKernels) return false;
   if (c.gpu_learner == GpuLearner::kAuto) return c.needs_gpu() && why_not_resident(c).empty() && torch_has_gpu();
   if (c.needs_gpu() && !torch_has_gpu()) {
     throw DeviceError(
@@ -27,6 +27,16 @@ bool learns_in_place(const RunConfiguration& c) {
         "(requirements-torch.txt), or give --gpu-learner processor");
   }
   return true;
+}
+
+void count_device_round(const EndedEpisodes& episodes, long steps, RoundOutcome& outcome) {
+  outcome.lags.push_back(0);
+  outcome.worker_collect_seconds.push_back(outcome.seconds.collect);
+  outcome.environment_steps = steps;
+  outcome.worker_steps.push_back(outcome.environment_steps);
+  outcome.training_return_sum = episodes.return_sum;
+  outcome.training_episodes = episodes.count;
+  outcome.steps_to_solved = episodes.steps_to_solved;
 }
 
 ResidentRounds::ResidentRounds(const RunConfiguration& c, const NetworkLayout& layout,
@@ -63,13 +73,7 @@ bool ResidentRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outc
     ledger_.add_message(Purpose::kWeights, parameters_.size() * sizeof(float));
     if (learner_->bytes_sent() > 0) ledger_.add_message(Purpose::kControl, learner_->bytes_sent());
   }
-  outcome.lags.push_back(0);
-  outcome.worker_collect_seconds.push_back(outcome.seconds.collect);
-  outcome.environment_steps = static_cast<long>(rollouts_->resident_segment().rows());
-  outcome.worker_steps.push_back(outcome.environment_steps);
-  outcome.training_return_sum = episodes.return_sum;
-  outcome.training_episodes = episodes.count;
-  outcome.steps_to_solved = episodes.steps_to_solved;
+  count_device_round(episodes, static_cast<long>(rollouts_->resident_segment().rows()), outcome);
   return true;
 }
 

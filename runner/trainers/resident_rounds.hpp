@@ -26,6 +26,9 @@ std::string why_not_resident(const RunConfiguration& configuration);
 // LibTorch share a GPU. LibTorch must not have been used before. Throws DeviceError where it is asked for and they do not.
 bool learns_in_place(const RunConfiguration& configuration);
 
+// Adds steps and episodes to an outcome that has its seconds.
+void count_device_round(const EndedEpisodes& episodes, long steps, RoundOutcome& outcome);
+
 class ResidentRounds final : public RoundRunner {
  public:
   // Initialises the parameters from the run's seed. `layout` must outlive this.

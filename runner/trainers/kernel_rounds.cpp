@@ -1,0 +1,68 @@
+#include "runner/trainers/kernel_rounds.hpp"
+
+#include <algorithm>
+
+#include "device/rollouts/rollout_network.hpp"
+#include "runner/launch/starting_parameters.hpp"
+#include "runner/trainers/central_rounds.hpp"
+#include "runner/trainers/resident_rounds.hpp"
+
+namespace prl {
+
+std::string why_not_in_kernels(const RunConfiguration& c) {
+  const auto* ppo = std::get_if<PpoSetting>(&c.rule);
+  if (ppo == nullptr) return "the kernels have only PPO's loss: give --algorithm ppo";
+  if (ppo->anneal_clip) return "the kernels have a fixed clip range: give --anneal-clip false";
+  if (c.network.hidden.front() != kRolloutWidth) return "the kernels learn layers of 64 units: give --hidden 64,64";
+  return why_not_resident(c);
+}
+
+KernelRounds::KernelRounds(const RunConfiguration& configuration, const NetworkLayout& layout)
+    : configuration_(configuration), parameters_(layout.parameter_count) {
+  const auto& ppo = std::get<PpoSetting>(configuration.rule);
+  const LearnerPlan plan = learner_plan(configuration, {1, 0, 1});
+  const PpoTrainingSetting setting{.environment = configuration.environment,
+                                   .seed = configuration.seed,
+                                   .environments = plan.environments,
+                                   .steps = plan.steps,
+                                   .learning_rate = ppo.learning_rate,
+                                   .anneal_learning_rate = ppo.anneal_learning_rate,
+                                   .total_rounds = static_cast<std::uint64_t>(plan.total_rounds),
+                                   .gamma = ppo.gamma,
+                                   .gae_lambda = ppo.gae_lambda,
+                                   .loss = ppo.loss,
+                                   .epochs = ppo.epochs,
+                                   .minibatch = ppo.minibatch,
+                                   .max_gradient_norm = ppo.max_gradient_norm,
+                                   .normalise_advantages = ppo.normalise_advantages,
+                                   .adam_beta1 = ppo.adam.beta1,
+                                   .adam_beta2 = ppo.adam.beta2,
+                                   .adam_epsilon = ppo.adam.epsilon,
+                                   .solved_return = configuration.solved_return};
+  updates_ = ppo.epochs * ((configuration.steps_per_round - 1) / ppo.minibatch + 1);
+  start_parameters(configuration, layout, parameters_.span());
+  training_ = configuration.needs_gpu() ? ppo_training_on_device(setting, layout, parameters_.data())
+                                        : ppo_training_on_host(setting, layout, parameters_.data());
+}
+
+bool KernelRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
+  if (stop.load(std::memory_order_relaxed)) return false;
+  outcome.kernel_seconds = training_->collect();
+  outcome.seconds = {outcome.kernel_seconds, training_->learn(), 0.0};
+  const double begin = monotonic_seconds();
+  const EndedEpisodes episodes = training_->episodes();
+  const double between = monotonic_seconds();
+  std::ranges::copy(training_->parameters(), parameters_.data());
+  if (configuration_.needs_gpu()) {
+    const double end = monotonic_seconds();
+    ledger_.add_message(Purpose::kControl, area(configuration_.environments, EndedEpisodes::kBytesOfEnvironment));
+    ledger_.add_transfer(Purpose::kControl, between - begin);
+    ledger_.add_message(Purpose::kWeights, parameters_.size() * sizeof(float));
+    ledger_.add_transfer(Purpose::kWeights, end - between);
+    outcome.seconds.learn += end - begin;
+  }
+  count_device_round(episodes, configuration_.steps_per_round, outcome);
+  return true;
+}
+
+}  // namespace prl

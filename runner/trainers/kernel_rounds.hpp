@@ -1,0 +1,43 @@
+// Rounds of PPO wholly in our own GPU kernels (device/learning/ppo_training.hpp). They have not run on a device yet.
+//
+// What is counted, for P parameters and N environments, where the kernels are on the device:
+//   weights   4 P    a message from it: parameters are looked at after every round
+//   control   12 N   a message from it: returns of episodes
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "device/learning/ppo_training_run.hpp"
+#include "runner/config/run_configuration.hpp"
+#include "runner/trainers/round_runner.hpp"
+
+namespace prl {
+
+// Why such rounds cannot be the run's; empty if they can, given a device.
+std::string why_not_in_kernels(const RunConfiguration& configuration);
+
+class KernelRounds final : public RoundRunner {
+ public:
+  // Initialises the parameters from the run's seed. `configuration` must outlive this.
+  KernelRounds(const RunConfiguration& configuration, const NetworkLayout& layout);
+
+  std::span<float> parameters() override { return parameters_.span(); }
+  // `stop` is seen between rounds. Seconds are by the device's events. Throws DeviceError.
+  bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) override;
+  void charge_step_cost(bool /*charge*/) override {}
+  int updates_of_round() const override { return updates_; }
+  std::optional<ReplayCounts> replay_counts() const override { return std::nullopt; }
+  CommunicationLedger communication() override { return ledger_; }
+  void reset_communication() override { ledger_.reset(); }
+
+ private:
+  const RunConfiguration& configuration_;
+  AlignedBuffer<float> parameters_;  // on the host, as of the last round
+  std::unique_ptr<PpoTrainingRun> training_;
+  int updates_ = 0;
+  CommunicationLedger ledger_;
+};
+
+}  // namespace prl
