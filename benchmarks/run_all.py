@@ -21,11 +21,13 @@ from benchmarks.limits.shares import Shares
 from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, launches, run_launch
 from prl.machine_load import Load, LoadWatch
 from benchmarks.repetitions import REPETITIONS, fastest, in_order, is_measurement, repeated
-from benchmarks.table import render, short_name
+from benchmarks.table import render, short_name, was_not_run
 from experiments.freshness import write_json, write_whole
 
 ROOT = Path(__file__).resolve().parent.parent
 _TIMEOUT_SECONDS = 1800.0
+# Hundreds of rows, and those that start interpreters for one figure, run only where a filter asks for them.
+_BY_FILTER = re.compile(r"^(?!ppo/)[^/]+/round/|^gpu/|^ppo/round/gpu|/update/(lstm|masks)|/dict/|gym:(Taxi|CartPole)|/vector:")
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -74,7 +76,7 @@ def run_program(
         failures += [
             f"{short_name(result['name'])}: {result.get('error_message')}"
             for result in fastest(results)
-            if result.get("error_occurred")
+            if result.get("error_occurred") and not was_not_run(result)
         ]
     return document, failures
 
@@ -83,11 +85,15 @@ def report(programs: dict[str, list[dict[str, Any]]], shares: Shares, load: Load
     """Tables and the figure of the programs' results, and what speaks against them."""
     # Takes a second to load, which --list and other scripts that choose benchmarks do not need.
     from benchmarks.limits.share_figure import benchmark_figure
+    from benchmarks.matrix_figure import matrix_figure, speedups
 
     for results in programs.values():
         print(f"\n{render(results)}")
     figure = folder / "benchmarks.svg"
     write_whole(figure, benchmark_figure(programs))
+    if len(matrix := speedups(programs.get("training_round", []))) > 1:
+        write_whole(folder / "speedups.svg", matrix_figure(matrix))
+        print(f"\nbench: speedup by algorithm and mode in {folder / 'speedups.svg'}")
     print(f"\nbench: {load.text()}")
     if shares.why_not:
         print(f"bench: no share of the limit: {shares.why_not}")
@@ -104,6 +110,8 @@ def main() -> int:
     if arguments.list:
         print("\n".join(short_name(b.name) for b in chosen))
         return 0
+    if arguments.filter == ".":
+        chosen = [b for b in chosen if not _BY_FILTER.search(b.name)]
     if arguments.repetitions < 1 or not arguments.min_time > 0:
         raise BenchmarkError("give --repetitions of 1 or more and a --min-time above 0")
     arguments.output.mkdir(parents=True, exist_ok=True)

@@ -8,12 +8,18 @@ from typing import Any
 
 from plots.render.formats import SECONDS, percent, rate_text, time_text
 
+_NOT_RUN = "not run: "  # benchmarks/micro/support/harness.hpp
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
 
 
 def short_name(name: str) -> str:
     """Without what Google Benchmark adds to say how it measured."""
     return _ADDED_BY_THE_LIBRARY.sub("", name)
+
+
+def was_not_run(result: dict[str, Any]) -> bool:
+    """Of a row that this machine cannot run, such as a GPU's. That is no failure."""
+    return str(result.get("error_message", "")).startswith(_NOT_RUN)
 
 
 def _share(result: dict[str, Any], key: str) -> str:
@@ -24,6 +30,8 @@ def _share(result: dict[str, Any], key: str) -> str:
 def row(result: dict[str, Any]) -> tuple[str, ...]:
     """Name, time of an iteration, rates, share of the limit, share of the time spent on moving data, remark."""
     name = short_name(str(result["name"]))
+    if was_not_run(result):
+        return name, "not run", "", "", "", str(result["error_message"]).removeprefix(_NOT_RUN)
     if result.get("error_occurred"):
         return name, "failed", "", "", "", str(result.get("error_message", ""))
     seconds = float(result["real_time"]) * SECONDS[result["time_unit"]]

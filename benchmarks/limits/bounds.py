@@ -88,6 +88,8 @@ RULES = (
         "flops of forward and backward pass by multiply-adds from registers; targets, loss and optimiser come on top",
         required,
     ),
+    Rule("gpu/|[^/]+/round/gpu", "`make limits` measures no GPU", None),
+    Rule("(?!ppo/)[^/]+/round/", "its parts have rows with limits of their own", None),
     Rule(
         "ppo/(round|end_to_end)/",
         "flops of acting and learning by multiply-adds from registers, and the steps' own waiting; moving data is on top",

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -91,18 +92,32 @@ void time_workers(benchmark::State& state, std::vector<Worker>& workers, int ste
   gate.start();
 }
 
-void step_simulators(benchmark::State& state, const std::string& name, int count, int steps) try {
-  const MujocoTask* task = find_mujoco_task(name);
-  PythonRequest request{.name = name, .masks = "auto"};
-  if (name.starts_with(kVector))
-    request = {.name = "py:gymnasium:make_vec", .arguments = {"id=" + name.substr(kVector.size())}};
-  const auto entry =
-      make_simulator_entry(task != nullptr ? mujoco_backend(*task) : python_backend(request, kNever), kNever);
+struct Team {
+  Team(const std::string& its_name, int count) : name(its_name) {
+    const MujocoTask* task = find_mujoco_task(name);
+    PythonRequest request{.name = name, .masks = "auto"};
+    if (name.starts_with(kVector)) {
+      request = {.name = "py:gymnasium:make_vec", .arguments = {"id=" + name.substr(kVector.size())}};
+    }
+    entry = make_simulator_entry(task != nullptr ? mujoco_backend(*task) : python_backend(request, kNever), kNever);
+    workers.reserve(static_cast<std::size_t>(count));
+    const int each = kEnvironments / count;
+    // Gymnasium checks an environment in its first step.
+    for (int worker = 0; worker < count; ++worker) workers.emplace_back(*entry, worker * each, each).step(1);
+  }
+
+  std::string name;
+  std::shared_ptr<const EnvironmentEntry> entry;
   std::vector<Worker> workers;
-  workers.reserve(static_cast<std::size_t>(count));
-  const int each = kEnvironments / count;
-  // Gymnasium checks an environment in its first step.
-  for (int worker = 0; worker < count; ++worker) workers.emplace_back(*entry, worker * each, each).step(1);
+};
+
+// Repetitions of one row keep their interpreters, which take longer to start than a repetition does.
+std::optional<Team> last_team;
+
+void step_simulators(benchmark::State& state, const std::string& name, int count, int steps) try {
+  if (!last_team || last_team->name != name || std::ssize(last_team->workers) != count) last_team.emplace(name, count);
+  const auto& entry = last_team->entry;
+  std::vector<Worker>& workers = last_team->workers;
   time_workers(state, workers, steps);
   if (!entry->failure().empty()) throw EnvironmentError(entry->failure());
   set_rate(state, "steps/s", static_cast<double>(state.iterations()) * steps * kEnvironments);
@@ -141,7 +156,8 @@ void register_all() {
     if (is_python_environment(name)) register_stepping(name, 1, kRolloutSteps);
     for (const int steps : {1, kRolloutSteps}) register_stepping(name, 2, steps);
   }
-  for (const std::string name : {"gym:Taxi-v4", "vector:CartPole-v1"}) register_stepping(name, 1, kRolloutSteps);
+  for (const std::string name : {"gym:CartPole-v1", "gym:Taxi-v4", "vector:CartPole-v1"})
+    register_stepping(name, 1, kRolloutSteps);
   for (const int workers : {1, 2}) register_stepping("ALE/Pong-v5", workers, kRolloutSteps);
 }
 
@@ -150,5 +166,7 @@ void register_all() {
 
 int main(int argc, char** argv) {
   prl::register_all();
-  return prl::run_benchmarks(argc, argv);
+  const int status = prl::run_benchmarks(argc, argv);
+  prl::last_team.reset();
+  return status;
 }

@@ -19,41 +19,24 @@
 //
 // A round begins and ends at worker 0, whose time is therefore that of the slowest worker where they wait for each other.
 // `communication` is the share of the time spent on moving data, without waiting for it. MPI jobs that have more ranks
-// than workers, which serve parameters or learn, say so: ranks:N. Rounds collected by a GPU are experiments/gpu's subject.
+// than workers, which serve parameters or learn, say so: ranks:N. round_matrix.cpp has the other algorithms, and the GPU.
 #include <algorithm>
-#include <atomic>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
 #include "benchmarks/micro/support/harness.hpp"
-#include "benchmarks/micro/support/isolated_rounds.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/preset_network.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
+#include "benchmarks/micro/support/timed_rounds.hpp"
 #include "runner/config/cell_matrix.hpp"
-#include "runner/io/machine.hpp"
-#include "runner/launch/cell_assembly.hpp"
 
 namespace prl {
 namespace {
 
 constexpr std::string_view kEnvironment = "Pendulum-v1";
-constexpr int kMpiRounds = 4;
-
-std::string mode_name(const ParallelMode& mode) {
-  std::string name = name_of(mode.collect);
-  if (mode.inference == InferencePlace::kLearner) name += "_remote";
-  if (mode.agreement == Agreement::kAllReduce) {
-    name += "_split";
-  } else if (mode.agreement != Agreement::kNone) {
-    name += "_" + name_of(mode.agreement);
-  }
-  if (mode.schedule == Schedule::kPipelined) name += "_pipelined";
-  if (mode.schedule == Schedule::kFreeRunning) name += "_free";
-  return name;
-}
 
 RunConfiguration configuration_of(std::string_view preset_name) {
   const RulePreset preset = preset_for(preset_name, kEnvironment);
@@ -68,15 +51,8 @@ RunConfiguration configuration_of(std::string_view preset_name) {
 }
 
 RunConfiguration configuration_of(const ParallelMode& mode, int workers, const StepCost& cost) {
-  const bool split = mode.agreement == Agreement::kAllReduce;
   RunConfiguration c = configuration_of("d4");
-  c.collect = mode.collect;
-  c.workers = workers;
-  c.inference = mode.inference;
-  c.agreement = mode.agreement;
-  c.schedule = mode.schedule;
-  c.learner_threads = split && mode.collect == CollectMode::kThreads ? workers : 1;
-  c.shards = split ? workers : 1;
+  set_mode(mode, workers, c);
   c.step_cost = cost;
   return c;
 }
@@ -90,32 +66,6 @@ RunConfiguration configuration_of(std::string_view preset, int environments, int
   c.learner_threads = cores;
   c.shards = c.network.shared_trunk ? cores : 1;
   return c;
-}
-
-double moving_seconds(const CommunicationLedger& ledger) {
-  double seconds = 0.0;
-  for (const Purpose purpose : {Purpose::kWeights, Purpose::kTrajectories, Purpose::kGradients, Purpose::kControl}) {
-    seconds += ledger.of(purpose).transfer_seconds;
-  }
-  return seconds;
-}
-
-// One round to warm up, then as many as there is room for.
-void run_rounds(RoundRunner& rounds, RoundMeasurements& measurements) {
-  const std::atomic<bool> stop{false};
-  RoundOutcome warm_up;
-  rounds.charge_step_cost(false);
-  rounds.run_round(stop, warm_up);
-  rounds.charge_step_cost(true);
-  rounds.reset_communication();
-  double total_seconds = 0.0;
-  for (double& seconds : measurements.seconds) {
-    RoundOutcome outcome;
-    rounds.run_round(stop, outcome);
-    seconds = outcome.seconds.total();
-    total_seconds += seconds;
-  }
-  measurements.communication_share = moving_seconds(rounds.communication()) / total_seconds;
 }
 
 // Steps are chosen and waited for by the workers that collect, gradients computed by those that learn; where one learner
@@ -137,48 +87,14 @@ void require_round(benchmark::State& state, const RunConfiguration& c) {
                   .cores = std::max(acting, learning)});
 }
 
-void report(benchmark::State& state, const RunConfiguration& c, const RoundMeasurements& measurements) {
-  auto seconds = measurements.seconds.begin();
-  while (state.KeepRunning()) state.SetIterationTime(*seconds++);
-  set_rate(state, "steps/s", static_cast<double>(state.iterations()) * c.steps_per_round);
-  state.counters["communication"] = measurements.communication_share;
-  if (c.oversubscribed(describe_machine())) state.SetLabel("oversubscribed");
-  require_round(state, c);
-}
-
-void measure(benchmark::State& state, RunConfiguration c) {
-  // While the last round is learned from, the next one is collected, as in any other round of a run.
-  c.rounds = static_cast<long>(state.max_iterations) + (c.pipelined() ? 1 : 0);
-  const NetworkLayout layout(c.network);
-  const EnvironmentEntry& environment = *find_environment(c.environment);
-  const auto run = [&](RoundMeasurements& measurements) {
-    run_cell(c, layout, environment, [&](RoundRunner& rounds) { run_rounds(rounds, measurements); });
-  };
-  const auto count = static_cast<std::size_t>(state.max_iterations);
-  if (c.collect == CollectMode::kMpi) {
-    if (!can_start_mpi(state)) return;
-    // Ranks that serve measure nothing; what they report is not printed.
-    std::vector<double> seconds(count, 1.0);
-    RoundMeasurements measurements{seconds, 0.0};
-    run(measurements);
-    report(state, c, measurements);
-  } else {
-    measure_in_child(count, run, [&](const RoundMeasurements& taken) { report(state, c, taken); });
-  }
+void measure(benchmark::State& state, const RunConfiguration& c) {
+  if (time_rounds(state, c)) require_round(state, c);
 }
 
 void register_round(const ParallelMode& mode, int workers, const std::string& cost) {
   const RunConfiguration c = configuration_of(mode, workers, parse_step_cost(cost));
-  const int ranks = c.ranks();
-  const bool more_ranks = mode.collect == CollectMode::kMpi && ranks != workers;
-  const std::string name = "ppo/round/" + mode_name(mode) + "/workers:" + std::to_string(workers) +
-                           (more_ranks ? "/ranks:" + std::to_string(ranks) : "") + (cost == "none" ? "" : "/" + cost);
-  const auto function = [=](benchmark::State& state) { measure(state, c); };
-  if (mode.collect == CollectMode::kMpi) {
-    register_mpi(name, ranks, kMpiRounds, function);
-  } else {
-    register_local(name, function, Clock::kManual);
-  }
+  register_workers("ppo/round/" + mode_name(mode), workers, mode.collect == CollectMode::kMpi ? c.ranks() : 0,
+                   cost == "none" ? "" : "/" + cost, [=](benchmark::State& state) { measure(state, c); });
 }
 
 void register_rounds(const ParallelMode& mode) {
@@ -216,5 +132,6 @@ int main(int argc, char** argv) {
   }
   for (const char* preset : {"d4", "sb3", "tuned", "fast"}) prl::register_end_to_end(preset, 16);
   prl::register_end_to_end("sb3", 4);
+  prl::register_round_matrix();
   return prl::run_benchmarks_of_ranks(argc, argv);
 }

@@ -9,6 +9,7 @@
 #include "core/numerics/random.hpp"
 #include "core/policies/network_layout.hpp"
 #include "device/learning/q_learning_run.hpp"
+#include "device/platform/transfer_run.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
 #include "device/stepping/random_step_run.hpp"
 #include "envs/registry.hpp"
@@ -30,6 +31,14 @@ struct Place {
   }
   auto q_learning(const FlatTable& table, const QLearningSetting& setting) const {
     return host ? q_learning_on_host(table, setting) : q_learning_on_device(table, setting);
+  }
+  auto transfers(std::size_t bytes, HostMemory memory) const {
+    return host ? transfers_on_host(bytes, memory) : transfers_on_device(bytes, memory);
+  }
+  // From a flag's size to a segment's: 2^28 bytes are 128 steps of 57,000 environments of CartPole-v1.
+  std::vector<std::size_t> transfer_sizes() const {
+    if (host) return {4096};
+    return {1U << 10U, 1U << 14U, 1U << 18U, 1U << 22U, 1U << 26U, 1U << 28U};
   }
 };
 

@@ -20,16 +20,14 @@ void compare(const Place& place, Report& report, const EnvironmentInfo& info, in
   PolicyRolloutSetting setting{info.name, kSeed, count, place.host ? 2 : 128};
   const std::string size = std::to_string(width) + "x" + std::to_string(width);
   const std::string of = size + "/" + std::string(info.name);
-  const auto run_with = [&](RolloutLaunches launches, const char* name) {
+  const auto run_with = [&](RolloutLaunches launches) {
     setting.launches = launches;
     auto run = place.rollouts(setting, layout);
-    const double seconds = median_of(place.host ? 1 : 5, [&] { return run->collect(parameters.data()); });
-    report.time(std::string(name) + "/" + of + "/environments:" + std::to_string(count), seconds, "steps/s",
-                static_cast<double>(count) * setting.steps, std::string(run->arithmetic()));
+    run->collect(parameters.data());
     return run;
   };
-  const auto inside = run_with(RolloutLaunches::kWholeSegment, "policy_inside");
-  const auto outside = run_with(RolloutLaunches::kEachStep, "policy_outside");
+  const auto inside = run_with(RolloutLaunches::kWholeSegment);
+  const auto outside = run_with(RolloutLaunches::kEachStep);
   const TimeMajorSegment &a = inside->segment(), &b = outside->segment();
   const std::vector<float> expected = floats_of(a), seen = floats_of(b);
   report.check("policy_outside/" + of + "/environments:" + std::to_string(count),

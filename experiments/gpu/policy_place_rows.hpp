@@ -1,4 +1,4 @@
-// What it costs to have the policy outside of the kernel that steps the environments.
+// Checks the policy outside of the kernel that steps the environments.
 #pragma once
 
 #include "experiments/gpu/place.hpp"
@@ -6,8 +6,8 @@
 
 namespace prl::gpu {
 
-// policy_inside|policy_outside/64x64|256x256/ENV/environments:N: a segment as one launch, and the same with three
-// launches a step (device/rollouts/stepwise_rollout.hpp). check/policy_outside/SIZE/ENV: both have the same bits.
+// check/policy_outside/SIZE/ENV: a segment as one launch has the bits of one with three launches a step
+// (device/rollouts/stepwise_rollout.hpp).
 void compare_policy_places(const Place& place, Report& report);
 
 }  // namespace prl::gpu

@@ -9,15 +9,15 @@
 #include "experiments/gpu/solving_time.hpp"
 
 namespace prl::gpu {
-namespace {
 
-auto training(const Place& place, const PpoTrainingSetting& setting, const NetworkLayout& layout,
-              const std::vector<float>& parameters) {
+std::unique_ptr<PpoTrainingRun> training(const Place& place, const PpoTrainingSetting& setting,
+                                         const NetworkLayout& layout, const std::vector<float>& parameters) {
   return place.host ? ppo_training_on_host(setting, layout, parameters.data(), ThreadOrder::kBackwards)
                     : ppo_training_on_device(setting, layout, parameters.data());
 }
 
-PpoTrainingSetting setting_of(std::string_view environment, int environments, int steps, int minibatch, int epochs) {
+PpoTrainingSetting training_setting(std::string_view environment, int environments, int steps, int minibatch,
+                                    int epochs) {
   PpoTrainingSetting setting;
   setting.environment = environment;
   setting.seed = kSeed;
@@ -28,13 +28,11 @@ PpoTrainingSetting setting_of(std::string_view environment, int environments, in
   return setting;
 }
 
-}  // namespace
-
 void check_training(const Place& place, Report& report) {
   for (const char* name : {"CartPole-v1", "Pendulum-v1"}) {
     const NetworkLayout layout = network_of(find_environment(name)->info(), 64);
     const std::vector<float> parameters = parameters_of(layout);
-    const PpoTrainingSetting setting = setting_of(name, 300, 7, 1000, 2);
+    const PpoTrainingSetting setting = training_setting(name, 300, 7, 1000, 2);
     const auto expected = ppo_training_on_host(setting, layout, parameters.data());
     const auto seen = training(place, setting, layout, parameters);
     for (int round = 0; round < 2; ++round) {
@@ -47,21 +45,10 @@ void check_training(const Place& place, Report& report) {
 }
 
 void time_training(const Place& place, Report& report) {
-  for (const char* name : {"CartPole-v1", "Pendulum-v1"}) {
-    const NetworkLayout layout = network_of(find_environment(name)->info(), 64);
-    for (const int count : place.host ? std::vector{256} : std::vector{1 << 12, 1 << 14, 1 << 16}) {
-      const int steps = place.host ? 4 : 32;
-      const PpoTrainingSetting setting = setting_of(name, count, steps, std::max(512, count * steps / 4), 2);
-      const auto run = training(place, setting, layout, parameters_of(layout));
-      report.time(std::string("ppo_64x64/") + name + "/environments:" + std::to_string(count),
-                  median_of(place.host ? 1 : 5, [&] { return run->round(); }), "steps/s",
-                  static_cast<double>(count) * steps);
-    }
-  }
   if (place.host) return;
   for (const SolvingCase& wanted : kSolvingCases) {
     PpoTrainingSetting setting =
-        setting_of(wanted.environment, wanted.environments, wanted.steps, wanted.minibatch, wanted.epochs);
+        training_setting(wanted.environment, wanted.environments, wanted.steps, wanted.minibatch, wanted.epochs);
     setting.learning_rate = wanted.learning_rate;
     setting.gamma = wanted.gamma;
     const NetworkLayout layout = network_of(find_environment(wanted.environment)->info(), 64);

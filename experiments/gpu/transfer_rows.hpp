@@ -1,4 +1,4 @@
-// What it costs to move bytes between the host and the device.
+// Checks the moving of bytes between the host and the device.
 #pragma once
 
 #include "experiments/gpu/place.hpp"
@@ -6,7 +6,7 @@
 
 namespace prl::gpu {
 
-// transfer_to_device|transfer_to_host/pageable|pinned/bytes:N. check/transfer/…: what comes back is what went.
-void time_transfers(const Place& place, Report& report);
+// check/transfer/…: what comes back is what went.
+void check_transfers(const Place& place, Report& report);
 
 }  // namespace prl::gpu

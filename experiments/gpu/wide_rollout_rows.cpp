@@ -31,19 +31,4 @@ void check_wide_rollouts(const Place& place, Report& report) {
   }
 }
 
-void time_wide_rollouts(const Place& place, Report& report) {
-  for (const EnvironmentEntry* entry : environments()) {
-    const EnvironmentInfo info = entry->info();
-    const NetworkLayout layout = network_of(info, kWideWidth);
-    const std::vector<float> parameters = parameters_of(layout);
-    for (const int count : place.host ? std::vector{64} : std::vector{1 << 12, 1 << 14, 1 << 15, 1 << 17}) {
-      const PolicyRolloutSetting setting{info.name, kSeed, count, place.host ? 2 : 128};
-      const auto run = place.rollouts(setting, layout);
-      const double seconds = median_of(place.host ? 1 : 5, [&] { return run->collect(parameters.data()); });
-      report.time("rollout_256x256/" + std::string(info.name) + "/environments:" + std::to_string(count), seconds,
-                  "steps/s", static_cast<double>(count) * setting.steps, std::string(run->arithmetic()));
-    }
-  }
-}
-
 }  // namespace prl::gpu

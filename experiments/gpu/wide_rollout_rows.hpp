@@ -1,4 +1,4 @@
-// Rollouts with networks of 256x256 on tensor cores, checked and timed.
+// Rollouts with networks of 256x256 on tensor cores, checked.
 #pragma once
 
 #include "experiments/gpu/place.hpp"
@@ -9,8 +9,5 @@ namespace prl::gpu {
 // check/rollout_256x256/ENV: two segments against the processor's policy in single precision
 // (device/rollouts/rollout_replay.hpp).
 void check_wide_rollouts(const Place& place, Report& report);
-
-// rollout_256x256/ENV/environments:N.
-void time_wide_rollouts(const Place& place, Report& report);
 
 }  // namespace prl::gpu

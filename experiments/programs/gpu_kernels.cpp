@@ -5,7 +5,6 @@
 // (copies by the host's clock), the median of the launches that follow a first one. Exit status 1 where a check fails,
 // 3 where there is no device.
 #include <algorithm>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
@@ -27,6 +26,7 @@
 #include "experiments/gpu/policy_place_rows.hpp"
 #include "experiments/gpu/refusal_rows.hpp"
 #include "experiments/gpu/report.hpp"
+#include "experiments/gpu/timed_rows.hpp"
 #include "experiments/gpu/training_rows.hpp"
 #include "experiments/gpu/transfer_rows.hpp"
 #include "experiments/gpu/wide_rollout_rows.hpp"
@@ -131,51 +131,6 @@ void check_tables(const Place& place, Report& report) {
   for (const int states : {4096, 65536, 1000000}) check_q_learning(place, report, states, 4, 1);
 }
 
-void time_environments(const Place& place, Report& report, const prl::EnvironmentInfo& info) {
-  const int steps = place.host ? 20 : 1000;
-  for (const int count : place.host ? std::vector{1 << 10} : std::vector{1 << 14, 1 << 17, 1 << 20, 1 << 22}) {
-    const auto run = place.random_steps(info.name, count);
-    const double seconds = median_of(5, [&] { return run->take(steps); });
-    report.time("random_steps/" + std::string(info.name) + "/environments:" + std::to_string(count), seconds, "steps/s",
-                static_cast<double>(count) * steps);
-  }
-  const prl::NetworkLayout layout = network_of(info, 64);
-  const std::vector<float> parameters = parameters_of(layout);
-  for (const int count : place.host ? std::vector{128} : std::vector{1 << 12, 1 << 15, 1 << 17}) {
-    const prl::PolicyRolloutSetting setting{info.name, kSeed, count, place.host ? 4 : 128};
-    const auto run = place.rollouts(setting, layout);
-    const double seconds = median_of(5, [&] { return run->collect(parameters.data()); });
-    const std::string of = std::string(info.name) + "/environments:" + std::to_string(count);
-    report.time("rollout_64x64/" + of, seconds, "steps/s", static_cast<double>(count) * setting.steps,
-                std::string(run->arithmetic()));
-    report.time("generalised_advantage/" + of,
-                median_of(5, [&] { return run->generalised_advantage(0.99F, 0.95F).seconds; }), "steps/s",
-                static_cast<double>(count) * setting.steps);
-    const double copying = median_of(3, [&] {
-      const auto begin = std::chrono::steady_clock::now();
-      (void)run->segment();
-      return std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
-    });
-    report.time("copy_to_host/" + of, copying, "steps/s", static_cast<double>(count) * setting.steps);
-  }
-}
-
-void time_q_learning(const Place& place, Report& report) {
-  for (const int states : place.host ? std::vector{16} : std::vector{16, 4096, 1000000}) {
-    const prl::TransitionTable table = prl::random_mdp({states, 4, 4, 3});
-    const auto run = place.q_learning(prl::FlatTable(table), {{0.9F, 1}, kSeed, 0.8F});
-    const auto pairs = static_cast<double>(table.pairs());
-    const std::string of = "/states:" + std::to_string(states);
-    const int sweeps = 20;
-    report.time("q_learning_swept" + of, median_of(5, [&] { return run->sweep(sweeps); }), "updates/s", pairs * sweeps);
-    const std::int64_t updates = place.host ? 1 << 12 : 1 << 22;
-    for (const prl::CellMeeting meeting : {prl::CellMeeting::kLaterWins, prl::CellMeeting::kAtomic}) {
-      report.time(std::string("q_learning_") + (meeting == prl::CellMeeting::kAtomic ? "atomic" : "later_wins") + of,
-                  median_of(5, [&] { return run->draw(updates, meeting); }), "updates/s", static_cast<double>(updates));
-    }
-  }
-}
-
 // Networks keep a tile's activations in shared memory, of which some devices have less.
 void if_it_fits(const std::function<void()>& rows) {
   try {
@@ -195,13 +150,15 @@ void check_and_time(const Place& place, Report& report) {
   if_it_fits([&] { prl::gpu::check_wide_rollouts(place, report); });
   if_it_fits([&] { prl::gpu::check_training(place, report); });
   if_it_fits([&] { prl::gpu::check_refusals(place, report); });
-  for (const prl::EnvironmentEntry* entry : prl::environments())
-    if_it_fits([&] { time_environments(place, report, entry->info()); });
-  time_q_learning(place, report);
-  if_it_fits([&] { prl::gpu::time_wide_rollouts(place, report); });
   if_it_fits([&] { prl::gpu::compare_policy_places(place, report); });
+  prl::gpu::check_transfers(place, report);
+  for (const prl::gpu::TimedRow& row : prl::gpu::timed_rows(place)) {
+    if_it_fits([&] {
+      const prl::gpu::Launch launch = row.prepare();
+      report.time(row.name, median_of(place.host ? 1 : 5, launch.seconds), row.rate, row.amount, launch.label);
+    });
+  }
   if_it_fits([&] { prl::gpu::time_training(place, report); });
-  prl::gpu::time_transfers(place, report);
 }
 
 // What was measured before an error is kept.

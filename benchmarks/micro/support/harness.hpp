@@ -17,6 +17,13 @@ int run_benchmarks_silently(int argc, char** argv);
 // Adds a rate over the measured time to the benchmark's counters, e.g. "steps/s".
 void set_rate(benchmark::State& state, const std::string& unit, double count);
 
+// Skips a row that this machine cannot run. benchmarks/table.py tells that from a failure.
+inline void skip_as_not_run(benchmark::State& state, const std::string& reason) {
+  state.SkipWithError(("not run: " + reason).c_str());
+}
+
+inline constexpr const char* kHostKernelsLabel = "kernels on the CPU, no GPU's speed";
+
 // Marks a row whose workers are busy and more than there are cores: it says nothing of scaling.
 void label_oversubscribed(benchmark::State& state, int busy_workers);
 

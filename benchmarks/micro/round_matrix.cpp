@@ -1,0 +1,124 @@
+// A whole round of every algorithm in every mode that `prl list` has, from the same tables. Part of training_round.
+//
+//   ALGORITHM/round/MODE/workers:W                  preset fast, or else the default one; replays learn from the first step
+//   ALGORITHM/round/gpu.../workers:1[/kernels:host]   with 64x64 networks; gpu_kernels is --gpu-learner kernels
+//   q-learning|sarsa/round/COLLECT_EXPERIENCE[_AGREEMENT]/workers:W   16,384 updates of FrozenLake-v1's table
+//
+// Each takes CartPole-v1 where it can, else Pendulum-v1 or simple_spread_v4.
+#include <algorithm>
+
+#include "algorithms/descriptor.hpp"
+#include "benchmarks/micro/support/harness.hpp"
+#include "benchmarks/micro/support/timed_rounds.hpp"
+#include "device/platform/cuda_device.hpp"
+#include "runner/cli/train_options.hpp"
+#include "runner/tabular/tabular_cells.hpp"
+#include "runner/tabular/tabular_options.hpp"
+#include "runner/tabular/tabular_run.hpp"
+
+namespace prl {
+namespace {
+
+constexpr long kTableSteps = 16384;
+
+TrainOptions options_of(const Cell& cell, int workers) {
+  TrainOptions options;
+  options.algorithm = cell.algorithm;
+  RunConfiguration& c = options.base;
+  const bool discrete = why_not(cell.algorithm, ActionKind::kDiscrete).empty();
+  const bool agents = descriptor_of(default_setting(cell.algorithm)).capabilities.multi_agent;
+  c.environment = agents ? "simple_spread_v4" : discrete ? "CartPole-v1" : "Pendulum-v1";
+  for (const RulePreset& preset : presets_of(cell.algorithm, c.environment)) {
+    if (preset.name == "fast") c.preset = preset.name;
+  }
+  c.warmup_rounds = 1;
+  set_mode(cell.mode, workers, c);
+  return options;
+}
+
+void measure(benchmark::State& state, const TrainOptions& options) {
+  RunConfiguration c = configure(options);
+  for (const SettingField& field : fields_of(c.rule)) {
+    if (field.name == "learning_starts") *std::get<int*>(field.value) = 0;
+  }
+  if (c.collect == CollectMode::kGpu && !c.needs_gpu()) state.SetLabel(kHostKernelsLabel);
+  time_rounds(state, c);
+}
+
+void register_gpu(const std::string& stem, TrainOptions options) {
+  for (const GpuKernels kernels : {GpuKernels::kDevice, GpuKernels::kHost}) {
+    options.base.gpu_kernels = kernels;
+    register_workers(
+        stem, 1, 0, kernels == GpuKernels::kHost ? "/kernels:host" : "", [options](benchmark::State& state) {
+          // Asked in a child, since the driver starts threads, after which nothing may be forked.
+          try {
+            measure_in_child(
+                1,
+                [&](RoundMeasurements&) {
+                  const CudaDeviceAnswer answer = options.base.needs_gpu() ? find_cuda_device() : CudaDeviceAnswer{};
+                  if (options.base.needs_gpu() && !answer.device) throw DeviceError(answer.reason);
+                },
+                [](const RoundMeasurements&) {});
+          } catch (const std::runtime_error& error) {
+            return skip_as_not_run(state, error.what());
+          }
+          measure(state, options);
+        });
+  }
+}
+
+void register_cell(const Cell& cell) {
+  const std::string stem = cell.algorithm + "/round/" + mode_name(cell.mode);
+  const CollectMode collect = cell.mode.collect;
+  TrainOptions options = options_of(cell, collect == CollectMode::kSerial || collect == CollectMode::kGpu ? 1 : 2);
+  if (collect == CollectMode::kGpu) {
+    register_gpu(stem, options);
+    options.base.gpu_learner = GpuLearner::kKernels;
+    if (cell.algorithm == "ppo" && cell.mode.schedule == Schedule::kLockStep) register_gpu(stem + "_kernels", options);
+  } else if (cell.algorithm != "ppo") {
+    register_workers(stem, options.base.workers, collect == CollectMode::kMpi ? options.base.ranks() : 0, "",
+                     [options](benchmark::State& state) { measure(state, options); });
+  }
+}
+
+void measure_table(benchmark::State& state, TabularOptions options) {
+  options.steps = options.look_every = kTableSteps * state.max_iterations;
+  const TabularConfiguration c = configure(options);
+  const auto run = [&c](RoundMeasurements& measurements) {
+    const std::atomic<bool> stop{false};
+    const auto result = run_tabular(
+        c, stop, [](const TabularPoint&) {}, [](const TabularResult&) {});
+    if (result) std::ranges::fill(measurements.seconds, kTableSteps / result->updates_per_second());
+  };
+  if (!time_iterations(state, c.collect == CollectMode::kMpi, run)) return;
+  set_rate(state, "updates/s", static_cast<double>(state.iterations() * kTableSteps));
+}
+
+void register_cell(const TabularCell& cell) {
+  TabularOptions options;
+  options.algorithm = name_of(cell.rule);
+  options.agreement = cell.agreement;
+  options.base.collect = cell.collect;
+  options.base.experience = cell.experience;
+  options.base.workers = cell.collect == CollectMode::kSerial ? 1 : 2;
+  options.steps = kTableSteps;
+  const TabularConfiguration c = configure(options);
+  const std::string mode = name_of(cell.collect) + "_" + name_of(cell.experience) +
+                           (cell.agreement == TableAgreement::kNone ? "" : "_" + name_of(cell.agreement));
+  register_workers(options.algorithm + "/round/" + mode, c.workers,
+                   cell.collect == CollectMode::kMpi ? c.workers + c.serving_ranks() : 0, "",
+                   [options](benchmark::State& state) { measure_table(state, options); });
+}
+
+}  // namespace
+
+void register_round_matrix() {
+  for (const Cell& cell : all_cells()) {
+    if (cell.available) register_cell(cell);
+  }
+  for (const TabularCell& cell : all_tabular_cells()) {
+    if (cell.available) register_cell(cell);
+  }
+}
+
+}  // namespace prl

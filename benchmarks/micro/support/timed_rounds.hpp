@@ -1,0 +1,33 @@
+// Rows of whole training rounds, in any algorithm and parallel mode.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "benchmarks/micro/support/isolated_rounds.hpp"
+#include "benchmarks/micro/support/mpi_harness.hpp"
+#include "runner/config/cell_matrix.hpp"
+
+namespace prl {
+
+// The collection mode, and behind it what benchmarks/micro/training_round.cpp lists.
+std::string mode_name(const ParallelMode& mode);
+
+// Gives it that mode and as many workers.
+void set_mode(const ParallelMode& mode, int workers, RunConfiguration& configuration);
+
+// Has `run` fill in the seconds of the state's iterations, on this MPI rank or else in a child, and reports them. False if the
+// row was skipped.
+bool time_iterations(benchmark::State& state, bool mpi, const std::function<void(RoundMeasurements&)>& run);
+
+// Times its rounds, after one that warms up. False if the row was skipped.
+bool time_rounds(benchmark::State& state, RunConfiguration configuration);
+
+// STEM/workers:W[/ranks:N]SUFFIX. `ranks` is 0 without MPI.
+void register_workers(const std::string& stem, int workers, int ranks, const std::string& suffix,
+                      const BenchmarkFunction& function);
+
+// The rows of every algorithm and mode of `prl list`, but for PPO's on the CPU (benchmarks/micro/round_matrix.cpp).
+void register_round_matrix();
+
+}  // namespace prl

@@ -1,0 +1,50 @@
+"""The rows of whole rounds are those of `prl list`, and they run."""
+
+import json
+import re
+import subprocess
+
+import pytest
+from program import PRL, missing_gpu
+
+from benchmarks.matrix_figure import matrix_figure, speedups
+from benchmarks.programs import find_benchmarks, run_launch
+from benchmarks.run_all import run_program, select
+from benchmarks.table import was_not_run
+
+
+@pytest.fixture(scope="module")
+def rows():
+    return find_benchmarks(PRL.parent / "benchmarks")
+
+
+def test_every_pair_of_prl_list_has_a_row_and_no_other(rows):
+    listed = json.loads(subprocess.run([PRL, "list", "--json"], capture_output=True, check=True).stdout)
+    words = {"learner": "remote", "all-reduce": "split", "free-running": "free"}
+    plain = ("workers", "none", "lock-step")
+    wanted = {("ppo", "gpu_kernels")}
+    for cell in listed["cells"] + listed["tabular_cells"]:
+        parts = [cell.get(key) for key in ("collect", "experience", "inference", "agreement", "schedule")]
+        if cell["available"]:
+            wanted.add((cell["algorithm"], "_".join(words.get(p, p) for p in parts if p and p not in plain)))
+    found = (re.match(r"([^/]+)/round/([^/]+)/workers:\d", row.name) for row in rows)
+    assert {match.groups() for match in found if match} == wanted
+
+
+def test_rows_of_each_kind_run_and_are_drawn(rows):
+    pattern = r"^(a2c/round/(serial|processes_split|mpi_free)|q-learning/round/(serial_model|mpi_model_gradients))/"
+    document, failures = run_program(select(rows, pattern), 1, 0.001)
+    matrix = speedups(document["benchmarks"])
+    assert failures == []
+    assert {column: set(modes) for column, modes in matrix.items()} == {
+        "a2c": {"processes, all-reduce", "mpi, async"},
+        "q-learning, model": {"mpi, gradients"},
+    }
+    assert b"<svg" in matrix_figure(matrix)
+
+
+@pytest.mark.parametrize("pattern", ["^gpu/q_learning_swept/states:16(/|$)", "^a2c/round/gpu/"])
+def test_a_gpu_row_runs_on_the_host_and_says_why_it_does_not_on_a_device(rows, pattern):
+    device, host = run_launch(select(rows, pattern), ["--benchmark_min_time=0.001"], 60)["benchmarks"]
+    assert was_not_run(device) == bool(missing_gpu()) and not host.get("error_occurred")
+    assert "kernels:host" in host["name"] and host["label"] and host["real_time"] > 0
