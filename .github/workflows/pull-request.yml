@@ -50,9 +50,38 @@ jobs:
       - name: Reproduce the smoke profile
         run: make reproduce PROFILE=smoke
 
+      - name: Check that every study has measured rows
+        run: .venv/bin/python -m experiments.check_report --profile smoke
+
+      - name: Keep the report
+        if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: smoke
+          path: results/smoke/report.html
+          if-no-files-found: ignore
+
+  # On a machine of its own, so that it neither waits for the tests nor inherits what they leave running.
+  regress:
+    if: github.event_name == 'pull_request'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - name: Check out the whole history, which the merge base is looked for in
+        uses: actions/checkout@v4
+        with:
+          ref: ${{ github.event.pull_request.head.sha }}
+          fetch-depth: 0
+
+      - name: Keep what was compiled
+        uses: actions/cache@v4
+        with:
+          path: .cache/ccache
+          key: ccache-regress-${{ github.sha }}
+          restore-keys: ccache-
+
       # Not through make, which turns every failure into the same status: 1 is a regression, 2 that it could not be run.
       - name: Compare with the merge base
-        if: github.event_name == 'pull_request' && !cancelled()
         env:
           BASE_BRANCH: origin/${{ github.base_ref }}
         run: |
@@ -60,7 +89,7 @@ jobs:
           .venv/bin/python -m benchmarks.regress --base "$(git merge-base HEAD "$BASE_BRANCH")"
 
       - name: Show the table
-        if: always() && github.event_name == 'pull_request'
+        if: always()
         run: |
           if [ ! -f results/regress/report.md ]; then
             mkdir -p results/regress
@@ -82,9 +111,7 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: results
-          path: |
-            results/regress/
-            results/smoke/report.html
+          path: results/regress/
           if-no-files-found: ignore
 
   conda-forge:

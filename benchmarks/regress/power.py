@@ -30,6 +30,7 @@ from benchmarks.regress.quick_set import QUICK_SET
 from benchmarks.regress.record import Check, read_record, write_record
 from benchmarks.regress.revisions import ROOT, check_out, git
 from benchmarks.regress.selection import chosen, paired
+from benchmarks.table import short_name
 
 THRESHOLD = 0.1
 LEVELS = (10, 15, 25)
@@ -95,7 +96,7 @@ def planted_runs(arguments: argparse.Namespace) -> list[str]:
     table = []
     for percent in arguments.percent:
         head = build_at("planted", FOLDER / "planted", commit, programs, arguments.kernel, percent)
-        names = [b for b in find_benchmarks(head.programs) if b.name in QUICK_SET and b.program.name == plant.program]
+        names = [b for b in find_benchmarks(head.programs) if short_name(b.name) in QUICK_SET and b.program.name == plant.program]
         sides = paired(names, find_benchmarks(base.programs)).sides
         right = wrong = 0
         stem, planted = f"{arguments.kernel}_{percent}", f"{plant.named} slower by {percent} %"
