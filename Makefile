@@ -9,7 +9,7 @@
 ## make modes [OPTIONS="--env ..."]             which parallel mode is the fastest for a problem like yours (docs/advise.md)
 ## make compare [ONLY=name,...]                 other libraries doing the same work beside ours (docs/benchmarks.md)
 ## make regress [BASE=commit|record]            is this tree slower than its base, does it count something else?
-## make prl                                     only build/prl, without what images and autograd need: the quickest start
+## make prl                                     only build/prl, without what autograd needs: the quickest start
 ## make build [PRESET=release]                  only build (presets: release dev portable asan-ubsan tsan)
 ## make install [PREFIX=/usr/local]             install the runner, and the libraries for find_package(prl)
 ## make prerequisites                           only the set-up that the others do first (see below)
@@ -169,6 +169,15 @@ peer_settings :=
 .venv-peers/cleanrl_scripts.stamp: | .venv-peers/stable_baselines.stamp
 .venv-peers/cleanrl_scripts.stamp: private peer_environment := .venv-peers/cleanrl
 .venv-peers/cleanrl_scripts.stamp: private peer_settings := PYTHON=.venv-peers/bin/python PIP_NO_DEPS=1 PIP_IGNORE_REQUIRES_PYTHON=1
+
+# So does Sample Factory.
+.venv-peers/sample_factory_ppo.stamp: | .venv-peers/stable_baselines.stamp
+.venv-peers/sample_factory_ppo.stamp: private peer_environment := .venv-peers/sample_factory
+.venv-peers/sample_factory_ppo.stamp: private peer_settings := PYTHON=.venv-peers/bin/python PIP_NO_DEPS=1
+
+# gymnax needs an older Gymnasium.
+.venv-peers/rejax_ppo.stamp: | .venv-peers/stable_baselines.stamp
+.venv-peers/rejax_ppo.stamp: private peer_environment := .venv-peers/rejax
 
 # --- configuring
 

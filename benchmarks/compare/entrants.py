@@ -18,8 +18,13 @@ PEERS = {
     "RLlib": "rllib",
     "TorchRL": "torch_rl",
     "ale-py": "ale_vector",
+    "Rejax": "rejax_ppo",
+    "RLtools": "rl_tools",
+    "SBX": "sbx_sac",
+    "Sample Factory": "sample_factory_ppo",
+    "PyTorch": "torch_cnn",
 }
-_OWN_ENVIRONMENT = {"CleanRL": "cleanrl"}  # inside that of the others
+_OWN_ENVIRONMENT = {"CleanRL": "cleanrl", "Rejax": "rejax", "Sample Factory": "sample_factory"}  # inside that of the others
 
 
 @dataclass(frozen=True)

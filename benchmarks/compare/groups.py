@@ -7,7 +7,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any, Protocol
 
-from benchmarks.compare import atari, half_cheetah, ppo, sac_trpo, simulators, stepping
+from benchmarks.compare import atari, fastest, half_cheetah, ppo, sac_trpo, simulators, stepping
 from benchmarks.compare.entrants import PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line, missing
 from benchmarks.compare.passes import launch_all
@@ -40,6 +40,7 @@ class Group(Protocol):
 
 
 GROUPS: dict[str, Group] = {
+    "fastest": fastest,
     "stepping": stepping,
     "ppo": ppo,
     "cartpole": CARTPOLE,

@@ -164,7 +164,7 @@ def test_a_failed_peer_and_one_without_such_a_run_have_rows_that_say_why(tmp_pat
     remarks = {line.peer: line.remark for line in measured.lines}
     assert remarks["RLlib"] == "tuned: no such module"
     assert remarks["CleanRL"] == "not run"
-    assert set(remarks) == set(PEERS) - {"EnvPool", "Gymnasium", "ale-py"}  # which have environments alone
+    assert set(remarks) == {"Stable-Baselines3", "CleanRL", "RLlib", "TorchRL"} <= set(PEERS)
     assert "Gymnasium's" in find(list(groups.read_measured("stepping", tmp_path).lines), "", "CleanRL").remark
 
 

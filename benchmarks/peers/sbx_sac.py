@@ -1,0 +1,39 @@
+"""SBX: Stable-Baselines3's SAC with its updates compiled by JAX (command_line.py has the usage)."""
+
+from __future__ import annotations
+
+import argparse
+
+import jax
+from sbx import SAC
+
+from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.training import CountedRounds
+
+STEPS = 128
+# SBX compiles that many updates into one call.
+UPDATES_AT_ONCE = 32
+
+
+def sac(arguments: argparse.Namespace) -> Document:
+    model = SAC(
+        "MlpPolicy",
+        arguments.environment,
+        1e-3,
+        learning_starts=0,
+        train_freq=UPDATES_AT_ONCE,
+        gradient_steps=UPDATES_AT_ONCE,
+        seed=arguments.seed,
+    )
+    rounds = CountedRounds()
+    for _ in range(arguments.rounds + 1):
+        model.learn(STEPS, reset_num_timesteps=False)
+        jax.block_until_ready(model.policy.actor_state)
+        rounds.end_round()
+    return {**rounds.document(), "steps_per_round": STEPS}
+
+
+if __name__ == "__main__":
+    run_peer(
+        "SBX", ["sbx-rl", "jax"], {"sac": Work(sac, "the same networks and batch, one update a step, 32 in a call")}
+    )
