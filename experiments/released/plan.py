@@ -6,11 +6,11 @@ from pathlib import Path
 
 from experiments.build import Build
 from experiments.calibration import StepCosts
-from experiments.runs import *  # noqa: F403 (the old module offered them all)
-from experiments.runs import Run, Stage
 from experiments.profile import Profile, ppo_amounts
 from experiments.released import built_in
 from experiments.released.cell import Cell
+from experiments.runs import *  # noqa: F403 (the old module offered them all)
+from experiments.runs import Run, Stage
 
 
 def left_out(cell: Cell, usable_cores: int) -> str:

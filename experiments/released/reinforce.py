@@ -10,11 +10,11 @@ from experiments.build import Build
 from experiments.calibration import StepCosts
 from experiments.definitions import REGIMES
 from experiments.documents import Documents
-from experiments.runs import Run, Stage
 from experiments.profile import Profile
 from experiments.reinforce_cost import *  # noqa: F403 (the old module offered them all)
 from experiments.reinforce_cost import whole_training
 from experiments.released import View, built_in, entries
+from experiments.runs import Run, Stage
 from experiments.study import StudyCell
 
 

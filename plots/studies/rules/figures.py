@@ -184,8 +184,8 @@ def lag_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
         return Figure(
             name,
             svg_bytes(drawing),
-            f"V-trace whose acting parameters are kept behind by a fixed number of rounds, in lock-step, with its importance "
+            f"V-trace whose acting parameters are kept behind by a fixed number of rounds, synchronously, with its importance "
             f"ratios and with all of them 1: over {seeds} seeds, the mean and (final return) the interquartile mean with "
-            "95 % bands. On the right, the lags that free-running actors have by themselves.",
+            "95 % bands. On the right, the lags that asynchronous actors have by themselves.",
             "Return over the enforced lag with and without V-trace's correction, and a histogram of measured lags.",
         )

@@ -153,7 +153,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         stated(held_back),
         stated(slowest),
         Paragraph(
-            "The adaptive load balancing that D4 leaves to future work, in two forms that keep lock-step's bits. With stealing, "
+            "The adaptive load balancing that D4 leaves to future work, in two forms that stay bitwise identical to the synchronous run. With stealing, "
             "threads take one environment at a time from those that nobody has begun, so a slow worker takes fewer of them. "
             "Balanced, environments move between rounds to workers that were measured to be faster, in processes and ranks as "
             "well. A worker has one at least, which bounds both: 8 times slower, it needs for it as long as others for eight. "

@@ -57,8 +57,8 @@ def phases_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         return Figure(
             name,
             svg_bytes(drawing),
-            "A round of PPO, above in lock-step and below pipelined, where the thinner bars run at the same time (mean over "
-            "launches). The pipeline's bound is the longer of lock-step's phases.",
+            "A round of PPO, above synchronous and below pipelined, where the thinner bars run at the same time (mean over "
+            "launches). The pipeline's bound is the longer of the synchronous phases.",
             "Bars of collecting and learning, synchronous and pipelined, with a line at the longer phase.",
         )
 
@@ -98,7 +98,7 @@ def stragglers_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         return Figure(
             name,
             svg_bytes(drawing),
-            "Speed of four workers whose steps block, over that of lock-step when all steps cost the same, with 95 % "
+            "Speed of four workers whose steps block, over that of a synchronous run when all steps cost the same, with 95 % "
             "intervals.",
             "Relative speed of synchronous runs, work stealing, load balancing, pre-emption and asynchronous runs.",
         )

@@ -48,6 +48,10 @@ def member(batched: Any, i: int) -> Any:
     return batched[i] if isinstance(batched, (np.ndarray, list, tuple)) else batched
 
 
+def _bytes_of(flags: Any) -> int:
+    return int.from_bytes(np.asarray(flags, bool).tobytes(), "little")
+
+
 def _rows_writer(part: Part, rows: NDArray[np.float32]) -> Writer:
     own, name = rows[:, part.begin : part.end], name_of(part.path)
     if type(part.space) not in (spaces.Box, spaces.MultiBinary):
@@ -130,7 +134,7 @@ class VectorBatch:
         self._writers = [(part.path, _rows_writer(part, shared.observations)) for part in fields.parts]
         self._final_writers = [] if self._next_step else [fields.writer(row) for row in shared.final_observations]
         self._commands, self._rewards, self._ends = map(np.asarray, (shared.commands, shared.rewards, shared.ends))
-        self._resetting: Any = ()
+        self._resetting = 0
         return shared
 
     def run(self, shared: SharedBatch) -> None:
@@ -149,7 +153,7 @@ class VectorBatch:
         observations, info = self._vector.reset(
             seed=None if self._is_pool else seeds if self._steps_members else seeds[0]
         )
-        self._resetting = ()
+        self._resetting = 0
         self._observe(shared, observations, info, ())
 
     def _observe(self, shared: SharedBatch, observations: Any, info: Any, ended: Sequence[int]) -> None:
@@ -164,24 +168,26 @@ class VectorBatch:
 
     def _step(self, shared: SharedBatch, plain: bool) -> None:
         observations, rewards, terminated, truncated, info = self._vector.step(self._read_actions(shared.actions))
-        ends = self._ends
         self._rewards[:] = rewards
-        np.multiply(truncated, TRUNCATED, out=ends, casting="unsafe")
-        np.bitwise_or(ends, terminated, out=ends, casting="unsafe")
-        ended = ends.nonzero()[0]
-        self._observe(shared, observations, info, ended.tolist() if self._next_step and self._found.masks else ())
+        # One byte an environment in a Python integer: NumPy's calls would take a fifth of a small EnvPool's step.
+        stopped, cut_off = _bytes_of(terminated), _bytes_of(truncated)
+        flags = stopped * TERMINATED | cut_off * TRUNCATED | self._resetting * (TERMINATED | GAME_GOES_ON | RESET_STEP)
+        shared.ends[:] = flags.to_bytes(len(self._ends), "little")
+        any_end = stopped | cut_off
+        in_detail = self._found.masks or self._info_keys or self._found.fields.images or not self._next_step
+        ended = np.flatnonzero(np.logical_or(terminated, truncated)).tolist() if any_end and in_detail else []
+        self._observe(shared, observations, info, ended if self._next_step else ())
         if self._next_step:
-            if len(ended):
-                shared.final_observations[ended] = shared.observations[ended]
-            if len(self._resetting):
-                ends[self._resetting] = TERMINATED | GAME_GOES_ON | RESET_STEP
-            self._resetting = ended
-        for i in ended.tolist() if self._info_keys or not self._next_step else ():
+            self._resetting = any_end
+            if any_end:
+                rows = ended or slice(None)
+                shared.final_observations[rows] = shared.observations[rows]
+        for i in ended:
             if self._commands[i] >= STEP:
                 self._finish(shared, i, info)
         if not plain:
-            cut = (self._commands == LAST_STEP) & (ends == 0)
-            shared.final_observations[cut], ends[cut] = shared.observations[cut], TRUNCATED
+            cut = (self._commands == LAST_STEP) & (self._ends == 0)
+            shared.final_observations[cut], self._ends[cut] = shared.observations[cut], TRUNCATED
 
     def _finish(self, shared: SharedBatch, i: int, info: Any) -> None:
         last_info = member(info if self._next_step else info.get("final_info", {}), i)

@@ -23,7 +23,7 @@ REFUSED = {
     "--env py:user_envs.py:needs_package": "no_such_simulator",
     "--env py:user_envs.py:Ragged": "Sequence",
     "--env py:user_envs.py:Talker": "Text",
-    "--env py:user_envs.py:vector": "--envs",
+    "--env py:user_envs.py:vector": "num_envs",
     "--env py:user_envs.py:Nothing": "Nothing",
     "--env py:user_envs.py": "CALLABLE",
     "--env py:missing.py:Env": "no file",

@@ -97,7 +97,8 @@ def test_each_image_of_a_dict_has_a_cnn_beside_the_vector(tmp_path):
     environment = typed("Cameras", words=True)
     expect_usage_error(run(training_words(environment), tmp_path), "--ignore-keys words")
     expect_usage_error(run(training_words(environment, "--ignore-keys word"), tmp_path), "eyes.1")
-    options = "--ignore-keys words,eyes.0 --rounds 25 --steps-per-round 128 --minibatch 32 --epochs 4 --learning-rate 0.003"
+    options = "--ignore-keys words,eyes.0 --rounds 80 --steps-per-round 128 --minibatch 32 --epochs 4 --hidden 64"
+    options += " --gamma 0 --learning-rate 0.001 --entropy-coefficient 0.1"
     record = train(tmp_path, environment, options, "--final-episodes 4 --save-policy run.policy")
     assert record["final_evaluation"]["mean"] == 5 and faults_of(record, "train") == []
     assert played(prl.load_policy(tmp_path / "run.policy"), typed_envs.Cameras(), 1) == 5

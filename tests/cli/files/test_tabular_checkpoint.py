@@ -131,7 +131,7 @@ def test_other_files_are_refused(tmp_path: Path) -> None:
     ("--checkpoint-every 2", "give --checkpoint"),
     ("--checkpoint kept --checkpoint-every -1", "--checkpoint-every is negative"),
     ("--checkpoint record.json --checkpoint-every 1", "--checkpoint and --record are both"),
-    ("--checkpoint kept --checkpoint-every 1 --collect threads --agreement gradients", "give --schedule lock-step"),
+    ("--checkpoint kept --checkpoint-every 1 --collect threads --agreement gradients", "give --schedule sync"),
 ])  # fmt: skip
 def test_what_cannot_be_kept_is_refused(tmp_path: Path, options: str, named: str) -> None:
     assert named in refusal(tmp_path, MODEL, options, "--record record.json")

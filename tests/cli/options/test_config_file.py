@@ -99,6 +99,7 @@ def test_every_setting_of_the_file_reaches_the_run(tmp_path: Path) -> None:
         "uniform_initialisation": False,
         "sde": False,
         "sde_interval": 0,
+        "recurrent": "none",
     }
     assert configuration["evaluation"] == {"every_rounds": 2, "episodes": 3, "final_episodes": 2, "action": "sampled"}
     assert configuration["seed"] == 12345678901234567890
@@ -119,6 +120,7 @@ NETWORK = {
     "uniform_initialisation": True,
     "sde": False,
     "sde_interval": 3,
+    "recurrent": "none",
 }
 OPTIMISER = {
     "optimiser": "adam",

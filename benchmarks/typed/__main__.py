@@ -1,0 +1,153 @@
+"""Returns and speeds with masks, an LSTM, symbolic and nested images, and an EnvPool. Prints a line of JSON for each.
+
+    .venv-peers/bin/pip install -r benchmarks/typed/requirements.txt
+    .venv-peers/bin/python -m benchmarks.typed [PART ...]
+
+No setting was chosen on these seeds. Speeds are of one core, with the two sides in turns.
+"""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import json
+import os
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import torch
+from sb3_contrib import MaskablePPO, RecurrentPPO
+from sb3_contrib.common.maskable.evaluation import evaluate_policy
+from stable_baselines3.common.env_util import make_vec_env
+from stable_baselines3.common.vec_env import VecNormalize
+
+from benchmarks.typed import environments
+
+SEEDS = range(11, 16)
+PRL = Path(__file__).resolve().parents[2] / "build" / "prl"
+Samples = dict[str, list[float]]
+
+
+def train(environment: str, seed: int, options: str) -> Any:
+    with tempfile.TemporaryDirectory() as folder:
+        words = ["--env", f"py:{environments.__file__}:{environment}", "--python", sys.executable, "--seed", str(seed)]
+        words += [*options.split(), "--progress", "none", "--record", "record.json"]
+        subprocess.run([PRL, "train", *words], cwd=folder, check=True)
+        return json.loads(Path(folder, "record.json").read_text(encoding="utf-8"))
+
+
+def rate(record: Any, phase: str = "total") -> float:
+    """Without the first round, which waits for interpreters."""
+    seconds = statistics.mean(own[phase] for own in record["seconds"]["rounds"][1:])
+    return float(record["configuration"]["steps_per_round"] / seconds)
+
+
+def peer_rate(model: Any, steps: int) -> float:
+    torch.set_num_threads(1)
+    begin = time.perf_counter()
+    model.learn(steps)
+    return steps / (time.perf_counter() - begin)
+
+
+@contextlib.contextmanager
+def one_core() -> Iterator[None]:
+    cores = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {min(cores)})
+    try:
+        yield
+    finally:
+        os.sched_setaffinity(0, cores)
+
+
+def returns(environment: str, options: str) -> list[float]:
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as workers:
+        records = workers.map(lambda seed: train(environment, seed, f"{options} --final-episodes 20"), SEEDS)
+        return [record["final_evaluation"]["mean"] for record in records]
+
+
+def masks() -> Samples:
+    rows = []
+    for seed in SEEDS:
+        with one_core():
+            options = "--preset sb3-defaults --envs 8 --steps-per-round 2048 --steps 12288 --final-episodes 10"
+            record = train("masked", seed, options)
+            model = MaskablePPO("MlpPolicy", make_vec_env(environments.masked, 8), n_steps=256, seed=seed)
+            speed = peer_rate(model, 12288)
+        peer = evaluate_policy(model, model.get_env(), 10)[0]
+        rows.append((record["final_evaluation"]["mean"], peer, rate(record) / speed))
+    return dict(zip(("return", "MaskablePPO's", "steps/s over its"), np.transpose(rows).tolist(), strict=True))
+
+
+def lstm_speed() -> Samples:
+    ratios = []
+    for seed in SEEDS:
+        with one_core():
+            batch = VecNormalize(make_vec_env(environments.no_velocities, 16))
+            network = {"lstm_hidden_size": 64, "net_arch": [64]}
+            model = RecurrentPPO("MlpLstmPolicy", batch, 2e-3, 64, 256, 4, policy_kwargs=network, seed=seed)
+            ratios.append(rate(train("no_velocities", seed, "--recurrent lstm --steps 16384")) / peer_rate(model, 4096))
+    return {"steps/s over RecurrentPPO's": ratios}
+
+
+def pool() -> Samples:
+    """A hidden layer of one unit leaves inference out. Both sides count reset steps."""
+    samples: Samples = {}
+    for count in (16, 256):
+        for seed in SEEDS:
+            with one_core():
+                record = train(
+                    "pool", seed, f"--envs {count} --hidden 1 --epochs 1 --steps-per-round {256 * count} --rounds 9"
+                )
+                alone, actions = environments.pool(count), np.random.default_rng(seed).integers(2, size=(2048, count))
+                alone.reset()
+                begin = time.perf_counter()
+                for action in actions:
+                    alone.step(action)
+                own = actions.size / (time.perf_counter() - begin)
+            samples.setdefault(f"steps/s over its own, {count} environments", []).append(rate(record, "collect") / own)
+    return samples
+
+
+def doom() -> Samples:
+    """One seed: the mean returns of training episodes in the first and in the last round."""
+    options = "--steps 32768 --steps-per-round 1024 --minibatch 128 --epochs 2 --normalise-rewards true"
+    record = train(
+        "doom",
+        SEEDS[0],
+        f"{options} --normalise-observations true --collect threads --workers 2 --agreement all-reduce",
+    )
+    first, *_, last = (point["training_return"] for point in record["curve"])
+    return {"parameters": [record["counts"]["parameters"]], "first": [first], "last": [last]}
+
+
+PARTS: dict[str, Callable[[], Samples]] = {
+    "masks": masks,
+    "memory": lambda: {
+        "RepeatPreviousEasy": returns("repeat_previous", "--recurrent lstm --steps 300000"),
+        "CartPole without velocities": returns("no_velocities", "--recurrent lstm --steps 300000"),
+        "the same by an MLP": returns("no_velocities", "--preset lstm --recurrent none --steps 300000"),
+    },
+    "lstm-speed": lstm_speed,
+    "grid": lambda: {"return": returns("grid", "")},
+    "doom": doom,
+    "pool": pool,
+}
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(prog="benchmarks.typed", description=__doc__.splitlines()[0])
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"of {', '.join(PARTS)}; default: all")
+    chosen = parser.parse_args().parts or list(PARTS)
+    if unknown := set(chosen) - PARTS.keys():
+        parser.error(f"there is no part {min(unknown)}: give some of {', '.join(PARTS)}")
+    for part in chosen:
+        for figure, values in PARTS[part]().items():
+            line = {"part": part, "figure": figure, "median": statistics.median(values), "samples": values}
+            print(json.dumps(line), flush=True)
