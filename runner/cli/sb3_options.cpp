@@ -81,9 +81,15 @@ class Translation {
  private:
   bool replays() const { return options_.algorithm == "dqn" || options_.algorithm == "sac"; }
 
+  // Options that a program has filled in without a command line have no entries.
+  template <typename Value>
+  std::optional<Value>& given(const char* setting) {
+    return std::get<std::optional<Value>>(options_.settings.try_emplace(setting, std::optional<Value>()).first->second);
+  }
+
   // `updates` is 0 where the preset's ratio stays.
   void dqn_schedule(const DqnSetting& preset, int steps, int updates) {
-    auto& every = std::get<std::optional<int>>(options_.settings.at("train_every"));
+    auto& every = given<int>("train_every");
     if (updates > 0 && !every && steps % updates != 0) {
       throw UsageError(fmt::format(
           "--gradient-steps {} does not divide the {} steps of a round: dqn updates every whole number of steps",
@@ -124,7 +130,7 @@ class Translation {
     RuleSetting rule = preset_.setting;
     const auto named = [setting](const SettingField& field) { return field.name == setting; };
     if (std::ranges::none_of(fields_of(rule), named)) refuse({source});
-    set(source, option_name(setting), std::get<std::optional<Value>>(options_.settings.at(setting)), value);
+    set(source, option_name(setting), given<Value>(setting), value);
   }
 
   const RulePreset& preset_;
