@@ -45,19 +45,19 @@ TimedRow rollout_row(const Place& place, const std::string& name, const PolicyRo
 
 void add_environment(const Place& place, std::string_view name, Rows& rows) {
   const int steps = place.host ? 20 : 1000;
-  for (const int count : sizes(place, 1 << 10, {1 << 14, 1 << 17, 1 << 20, 1 << 22})) {
+  for (const int count : sizes(place, 1'024, {16'384, 131'072, 1'048'576, 4'194'304})) {
     rows.push_back({"random_steps" + of_environments(name, count), "steps/s", static_cast<double>(count) * steps, [=] {
                       return Launch{
                           [steps, run = std::shared_ptr(place.random_steps(name, count))] { return run->take(steps); }};
                     }});
   }
-  for (const int count : sizes(place, 128, {1 << 12, 1 << 15, 1 << 17})) {
+  for (const int count : sizes(place, 128, {4'096, 32'768, 131'072})) {
     const PolicyRolloutSetting setting{name, kSeed, count, place.host ? 4 : 128};
     rows.push_back(rollout_row(place, "rollout_64x64", setting, 64));
     rows.push_back(rollout_row(place, "generalised_advantage", setting, 64, Part::kAdvantages));
     rows.push_back(rollout_row(place, "copy_to_host", setting, 64, Part::kCopy));
   }
-  for (const int count : sizes(place, 64, {1 << 12, 1 << 14, 1 << 15, 1 << 17})) {
+  for (const int count : sizes(place, 64, {4'096, 16'384, 32'768, 131'072})) {
     rows.push_back(rollout_row(place, "rollout_256x256", {name, kSeed, count, place.host ? 2 : 128}, 256));
   }
 }
@@ -65,7 +65,7 @@ void add_environment(const Place& place, std::string_view name, Rows& rows) {
 void add_policy_places(const Place& place, std::string_view name, Rows& rows) {
   for (const int width : {64, 256}) {
     const std::string size = std::to_string(width) + "x" + std::to_string(width);
-    for (const int count : sizes(place, 70, {1 << 10, 1 << 12, 1 << 15})) {
+    for (const int count : sizes(place, 70, {1'024, 4'096, 32'768})) {
       PolicyRolloutSetting setting{name, kSeed, count, place.host ? 2 : 128};
       rows.push_back(rollout_row(place, "policy_inside/" + size, setting, width));
       setting.launches = RolloutLaunches::kEachStep;
@@ -76,7 +76,7 @@ void add_policy_places(const Place& place, std::string_view name, Rows& rows) {
 
 void add_training(const Place& place, std::string_view name, Rows& rows) {
   const int steps = place.host ? 4 : 32;
-  for (const int count : sizes(place, 256, {1 << 12, 1 << 14, 1 << 16})) {
+  for (const int count : sizes(place, 256, {4'096, 16'384, 65'536})) {
     const auto prepare = [=] {
       const NetworkLayout layout = network_of(find_environment(name)->info(), 64);
       const PpoTrainingSetting setting = training_setting(name, count, steps, std::max(512, count * steps / 4), 2);
@@ -97,7 +97,7 @@ void add_q_learning(const Place& place, int states, Rows& rows) {
   };
   rows.push_back({"q_learning_swept" + of, "updates/s", 1.0 * states * kActions * kSweeps,
                   [=] { return Launch{[run = make()] { return run->sweep(kSweeps); }}; }});
-  const std::int64_t updates = place.host ? 1 << 12 : 1 << 22;
+  const std::int64_t updates = place.host ? 4'096 : 4'194'304;
   for (const CellMeeting meeting : {CellMeeting::kLaterWins, CellMeeting::kAtomic}) {
     rows.push_back({(meeting == CellMeeting::kAtomic ? "q_learning_atomic" : "q_learning_later_wins") + of, "updates/s",
                     static_cast<double>(updates),
