@@ -75,6 +75,19 @@ def test_a_policy_has_the_returns_it_had(tmp_path, stem, options):
     assert np.isfinite(policy.predict(np.zeros(policy.header["observation_size"]))).all()
 
 
+@pytest.mark.parametrize(("stem", "options"), runs_of("rounded"))
+def test_a_run_with_images_goes_on_as_it_did_but_for_rounding(tmp_path, stem, options):
+    (tmp_path / "examples").symlink_to(ROOT / "examples")
+    words, policy = options.split(), stem.with_suffix(".policy")
+    record_of(tmp_path, "train", *words, "--resume", stem.with_suffix(".checkpoint"), "--save-policy", "new.policy")
+    old, new = (prl.load_policy(path).tensors for path in (policy, tmp_path / "new.policy"))
+    assert old.keys() == new.keys()
+    assert all(np.allclose(old[name], new[name], rtol=0, atol=1e-6) for name in old)
+    environment = words[words.index("--env") : words.index("--steps-per-round")]
+    evaluated = record_of(tmp_path, "evaluate", policy, *environment, "--episodes", 40)
+    assert evaluated["returns"] == read_json(stem.with_suffix(".evaluation.json"))["returns"]
+
+
 def test_an_export_is_made_as_it_was(tmp_path):
     assert run(["export", str(SECOND / "ppo.policy"), "--output", "new"], tmp_path).status == 0
     old, new = (safe_open(path, "np") for path in (SECOND / "ppo.safetensors", tmp_path / "new"))
