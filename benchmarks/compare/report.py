@@ -51,7 +51,8 @@ def _about(peer: str, taken: Sequence[Taken], circumstances: str) -> str:
     said = [", ".join(f"{package} {version}" for package, version in sample.get("versions", {}).items())]
     said.append(sample.get("semantics", ""))
     if start_up := _start_up(taken, peer):
-        said.append(f"start-up {start_up}, ours {_start_up(taken, OURS)}")
+        ours = _start_up(taken, OURS)
+        said.append(f"start-up {start_up}" + (f", ours {ours}" if ours else ""))
     said += [f"{one.variant}: {one.failure}" for one in own if one.failure]
     return f"**{peer}**: {'; '.join(filter(None, said))}. Measured on {circumstances}."
 
