@@ -158,6 +158,7 @@ void register_all() {
   }
   for (const std::string name : {"gym:CartPole-v1", "gym:Taxi-v4", "vector:CartPole-v1"})
     register_stepping(name, 1, kRolloutSteps);
+  register_stepping("gym:CartPole-v1", 1, 1);
   for (const int workers : {1, 2}) register_stepping("ALE/Pong-v5", workers, kRolloutSteps);
 }
 

@@ -59,7 +59,7 @@ PLANTS = {
         "void PythonHost::run(std::uint64_t& progress, const std::atomic<bool>& stop) {\n",
         "",
         "simulator_stepping",
-        "simulator/step/gym:CartPole-v1/environments:8/workers:1/sync:256",
+        "simulator/step/gym:CartPole-v1/environments:8/workers:1/sync:1",
     ),
 }
 

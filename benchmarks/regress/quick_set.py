@@ -35,6 +35,6 @@ QUICK_SET = (
     "a2c/round/processes/workers:2",
     "collection/weights/unchanged/processes/workers:2",
     "transport/round_trip/mpi/bytes:65536/ranks:2",
-    "simulator/step/gym:CartPole-v1/environments:8/workers:1/sync:256",
+    "simulator/step/gym:CartPole-v1/environments:8/workers:1/sync:1",
     "image/gradient/batch:32",
 )
