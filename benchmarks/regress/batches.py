@@ -10,7 +10,7 @@ from benchmarks.regress.interleaving import Sides, measure
 from experiments.progress import clock
 
 _TELL_EVERY = 5
-LOOKS = 2  # at the first batch
+LOOKS = 4  # at each batch
 
 
 @dataclass(frozen=True)
@@ -50,25 +50,28 @@ def run_batches(
 ) -> Batches:
     """Raises BenchmarkError."""
 
-    def batch(title: str, part: Sides) -> dict[str, list[list[float]]]:
+    def timed(title: str, part: Sides, rounds: int) -> dict[str, list[list[float]]]:
         def tell(done: int, seconds: float) -> None:
-            if not quiet and (done == setting.rounds or done % _TELL_EVERY == 0):
-                left = seconds / done * (setting.rounds - done)
-                print(f"regress: {title}, {len(part.head)} benchmarks: round {done} of {setting.rounds}; "
+            if not quiet and (done == rounds or done % _TELL_EVERY == 0):
+                left = seconds / done * (rounds - done)
+                print(f"regress: {title}, {len(part.head)} benchmarks: round {done} of {rounds}; "
                       f"{clock(seconds)} gone, about {clock(left)} left", flush=True)  # fmt: skip
 
-        return measure(part, setting.rounds, setting.min_time_seconds, tell)
+        return measure(part, rounds, setting.min_time_seconds, tell)
 
-    first = batch("first batch", sides)
-    together = LOOKS * (setting.judged_together or len(first))
-    found = Batches(first, judge(first, recorded, together))
-    if longer := undecided(found.comparisons, setting.threshold):
-        for name, rounds in batch("first batch, undecided ones go on", sides.only(longer)).items():
-            first[name] += rounds
-        found.comparisons |= judge({name: first[name] for name in longer}, recorded, together)
-    names = suspects(found.comparisons, setting.threshold)
-    if names:
-        found.second = batch("second batch, suspects again", sides.only(names))
-        found.again = judge(found.second, recorded, len(names))
+    def batch(title: str, part: Sides, benchmarks: int) -> tuple[dict[str, list[list[float]]], dict[str, Comparison]]:
+        samples = timed(title, part, setting.rounds)
+        comparisons = judge(samples, recorded, LOOKS * benchmarks)
+        for look in range(LOOKS - 1):
+            if not (longer := undecided(comparisons, setting.threshold)):
+                break
+            for name, rounds in timed(f"{title}, undecided ones go on", sides.only(longer), setting.rounds * 2**look).items():
+                samples[name] += rounds
+            comparisons |= judge({name: samples[name] for name in longer}, recorded, LOOKS * benchmarks)
+        return samples, comparisons
+
+    found = Batches(*batch("first batch", sides, setting.judged_together or len(sides.names)))
+    if names := suspects(found.comparisons, setting.threshold):
+        found.second, found.again = batch("second batch, suspects again", sides.only(names), len(names))
         found.regressions = confirmed(found.comparisons, found.again, setting.threshold)
     return found

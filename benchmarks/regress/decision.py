@@ -13,9 +13,9 @@ chance that any of the m lower ends lies above its true ratio is at most alpha, 
 other, which they do, because they share the machine. Holm's or Hochberg's steps would be a little sharper but give no
 interval a reader could hold against the threshold.
 
-The first batch has two looks. Benchmarks whose ratio lies beyond the threshold while their interval does not are measured
-for as many rounds more and judged by all of them. Each look is corrected for 2 m benchmarks, so that the chance stays
-alpha / m for both together.
+A batch has up to four looks. Benchmarks whose ratio lies beyond the threshold while their interval does not are measured
+for as many rounds again and judged by all of them. Each look is corrected for 4 m benchmarks, so that the chance stays
+alpha / m for all together.
 
 The second batch is measured anew, for the suspects of the first alone, and corrected for their number. It is
 independent of why they became suspects, so a benchmark whose true slowdown is the threshold itself turns red with a

@@ -134,7 +134,7 @@ def detection_rate(pairs: list[list[float]], percent: int, rounds: int, draws: i
         order = generator.permutation(len(times))
         batches = order[:rounds], order[-rounds:]  # disjoint where there are twice as many
         tests = (
-            compare([tuple(pair) for pair in times[part]], n) for part, n in zip(batches, (LOOKS * together, 1), strict=True)
+            compare([tuple(pair) for pair in times[part]], n) for part, n in zip(batches, (LOOKS * together, LOOKS), strict=True)
         )
         found += all(test.slower_than(THRESHOLD) for test in tests)
     return found / draws
