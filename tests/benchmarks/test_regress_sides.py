@@ -83,13 +83,13 @@ def test_the_second_batch_is_measured_anew(tmp_path: Path) -> None:
     assert list(found.second) == [NAMES[0]] and found.regressions == []
 
 
-@pytest.mark.parametrize(("as_fast", "rounds"), [(2, 16), (3, 32)])
-def test_what_seems_slower_is_measured_for_longer(tmp_path: Path, as_fast: int, rounds: int) -> None:
+@pytest.mark.parametrize(("rounds", "as_fast", "times"), [(8, 2, 2), (5, 2, 4)])
+def test_what_seems_slower_is_measured_for_longer(tmp_path: Path, rounds: int, as_fast: int, times: int) -> None:
     log = tmp_path / "log"
     base, head = (fake_program(tmp_path / side, log, time, NAMES[:1]) for side, time in (("base", 100.0), ("head", 125.0)))
     change_first_launches(head, log, as_fast, 100.0)
-    found = run_batches(Sides(base, head), MeasureSetting(8, 0.01, 0.1), {}, quiet=True)
-    assert (len(found.first[NAMES[0]]), len(found.second[NAMES[0]])) == (rounds, 8)
+    found = run_batches(Sides(base, head), MeasureSetting(rounds, 0.01, 0.1), {}, quiet=True)
+    assert (len(found.first[NAMES[0]]), len(found.second[NAMES[0]])) == (times * rounds, rounds)
     assert found.regressions == [NAMES[0]]
 
 
