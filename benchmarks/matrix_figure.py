@@ -46,7 +46,15 @@ def _panel(axes: Axes, matrix: Matrix) -> None:
     for (row, column), value in np.ndenumerate(values):
         if np.isfinite(value):
             colour = "black" if 0.42 < value < 2.4 else "white"
-            axes.text(column, row, f"{value:.2f}" if value >= 0.01 else f"{value:.1g}", ha="center", va="center", fontsize=7.5, color=colour)
+            axes.text(
+                column,
+                row,
+                f"{value:.2f}" if value >= 0.01 else f"{value:.1g}",
+                ha="center",
+                va="center",
+                fontsize=7.5,
+                color=colour,
+            )
     axes.set_xticks(range(len(matrix)), [column.replace(", ", "\n") for column in matrix], fontsize=8)
     axes.set_yticks(range(len(modes)), modes, fontsize=8)
     axes.tick_params(top=True, labeltop=True, bottom=False, labelbottom=False, length=0)
