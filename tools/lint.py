@@ -1,12 +1,13 @@
 """Lints the files that were added after the first release: `make lint`.
 
 ruff, clang-format and clang-tidy check all of them, and mypy those that are not tests. Files of that release are
-exempt, also after a move.
+exempt, also after a move. clang-tidy takes minutes, so it skips a file that has passed with the same inputs.
 """
 
 from __future__ import annotations
 
 import argparse
+import hashlib
 import json
 import os
 import re
@@ -15,6 +16,7 @@ import sys
 import tempfile
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 
 RELEASE = "f21396c9"
@@ -23,6 +25,8 @@ ROOT = Path(__file__).resolve().parent.parent
 GCC_ONLY = re.compile(r' (-include ("[^"]*|\S*)cmake_pch\.hxx"?|-Winvalid-pch|--param=\S+)')
 # With its default of 225,000 states a function, the static analyzer takes most of the time of `make lint`.
 ANALYZER_BUDGET = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000")
+PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "prl" / "clang-tidy"
+LINT_SETTINGS = ("requirements-lint.txt", "tools/lint.py")
 
 
 def git(root: Path, command: str, *words: str) -> list[str]:
@@ -77,12 +81,40 @@ def commands_for(files: Sequence[str], database: Path) -> list[list[str]]:
     return [[*tool.split(), *names] for tool, names in checks if names] + tidy_commands(files, database)
 
 
+def inputs_digest(root: Path, unit: str, compiler_command: str) -> str:
+    """Of a file, the project's headers that it reaches, its flags and the linter's settings; equal in every clone."""
+    texts: dict[str, str] = {}
+    waiting = [root / name for name in (unit, *LINT_SETTINGS)]
+    waiting += [root / folder / ".clang-tidy" for folder in Path(unit).parents]
+    while waiting:
+        path = waiting.pop()
+        if path.is_file() and (name := os.path.relpath(path, root)) not in texts:
+            texts[name] = path.read_text(encoding="utf-8")
+            included = re.findall(r'#\s*include "(.*?)"', texts[name])
+            waiting += [folder / header for header in included for folder in (root, path.parent)]
+    inputs = json.dumps([unit, compiler_command.replace(str(root), ""), texts], sort_keys=True)
+    return hashlib.sha256(inputs.encode()).hexdigest()
+
+
 def passes(command: Sequence[str]) -> bool:
     program = Path(sys.executable).with_name(command[0])
     result = subprocess.run([str(program), *command[1:]], cwd=ROOT, capture_output=True, text=True, check=False)
     if result.returncode != 0:
         print(f"lint: {command[0]} failed\n{result.stdout}{result.stderr}", flush=True)
     return result.returncode == 0
+
+
+def passes_or_has_passed(command: Sequence[str], compiler_commands: dict[str, str]) -> bool:
+    if command[0] != "clang-tidy":
+        return passes(command)
+    unit = command[-1]
+    mark = PASSED / inputs_digest(ROOT, unit, compiler_commands.get(str(ROOT / unit), ""))
+    if not mark.exists() and not passes(command):
+        return False
+    with suppress(OSError):  # a home folder that cannot be written costs only time
+        PASSED.mkdir(parents=True, exist_ok=True)
+        mark.touch()
+    return True
 
 
 def main() -> int:
@@ -92,14 +124,15 @@ def main() -> int:
     arguments = parser.parse_args()
     try:
         files = arguments.files or new_files(ROOT, RELEASE)
-        units = json.loads((arguments.build / "compile_commands.json").read_text(encoding="utf-8"))
+        units = for_clang(json.loads((arguments.build / "compile_commands.json").read_text(encoding="utf-8")))
     except subprocess.CalledProcessError as error:
         parser.exit(2, f"lint: the history back to {RELEASE} is needed (git fetch --unshallow): {error.stderr}")
     except OSError as error:
         parser.exit(2, f"lint: {error}: run make lint\n")
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        Path(folder, "compile_commands.json").write_text(json.dumps(for_clang(units)), encoding="utf-8")
-        results = list(pool.map(passes, commands_for(files, Path(folder))))
+        Path(folder, "compile_commands.json").write_text(json.dumps(units), encoding="utf-8")
+        by_file = {unit["file"]: unit["command"] for unit in units}
+        results = list(pool.map(lambda one: passes_or_has_passed(one, by_file), commands_for(files, Path(folder))))
     print(f"lint: {sum(results)} of {len(results)} checks passed")
     return 0 if all(results) else 1
 

@@ -2,7 +2,7 @@
 
 import subprocess
 
-from tools.lint import commands_for, new_files
+from tools.lint import commands_for, inputs_digest, new_files
 
 
 def test_released_files_are_exempt_after_moves_and_rewrites(tmp_path):
@@ -31,3 +31,18 @@ def test_tests_are_linted_and_not_type_checked(tmp_path):
     commands = commands_for(["tools/lint.py", "tests/tools/test_lint.py"], tmp_path)
     assert {command[0] for command in commands if "tools/lint.py" in command} == {"ruff", "mypy"}
     assert {command[0] for command in commands if "tests/tools/test_lint.py" in command} == {"ruff"}
+
+
+def test_a_file_is_checked_again_when_anything_that_it_reaches_changes(tmp_path):
+    def digest(root, flags="-O2", **changed):
+        files = {"unit": '#include "near"', "near": '#include "far"', "far": "", "other": "", ".clang-tidy": ""}
+        root.mkdir(exist_ok=True)
+        for name, text in (files | changed).items():
+            (root / name).write_text(text)
+        return inputs_digest(root, "unit", f"c++ -I{root} {flags}")
+
+    first = digest(tmp_path)
+    assert first == digest(tmp_path / "clone") == digest(tmp_path, other="int x;")
+    assert first != digest(tmp_path, far="int x;")
+    assert first != digest(tmp_path, flags="-DX")
+    assert first != digest(tmp_path, **{".clang-tidy": "Checks: '*'"})
