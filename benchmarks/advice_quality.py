@@ -20,7 +20,7 @@ from typing import Any
 from benchmarks.advice import predictions, sb3, targets
 from benchmarks.advice.rule_of_thumb import rule_of_thumb
 from benchmarks.ending import end_with
-from experiments.freshness import write_json
+from experiments.running.freshness import write_json
 from prl.advice import workload as workloads
 from prl.advice.candidates import Candidate, candidates
 from prl.advice.findings import Question, advise

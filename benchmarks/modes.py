@@ -25,8 +25,8 @@ from benchmarks.programs import BenchmarkError
 from prl.machine_load import LoadWatch
 from prl.interleave import interleaved_passes
 from benchmarks.targets.rows import OUTPUT, Row, Sample
-from experiments.build import Build, BuildError, describe_build
-from experiments.freshness import write_json
+from experiments.machine.build import Build, BuildError, describe_build
+from experiments.running.freshness import write_json
 from plots.render.blocks import Row as TableRow
 from plots.render.blocks import Table
 from plots.render.formats import NOTHING, interval, number, percent, whole

@@ -22,7 +22,7 @@ from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, laun
 from prl.machine_load import Load, LoadWatch
 from benchmarks.repetitions import REPETITIONS, fastest, in_order, is_measurement, repeated
 from benchmarks.table import render, short_name, was_not_run
-from experiments.freshness import write_json, write_whole
+from experiments.running.freshness import write_json, write_whole
 
 ROOT = Path(__file__).resolve().parent.parent
 _TIMEOUT_SECONDS = 1800.0

@@ -35,8 +35,8 @@ from benchmarks.targets import (
 from prl.interleave import launch_interleaved
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target, render_targets
-from experiments.build import Build, BuildError, describe_build
-from experiments.freshness import write_json
+from experiments.machine.build import Build, BuildError, describe_build
+from experiments.running.freshness import write_json
 from prl import core_distance
 from prl.core_distance import CoreDistance
 

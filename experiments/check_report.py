@@ -13,7 +13,7 @@ import sys
 from html.parser import HTMLParser
 from pathlib import Path
 
-from experiments.study import load_studies
+from experiments.planning.study import load_studies
 
 ROOT = Path(__file__).resolve().parent.parent
 

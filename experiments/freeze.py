@@ -16,10 +16,10 @@ import tomllib
 from pathlib import Path
 from typing import Any
 
-from experiments.definitions import FOLDER, Experiment, load_experiments
-from experiments.documents import load_documents
-from experiments.freshness import write_json
-from experiments.profile import load_profile
+from experiments.criteria.definitions import FOLDER, Experiment, load_experiments
+from experiments.criteria.documents import load_documents
+from experiments.running.freshness import write_json
+from experiments.planning.profile import load_profile
 
 FILE = FOLDER / "frozen.json"
 

@@ -1,4 +1,4 @@
-"""Keeps the module names of the first release importable, and runnable with `python -m`."""
+"""Keeps the module names of earlier releases importable, and runnable with `python -m`."""
 
 from __future__ import annotations
 
@@ -12,18 +12,37 @@ from types import CodeType, ModuleType
 MOVED = {
     "benchmarks.regress.machine_load": "prl.machine_load",
     "benchmarks.targets.interleave": "prl.interleave",
+    "experiments.build": "experiments.machine.build",
+    "experiments.calibration": "experiments.costs.calibration",
     "experiments.cell": "experiments.released.cell",
     "experiments.codec_costs": "experiments.programs.codec_costs",
+    "experiments.configuration": "experiments.planning.configuration",
     "experiments.core_distance": "prl.core_distance",
+    "experiments.definitions": "experiments.criteria.definitions",
+    "experiments.documents": "experiments.criteria.documents",
+    "experiments.estimate": "experiments.planning.estimate",
+    "experiments.execution": "experiments.running.execution",
+    "experiments.freshness": "experiments.running.freshness",
     "experiments.gossip_mixing": "experiments.programs.gossip_mixing",
+    "experiments.gpu": "experiments.machine.gpu",
+    "experiments.kill_workers": "experiments.programs.kill_workers",
     "experiments.launcher": "prl.launcher",
     "experiments.model_search": "experiments.programs.model_search",
+    "experiments.optimum": "experiments.running.optimum",
     "experiments.plan": "experiments.released.plan",
     "experiments.policy_evaluations": "experiments.programs.policy_evaluations",
+    "experiments.profile": "experiments.planning.profile",
+    "experiments.progress": "experiments.running.progress",
     "experiments.reinforce": "experiments.released.reinforce",
+    "experiments.reinforce_cost": "experiments.costs.reinforce_cost",
     "experiments.row_tables": "prl.row_tables",
     "experiments.rules": "experiments.released.rules",
+    "experiments.runs": "experiments.planning.runs",
+    "experiments.software": "experiments.machine.software",
+    "experiments.study": "experiments.planning.study",
     "experiments.tabular": "experiments.released.tabular",
+    "experiments.task": "experiments.planning.task",
+    "experiments.worker_counts": "experiments.planning.worker_counts",
     "plots.amdahl": "plots.studies.ppo.amdahl",
     "plots.audit": "plots.studies.ppo.audit",
     "plots.benchmark_history": "benchmarks.regress.history_figure",

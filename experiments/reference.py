@@ -16,9 +16,9 @@ import tarfile
 from pathlib import Path
 from typing import Any
 
-from experiments import gpu
-from experiments.calibration import FILE_NAME
-from experiments.freshness import RecordError, read_json
+from experiments.machine import gpu
+from experiments.costs.calibration import FILE_NAME
+from experiments.running.freshness import RecordError, read_json
 from prl.row_tables import as_table, read_with_tables
 
 _MOST_ROUNDS = 400

@@ -21,17 +21,18 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
-from experiments import calibration, optimum
-from experiments.build import BuildError, describe_build
-from experiments.documents import load_documents
-from experiments.estimate import slowness, wall_seconds
-from experiments.execution import Execution
-from experiments.freshness import RecordError, read_run_record, write_json
-from experiments.runs import Run, Stage, plan_document
-from experiments.profile import load_profile, profile_names
-from experiments.progress import Progress, clock
-from experiments.study import load_studies
-from experiments.task import Costs, Task, chosen_names
+from experiments.costs import calibration
+from experiments.running import optimum
+from experiments.machine.build import BuildError, describe_build
+from experiments.criteria.documents import load_documents
+from experiments.planning.estimate import slowness, wall_seconds
+from experiments.running.execution import Execution
+from experiments.running.freshness import RecordError, read_run_record, write_json
+from experiments.planning.runs import Run, Stage, plan_document
+from experiments.planning.profile import load_profile, profile_names
+from experiments.running.progress import Progress, clock
+from experiments.planning.study import load_studies
+from experiments.planning.task import Costs, Task, chosen_names
 from prl.launcher import Child, stop_by_signals
 
 ROOT = Path(__file__).resolve().parent.parent

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from experiments.freshness import RecordError
+from experiments.running.freshness import RecordError
 
 
 def _extract(archive: Path, scratch: Path) -> None:

@@ -6,10 +6,10 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents, load_documents
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents, load_documents
 from experiments.freeze import tested_claims
-from experiments.study import Study, load_studies
+from experiments.planning.study import Study, load_studies
 from plots.evidence import Judged
 from plots.records import RecordSet, load_records
 from plots.render.text import literal

@@ -7,7 +7,7 @@ import re
 import sys
 from pathlib import Path
 
-from experiments.freshness import write_whole
+from experiments.running.freshness import write_whole
 from plots.material import gather
 from plots.pages.headline import headline_tables
 from plots.render.markdown import render_markdown

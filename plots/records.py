@@ -8,8 +8,9 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from experiments import calibration, gpu
-from experiments.freshness import RecordError, read_json, read_measurement
+from experiments.costs import calibration
+from experiments.machine import gpu
+from experiments.running.freshness import RecordError, read_json, read_measurement
 from plots.archive import unpacked
 from plots.method import Method
 

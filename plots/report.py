@@ -15,7 +15,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from experiments.freshness import write_json, write_whole
+from experiments.running.freshness import write_json, write_whole
 from plots.amendments import amendments_of
 from plots.material import Material, gather
 from plots.pages.headline import headline_tables

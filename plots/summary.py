@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from functools import partial
 
-from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
-from experiments.documents import Documents
+from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
+from experiments.criteria.documents import Documents
 from plots.learning import HELD, Learning
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table

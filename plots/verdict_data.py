@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import asdict
 from typing import Any
 
-from experiments.freshness import SCHEMA_VERSION
+from experiments.running.freshness import SCHEMA_VERSION
 from plots.amendments import Amendments
 from plots.material import Material
 from plots.render.data import bounds_of, value_of

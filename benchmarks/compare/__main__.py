@@ -21,8 +21,8 @@ from benchmarks.compare.report import report_blocks
 from benchmarks.ending import end_with
 from benchmarks.programs import BenchmarkError
 from benchmarks.targets.setting import Setting
-from experiments.build import BuildError, describe_build
-from experiments.freshness import RecordError, write_whole
+from experiments.machine.build import BuildError, describe_build
+from experiments.running.freshness import RecordError, write_whole
 from plots.render.markdown import render_markdown
 from plots.render.terminal import render_table
 

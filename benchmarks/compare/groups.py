@@ -15,8 +15,8 @@ from benchmarks.compare.reaching import CARTPOLE, PENDULUM
 from benchmarks.compare.report import Measured
 from prl.machine_load import LoadWatch
 from benchmarks.targets.setting import Setting
-from experiments.build import Build
-from experiments.freshness import SCHEMA_VERSION, read_json, write_json
+from experiments.machine.build import Build
+from experiments.running.freshness import SCHEMA_VERSION, read_json, write_json
 from prl import core_distance
 from prl.core_distance import CoreDistance
 

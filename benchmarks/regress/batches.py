@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from benchmarks.regress.decision import Comparison, compare, compare_apart, confirmed, suspects, undecided
 from benchmarks.regress.interleaving import Sides, measure
-from experiments.progress import clock
+from experiments.running.progress import clock
 
 _TELL_EVERY = 5
 LOOKS = 4  # at each batch

@@ -20,8 +20,8 @@ from benchmarks.regress.record import Check, SavedBase, read_base, write_record
 from benchmarks.regress.report import Outcome, as_markdown, as_text
 from benchmarks.regress.revisions import ROOT, Revision, check_out, default_base, git, is_modified, named_base, named_head
 from benchmarks.regress.selection import Selection, against_record, chosen, paired
-from experiments.build import BuildError, describe_build
-from experiments.freshness import write_whole
+from experiments.machine.build import BuildError, describe_build
+from experiments.running.freshness import write_whole
 
 
 @dataclass(frozen=True)

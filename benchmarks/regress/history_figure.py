@@ -24,7 +24,7 @@ from matplotlib.ticker import FuncFormatter, MaxNLocator
 from benchmarks.programs import BenchmarkError
 from benchmarks.regress.history import FOLDER, read_history
 from benchmarks.table import SECONDS, time_text
-from experiments.freshness import write_whole
+from experiments.running.freshness import write_whole
 from plots.render.drawing import BLUE, GREY, style, svg_bytes
 
 _COLUMNS = 3

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks.programs import BenchmarkError
-from experiments.freshness import write_json
+from experiments.running.freshness import write_json
 
 SCHEMA_VERSION = 1
 KIND = "regression check"

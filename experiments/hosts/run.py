@@ -21,8 +21,8 @@ from collections.abc import Callable
 from dataclasses import asdict
 from pathlib import Path
 
-from experiments.build import Build, BuildError
-from experiments.freshness import write_json
+from experiments.machine.build import Build, BuildError
+from experiments.running.freshness import write_json
 from experiments.hosts import isolation
 from experiments.hosts.link import NETWORK, HostB, Link, LinkError, measure, parse_bandwidth, parse_delay, sent_bytes, two_hosts
 
@@ -44,7 +44,7 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
 
 
 def why_not(_build: Build, options: dict[str, str]) -> str:
-    """For experiments/study.py."""
+    """For experiments/planning/study.py."""
     return isolation.reason_unavailable(delay=parse_delay(options.get("delay", "0")) > 0)
 
 

@@ -9,8 +9,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from experiments.build import Build, BuildError, describe_build
-from experiments.freshness import write_json
+from experiments.machine.build import Build, BuildError, describe_build
+from experiments.running.freshness import write_json
 
 PROGRAM = "gossip_mixing"
 

@@ -15,8 +15,8 @@ import time
 from pathlib import Path
 from typing import Any
 
-from experiments.build import describe_build
-from experiments.freshness import write_json
+from experiments.machine.build import describe_build
+from experiments.running.freshness import write_json
 
 
 def training_words(train: str, rounds: int, seed: int, policy: str) -> list[str]:

@@ -18,7 +18,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from experiments.freshness import read_run_record, write_json
+from experiments.running.freshness import read_run_record, write_json
 
 # Later options have the last word.
 _SERIAL = ["--collect", "serial", "--workers", "1", "--agreement", "none", "--schedule", "lock-step"]

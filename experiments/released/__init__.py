@@ -12,7 +12,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any, ClassVar, Self
 
-from experiments.study import Study, StudyCell, study_named
+from experiments.planning.study import Study, StudyCell, study_named
 
 built_in = cache(study_named)
 

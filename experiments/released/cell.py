@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
-from experiments.calibration import StepCosts
-from experiments.definitions import REGIMES
-from experiments.profile import Profile, ppo_amounts
+from experiments.costs.calibration import StepCosts
+from experiments.criteria.definitions import REGIMES
+from experiments.planning.profile import Profile, ppo_amounts
 from experiments.released import View, entries, options_of
-from experiments.study import StudyCell
+from experiments.planning.study import StudyCell
 
 FOLDER = Path(__file__).resolve().parents[1]
 

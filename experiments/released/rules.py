@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from experiments.profile import Profile
-from experiments.study import Study, study_named
+from experiments.planning.profile import Profile
+from experiments.planning.study import Study, study_named
 
 NAME = "rules"
 TABLES = study_named(NAME).tables

@@ -6,12 +6,12 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from experiments.build import Build
-from experiments.calibration import StepCosts
-from experiments.runs import Stage
-from experiments.profile import Profile
+from experiments.machine.build import Build
+from experiments.costs.calibration import StepCosts
+from experiments.planning.runs import Stage
+from experiments.planning.profile import Profile
 from experiments.released import View, built_in, entries
-from experiments.study import StudyCell
+from experiments.planning.study import StudyCell
 
 FOLDER = Path(__file__).resolve().parents[1]
 

@@ -16,10 +16,10 @@ from typing import Any, SupportsFloat
 
 import gymnasium
 
-from experiments.build import Build, BuildError, describe_build
-from experiments.freshness import SCHEMA_VERSION
+from experiments.machine.build import Build, BuildError, describe_build
+from experiments.running.freshness import SCHEMA_VERSION
 from experiments.hosts.link import parse_delay
-from experiments.runs import THEN
+from experiments.planning.runs import THEN
 from experiments.subjects.launch import Document, run_subject
 
 ROOT = Path(__file__).resolve().parents[2]

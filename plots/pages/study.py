@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from experiments.definitions import Experiment
-from experiments.study import Study
+from experiments.criteria.definitions import Experiment
+from experiments.planning.study import Study
 from plots.amendments import Amendments
 from plots.evidence import Judged
 from plots.material import Material

@@ -1,4 +1,4 @@
-"""The report's sections of studies (experiments/study.py), a module each.
+"""The report's sections of studies (experiments/planning/study.py), a module each.
 
 A module has
 
@@ -14,9 +14,9 @@ import importlib
 from collections.abc import Callable
 from typing import Protocol, cast
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots.evidence import Judged
 from plots.records import RecordSet
 from plots.render.blocks import Block

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots import hosts
 from plots import mode_tables as tables
 from plots.evidence import Judged

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from functools import partial
 
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots import mode_tables as tables
 from plots.evidence import Judged, conclude, evidence_of
 from plots.records import RecordSet

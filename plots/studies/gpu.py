@@ -7,9 +7,9 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots.evidence import Evidence, Judged, conclude
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table

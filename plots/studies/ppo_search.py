@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots.evidence import Judged
 from plots.records import RecordSet
 from plots.render.blocks import Block, Paragraph, Row, Table

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from experiments.definitions import Experiment
+from experiments.criteria.definitions import Experiment
 from plots.exchanges import crowded, measured_seconds
 from plots.hosts import communication_seconds, crossing_of
 from plots.method import median_interval

@@ -8,9 +8,9 @@ from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
 from matplotlib.ticker import FuncFormatter
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots.evidence import Judged
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table

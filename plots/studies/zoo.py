@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import statistics
 
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots.evidence import Judged
 from plots.mode_tables import mode_table
 from plots.records import RecordSet

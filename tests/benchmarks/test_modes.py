@@ -12,7 +12,7 @@ import pytest
 
 from benchmarks import modes
 from benchmarks.modes import FORMS, Measured, Mode, UsageError
-from experiments.build import BuildError
+from experiments.machine.build import BuildError
 
 # Speed by workers: steps that wait for each other, but for MPI ranks, which there are none of.
 PRL = """#!{python}

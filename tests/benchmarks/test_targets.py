@@ -30,7 +30,7 @@ from prl.interleave import launch_interleaved, launch_with_cores_in_place, order
 from benchmarks.targets.rows import OUTPUT, Row, Sample, benchmark_row, prl_row, repeated_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from experiments.build import Build
+from experiments.machine.build import Build
 from prl import core_distance
 from prl.core_distance import CoreDistance, Look
 from prl.statistics import Estimate

@@ -7,12 +7,12 @@ import pytest
 import synthetic
 
 from experiments import freeze
-from experiments.build import Build
-from experiments.calibration import StepCosts
-from experiments.definitions import load_experiments
-from experiments.documents import load_documents
-from experiments.profile import load_profile
-from experiments.study import load_studies
+from experiments.machine.build import Build
+from experiments.costs.calibration import StepCosts
+from experiments.criteria.definitions import load_experiments
+from experiments.criteria.documents import load_documents
+from experiments.planning.profile import load_profile
+from experiments.planning.study import load_studies
 
 EXPERIMENTS, CLAIMS = load_experiments(), set(load_documents().claims)
 CHANGED = EXPERIMENTS | {"D4.c1": replace(EXPERIMENTS["D4.c1"], parameters={"line": 1.5})}

@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 import synthetic
 
-from experiments.build import Build
-from experiments.freshness import RecordError, is_fresh, read_run_record, record_name, remove_stale, write_json
+from experiments.machine.build import Build
+from experiments.running.freshness import RecordError, is_fresh, read_run_record, record_name, remove_stale, write_json
 
 ARGUMENTS = shlex.split(
     "train --algorithm ppo --env Pendulum-v1 --preset d4 --collect serial --workers 1 --inference workers --agreement none "

@@ -9,14 +9,14 @@ from pathlib import Path
 import pytest
 import synthetic
 
-from experiments.build import Build
-from experiments.calibration import calibrate, step_cost_seconds, step_costs
-from experiments.definitions import REGIMES, load_experiments
-from experiments.documents import load_documents
+from experiments.machine.build import Build
+from experiments.costs.calibration import calibrate, step_cost_seconds, step_costs
+from experiments.criteria.definitions import REGIMES, load_experiments
+from experiments.criteria.documents import load_documents
 from experiments.plan import Planner, estimate_seconds, interleave, launches_of, plan_document
-from experiments.profile import load_profile, profile_names
+from experiments.planning.profile import load_profile, profile_names
 from experiments.released.cell import Cell, load_cells, run_arguments
-from experiments.study import study_named
+from experiments.planning.study import study_named
 
 BUILD = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
 CELLS = {cell.name: cell for cell in load_cells()}

@@ -8,13 +8,13 @@ import pytest
 import synthetic
 from small_task import FEW_CELLS, FinishedChild, small_task
 
-from experiments.build import Build
-from experiments.calibration import StepCosts
-from experiments.estimate import slowness, wall_seconds
-from experiments.profile import load_profile
+from experiments.machine.build import Build
+from experiments.costs.calibration import StepCosts
+from experiments.planning.estimate import slowness, wall_seconds
+from experiments.planning.profile import load_profile
 from experiments.reproduce import execute
-from experiments.study import FOLDER, load_study, study_named
-from experiments.task import Costs
+from experiments.planning.study import FOLDER, load_study, study_named
+from experiments.planning.task import Costs
 from plots.records import load_records
 
 
@@ -44,7 +44,7 @@ def test_workers_are_swept_up_to_the_physical_cores_on_one_problem(cpus, cores, 
 
 def test_the_three_tables_are_shown_before_other_studies_run(tmp_path):
     task, seen = small_task(tmp_path, FEW_CELLS, [study_named("rules")]), []
-    with mock.patch("experiments.execution.Child", FinishedChild):
+    with mock.patch("experiments.running.execution.Child", FinishedChild):
         for _ in range(2):
             execute(task, lambda task: seen.append(set(load_records(task.records).runs)))
     assert seen == [set(FEW_CELLS) - {"busy.serial"}]  # no table of the three has it

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import io
 
-from experiments.progress import Progress, clock
+from experiments.running.progress import Progress, clock
 
 
 def test_guesses_are_corrected_by_what_runs_of_the_same_kind_took() -> None:

@@ -6,7 +6,7 @@ import json
 from pathlib import Path
 
 from experiments import reference
-from experiments.freshness import read_json
+from experiments.running.freshness import read_json
 from prl.row_tables import read_with_tables
 
 

@@ -18,10 +18,10 @@ from program import ROOT
 from small_task import FAKE_RUNNER, FEW_CELLS, FinishedChild, small_task
 
 from experiments import reproduce
-from experiments.execution import Execution
-from experiments.progress import Progress
+from experiments.running.execution import Execution
+from experiments.running.progress import Progress
 from experiments.reproduce import Costs, estimates, execute, failed_cells, main, report
-from experiments.study import load_studies
+from experiments.planning.study import load_studies
 from plots.records import load_records
 from prl.launcher import processes_of_session
 
@@ -106,7 +106,7 @@ def test_changed_source_of_the_optimum_makes_its_answer_stale(tmp_path: Path, mo
     task = small_task(tmp_path / "results", FEW_CELLS)
     source = tmp_path / "experiments" / "programs" / "pendulum_rollouts.hpp"
     source.parent.mkdir(parents=True)
-    monkeypatch.setattr("experiments.optimum.ROOT", tmp_path)
+    monkeypatch.setattr("experiments.running.optimum.ROOT", tmp_path)
     names = set()
     for text in ("1", "2"):
         source.write_text(text, encoding="utf-8")
@@ -189,7 +189,7 @@ def test_runs_side_by_side_are_as_many_as_slots_and_share_the_machine(tmp_path: 
             under_way.add(self)
             at_once.append(len(under_way))
 
-    monkeypatch.setattr("experiments.execution.Child", Child)
+    monkeypatch.setattr("experiments.running.execution.Child", Child)
     task = small_task(tmp_path / "results", FEW_CELLS, learning_seeds=5)
     curves = next(stage for stage in task.stages(Costs()) if stage.title == "learning curves")
     execution, due = Execution(task.build, task.records), {run.record for run in curves.runs}

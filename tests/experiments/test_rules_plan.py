@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 import synthetic
 
-from experiments.build import Build
-from experiments.calibration import StepCosts
-from experiments.definitions import load_experiments
-from experiments.runs import Stage
-from experiments.profile import load_profile
+from experiments.machine.build import Build
+from experiments.costs.calibration import StepCosts
+from experiments.criteria.definitions import load_experiments
+from experiments.planning.runs import Stage
+from experiments.planning.profile import load_profile
 from experiments.released.rules import load_rules
-from experiments.study import StudyCell
+from experiments.planning.study import StudyCell
 
 DEFAULT = load_rules(load_profile("default"))
 CELLS = DEFAULT.cells

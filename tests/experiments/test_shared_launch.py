@@ -8,7 +8,7 @@ from program import ROOT
 from small_task import FinishedChild, small_task
 
 from experiments.reproduce import execute
-from experiments.study import load_study, study_named
+from experiments.planning.study import load_study, study_named
 from plots.records import load_records
 
 STUDY = """
@@ -59,6 +59,6 @@ def test_later_replicates_follow_the_three_tables(tmp_path):
     study, seen = study_named("ppo"), []
     cell = next(replace(cell, headline_replicates=1) for cell in study.cells if cell.name == "as_is.serial")
     task = small_task(tmp_path, [], [replace(study, cells=(cell,))], launches=3)
-    with mock.patch("experiments.execution.Child", FinishedChild):
+    with mock.patch("experiments.running.execution.Child", FinishedChild):
         execute(task, lambda task: seen.extend(load_records(task.records).runs[cell.name]))
     assert (seen, list(load_records(task.records).runs[cell.name])) == ([1], [1, 2, 3])

@@ -11,14 +11,14 @@ import pytest
 import synthetic
 from program import ROOT
 
-from experiments import study
-from experiments.build import Build
-from experiments.calibration import StepCosts
-from experiments.definitions import Experiment
-from experiments.documents import load_documents
-from experiments.execution import Execution
-from experiments.profile import load_profile
-from experiments.study import Study, StudyCell, load_studies, load_study
+from experiments.planning import study
+from experiments.machine.build import Build
+from experiments.costs.calibration import StepCosts
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import load_documents
+from experiments.running.execution import Execution
+from experiments.planning.profile import load_profile
+from experiments.planning.study import Study, StudyCell, load_studies, load_study
 from plots.records import RecordSet
 from plots.render.blocks import Block, Paragraph
 from plots.studies import section_of
@@ -119,7 +119,7 @@ def test_refused_cells_are_left_out_with_the_reason_of_the_runner(example: Study
 
 def test_other_programs_say_themselves_why_they_cannot_be_run(example: Study, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(study, "why", lambda _build, options: f"no link of {options['bandwidth']}", raising=False)
-    cell = replace(cell_named(example, "example.others-link"), unavailable="experiments.study:why")
+    cell = replace(cell_named(example, "example.others-link"), unavailable="experiments.planning.study:why")
     assert cell.reason_unavailable(build()) == "no link of 100"
 
 

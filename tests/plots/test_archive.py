@@ -3,7 +3,7 @@
 import pytest
 from program import ROOT
 
-from experiments.freshness import RecordError
+from experiments.running.freshness import RecordError
 from plots.records import load_records
 
 

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from experiments.definitions import load_experiments
-from experiments.documents import load_documents
+from experiments.criteria.definitions import load_experiments
+from experiments.criteria.documents import load_documents
 from plots.learning import Crossing, Learning, evaluations, steps_to
 from plots.method import Method
 from plots.records import RecordSet

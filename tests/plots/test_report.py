@@ -18,11 +18,11 @@ from small_task import REPORT_CELLS, execute_at_once, small_task
 from experiments import reference
 from experiments.check_report import main as check_report
 from experiments.check_report import missing
-from experiments.definitions import load_experiments
-from experiments.documents import load_documents
-from experiments.profile import load_profile
+from experiments.criteria.definitions import load_experiments
+from experiments.criteria.documents import load_documents
+from experiments.planning.profile import load_profile
 from experiments.released.rules import load_rules
-from experiments.study import study_named
+from experiments.planning.study import study_named
 from plots.records import RecordSet, load_records
 from plots.report import gather, write_report
 from plots.report import main as report_main

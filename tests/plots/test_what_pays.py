@@ -7,9 +7,9 @@ from typing import Any
 
 import synthetic
 
-from experiments.definitions import FOLDER
+from experiments.criteria.definitions import FOLDER
 from experiments.released.cell import load_cells
-from experiments.study import load_studies
+from experiments.planning.study import load_studies
 from plots.records import RecordSet
 from plots.what_pays import situations, what_pays_blocks, what_pays_table
 

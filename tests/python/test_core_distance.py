@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 from small_task import FAKE_RUNNER, small_task
 
-from experiments.build import describe_build
-from experiments.execution import Execution
-from experiments.runs import Run
-from experiments.progress import Progress
+from experiments.machine.build import describe_build
+from experiments.running.execution import Execution
+from experiments.planning.runs import Run
+from experiments.running.progress import Progress
 from experiments.reproduce import Costs
 from plots.records import RecordSet
 from plots.settings import core_distance_text
@@ -129,7 +129,7 @@ def test_repeats_take_a_share_of_the_stage_at_most(tmp_path: Path, monkeypatch: 
 
 
 def test_a_long_run_is_noted_and_not_repeated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("experiments.execution._SHORT_RUN_SECONDS", 0.0)
+    monkeypatch.setattr("experiments.running.execution._SHORT_RUN_SECONDS", 0.0)
     _, cores = run_once(tmp_path, APART, NEAR)
     assert cores["repeats"] == 0 and cores["apart"] is True
 

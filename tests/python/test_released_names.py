@@ -6,6 +6,8 @@ import importlib
 import pytest
 from program import ROOT
 
+NEED_A_PEER = ("benchmarks.peers.", "benchmarks.typed.", "benchmarks.advice.environments", "prl.trainers.sb3")
+
 
 def has(module, name):
     try:
@@ -16,7 +18,7 @@ def has(module, name):
     return hasattr(owner, last) or last in getattr(owner, "__dataclass_fields__", ())
 
 
-@pytest.mark.parametrize("release", ["f21396c9", "1ba96ee3"])
+@pytest.mark.parametrize("release", ["f21396c9", "1ba96ee3", "6e872db0"])
 def test_the_public_names_of_a_release_are_there(release):
     missing = []
     for line in (ROOT / "tests/released" / release / "python_names.txt").read_text().splitlines():
@@ -25,7 +27,7 @@ def test_the_public_names_of_a_release_are_there(release):
             imported = importlib.import_module(module)
         except ModuleNotFoundError as error:
             # A peer's module needs the peer, which only `make peers` installs.
-            if not module.startswith("benchmarks.peers.") or error.name.startswith("benchmarks"):
+            if not module.startswith(NEED_A_PEER) or error.name.startswith(("benchmarks", "prl")):
                 missing.append(module)
             continue
         missing += [f"{module}.{name}" for name in names if not has(imported, name)]

@@ -9,14 +9,14 @@ from unittest import mock
 
 import fake_prl
 
-from experiments import optimum
-from experiments.build import describe_build
-from experiments.definitions import REGIMES
-from experiments.profile import Profile, load_profile
+from experiments.running import optimum
+from experiments.machine.build import describe_build
+from experiments.criteria.definitions import REGIMES
+from experiments.planning.profile import Profile, load_profile
 from experiments.reinforce import load_reinforce_cells
 from experiments.released.cell import load_cells
 from experiments.reproduce import Task, execute
-from experiments.study import Study
+from experiments.planning.study import Study
 
 FAKE_RUNNER = Path(__file__).resolve().parent / "fake_prl.py"
 # What the claims and one row of each table need.
@@ -70,5 +70,5 @@ class FinishedChild:
 
 def execute_at_once(task: Task) -> None:
     """All records of the task, for tests of what is made of them. test_reproduce.py has the processes."""
-    with mock.patch("experiments.execution.Child", FinishedChild):
+    with mock.patch("experiments.running.execution.Child", FinishedChild):
         execute(task)

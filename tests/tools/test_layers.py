@@ -9,7 +9,7 @@ import pytest
 from check_include_layers import faults
 
 from experiments.moved_modules import MOVED
-from experiments.study import ROOT
+from experiments.planning.study import ROOT
 
 
 @pytest.mark.parametrize(
@@ -18,7 +18,7 @@ from experiments.study import ROOT
         ("runner/a.cpp", "#include <torch/torch.h>", False),
         ("runner/a.cpp", '#include "benchmarks/a.hpp"', False),
         ("runner/a.cpp", '#include "parallel/a.hpp"', True),
-        ("python/prl/a.py", "import experiments.study", False),
+        ("python/prl/a.py", "import experiments.planning.study", False),
         ("experiments/a.py", "def f():\n    from plots import report", False),
         ("plots/a.py", "from experiments import study", True),
     ],

@@ -11,9 +11,9 @@ import numpy as np
 from matplotlib import pyplot as plt
 from matplotlib.ticker import FuncFormatter
 
-from experiments.definitions import REGIME_NAMES, Experiment
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.definitions import REGIME_NAMES, Experiment
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.exchanges import measured_seconds
 from plots.method import median_interval

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 from matplotlib import pyplot as plt
 
-from experiments.definitions import Experiment
+from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Figure, Row, Table
 from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, VERMILION, style, svg_bytes

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from experiments.definitions import Experiment
+from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number

@@ -6,7 +6,7 @@ import math
 
 import numpy as np
 
-from experiments.definitions import Experiment
+from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from statistics import median
 
-from experiments.definitions import Experiment
+from experiments.criteria.definitions import Experiment
 from plots.exchanges import measured_seconds
 from plots.method import Method
 from plots.records import Record, RecordSet

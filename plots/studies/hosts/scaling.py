@@ -7,8 +7,8 @@ from statistics import median
 from matplotlib import pyplot as plt
 from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
 from plots.records import Record, RecordSet
 from plots.render.blocks import Figure, Row, Table
 from plots.render.drawing import BLACK, BLUE, GREEN, VERMILION, style, svg_bytes

@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Heading, Paragraph

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
 from plots.learning import Learning
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Heading, Paragraph, Row, Table

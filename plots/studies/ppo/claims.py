@@ -9,8 +9,8 @@ from dataclasses import replace
 import numpy as np
 from numpy.typing import NDArray
 
-from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
-from experiments.documents import Documents
+from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
+from experiments.criteria.documents import Documents
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.learning import HELD, Learning
 from plots.records import RecordSet

@@ -8,8 +8,8 @@ from typing import Any
 
 import numpy as np
 
-from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
-from experiments.documents import Documents
+from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
+from experiments.criteria.documents import Documents
 from plots.learning import HELD, Crossing, Learning
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table

@@ -9,8 +9,8 @@ from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
 from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 
-from experiments.definitions import REGIME_NAMES, Experiment
-from experiments.documents import Documents, load_documents
+from experiments.criteria.definitions import REGIME_NAMES, Experiment
+from experiments.criteria.documents import Documents, load_documents
 from plots.learning import Curve, Learning
 from plots.records import RecordSet
 from plots.render.blocks import Figure

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from experiments.definitions import Experiment
+from experiments.criteria.definitions import Experiment
 from plots.learning import HELD, Learning
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table

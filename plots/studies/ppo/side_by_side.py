@@ -9,8 +9,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
-from experiments.definitions import REGIME_NAMES, Experiment
-from experiments.documents import Documents
+from experiments.criteria.definitions import REGIME_NAMES, Experiment
+from experiments.criteria.documents import Documents
 from plots import hosts
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row

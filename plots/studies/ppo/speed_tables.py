@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
-from experiments.definitions import Row as Definition
-from experiments.documents import Documents
+from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
+from experiments.criteria.definitions import Row as Definition
+from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, whole

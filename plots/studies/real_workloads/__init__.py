@@ -6,8 +6,8 @@ from functools import partial
 
 import numpy as np
 
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots.evidence import Judged
 from plots.mode_tables import COMMUNICATION, CONVERGENCE, communication, convergence, mode_table, speedup, with_interval
 from plots.records import RecordSet

@@ -7,8 +7,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
-from experiments.documents import Documents
+from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
+from experiments.criteria.documents import Documents
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.records import Record, RecordSet
 from plots.rules import final_return

@@ -8,8 +8,8 @@ from matplotlib.axes import Axes
 from matplotlib.ticker import FuncFormatter
 from numpy.typing import NDArray
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.render.drawing import BLACK, BLUE, GREEN, GREY, PURPLE, SKY, VERMILION, label_ends, style, svg_bytes

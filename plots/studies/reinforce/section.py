@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Figure, Paragraph, Table
 from plots.render.formats import number, seconds, whole

@@ -8,9 +8,9 @@ from typing import Any
 
 import numpy as np
 
-from experiments.definitions import REGIME_NAMES, REGIMES, Experiment
-from experiments.documents import Documents
-from experiments.reinforce_cost import epoch_at
+from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
+from experiments.criteria.documents import Documents
+from experiments.costs.reinforce_cost import epoch_at
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, seconds, whole

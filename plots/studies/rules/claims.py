@@ -6,8 +6,8 @@ import math
 
 import numpy as np
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.records import RecordSet
 from plots.rules import (

@@ -10,7 +10,7 @@ from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
 from matplotlib.ticker import FuncFormatter, LogLocator, MaxNLocator, NullFormatter
 
-from experiments.definitions import Experiment
+from experiments.criteria.definitions import Experiment
 from plots.learning import Curve
 from plots.records import RecordSet
 from plots.render.blocks import Figure

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from experiments.definitions import Experiment
+from experiments.criteria.definitions import Experiment
 from plots.records import RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph
 from plots.studies.rules.figures import curves_figure, lag_figure, passage_figure

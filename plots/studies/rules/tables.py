@@ -6,7 +6,7 @@ import math
 from collections.abc import Callable
 from typing import Any
 
-from experiments.definitions import Experiment
+from experiments.criteria.definitions import Experiment
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, censored, interval, number

@@ -7,7 +7,7 @@ import math
 import numpy as np
 from matplotlib import pyplot as plt
 
-from experiments.definitions import Experiment
+from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Figure
 from plots.render.drawing import BLUE, GREEN, GREY, ORANGE, SKY, VERMILION, style, svg_bytes

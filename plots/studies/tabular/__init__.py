@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots.evidence import Judged
 from plots.records import RecordSet
 from plots.render.blocks import Block, Paragraph

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
 from plots.records import RecordSet
 from plots.tabular import Tabular, learning_seconds, relative_error, steps_taken, updates_per_second

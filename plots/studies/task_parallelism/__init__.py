@@ -8,9 +8,9 @@ from typing import Any
 import numpy as np
 from matplotlib import pyplot as plt
 
-from experiments.definitions import REGIME_NAMES, Experiment
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.definitions import REGIME_NAMES, Experiment
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots.evidence import Judged, conclude, evidence_of
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table

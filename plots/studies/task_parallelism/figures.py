@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from matplotlib import pyplot as plt
 
-from experiments.definitions import Experiment
+from experiments.criteria.definitions import Experiment
 from plots.render.blocks import Figure
 from plots.render.drawing import BLUE, GREY, ORANGE, VERMILION, style, svg_bytes
 from plots.rules import Rules

@@ -7,9 +7,9 @@ from typing import Any
 
 import numpy as np
 
-from experiments.definitions import Experiment
-from experiments.documents import Documents
-from experiments.study import Study
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
 from plots.evidence import Evidence, Judged, conclude, evidence_of
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table

@@ -14,7 +14,7 @@ import prl
 from benchmarks.limits.document import read_limits
 from benchmarks.regress.history import append_line, read_history
 from benchmarks.regress.record import read_base
-from experiments import freshness
+from experiments.running import freshness
 from plots.readme import REFERENCE
 from prl.advice.answer import text
 from prl.advice.page import page

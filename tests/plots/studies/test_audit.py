@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from experiments.definitions import load_experiments
-from experiments.documents import load_documents
+from experiments.criteria.definitions import load_experiments
+from experiments.criteria.documents import load_documents
 from plots.records import RecordSet
 from plots.render.markdown import render_markdown
 from plots.studies.ppo.amdahl import fit_serial_share, serial_share, speedup

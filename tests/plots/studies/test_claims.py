@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 import synthetic
 
-from experiments.definitions import load_experiments
-from experiments.documents import load_documents
+from experiments.criteria.definitions import load_experiments
+from experiments.criteria.documents import load_documents
 from plots.records import RecordSet
 from plots.studies.ppo.claims import judge_c1, judge_c4, judge_c6, judge_c7
 from plots.studies.ppo.communication_tables import detail_table, judged_table

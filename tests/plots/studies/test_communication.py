@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 import synthetic
 
-from experiments.build import Build
-from experiments.documents import load_documents
+from experiments.machine.build import Build
+from experiments.criteria.documents import load_documents
 from experiments.programs.codec_costs import costs_of
-from experiments.study import load_studies
+from experiments.planning.study import load_studies
 from plots.records import RecordSet
 from plots.rules import Rules
 from plots.studies import section_of

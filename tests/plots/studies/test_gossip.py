@@ -10,9 +10,9 @@ import numpy as np
 import pytest
 import synthetic
 
-from experiments.build import Build
-from experiments.documents import load_documents
-from experiments.study import load_studies
+from experiments.machine.build import Build
+from experiments.criteria.documents import load_documents
+from experiments.planning.study import load_studies
 from plots.records import RecordSet
 from plots.render.blocks import Paragraph
 from plots.rules import Rules

@@ -10,13 +10,13 @@ from typing import Any
 import pytest
 import synthetic
 
-from experiments import gpu
-from experiments.build import Build
-from experiments.calibration import StepCosts
-from experiments.documents import load_documents
-from experiments.freshness import RecordError
-from experiments.profile import load_profile
-from experiments.study import load_studies
+from experiments.machine import gpu
+from experiments.machine.build import Build
+from experiments.costs.calibration import StepCosts
+from experiments.criteria.documents import load_documents
+from experiments.running.freshness import RecordError
+from experiments.planning.profile import load_profile
+from experiments.planning.study import load_studies
 from plots.records import RecordSet
 from plots.render.blocks import Table
 from plots.studies import gpu as section

@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 from types import SimpleNamespace
 
-from experiments.documents import load_documents
+from experiments.criteria.documents import load_documents
 from experiments.hosts.run import mpirun_command
-from experiments.study import load_studies
+from experiments.planning.study import load_studies
 from plots.studies.hosts.scaling import scaling_table
 
 

@@ -10,10 +10,10 @@ import pytest
 import synthetic
 import synthetic_reinforce as model
 
-from experiments.build import Build
-from experiments.definitions import load_experiments
-from experiments.documents import load_documents
-from experiments.profile import Profile, load_profile
+from experiments.machine.build import Build
+from experiments.criteria.definitions import load_experiments
+from experiments.criteria.documents import load_documents
+from experiments.planning.profile import Profile, load_profile
 from experiments.reinforce import (
     calibrate,
     epoch_at,

@@ -10,12 +10,12 @@ import pytest
 import synthetic
 import synthetic_rules
 
-from experiments.build import Build
-from experiments.definitions import load_experiments
-from experiments.documents import load_documents
-from experiments.profile import load_profile
+from experiments.machine.build import Build
+from experiments.criteria.definitions import load_experiments
+from experiments.criteria.documents import load_documents
+from experiments.planning.profile import load_profile
 from experiments.released.rules import load_rules
-from experiments.study import StudyCell
+from experiments.planning.study import StudyCell
 from plots.evidence import Judged
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Paragraph, Table

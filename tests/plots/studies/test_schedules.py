@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 import synthetic
 
-from experiments.documents import load_documents
-from experiments.study import load_studies
+from experiments.criteria.documents import load_documents
+from experiments.planning.study import load_studies
 from plots.records import RecordSet
 from plots.studies import schedules as section
 

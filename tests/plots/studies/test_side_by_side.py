@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from experiments.definitions import load_experiments
-from experiments.documents import load_documents
+from experiments.criteria.definitions import load_experiments
+from experiments.criteria.documents import load_documents
 from plots.learning import Learning
 from plots.material import Material
 from plots.pages.headline import communication_table, speedup_table

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from experiments.study import load_studies
+from experiments.planning.study import load_studies
 from plots.exchanges import typical_seconds
 from plots.render.blocks import Row
 from plots.studies.hosts.codecs import codecs_table

@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 import synthetic
 
-from experiments.build import Build
-from experiments.definitions import load_experiments
-from experiments.documents import load_documents
-from experiments.profile import load_profile
+from experiments.machine.build import Build
+from experiments.criteria.definitions import load_experiments
+from experiments.criteria.documents import load_documents
+from experiments.planning.profile import load_profile
 from experiments.released.tabular import TabularCell, load_tabular_cells, tabular_stages
 from plots.evidence import Judged
 from plots.records import RecordSet

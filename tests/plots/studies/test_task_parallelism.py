@@ -9,9 +9,9 @@ from typing import Any
 
 import synthetic
 
-from experiments.documents import load_documents
+from experiments.criteria.documents import load_documents
 from experiments.programs import model_search, policy_evaluations
-from experiments.study import load_studies
+from experiments.planning.study import load_studies
 from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.rules import Rules

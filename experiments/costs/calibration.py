@@ -17,9 +17,9 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from experiments.documents import Documents
-from experiments.freshness import SCHEMA_VERSION
-from experiments.profile import Profile, ppo_amounts
+from experiments.criteria.documents import Documents
+from experiments.running.freshness import SCHEMA_VERSION
+from experiments.planning.profile import Profile, ppo_amounts
 
 CELL_NAME = "calibration.serial"
 FILE_NAME = "calibration.json"
@@ -32,7 +32,7 @@ class StepCosts:
 
     document: float = 0.004  # T of the first equation
     learning: float = 0.0001  # T of the second one, for one worker
-    reinforce: float = 0.0003  # T of experiments/reinforce_cost.py
+    reinforce: float = 0.0003  # T of experiments/costs/reinforce_cost.py
 
     def fill(self, text: str, workers: int) -> str:
         """`text` with its {document}, {learning} and {reinforce}. Raises ValueError for another name."""

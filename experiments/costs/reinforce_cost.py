@@ -13,15 +13,15 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from experiments.build import Build
-from experiments.calibration import StepCosts
-from experiments.definitions import Experiment, load_experiments
-from experiments.documents import Documents
-from experiments.runs import Run
-from experiments.profile import Profile
-from experiments.study import Study
+from experiments.machine.build import Build
+from experiments.costs.calibration import StepCosts
+from experiments.criteria.definitions import Experiment, load_experiments
+from experiments.criteria.documents import Documents
+from experiments.planning.runs import Run
+from experiments.planning.profile import Profile
+from experiments.planning.study import Study
 
-FOLDER = Path(__file__).resolve().parent
+FOLDER = Path(__file__).resolve().parents[1]
 TABLE = "D0.reinforce"
 CALIBRATION_CELL = "reinforce.calibration"
 # Of the calibration's run, until it has been made.

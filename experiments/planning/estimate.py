@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from statistics import geometric_mean
 
-from experiments.runs import Run, Stage
-from experiments.task import Costs
+from experiments.planning.runs import Run, Stage
+from experiments.planning.task import Costs
 from prl import core_distance
 
 # What the two calibrations measure on the reference machine.

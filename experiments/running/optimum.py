@@ -7,12 +7,12 @@ import json
 import sys
 from pathlib import Path
 
-from experiments.build import Build
-from experiments.documents import Documents
-from experiments.freshness import RecordError, digest_of_sources, read_json
-from experiments.profile import Profile
+from experiments.machine.build import Build
+from experiments.criteria.documents import Documents
+from experiments.running.freshness import RecordError, digest_of_sources, read_json
+from experiments.planning.profile import Profile
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 PROGRAM = "pendulum_optimum"
 SOURCES = ("experiments/programs/pendulum_*.?pp",)  # beside those that the build's digest covers
 TITLE = "best possible return"

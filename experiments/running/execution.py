@@ -12,10 +12,10 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
-from experiments.build import Build
-from experiments.freshness import RecordError, check_provenance, is_fresh, read_measurement, remove_stale
-from experiments.runs import THEN, Run, Stage
-from experiments.progress import Progress
+from experiments.machine.build import Build
+from experiments.running.freshness import RecordError, check_provenance, is_fresh, read_measurement, remove_stale
+from experiments.planning.runs import THEN, Run, Stage
+from experiments.running.progress import Progress
 from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.launcher import Child

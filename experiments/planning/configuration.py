@@ -8,9 +8,9 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from experiments.build import Build
-from experiments.calibration import StepCosts
-from experiments.software import missing_software
+from experiments.machine.build import Build
+from experiments.costs.calibration import StepCosts
+from experiments.machine.software import missing_software
 
 Amounts = Mapping[str, Any]
 _LENGTHS = ("steps", "rounds", "trials")

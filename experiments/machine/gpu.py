@@ -6,8 +6,8 @@ import json
 from pathlib import Path
 from typing import Any
 
-from experiments.build import Build
-from experiments.freshness import RecordError
+from experiments.machine.build import Build
+from experiments.running.freshness import RecordError
 
 FILE_NAME = "gpu_kernels.json"
 

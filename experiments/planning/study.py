@@ -12,16 +12,16 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from experiments.build import Build
-from experiments.calibration import StepCosts
-from experiments.configuration import Amounts, Configuration, fill, named_function
-from experiments.definitions import Experiment, experiment_of
-from experiments.freshness import digest_of_sources
-from experiments.runs import Run, Stage, interleave, planned_run
-from experiments.profile import Profile, load_profile, profile_names
-from experiments.worker_counts import sweep_sizes, worker_counts
+from experiments.machine.build import Build
+from experiments.costs.calibration import StepCosts
+from experiments.planning.configuration import Amounts, Configuration, fill, named_function
+from experiments.criteria.definitions import Experiment, experiment_of
+from experiments.running.freshness import digest_of_sources
+from experiments.planning.runs import Run, Stage, interleave, planned_run
+from experiments.planning.profile import Profile, load_profile, profile_names
+from experiments.planning.worker_counts import sweep_sizes, worker_counts
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "experiments" / "studies"
 # Keys of a group that one of its cells may override. All other keys of a cell are options.
 _OWN_KEYS: tuple[str, ...] = ("seconds", "replicates", "program", "near_cores", "when_oversubscribed", "omit_in")

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
-from experiments.build import Build
-from experiments.freshness import SCHEMA_VERSION, record_name
-from experiments.profile import Profile
+from experiments.machine.build import Build
+from experiments.running.freshness import SCHEMA_VERSION, record_name
+from experiments.planning.profile import Profile
 
 # Separates the options of runs that share a launch.
 THEN = "--then"

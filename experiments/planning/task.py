@@ -7,14 +7,15 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from experiments import calibration, optimum, reinforce_cost
-from experiments.build import Build
-from experiments.calibration import StepCosts
-from experiments.documents import load_documents
-from experiments.freshness import read_run_record
-from experiments.profile import Profile
-from experiments.runs import Run, Stage
-from experiments.study import Study, study_named
+from experiments.costs import calibration, reinforce_cost
+from experiments.running import optimum
+from experiments.machine.build import Build
+from experiments.costs.calibration import StepCosts
+from experiments.criteria.documents import load_documents
+from experiments.running.freshness import read_run_record
+from experiments.planning.profile import Profile
+from experiments.planning.runs import Run, Stage
+from experiments.planning.study import Study, study_named
 
 if TYPE_CHECKING:
     from experiments.released import View

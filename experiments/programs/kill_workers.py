@@ -1,6 +1,6 @@
 """Kills random workers of free-running runs at random moments, and checks that the runs go on and count what was lost.
 
-    python -m experiments.kill_workers --kills 100 [--mode NAME ...] [--seed N]
+    python -m experiments.programs.kill_workers --kills 100 [--mode NAME ...] [--seed N]
 
 Runs `prl train` with workers in processes, or with actors that an MPI learner has started (`--spawn-actors true`), in each
 mode as often as it takes, and kills its workers with SIGKILL. Of every
@@ -29,7 +29,7 @@ from typing import Any
 
 from prl.launcher import processes_of_session
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 WORKERS = 3
 _DEPTH = 1  # of a queue, by default
 _WARMUP_ROUNDS = 2
@@ -292,7 +292,7 @@ def _row(cells: list[str]) -> str:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="python -m experiments.kill_workers", description=(__doc__ or "").splitlines()[0])
+    parser = argparse.ArgumentParser(prog="python -m experiments.programs.kill_workers", description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--kills", type=int, default=100, help="in each mode")
     parser.add_argument("--mode", action="append", choices=sorted(MODES), help="one of several; all by default")
     parser.add_argument("--seed", type=int, default=1, help="of who is killed when, and of the runs")

@@ -1,0 +1,1 @@
+"""What this machine has: the build, a GPU and optional software."""

@@ -1,0 +1,1 @@
+"""Does the planned runs, and keeps their records."""
