@@ -108,7 +108,7 @@ modes: build $(python_packages)
 # A peer that can't be installed has a row that says why.
 compare: build $(python_packages)
 	@$(MAKE) --keep-going peers || true
-	@$(python) -m benchmarks.compare --build $(build_dir) $(if $(ONLY),--only "$(ONLY)") $(if $(PEERS),--peers "$(PEERS)") $(if $(PASSES),--passes $(PASSES))
+	@$(python) -m benchmarks.compare --build $(build_dir) $(if $(ONLY),--only "$(ONLY)") $(if $(PEERS),--peers "$(PEERS)") $(if $(PASSES),--passes $(PASSES)) $(if $(BUDGET),--budget $(BUDGET))
 
 # FILTER, ROUNDS, THRESHOLD (per cent), HISTORY=1: docs/benchmarks.md has them.
 regress: build $(python_packages)

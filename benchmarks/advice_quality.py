@@ -11,7 +11,6 @@ ratios count.
 from __future__ import annotations
 
 import argparse
-import statistics
 import sys
 import time
 from pathlib import Path
@@ -29,6 +28,7 @@ from prl.advice.problem import Budget, Problem
 from prl.advice.race import Race, by_promise, length_of_launch
 from prl.errors import Error
 from prl.launcher import BenchmarkError
+from prl.measuring.estimates import typical
 
 ROOT = Path(__file__).resolve().parents[1]
 # None of these was used to build the model or the race. All have 8 environments.
@@ -71,7 +71,7 @@ def judge(problem: Problem) -> dict[str, Any]:
     found = advise(Question(problem, seconds / 5))
     label = (found["advised"] or found["this_machine"]["best"])["mode"]
     advised = next(one for one in modes if one.mode.label == label)
-    best = max(sweep.speeds, key=lambda one: statistics.fmean(sweep.speeds[one]))
+    best = max(sweep.speeds, key=lambda one: typical(sweep.speeds[one]).value)
     final = Race(problem, length, Budget(3600))
     rule = rule_of_thumb(workload)
     rivals = list(dict.fromkeys([advised, rule, best]))
@@ -86,9 +86,9 @@ def judge(problem: Problem) -> dict[str, Any]:
         "workload": " ".join(problem.words),
         "advised": label,
         "best": best.mode.label,
-        "share_of_best": statistics.median(ratios),
+        "share_of_best": typical(ratios).value,
         "rule_of_thumb": rule.mode.label,
-        "rule_share_of_best": statistics.median(over_best(rule)),
+        "rule_share_of_best": typical(over_best(rule)).value,
         "ratios": [round(ratio, 3) for ratio in ratios],
         "share_within_sweep": sweep.ratio(advised, best).value,
         "advice_seconds": found["seconds"],

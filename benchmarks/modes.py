@@ -1,11 +1,11 @@
 """Which way of parallelising pays for a problem like yours: one `prl train`, in every mode that can run it.
 
-    python -m benchmarks.modes [--workers N,...] [--passes N] OPTIONS OF prl train
+    python -m benchmarks.modes [--workers N,...] [--passes N] [--budget SECONDS] OPTIONS OF prl train
     python -m benchmarks.modes --algorithm a2c --env CartPole-v1 --step-cost wait:1ms
 
 Give your own environment (--env gym:ID or py:FILE:CALLABLE), or one whose steps cost as much (--step-cost). Every mode is
-launched again and again in fresh processes, interleaved, and held against the serial code by its interval over launches.
-Since the best of many is looked for, the intervals are so wide that all of them hold at once with 95 %.
+launched in turns with the serial code, and the table's intervals are so wide that all of them hold at once with 95 %. The
+fastest mode then gets further pairs, until its speedup is within 5 % or the budget is spent, and is reported from those.
 Raw samples go to OUTPUT/modes.json. Exit status: 0; 1 if the serial code or every parallel mode failed; 2 on bad input; 130
 after Ctrl-C.
 """
@@ -18,12 +18,18 @@ import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from statistics import median
 from typing import Any
 
 from benchmarks.ending import end_with
 from benchmarks.programs import BenchmarkError
 from prl.machine_load import LoadWatch
-from prl.interleave import interleaved_passes
+from prl.interleave import control_rows, control_speeds, interleaved_passes
+from prl.measuring.control import control_text
+from prl.measuring.decisions import Side, compared
+from prl.measuring.estimates import fastest_over_fastest
+from prl.measuring.placement import by_placement
+from prl.measuring.series import Speedup
 from benchmarks.targets.rows import OUTPUT, Row, Sample
 from experiments.machine.build import Build, BuildError, describe_build
 from experiments.running.freshness import write_json
@@ -32,7 +38,7 @@ from plots.render.blocks import Table
 from plots.render.formats import NOTHING, interval, number, percent, whole
 from plots.render.terminal import render_table
 from prl import core_distance
-from prl.core_distance import CoreDistance
+from prl.core_distance import CoreDistance, placements
 from prl.modes import FEWEST_LAUNCHES, FORMS, MODE_OPTIONS, TABULAR, Mode, mode_of, times_as_fast, value_of, worker_counts
 from prl.modes import PLACES as _PLACES
 from prl.modes import Form as Form
@@ -79,6 +85,7 @@ def parse_arguments(words: Sequence[str] | None = None) -> tuple[argparse.Namesp
                         help="default: one a core, and as many as share the environments evenly; where steps wait, "
                              "one an environment, too")  # fmt: skip
     parser.add_argument("--passes", type=int, default=5, metavar="N", help="launches of each mode (default: 5)")
+    parser.add_argument("--budget", type=float, default=30, metavar="SECONDS", help="for further pairs of the fastest (default: 30)")
     parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
     parser.add_argument("--output", type=Path, default=ROOT / "results" / "modes", metavar="DIR",
                         help="default: results/modes")  # fmt: skip
@@ -133,13 +140,19 @@ def _sample(record: dict[str, Any]) -> Sample:
 
 
 def launch_all(
-    chosen: Sequence[Mode], program: Path, problem: Sequence[str], passes: int
+    chosen: Sequence[Mode], program: Path, problem: Sequence[str], passes: int, budget_seconds: float | None = None
 ) -> tuple[dict[str, list[Sample]], dict[str, str]]:
-    """Samples by label, and why modes have none. Raises BenchmarkError if the serial code can't be run."""
+    """Samples by label, and why modes have none. With a budget, the control's are among them.
+
+    Raises BenchmarkError if the serial code can't be run."""
     cores = CoreDistance(lambda: core_distance.measure(program.with_name(core_distance.PROGRAM)))
     run = [str(program), "train", *problem, *length_of_run(problem), "--progress", "none", "--record", OUTPUT]
     rows = [Row(mode.label, [*run, *mode.options.split()], _sample) for mode in chosen]
-    *_, (samples, refused) = interleaved_passes("modes", lambda _: rows, passes, cores, lambda name: name != _SERIAL)
+    fastest = Speedup([row.name for row in rows if row.name != _SERIAL], [_SERIAL], lambda sample: _speeds([sample])[0], passes)
+    rows += [] if budget_seconds is None else control_rows(program)
+    *_, (samples, refused) = interleaved_passes(
+        "modes", lambda _: rows, passes, cores, lambda name: name != _SERIAL, [fastest], budget_seconds or 0.0
+    )
     return {label: taken for label, taken in samples.items() if label not in refused}, refused
 
 
@@ -157,10 +170,10 @@ def table(measured: Sequence[Measured], passes: int) -> Table:
         serial = one.mode.label == _SERIAL
         gain = ("1", NOTHING) if serial else (number(one.gain.value), interval(one.gain))
         shares = [percent(one.share(phase)) for phase in ("collect", "learn", "move")]
-        speed = whole(sum(one.speeds) / len(one.speeds))
+        speed = whole(median(one.speeds))
         rows.append(TableRow((one.mode.label, speed, *gain, *shares), strong=serial))
     columns = ("mode", "steps/s", "times serial", "95 % interval", "collects", "learns", "moves data")
-    title = f"Steps/s, {passes} launches each; how worker 0 spends its rounds, where collecting includes waiting for others"
+    title = f"Steps/s of this run, at least {passes} launches each; how worker 0 spends its rounds, where collecting includes waiting for others"
     return Table("modes", title, columns, tuple(rows), frozenset(range(1, 7)))
 
 
@@ -168,14 +181,21 @@ def conclusion(measured: Sequence[Measured], problem: Sequence[str]) -> list[str
     """Which mode is the fastest, which can't be told from it, and how it is run."""
     if all(one.mode.label == _SERIAL for one in measured):
         return ["no parallel mode could be run: the reasons stand above"]
-    if len(measured[0].samples) < FEWEST_LAUNCHES:
+    parallel = {one.mode.label: one for one in measured if one.mode.label != _SERIAL}
+    serial = [sample for one in measured if one.mode.label == _SERIAL for sample in one.samples]
+    if min(len(one.samples) for one in measured) < FEWEST_LAUNCHES:
         return ["so few launches can't tell which mode is faster than the serial code: give --passes 5 or more"]
-    best = next((one for one in measured if one.gain.low > 1), None)  # the highest mean may be one lucky launch's
-    if best is None:
-        return ["no mode is clearly faster than the serial code"]
-    said = [f"the fastest: {best.mode.label}, {number(best.gain.value)} {interval(best.gain)} times the serial code"]
-    others = [one for one in measured if one is not best]
-    level = [one.mode.label for one in others if not times_as_fast(best.speeds, one.speeds, len(measured)).low > 1]
+    label, gain = measured[0].mode.label, measured[0].gain
+    if serial:
+        label, _, gain = fastest_over_fastest({name: one.speeds for name, one in parallel.items()}, {_SERIAL: _speeds(serial)})
+    best, figure = parallel.pop(label), f"{number(gain.value)} {interval(gain)} times the serial code in {gain.n} pairs"
+    if (side := compared(gain)) is not Side.ABOVE:
+        return ["no mode is clearly faster than the serial code", f"the most promising: {label}, {figure}: {side.value}"]
+    said = [f"the fastest: {label}, {figure}"]
+    looks = [sample["cores"] for sample in (*best.samples, *serial) if "cores" in sample]
+    for name, (share, own) in by_placement(best.speeds, _speeds(serial), placements(looks)).items():
+        said.append(f"with the cores {name}, for {percent(share)} of the time: {number(own.value)} in {own.n} pairs")
+    level = [label for label, one in parallel.items() if compared(times_as_fast(best.speeds, one.speeds, len(measured))) is not Side.ABOVE]
     if level:
         said.append(f"as fast, as far as these launches show: {'; '.join(level)}")
     return [*said, f"build/prl train {shlex.join(problem)} {best.mode.options}"]
@@ -200,19 +220,20 @@ def main() -> int:
     chosen = modes(numbers_of_workers(arguments.workers, problem, build.physical_cores))
     print(f"modes: {len(chosen)} modes, {arguments.passes} launches each; a line follows every pass", flush=True)
     try:
-        samples, refused = launch_all(chosen, program, problem, arguments.passes)
+        samples, refused = launch_all(chosen, program, problem, arguments.passes, arguments.budget * (arguments.passes >= FEWEST_LAUNCHES))
     except BenchmarkError as error:
         print(f"modes: {error}", file=sys.stderr)
         return 1
     arguments.output.mkdir(parents=True, exist_ok=True)
-    write_json(arguments.output / "modes.json", document_of(build, problem, samples, refused))
+    control = control_speeds(samples)
+    write_json(arguments.output / "modes.json", document_of(build, problem, samples, refused) | {"control": control})
     measured = judge(chosen, samples)
     print(f"\n{render_table(table(measured, arguments.passes))}\n")
     for form in FORMS:
         print(f"modes: {form.workers}: {form.meaning}")
     for label, reason in refused.items():
         print(f"modes: not run: {label}: {reason}")
-    for line in [*conclusion(measured, problem), watch.load().text(), f"samples in {arguments.output / 'modes.json'}"]:
+    for line in [*conclusion(measured, problem), control_text(*control), watch.load().text(), f"samples in {arguments.output / 'modes.json'}"]:
         print(f"modes: {line}")
     return 0 if len(measured) > 1 else 1
 

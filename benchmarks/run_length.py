@@ -16,10 +16,11 @@ import tempfile
 import time
 from pathlib import Path
 
-from plots.method import Method
 from plots.render.blocks import Row, Table
 from plots.render.formats import interval, number, size
 from plots.render.terminal import render_table
+from prl.measuring.estimates import speedup
+from prl.measuring.series import in_turns
 
 _PR_SET_CHILD_SUBREAPER = 36
 _ROUNDS = 12_500
@@ -55,12 +56,10 @@ def measure(prl: Path, words: str, rounds: int) -> tuple[float, float, float]:
 
 
 def _row(prl: Path, name: str, launches: int) -> Row:
-    pairs = [[measure(prl, _WORKLOADS[name], n) for n in (_ROUNDS, 10 * _ROUNDS)] for _ in range(launches)]
-    seconds, memory, files = (
-        Method().ratio([long[i] for _, long in pairs], [short[i] for short, _ in pairs]) for i in range(3)
-    )
+    short, long = in_turns((_ROUNDS, 10 * _ROUNDS), launches, lambda n, _: measure(prl, _WORKLOADS[name], n)).values()
+    seconds, memory, files = (speedup([one[i] for one in long], [one[i] for one in short]) for i in range(3))
     ratios = (number(seconds.value), interval(seconds), number(memory.value), number(files.value))
-    return Row((name, *ratios, *map(size, pairs[-1][1][1:])))
+    return Row((name, *ratios, *map(size, long[-1][1:])))
 
 
 def main(arguments: list[str] | None = None) -> int:

@@ -1,9 +1,9 @@
 """Measures the speeds that the suite has to reach and says which are: reached, missed, or inconclusive.
 
-    python -m benchmarks.speed_targets [--only NAME,...] [--passes N] [--build DIR] [--peer-python FILE]
+    python -m benchmarks.speed_targets [--only NAME,...] [--passes N] [--budget SECONDS] [--build DIR] [--peer-python FILE]
 
-Every group launches its rows interleaved and judges ratios by their 95 % interval over launches. A launch
-that began or ended with the cores apart is repeated. Raw samples go to OUTPUT/targets_NAME.json, those of --quick to
+Every group launches its rows in turns and judges ratios by their 95 % interval. While a goal is undecided, its group goes
+on within the budget. Raw samples go to OUTPUT/targets_NAME.json, those of --quick to
 OUTPUT/quick/. Exit status: 0 whatever the verdicts, 1 if a launch failed, 2 on bad input, 130 after Ctrl-C.
 """
 
@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import argparse
 import sys
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 from pathlib import Path
 from types import ModuleType
@@ -32,7 +33,9 @@ from benchmarks.targets import (
     time_to_learn,
     wait,
 )
-from prl.interleave import launch_interleaved
+from prl.interleave import Sample, control_rows, control_speeds, interleaved_passes
+from prl.measuring.control import control_text
+from prl.measuring.decisions import may_stop
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target, render_targets
 from experiments.machine.build import Build, BuildError, describe_build
@@ -64,7 +67,8 @@ class UsageError(ValueError):
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="benchmarks.speed_targets", description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--only", default=",".join(GROUPS), metavar="NAME,...", help=f"of {', '.join(GROUPS)}")
-    parser.add_argument("--passes", type=int, default=5, metavar="N", help="launches a row (default: 5)")
+    parser.add_argument("--passes", type=int, default=5, metavar="N", help="the fewest launches of a row (default: 5)")
+    parser.add_argument("--budget", type=float, default=60, metavar="SECONDS", help="of a group, for undecided goals (default: 60)")
     parser.add_argument("--quick", action="store_true", help="shorter rounds, to see that everything runs")
     parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
     parser.add_argument("--peer-python", type=Path, default=ROOT / ".venv-peers/bin/python", metavar="FILE",
@@ -99,13 +103,22 @@ def check_programs(setting: Setting, groups: list[str]) -> None:
             raise UsageError(f"{program} is missing: run {remedy}")
 
 
-def measure(name: str, setting: Setting, passes: int, build: Build, output: Path) -> list[Target]:
+def measure(name: str, setting: Setting, passes: int, build: Build, output: Path, budget_seconds: float = 0.0) -> list[Target]:
     """Runs one group and writes its samples, before they are judged as well. Raises BenchmarkError."""
     group = GROUPS[name]
     rows = group.rows(setting)
     program = setting.prl.with_name(core_distance.PROGRAM)
     cores = CoreDistance(lambda: core_distance.measure(program))
-    samples = launch_interleaved(group.TITLE, rows, passes, cores)
+
+    def undecided(so_far: Mapping[str, Sequence[Sample]]) -> list[str]:
+        own = {row.name: so_far[row.name] for row in rows}
+        early = len(own[rows[0].name]) < passes
+        return list(own) if early or not all(may_stop(t.estimate, t.line) for t in group.judge(own, setting) if t.estimate and t.line) else []
+
+    every = [*rows, *control_rows(setting.prl)]
+    *_, (samples, _) = interleaved_passes(f"targets: {group.TITLE}", lambda _: every, passes, cores, questions=[undecided], budget_seconds=budget_seconds)
+    control = control_speeds(samples)
+    print(f"targets: {control_text(*control)}")
     document: dict[str, Any] = {
         "schema_version": SCHEMA_VERSION,
         "kind": "speed targets",
@@ -115,6 +128,7 @@ def measure(name: str, setting: Setting, passes: int, build: Build, output: Path
         "machine": build.machine,
         "commands": {row.name: list(row.command) for row in rows},
         "samples": samples,
+        "control": control,
         "setting": {key: str(value) for key, value in asdict(setting).items()},
     }
     file = output / f"targets_{name}.json"
@@ -141,7 +155,7 @@ def main() -> int:
     watch = LoadWatch()
     for name in groups:
         try:
-            targets += measure(name, setting, arguments.passes, described, output)
+            targets += measure(name, setting, arguments.passes, described, output, 0.0 if setting.quick else arguments.budget)
         except BenchmarkError as error:
             failures.append(f"{name}: {error}")
     if targets:

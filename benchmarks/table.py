@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from plots.render.formats import SECONDS, percent, rate_text, time_text
+from prl.text_table import text_table
 
 _NOT_RUN = "not run: "  # benchmarks/micro/support/harness.hpp
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
@@ -46,12 +47,6 @@ _HEADER = (("", "", "", "share of", "time com-", ""), ("benchmark", "time", "rat
 def render(results: Sequence[dict[str, Any]]) -> str:
     """One table. A column that no row has anything in is left out."""
     rows = list(map(row, results))
-    columns = [column for column in range(5) if column < 3 or any(line[column] for line in rows)]
-    header = _HEADER if len(columns) > 3 else _HEADER[1:]
-    lines = []
-    widths = {column: max(len(line[column]) for line in (*header, *rows)) for column in columns}
-    for line in (*header, *rows):
-        cells = [line[c].rjust(widths[c]) if c > 0 else line[c].ljust(widths[c]) for c in columns]
-        lines.append("  ".join((*cells, line[5])).rstrip())
-    lines.insert(len(header), "-" * max(map(len, lines)))
-    return "\n".join(lines)
+    columns = [column for column in range(6) if column not in (3, 4) or any(line[column] for line in rows)]
+    header = _HEADER if len(columns) > 4 else _HEADER[1:]
+    return text_table([[line[column] for column in columns] for line in (*header, *rows)], range(1, len(columns) - 1), len(header))

@@ -18,8 +18,8 @@ from typing import Any
 
 from experiments.criteria.definitions import FOLDER, Experiment, load_experiments
 from experiments.criteria.documents import load_documents
-from experiments.running.freshness import write_json
 from experiments.planning.profile import load_profile
+from experiments.running.freshness import write_json
 
 FILE = FOLDER / "frozen.json"
 

@@ -26,7 +26,7 @@ from experiments.running import optimum
 from experiments.machine.build import BuildError, describe_build
 from experiments.criteria.documents import load_documents
 from experiments.planning.estimate import slowness, wall_seconds
-from experiments.running.execution import Execution
+from experiments.running.execution import Execution, budget_key
 from experiments.running.freshness import RecordError, read_run_record, write_json
 from experiments.planning.runs import Run, Stage, plan_document
 from experiments.planning.profile import load_profile, profile_names
@@ -133,8 +133,9 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
     width = max((len(stage.title) for stage in stages), default=0)
     for stage in stages:
         to_do = [run for run in stage.runs if run.record in due]
-        seconds = progress.seconds_left({run.record for run in to_do})
-        print(f"  {stage.title:{width}} {len(stage.runs):4} runs, {len(to_do):4} to do, about {clock(seconds)}")
+        seconds = progress.seconds_left({budget_key(stage), *(run.record for run in to_do)})
+        more = ", with further runs for open questions" * bool(to_do and stage.budget_seconds)
+        print(f"  {stage.title:{width}} {len(stage.runs):4} runs, {len(to_do):4} to do, about {clock(seconds)}{more}")
     sys.stdout.flush()
 
 
@@ -145,6 +146,9 @@ def estimates(task: Task, stages: list[Stage], due: set[str], slower: float = 1.
         for run in stage.runs
         if run.record in due
     }
+    for stage in stages:
+        if stage.budget_seconds and any(run.record in due for run in stage.runs):
+            left[budget_key(stage)] = (stage.title, stage.budget_seconds * slower)
     if task.optimum_due():
         left[task.optimum_record().name] = (optimum.TITLE, optimum.ESTIMATE_SECONDS * slower)
     return left
@@ -163,7 +167,7 @@ def execute(task: Task, show_headline: Callable[[Task], None] | None = None) -> 
     describe_plan(task, stages, due, progress)
 
     def write_plan() -> None:
-        document = plan_document(task.profile, task.build, [], stages, execution.failures)
+        document = plan_document(task.profile, task.build, [], list(map(execution.with_further_runs, stages)), execution.failures)
         document["optimum"] = task.optimum_record().name
         document["reinforce"] = costs.reinforce
         for study in task.all_studies:
@@ -174,24 +178,24 @@ def execute(task: Task, show_headline: Callable[[Task], None] | None = None) -> 
     write_plan()
     headline = {study.name for study in task.all_studies if study.headline}
 
-    def early(stage: Stage, run: Run) -> bool:
-        most = getattr(run.cell, "headline_replicates", None)
-        return stage.study in headline and (most is None or run.replicate <= most)
+    def early(stage: Stage) -> Stage:
+        runs = [run for run in stage.runs if (most := getattr(run.cell, "headline_replicates", None)) is None or run.replicate <= most]
+        return replace(stage, runs=tuple(runs), budget_seconds=0.0)
 
-    first = [replace(stage, runs=tuple(run for run in stage.runs if early(stage, run))) for stage in stages]
-    rest = [replace(stage, runs=tuple(run for run in stage.runs if not early(stage, run))) for stage in stages]
+    chosen = list(filter(task.chosen, stages))
+    first = [early(stage) for stage in chosen if stage.study in headline or stage.control]
+    later = due - {run.record for stage in first for run in stage.runs}
     announced, started = progress.seconds_left(), time.monotonic()
     try:
-        for stage in first:
-            execution.run_stage(stage, due, progress)
+        if tables_are_due := any(run.record in due for stage in first for run in stage.runs if not stage.control):
+            execution.run_stages(first, due, progress)
         if task.optimum_due():
             run_optimum(task, execution, progress)
-        if show_headline and all(any(run.record in due for stage in part for run in stage.runs) for part in (first, rest)):
+        if show_headline and tables_are_due and later:
             write_plan()
             progress.close()
             show_headline(task)
-        for stage in rest:
-            execution.run_stage(stage, due, progress)
+        execution.run_stages(chosen, due, progress)
     finally:
         progress.close()
         write_plan()

@@ -3,7 +3,8 @@
     python -m plots.difference results/reference/amd-epyc-avx2-2-cores results/default
 
 Both are judged from their records by today's criteria. Figures differ when their 95 % intervals do not overlap, or,
-without intervals, by more than 10 %. Exit status: 0; 2 for missing, torn or foreign records.
+without intervals, by more than 10 %. The last table says how well the timings repeat.
+Exit status: 0; 2 for missing, torn or foreign records.
 """
 
 from __future__ import annotations
@@ -14,13 +15,19 @@ import re
 import sys
 from collections import Counter
 from pathlib import Path
+from statistics import median
 from typing import Any
 
-from plots.material import gather
+from plots.material import Material, gather
+from plots.precision import native_speedups
 from plots.render.blocks import Row, Table
+from plots.render.formats import NOTHING, percent
 from plots.render.terminal import render_table
 from plots.render.text import literal, plain
+from plots.studies.ppo.side_by_side import speedups
 from plots.verdict_data import verdict_data
+from plots.what_pays import workloads
+from prl.measuring.estimates import half_width
 
 Entry = dict[str, Any]
 _TOLERANCE = 0.1
@@ -68,6 +75,36 @@ def differences(a: Entry, b: Entry) -> list[Table]:
     ]
 
 
+def _median_half_width(material: Material) -> str:
+    """Of the first page's speedups without an injected cost."""
+    records = material.records
+    native = (
+        shown
+        for stated, shown in workloads(records)
+        if records.plan["cells"].get(stated["base"], {}).get("regime") == "as_is"
+    )
+    ratios = [gain for shown in native for gain in shown.values()]
+    for row in speedups(material.experiments["D4.programs"], material.documents, records):
+        ratios += [gain for gain in (row.design, row.ours, row.link) if gain and row.regime == "as_is"]
+    widths = [width for width in map(half_width, ratios) if not math.isnan(width)]
+    return f"{percent(median(widths))} of {len(widths)}" if widths else NOTHING
+
+
+def repeatability(a: Material, b: Material) -> Table:
+    first, second = native_speedups(a.records), native_speedups(b.records)
+    pairs = [(gain, second[cell]) for cell, gain in first.items() if cell in second]
+    outside = [
+        sum(not pair[1 - side].low <= pair[side].value <= pair[1 - side].high for pair in pairs) for side in (0, 1)
+    ]
+    shares = [f"{percent(count / len(pairs))} of {len(pairs)}" if pairs else NOTHING for count in outside]
+    rows = (
+        Row(("native speedups outside the other run's interval", *shares)),
+        Row(("median half-width of the first page's native speedups", *map(_median_half_width, (a, b)))),
+    )
+    title = "by chance alone, up to 17 % lie outside the interval of an equally precise run"
+    return Table("repeatability", title, ("figure", "A", "B"), rows, frozenset({1, 2}))
+
+
 def records_in(folder: Path) -> Path:
     """A result folder's records, or the folder itself if it is one of records."""
     return folder / "records" if any((folder / name).exists() for name in ("records", "records.tar.xz")) else folder
@@ -80,7 +117,8 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument("folders", nargs=2, type=Path, metavar="FOLDER")
     folders = parser.parse_args(arguments).folders
     try:
-        a, b = (verdict_data(gather(records_in(folder)), {}) for folder in folders)
+        materials = [gather(records_in(folder)) for folder in folders]
+        a, b = (verdict_data(material, {}) for material in materials)
     except (ValueError, OSError) as error:
         print(f"plots.difference: {error}", file=sys.stderr)
         return 2
@@ -92,6 +130,7 @@ def main(arguments: list[str] | None = None) -> int:
         print("\n" + (render_table(table) if table.rows else f"No {table.id} differ."))
     if alone := len(_figures(a).keys() ^ _figures(b).keys()):
         print(f"\n{alone} figures are in only one of the folders.")
+    print(f"\n{render_table(repeatability(*materials))}")
     return 0
 
 

@@ -78,20 +78,12 @@ def core_distance_text(records: RecordSet) -> str:
     if not seen:
         return ""
     trips = [max(cores["round_trip_seconds"]["before"]) for cores in seen]
-    repeated = sum(cores["repeats"] > 0 for cores in seen)
-    apart = sum(cores["apart"] for cores in seen)
-    outcome = f"at their begin or end, {whole(apart)} runs had cores that did"
-    if any("sharing" in cores for cores in seen):  # not looked at for older records
-        sharing = sum(cores.get("sharing", False) for cores in seen)
-        outcome = (
-            f"at their begin or end, or were one core of the host; {whole(apart)} runs had cores that lay apart, "
-            f"{whole(sharing)} had cores that were one"
-        )
+    counts = (sum(bool(cores.get(key)) for cores in seen) for key in ("repeats", "apart", "sharing"))
+    happened = ("were repeated", "began or ended with the cores apart", "had both on one core of the host")
     return (
         f"cores: a cache line takes {median(trips) * 1e9:.0f} ns from one to the next and back (median over {whole(len(seen))} "
-        f"timed runs, {max(trips) * 1e9:.0f} ns at most); {whole(repeated)} short runs were repeated because the cores lay "
-        f"apart {outcome}"
-    )
+        f"timed runs, {max(trips) * 1e9:.0f} ns at most)"
+    ) + "".join(f"; {whole(count)} runs {what}" for count, what in zip(counts, happened, strict=True) if count)
 
 
 def machine_blocks(records: RecordSet) -> list[Block]:
@@ -111,7 +103,7 @@ def profile_text(records: RecordSet) -> str:
     profile = records.profile
     runs = sum(len(launches) for launches in records.runs.values())
     return (
-        f"Profile {literal(profile['name'])}: {whole(runs)} of {whole(len(records.plan['runs']))} runs; {profile['launches']} process "
+        f"Profile {literal(profile['name'])}: {whole(runs)} of {whole(len(records.plan['runs']))} runs; at least {profile['launches']} process "
         f"launches a timing row ({profile['cost_launches']} with a step cost), {profile['learning_seeds']} seeds a learning row, budget "
         f"{whole(profile['learning_steps'])} steps, rounds of {profile['timing_steps_per_round']} steps at native cost and "
         f"{profile['cost_steps_per_round']} with a step cost."

@@ -7,9 +7,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum
 
+from prl.measuring.decisions import Side, side_of
+from prl.measuring.estimates import FEWEST
 from prl.statistics import Estimate
 
-REPLICATES_AT_LEAST = 3
+REPLICATES_AT_LEAST = FEWEST
 _CLEARLY = 1.05
 
 
@@ -56,12 +58,12 @@ BEATS_BOUND = Verdict(Kind.INCONCLUSIVE, "beats its bound")
 NO_FIGURE = not_judged("–")  # the document has none
 
 
-def _too_few(estimate: Estimate) -> Verdict | None:
+def _verdict(estimate: Estimate, low: float, high: float, kinds: dict[Side, Kind]) -> Verdict:
     if estimate.n < REPLICATES_AT_LEAST:
         return Verdict(Kind.INCONCLUSIVE, f"n = {estimate.n}")
     if math.isnan(estimate.low) or math.isnan(estimate.high):
         return Verdict(Kind.INCONCLUSIVE, "no interval")
-    return None
+    return Verdict(kinds.get(side_of(estimate, low, high), Kind.INCONCLUSIVE))
 
 
 def judge_within(estimate: Estimate, figure: float, tolerance: float) -> Verdict:
@@ -79,22 +81,12 @@ def judge_figure(estimate: Estimate, figure: float, tolerance: float, higher_is_
 
 def judge_between(estimate: Estimate, low: float, high: float) -> Verdict:
     """Confirmed when the interval lies within low to high, refuted when wholly outside."""
-    if few := _too_few(estimate):
-        return few
-    if low <= estimate.low and estimate.high <= high:
-        return Verdict(Kind.CONFIRMED)
-    if estimate.high < low or estimate.low > high:
-        return Verdict(Kind.REFUTED)
-    return Verdict(Kind.INCONCLUSIVE)
+    return _verdict(estimate, low, high, {Side.WITHIN: Kind.CONFIRMED, Side.ABOVE: Kind.REFUTED, Side.BELOW: Kind.REFUTED})
 
 
 def judge_above(estimate: Estimate, line: float) -> Verdict:
     """Confirmed when the interval lies above the line, refuted when it lies below."""
-    if few := _too_few(estimate):
-        return few
-    if estimate.low > line:
-        return Verdict(Kind.CONFIRMED)
-    return Verdict(Kind.REFUTED if estimate.high < line else Kind.INCONCLUSIVE)
+    return _verdict(estimate, line, line, {Side.ABOVE: Kind.CONFIRMED, Side.BELOW: Kind.REFUTED})
 
 
 def judge_below(estimate: Estimate, line: float) -> Verdict:

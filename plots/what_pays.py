@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 import tomllib
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -15,13 +16,16 @@ from typing import Any
 from matplotlib import pyplot as plt
 from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 
-from plots.records import Record, RecordSet
+from plots.records import RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
 from plots.render.drawing import BLACK, GREEN, GREY, VERMILION, style, svg_bytes
 from plots.render.formats import NOTHING, inline, interval, number
 from plots.render.text import Link
 from plots.rules import Rules
+from plots.timing import rate
 from plots.verdicts import Kind, judge_above
+from prl.measuring.decisions import compared
+from prl.measuring.estimates import fastest_over_fastest
 from prl.statistics import Estimate
 
 _FILE = Path(__file__).resolve().parent.parent / "experiments" / "what_pays.toml"
@@ -54,17 +58,23 @@ class Situation:
     ways: tuple[Way, ...]  # the fastest first
 
 
+def _speeds(records: RecordSet, cell: str, base: str) -> list[float]:
+    """Of the launches that `base` has a pair for; none where they had no cores to run on."""
+    runs = [run for launch, run in records.runs.get(cell, {}).items() if launch in records.runs.get(base, {})]
+    return [] if any(run.get("oversubscribed") for run in runs) else [rate(run) for run in runs]
+
+
 def _gain(records: RecordSet, cell: str, base: str) -> Estimate | None:
-    """None where either has not run, or had no cores to run on."""
-    ours, theirs = records.runs.get(cell, {}), records.runs.get(base, {})
-    both = sorted(ours.keys() & theirs.keys())
-    if not both or any(ours[i].get("oversubscribed") for i in both):
-        return None
+    speeds = _speeds(records, cell, base)
+    return records.method.ratio(speeds, _speeds(records, base, cell)) if speeds else None
 
-    def speed(record: Record) -> float:
-        return float(record["steps_per_second"])
 
-    return records.method.ratio([speed(ours[i]) for i in both], [speed(theirs[i]) for i in both])
+def _cells(records: RecordSet, ways: list[dict[str, Any]]) -> Iterator[tuple[str, str, dict[str, Any]]]:
+    """Each way's cell and label, for every worker count that was measured."""
+    counts = sorted({int(end) for name in records.runs if (end := name.rpartition("-")[2]).isdigit()} - {1})
+    for entry in ways:
+        for workers in counts if "{workers}" in entry["cell"] else [0]:
+            yield entry["cell"].format(workers=workers), entry["label"].format(workers=workers), entry
 
 
 def _with_learning(way: Way, rules: Rules, cell: str, base: str, target: float) -> Way:
@@ -77,13 +87,10 @@ def _with_learning(way: Way, rules: Rules, cell: str, base: str, target: float) 
 
 def _situation(records: RecordSet, stated: dict[str, Any]) -> Situation:
     ways = []
-    counts = sorted({int(end) for name in records.runs if (end := name.rpartition("-")[2]).isdigit()} - {1})
-    for entry in stated["ways"]:
-        for workers in counts if "{workers}" in entry["cell"] else [0]:
-            cell, label = (entry[key].format(workers=workers) for key in ("cell", "label"))
-            if gain := _gain(records, cell, entry.get("base", stated.get("base", ""))):
-                way, rules = Way(label, gain), Rules(records, cell.partition(".")[0])
-                ways.append(_with_learning(way, rules, *entry["learning"]) if "learning" in entry else way)
+    for cell, label, entry in _cells(records, stated["ways"]):
+        if gain := _gain(records, cell, entry.get("base", stated.get("base", ""))):
+            way, rules = Way(label, gain), Rules(records, cell.partition(".")[0])
+            ways.append(_with_learning(way, rules, *entry["learning"]) if "learning" in entry else way)
     return Situation(stated["when"], stated["against"], tuple(sorted(ways, key=lambda way: -way.gain.value)))
 
 
@@ -93,18 +100,28 @@ def situations(records: RecordSet) -> list[Situation]:
     return [found for found in (_situation(records, one) for one in stated) if found.ways]
 
 
+def workloads(records: RecordSet) -> Iterator[tuple[dict[str, Any], dict[str, Estimate]]]:
+    """Each workload of the first page, with the speedups of its first mode and then its fastest, by label."""
+    for stated in tomllib.loads(_FILE.read_text(encoding="utf-8"))["workload"]:
+        base, shown = stated["base"], {}
+        for ways in (stated["ways"][:1], stated["ways"]):
+            if modes := {label: own for cell, label, _ in _cells(records, ways) if (own := _speeds(records, cell, base))}:
+                label, _, gain = fastest_over_fastest(modes, {base: [rate(run) for run in records.runs[base].values()]})
+                shown[label] = gain
+        yield stated, shown
+
+
 def fastest_table(records: RecordSet) -> Table:
     rows = []
-    for stated in tomllib.loads(_FILE.read_text(encoding="utf-8"))["workload"]:
-        first, every = (_situation(records, stated | {"ways": ways}).ways for ways in (stated["ways"][:1], stated["ways"]))
+    for stated, shown in workloads(records):
         known = (stated["when"], stated["against"])
-        for way in {way.label: way for way in (*first[:1], *every[:1])}.values():
-            gain = inline(number(way.gain.value), interval(way.gain))
-            rows.append(Row((*known, Link(way.label, f"studies/{stated['study']}"), gain), strong=way.label == every[0].label))
-        if not every:
-            rows.append(Row((*known, NOTHING, "not run"), measured=False))
+        for label, gain in shown.items():
+            figures = (inline(number(gain.value), interval(gain)), str(gain.n))
+            rows.append(Row((*known, Link(label, f"studies/{stated['study']}"), *figures), strong=label == list(shown)[-1]))
+        if not shown:
+            rows.append(Row((*known, NOTHING, "not run", "0"), measured=False))
     title = "The plain and the fastest mode: speedup in steps/s, with 95 % intervals"
-    return Table("real", title, ("workload", "baseline", "parallel mode", "speedup"), tuple(rows), frozenset({3}), frozenset({3}))
+    return Table("real", title, ("workload", "baseline", "parallel mode", "speedup", "pairs"), tuple(rows), frozenset({3, 4}), frozenset({3}))
 
 
 def what_pays_table(found: list[Situation]) -> Table:
@@ -113,11 +130,11 @@ def what_pays_table(found: list[Situation]) -> Table:
         for way in situation.ways:
             unmeasured = ("not run" if way.changes_learning else "the same", NOTHING)
             sooner = (number(way.sooner.value), interval(way.sooner)) if way.sooner else unmeasured
-            gain = (number(way.gain.value), interval(way.gain), str(way.gain.n))
+            gain = (number(way.gain.value), interval(way.gain), str(way.gain.n), compared(way.gain).value)
             rows.append(Row((situation.when, situation.against, way.label, *gain, *sooner, way.held)))
-    columns = ("situation", "baseline", "parallel mode", "in steps/s", "95 % interval", "n")
+    columns = ("situation", "baseline", "parallel mode", "in steps/s", "95 % interval", "n", "verdict")
     columns += ("in time to target", "95 % interval", "held")
-    return Table("what_pays", "Speedup over the baseline", columns, tuple(rows), frozenset(range(3, 9)))
+    return Table("what_pays", "Speedup over the baseline", columns, tuple(rows), frozenset({3, 4, 5, 7, 8, 9}))
 
 
 def what_pays_figure(found: list[Situation]) -> Figure:

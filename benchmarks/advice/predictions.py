@@ -1,7 +1,7 @@
 """The speedups that `--cores` and `--hosts` predict, against measured ones.
 
-Criterion. An error is |predicted / measured - 1|, where the measured speedup is the median of three launches in turns
-with the serial run. The goal is a median of 15 % over all modes. The workload is always profiled on one core.
+Criterion. An error is |predicted / measured - 1|, where the measured speedup is the median of seven pairs with the
+serial run. The goal is a median of 15 % over all modes. The workload is always profiled on one core.
 
     one core predicting two   the modes then run on two
     blocking workers          CPU-bound steps on 16 cores are predicted, and workers that sleep as long stand in
@@ -23,11 +23,13 @@ from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.model import Machine, speedup
 from prl.advice.problem import Budget, Problem
 from prl.errors import Error
-from prl.interleave import order_of_pass
 from prl.launcher import OUTPUT, run_for_document
-from prl.modes import ALL_REDUCE, FEWEST_LAUNCHES, PIPELINED
+from prl.measuring import estimates
+from prl.measuring.series import in_turns
+from prl.modes import ALL_REDUCE, PIPELINED
 from prl.records import Record
 
+_PAIRS = 7
 _TWO, _BLOCKING, _HOSTS = "one core predicting two", "blocking workers", "two hosts"
 _MODES = {
     _TWO: [Candidate("threads", 2), Candidate("threads", 2, ALL_REDUCE), Candidate("processes", 2, PIPELINED)],
@@ -76,16 +78,16 @@ def judge(index: int, program: Path, _python: str) -> Record:
         workload = workloads.measure(Problem(program, tuple(options.split())), Budget(60))
     machine = Machine(1, 2, parse_bandwidth(link) / 8) if link else Machine(16 if kind == _BLOCKING else 2)
     problem = Problem(program, tuple((options.replace("busy:", "wait:") if kind == _BLOCKING else options).split()))
-    speeds: dict[Candidate, list[float]] = {one: [] for one in (SERIAL, *_MODES[kind])}
+
+    def take(one: Candidate, _: int) -> float:
+        rounds = max(2, round(0.15 * speedup(workload, one, machine) / workload.seconds))
+        return _speed(problem, f"{workload.steady} --rounds {rounds} {one.mode.options}", link if one != SERIAL else "")
+
     with _cores(2):
-        for launch in range(FEWEST_LAUNCHES):
-            for one in order_of_pass(list(speeds), launch):
-                rounds = max(2, round(0.4 * speedup(workload, one, machine) / workload.seconds))
-                words = f"{workload.steady} --rounds {rounds} {one.mode.options}"
-                speeds[one].append(_speed(problem, words, link if one != SERIAL else ""))
+        speeds = in_turns((SERIAL, *_MODES[kind]), _PAIRS, take)
     modes = {}
     for one in _MODES[kind]:
-        measured = statistics.median(own / serial for own, serial in zip(speeds[one], speeds[SERIAL], strict=True))
+        measured = estimates.speedup(speeds[one], speeds[SERIAL]).value
         modes[one.mode.label] = {"predicted": speedup(workload, one, machine), "measured": measured}
     row = {"workload": options, "kind": kind, "link": link, "modes": modes}
     return {**row, "figure": statistics.median(_errors([row]))}

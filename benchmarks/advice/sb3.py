@@ -7,7 +7,6 @@ best, both are timed five more times in turns, and the median ratio of their ste
 
 from __future__ import annotations
 
-import statistics
 from dataclasses import asdict, fields
 from pathlib import Path
 
@@ -15,6 +14,7 @@ from benchmarks.advice.targets import OUTSIDE
 from prl.advice.other_trainers import advise_for, subject_of
 from prl.advice.problem import Budget, Problem
 from prl.advice.question import Question
+from prl.measuring.estimates import typical
 from prl.records import Record
 from prl.trainers.snippets import Setup
 
@@ -54,7 +54,7 @@ def judge(index: int, program: Path, python: str) -> Record:
             f"{one.environments} {'subproc' if one.subprocesses else 'dummy'} {one.threads}": round(speed)
             for one, speed in sweep.items()
         },
-        "figure": statistics.median(ratios or [1.0]),
+        "figure": typical(ratios or [1.0]).value,
     }
 
 

@@ -19,7 +19,7 @@ from prl.advice.learning import Curve, Trainer
 from prl.advice.problem import Problem
 from prl.advice.question import finite
 from prl.advice.workload import Workload
-from prl.interleave import order_of_pass
+from prl.measuring.series import in_turns
 from prl.modes import Mode
 from prl.records import Record
 
@@ -38,6 +38,7 @@ WORKLOADS = (
     (f"{OUTSIDE}:minatar --preset fast --steps 200k", 3),
     (f"{OUTSIDE}:dm_control --preset fast --max-episode-steps 200 --steps 60k", 120),
     ("--env gym:popgym:popgym-HigherLowerEasy-v0 --preset sb3-defaults --steps 60k", 0.4),
+    ("--env gym:Acrobot-v1 --preset cleanrl --steps 200k", -100),
 )
 _BUDGET_SECONDS = 60
 _SEEDS = range(1001, 1006)
@@ -74,22 +75,23 @@ def judge(index: int, program: Path, python: str) -> Record:
     )
     found = advise(Question(problem, _BUDGET_SECONDS, target))
     workload, search = Workload(**found["workload"]), found["search"] or {}
-    row = search.get("best") or search.get("predicted") or found["advised"] or found["this_machine"]["best"]
-    advised = _Advised(workers=row["workers"], options=row["options"])
+    row = search.get("best") or found["advised"] or found["this_machine"]["best"]
+    advised: Candidate = _Advised(workers=row["workers"], options=row["options"])
     if steps := row["keywords"].get("steps_per_round"):
         advised = replace(advised, batches=Batches(0, int(steps), 0))
-    curves: dict[Candidate, list[Curve]] = {advised: [], rule_of_thumb(workload): []}
+    usual = rule_of_thumb(workload)
+    # The same command needs no second timing, whose noise would be all of the figure.
+    advised = usual if advised.mode.options == usual.mode.options else advised
     workload.profile["configuration"]["evaluation"]["episodes"] = _EPISODES
     trainer = Trainer(Problem(program, (*problem.words, f"--evaluation-episodes={_EPISODES}")), workload, target)
-    for seed in _SEEDS:
-        for one in order_of_pass(list(curves), seed):
-            curves[one].append(trainer.curve(one, seed, _LIMIT_SECONDS))
-    advice, rule = (_side(one, own, target) for one, own in curves.items())
+    curves = in_turns((advised, usual), len(_SEEDS), lambda one, at: trainer.curve(one, _SEEDS[at], _LIMIT_SECONDS))
+    advice, rule = (_side(one, curves[one], target) for one in (advised, usual))
     return {
         "workload": options,
         "target": target,
         "compared_at": search.get("return"),
         "settings_tried": len(search.get("tried", ())),
+        "confirmation": {key: value for key, value in search.get("confirmation", {}).items() if key != "own"},
         "advice": advice,
         "rule_of_thumb": rule,
         "figure": rule["expected_seconds"] / advice["expected_seconds"],

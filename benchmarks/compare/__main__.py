@@ -1,8 +1,8 @@
 """Runs other libraries beside the suite, doing the same work on the same cores, and says how many times ours is better.
 
-    python -m benchmarks.compare [--only NAME,...] [--peers NAME,...] [--passes N] [--quick | --report-only]
+    python -m benchmarks.compare [--only NAME,...] [--peers NAME,...] [--passes N] [--budget SECONDS] [--quick | --report-only]
 
-Each peer is launched in turns with ours. Raw samples go to OUTPUT/GROUP.PEER.json, and OUTPUT/report.md is made from all that
+Each peer takes turns with ours. Raw samples go to OUTPUT/GROUP.PEER.json, and OUTPUT/report.md is made from all that
 are there, so that groups and peers may be run one at a time; those of --quick go to OUTPUT/quick/. A peer that is not
 installed or fails has a row that says why.
 Exit status: 0; 1 if the suite's own programs failed; 2 on bad input; 130 after Ctrl-C.
@@ -37,7 +37,9 @@ def parse_arguments(words: Sequence[str] | None = None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="benchmarks.compare", description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--only", default=",".join(GROUPS), metavar="NAME,...", help=f"of {', '.join(GROUPS)}")
     parser.add_argument("--peers", default=",".join(PEERS), metavar="NAME,...", help=f"of {', '.join(PEERS)}")
-    parser.add_argument("--passes", type=int, default=5, metavar="N", help="launches of each side, or seeds (default: 5)")
+    parser.add_argument("--passes", type=int, default=5, metavar="N", help="seeds, or the fewest turns of each side (default: 5)")
+    parser.add_argument("--budget", type=float, default=120, metavar="SECONDS",
+                        help="of each group and peer, for further turns of speeds that are not yet within 5 %% (default: 120)")  # fmt: skip
     parser.add_argument("--quick", action="store_true", help="one pass of short rounds, to see that everything runs")
     parser.add_argument("--report-only", action="store_true", help="run nothing; write the report of what was measured")
     parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
@@ -71,7 +73,7 @@ def measure_all(arguments: argparse.Namespace, groups: Sequence[str], peers: Seq
     failures = []
     for name, peer in ((name, peer) for name in groups for peer in GROUPS[name].PEERS if peer in peers):
         try:
-            measure(name, peer, setting, passes, build, output)
+            measure(name, peer, setting, passes, build, output, budget_seconds=0.0 if setting.quick else arguments.budget)
         except BenchmarkError as error:
             failures.append(f"{name}, {peer}: {error}")
     return failures
@@ -81,6 +83,8 @@ def main(words: Sequence[str] | None = None) -> int:
     arguments = parse_arguments(words)
     if arguments.passes < 1:
         raise UsageError(f"--passes is {arguments.passes}: give at least 1 (an interval needs 2)")
+    if not 0 <= arguments.budget < float("inf"):
+        raise UsageError(f"--budget is {arguments.budget}: give seconds, from 0")
     groups, peers = chosen("--only", arguments.only, GROUPS), chosen("--peers", arguments.peers, PEERS)
     output = arguments.output / "quick" if arguments.quick else arguments.output
     output.mkdir(parents=True, exist_ok=True)

@@ -15,7 +15,7 @@ from benchmarks.compare.simulators import stepping_entrant, stepping_rate
 from benchmarks.targets.rows import OUTPUT
 from benchmarks.targets.setting import Setting
 from plots.render.formats import size
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 TITLE = "Pong, 8 environments: steps/s of stepping alone and of PPO with preset atari, and PPO's peak memory"
 PEERS = ("ale-py", "Stable-Baselines3")
@@ -26,7 +26,7 @@ _PONG = "ALE/Pong-v5"
 
 def _with_memory(entrant: Entrant) -> Entrant:
     command = [sys.executable, "-m", "benchmarks.compare.peak_memory", OUTPUT, *entrant.row.command]
-    return replace(entrant, row=replace(entrant.row, command=command))
+    return replace(entrant, row=replace(entrant.row, command=command, warm=False))
 
 
 def _stepping(setting: Setting, peer: str, cores: int) -> list[Entrant]:
@@ -58,8 +58,8 @@ def _memory_lines(own: Taken, peer: str, others: Sequence[Taken]) -> list[Line]:
     if least is None:
         return []
     ours, theirs = ([float(sample["peak_bytes"]) for sample in one.samples] for one in (own, least[0]))
-    sizes = size(statistics.fmean(ours)), size(statistics.fmean(theirs))
-    return [Line(f"{own.work}, peak memory", peer, *sizes, paired_ratio(theirs, ours), f"{peer} {least[0].variant}")]
+    sizes = size(statistics.median(ours)), size(statistics.median(theirs))
+    return [Line(f"{own.work}, peak memory", peer, *sizes, speedup(theirs, ours), f"{peer} {least[0].variant}")]
 
 
 def judge(taken: Sequence[Taken], peer: str) -> list[Line]:

@@ -54,7 +54,10 @@ def peer_entrant(setting: Setting, work: str, peer: str, variant: str, arguments
     environment = setting.peer_python.parent.parent / _OWN_ENVIRONMENT.get(peer, "")
     python = environment / "bin" / setting.peer_python.name
     command = [str(python), "-m", f"benchmarks.peers.{PEERS[peer]}", *arguments.split(), "--output", OUTPUT]
-    return Entrant(work, peer, variant, Row(f"{peer}, {work}, {variant}", command, lambda document: document))
+    # Sample Factory's workers run ahead of its rounds, so a single round is no sample of it.
+    warm = "--rounds" in command and peer != "Sample Factory"
+    row = Row(f"{peer}, {work}, {variant}", command, lambda document: document, warm)
+    return Entrant(work, peer, variant, row)
 
 
 def _without_command(record: Sample) -> Sample:

@@ -30,14 +30,14 @@ class Ppo:
     environment: str
     environments: int
     cores: tuple[int, ...]
-    steps: int = 2**19  # that the suite times
-    peer_rounds: int = 3
+    steps: int = 2**17  # that the suite times
+    peer_rounds: int = 1
 
 
 _PPO = {
     "Rejax": (Ppo("CartPole-v1", 4, (1, 2)), Ppo("Pendulum-v1", 1024, (1, 2))),
     "RLtools": (Ppo("Pendulum-v1", 16, (1,)),),
-    "Sample Factory": (Ppo("gym:CartPole-v1", 128, (1, 2), 2**17, 4),),
+    "Sample Factory": (Ppo("gym:CartPole-v1", 128, (1, 2), 2**15, 4),),
 }
 
 
@@ -88,13 +88,13 @@ def _cnn(setting: Setting) -> list[Entrant]:
     command = [
         str(setting.benchmark_programs / "images"),
         "--benchmark_filter=^image/gradient/batch:256$",
-        f"--benchmark_min_time={0.001 if setting.quick else 2}",
+        f"--benchmark_min_time={0.001 if setting.quick else 0.5}",
         f"--benchmark_out={OUTPUT}",
         "--benchmark_out_format=json",
     ]
     made = [Entrant(work, OURS, "serial", Row(f"{OURS}, {work}", command, sample))]
     made += [
-        peer_entrant(setting, work, "PyTorch", form, f"gradient --form {form} --rounds 8")
+        peer_entrant(setting, work, "PyTorch", form, f"gradient --form {form} --rounds 2")
         for form in ("eager", "compiled")
     ]
     return [on_cores(entrant, 1) for entrant in made]

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import asdict
+from functools import partial
 from pathlib import Path
 from typing import Any, Protocol
 
 from benchmarks.compare import atari, fastest, half_cheetah, ppo, sac_trpo, simulators, stepping
 from benchmarks.compare.entrants import PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line, missing
-from benchmarks.compare.passes import launch_all
+from benchmarks.compare.passes import CONTROL, launch_all
 from benchmarks.compare.reaching import CARTPOLE, PENDULUM
 from benchmarks.compare.report import Measured
 from prl.machine_load import LoadWatch
@@ -19,6 +20,8 @@ from experiments.machine.build import Build
 from experiments.running.freshness import SCHEMA_VERSION, read_json, write_json
 from prl import core_distance
 from prl.core_distance import CoreDistance
+from prl.interleave import control_rows
+from prl.measuring.control import control_text
 
 KIND = "comparison"
 
@@ -56,7 +59,7 @@ def _file(output: Path, name: str, peer: str) -> Path:
     return output / f"{name}.{PEERS[peer]}.json"
 
 
-def measure(name: str, peer: str, setting: Setting, passes: int, build: Build, output: Path) -> None:
+def measure(name: str, peer: str, setting: Setting, passes: int, build: Build, output: Path, budget_seconds: float = 0.0) -> None:
     """Runs a group's work with one peer beside the suite and writes the samples after every pass. Raises BenchmarkError."""
     group = GROUPS[name]
     program = setting.prl.with_name(core_distance.PROGRAM)
@@ -71,9 +74,11 @@ def measure(name: str, peer: str, setting: Setting, passes: int, build: Build, o
         "build": build.build,
         "machine": build.machine,
     }
-    for taken in launch_all(f"{name}, {peer}", lambda index: group.entrants(setting, peer, index), passes, setting, cores):
+    entrants_of = partial(group.entrants, setting, peer)
+    for taken in launch_all(f"{name}, {peer}", entrants_of, passes, setting, cores, budget_seconds, control_rows(setting.prl)):
         load = watch.load()
-        document |= {"load": {**load.document(), "text": load.text()}, "entrants": [asdict(one) for one in taken]}
+        document |= {"load": {**load.document(), "text": load.text()}, "entrants": [asdict(one) for one in taken if one.side != CONTROL]}
+        document[CONTROL] = [[sample["rate"] for sample in one.samples] for one in taken if one.side == CONTROL]
         write_json(_file(output, name, peer), document)
 
 
@@ -95,6 +100,6 @@ def read_measured(name: str, output: Path) -> Measured:
         circumstances[peer] = (
             f"{machine['cpu']}, {machine['usable_cores']} cores, commit {document['build']['commit'][:12]}; "
             f"{document['load']['text']}{quick}"
-        )
+        ) + (f". {control_text(*document[CONTROL]).removesuffix('.')}" if CONTROL in document else "")
     lines += [missing("", peer, reason) for peer, reason in group.ELSEWHERE.items()]
     return Measured(name, group.TITLE, taken, circumstances, lines)

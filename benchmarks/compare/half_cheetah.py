@@ -33,7 +33,7 @@ _PEER_VARIANTS = (
 
 
 def entrants(setting: Setting, peer: str, index: int) -> list[Entrant]:
-    rounds, peer_rounds = (1, 1) if setting.quick else (12, 3)
+    rounds, peer_rounds = (1, 1) if setting.quick else (4, 1)
     own = f"--preset cleanrl --envs 8 --rounds {rounds} --warmup-rounds 1"
     theirs = f"normalised --environment {_ENVIRONMENT} --environments 8 --rounds {peer_rounds}"
     made = [

@@ -4,14 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from statistics import median
 
 from benchmarks.compare.entrants import Taken
 from benchmarks.targets.rows import Sample
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, whole
-from prl.statistics import Estimate, paired_ratio
+from prl.measuring.decisions import compared
+from prl.measuring.estimates import fastest_over_fastest
+from prl.statistics import Estimate
 
-COLUMNS = ("work", "peer", "ours", "peer's", "ours better, times", "95 % interval", "n", "variants, or why there is none")
+COLUMNS = ("work", "peer", "ours", "peer's", "ours better, times", "95 % interval", "n", "verdict and variants, or why there is none")
 
 
 @dataclass(frozen=True)
@@ -39,23 +42,23 @@ def missing(work: str, peer: str, reason: str, own: str = NOTHING) -> Line:
     return Line(work, peer, own, NOTHING, None, reason)
 
 
+def _rates(variants: Sequence[Taken], rate: Callable[[Sample], float]) -> dict[str, list[float]]:
+    return {one.variant: list(map(rate, one.samples)) for one in variants if one.samples and not one.failure}
+
+
 def fastest(variants: Sequence[Taken], rate: Callable[[Sample], float]) -> tuple[Taken, list[float]] | None:
-    """The variant with the largest mean rate, and its rates; None where none was measured in every pass."""
-    whole_ones = [variant for variant in variants if variant.samples and not variant.failure]
-    rated = [(variant, [rate(sample) for sample in variant.samples]) for variant in whole_ones]
-    return max(rated, key=lambda pair: sum(pair[1]) / len(pair[1]), default=None)
+    """The variant with the largest median rate, and its rates; None where none was measured without failing."""
+    rates = _rates(variants, rate)
+    return max(((one, rates[one.variant]) for one in variants if one.variant in rates), key=lambda pair: median(pair[1]), default=None)
 
 
 def speed_line(work: str, peer: str, own: Sequence[Taken], others: Sequence[Taken], rate: Callable[[Sample], float]) -> Line:
     """Steps/s, each side with its better variant."""
-    ours = fastest(own, rate)
-    if ours is None:
+    ours, theirs = _rates(own, rate), _rates(others, rate)
+    if not ours:
         raise ValueError(f"{work}: the suite's own launches are missing")
-    chosen, own_rates = ours
-    own_text = whole(sum(own_rates) / len(own_rates))
-    theirs = fastest(others, rate)
-    if theirs is None:
-        return missing(work, peer, next(other.failure for other in others if other.failure), own_text)
-    other, rates = theirs
-    remark = "; ".join(text for text in (f"ours {chosen.variant}", f"{peer} {other.variant}") if text)
-    return Line(work, peer, own_text, whole(sum(rates) / len(rates)), paired_ratio(own_rates, rates), remark)
+    if not theirs:
+        return missing(work, peer, next(other.failure for other in others if other.failure), whole(max(map(median, ours.values()))))
+    chosen, other, ratio = fastest_over_fastest(ours, theirs)
+    remark = f"{compared(ratio).value}; ours {chosen}; {peer} {other}".rstrip()
+    return Line(work, peer, whole(median(ours[chosen])), whole(median(theirs[other])), ratio, remark)

@@ -20,7 +20,7 @@ _ENVIRONMENT = "Pendulum-v1"
 
 
 def entrants(setting: Setting, peer: str, _: int) -> list[Entrant]:
-    rounds, peer_rounds = (3, 1) if setting.quick else (20, 2)
+    rounds, peer_rounds = 3, 1
     own = f"--preset d4 --steps {rounds * 2048} --warmup-rounds 1"
     two_threads = "--collect threads --workers 2 --agreement all-reduce"
     made = [

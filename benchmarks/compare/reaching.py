@@ -10,9 +10,9 @@ those that do stands beside the figure.
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from statistics import median
 
 from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, training_entrant
 from benchmarks.compare.lines import Line, missing
@@ -21,7 +21,7 @@ from benchmarks.peers.training import EVALUATION_EPISODES, GOALS, PUBLISHED
 from benchmarks.targets.rows import Sample
 from benchmarks.targets.setting import Setting
 from plots.render.formats import number, whole
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 
 def own_options(environment: str, seed: int) -> str:
@@ -85,20 +85,16 @@ class Reaching:
         return lines
 
 
-def _mean(values: Sequence[float]) -> float:
-    return math.fsum(values) / len(values)
-
-
 def arrival_lines(environment: str, peer: str, variant: str, own: Sequence[Arrival], theirs: Sequence[Arrival]) -> list[Line]:
     counts = [f"{sum(a.reached for a in side)}/{len(side)} reached" for side in (own, theirs)]
     remark = f"{variant}: ours {counts[0]}, {peer} {counts[1]}"
     own_seconds, seconds = [a.seconds for a in own], [a.seconds for a in theirs]
     own_steps, steps = [a.steps for a in own], [a.steps for a in theirs]
     return [
-        Line(f"{environment}, seconds", peer, number(_mean(own_seconds)), number(_mean(seconds)),
-             paired_ratio(seconds, own_seconds), remark),
-        Line(f"{environment}, steps", peer, whole(_mean(own_steps)), whole(_mean(steps)),
-             paired_ratio(steps, own_steps), remark),
+        Line(f"{environment}, seconds", peer, number(median(own_seconds)), number(median(seconds)),
+             speedup(seconds, own_seconds), remark),
+        Line(f"{environment}, steps", peer, whole(median(own_steps)), whole(median(steps)),
+             speedup(steps, own_steps), remark),
     ]  # fmt: skip
 
 

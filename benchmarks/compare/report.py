@@ -12,10 +12,11 @@ from plots.render.formats import seconds
 
 TITLE = "Other libraries at the suite's work"
 HOW = (
-    "All sides have the same cores and are launched in turns, A B C, C B A, in fresh processes. A ratio above 1 says that "
-    "ours is better; its 95 % interval is over launches, or over seeds where a launch has one of its own. Steps/s are of each "
-    "side's variant that was faster on average. A peer learns with the suite's settings (fast), and with its own (published) "
-    "where it has any. Start-up is not part of any figure and stands under the table."
+    "All sides have the same cores and take turns, A B C, C B A. A ratio above 1 says that ours is better. It is the median "
+    "of n pairs, or of n seeds where a launch has one of its own. Each side counts with its faster variant, which is chosen on "
+    "other pairs where there are enough. Steps/s and seconds are medians, and true of this run only. A peer learns with the "
+    "suite's settings (fast), and with its own (published) where it has any. Start-up is not part of any figure and stands "
+    "under the table."
 )
 
 

@@ -23,6 +23,7 @@ from benchmarks.regress.revisions import ROOT
 from benchmarks.repetitions import repeated
 from benchmarks.run_all import select
 from benchmarks.table import rate_text, short_name, time_text
+from prl.text_table import text_table
 
 _TIMEOUT_SECONDS = 600.0
 _REPETITIONS = 20
@@ -77,12 +78,7 @@ def table(samples: Mapping[str, Sample]) -> str:
         rate = rate_text(max(sample.rates), sample.unit) if sample.rates else ""
         spread = 1 - best / max(sample.seconds)
         rows.append((name.removeprefix("limit/"), time_text(best), rate, f"-{100 * spread:.0f} %"))
-    widths = [max(len(row[column]) for row in rows) for column in range(4)]
-    lines = [
-        "  ".join((row[0].ljust(widths[0]), *(row[i].rjust(widths[i]) for i in (1, 2, 3)))).rstrip() for row in rows
-    ]
-    lines.insert(1, "-" * max(map(len, lines)))
-    return "\n".join(lines)
+    return text_table(rows, range(1, 4))
 
 
 def earlier_limits(path: Path, machine: Mapping[str, Any]) -> Limits | None:

@@ -19,9 +19,10 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchmarks.peers.training import GOALS, PUBLISHED, SIMULATORS
+from benchmarks.peers.training import GOALS, PUBLISHED, SIMULATORS, CountedRounds
 from experiments.subjects.launch import Document as Document
 from experiments.subjects.launch import run_subject
+from prl.measuring import turns
 
 
 @dataclass(frozen=True)
@@ -30,6 +31,20 @@ class Work:
 
     run: Callable[[argparse.Namespace], Document]
     semantics: str
+
+
+def _take_turns() -> None:
+    """Each counted round answers a job of the measuring engine (python/prl/measuring/warm.py)."""
+    jobs = turns.jobs()
+
+    def after_round(seconds: float | None) -> None:
+        if seconds is not None:
+            turns.answer(seconds)
+        for _ in jobs:
+            return
+        raise SystemExit
+
+    CountedRounds.after_round = after_round
 
 
 def run_peer(peer: str, packages: Sequence[str], works: Mapping[str, Work]) -> None:
@@ -50,6 +65,8 @@ def run_peer(peer: str, packages: Sequence[str], works: Mapping[str, Work]) -> N
     if arguments.published and peer not in PUBLISHED.get(arguments.environment, ()):
         parser.error(f"{peer} has no settings of its own for {arguments.environment}: leave --published away")
     work = works[arguments.work]
+    if turns.is_warm():
+        _take_turns()
 
     def measure() -> Document:
         # MuJoCo writes a log into the working folder.

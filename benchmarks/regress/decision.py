@@ -40,6 +40,7 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
+from prl.measuring.decisions import Side, side_of
 from prl.statistics import Estimate, bootstrap, tail_probability
 
 ALPHA = 0.05
@@ -60,10 +61,10 @@ class Comparison:
     ratio: Estimate
 
     def slower_than(self, threshold: float) -> bool:
-        return self.ratio.low > 1 + threshold
+        return side_of(self.ratio, 0.0, 1 + threshold) is Side.ABOVE
 
     def faster_than(self, threshold: float) -> bool:
-        return self.ratio.high < 1 / (1 + threshold)
+        return side_of(self.ratio, 1 / (1 + threshold), math.inf) is Side.BELOW
 
 
 def at_one_speed(pairs: NDArray[np.float64]) -> NDArray[np.float64]:

@@ -15,11 +15,13 @@ import re
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from itertools import groupby
 
 from benchmarks.programs import Benchmark, BenchmarkError, launches, run_launch
 from benchmarks.repetitions import REPETITIONS, fastest, repeated
 from benchmarks.table import SECONDS, short_name
+from prl.measuring.series import Series, order_of_pass
 
 _TIMEOUT_SECONDS = 600.0
 # Google Benchmark's names say so where wall time decides: of several threads, or where the benchmark times itself.
@@ -53,7 +55,8 @@ def groups_of(benchmarks: Sequence[Benchmark]) -> list[list[Benchmark]]:
 
 
 def sides_in_turn(index: int) -> tuple[str, str]:
-    return ("base", "head") if index % 2 == 0 else ("head", "base")
+    first, second = order_of_pass(("base", "head"), index)
+    return first, second
 
 
 def seconds_of(result: dict[str, object]) -> float:
@@ -79,19 +82,22 @@ def launch(benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitions
 
 def run_rounds(sides: Sides, rounds: int, min_time_seconds: float) -> Iterator[dict[str, list[float]]]:
     """Yields each round's seconds by benchmark: [base, head], or [head] without a base. Raises BenchmarkError."""
-    groups = {"base": groups_of(sides.base), "head": groups_of(sides.head)}
+    groups = {side: groups_of(own) for side, own in (("base", sides.base), ("head", sides.head)) if own}
     repetitions = [1 if group[0].ranks else REPETITIONS for group in groups["head"]]
+
+    def take(position: int, side: str, _: int) -> Times:
+        return launch(groups[side][position], min_time_seconds, repetitions[position])
+
+    programs = [Series(partial(take, position)) for position in range(len(repetitions))]
     for index in range(rounds):
-        taken: dict[str, dict[str, float]] = {"base": {}, "head": {}}
-        for position in range(len(groups["head"])):
-            for side in sides_in_turn(index):
-                if groups[side]:
-                    times = launch(groups[side][position], min_time_seconds, repetitions[position])
-                    taken[side].update(times)
+        taken: dict[str, dict[str, float]] = {side: {} for side in groups}
+        for position, series in enumerate(programs):
+            series.run_pass(groups)
+            for side in order_of_pass(list(groups), index):
+                taken[side].update(times := series.by_pass[side][index])
             if max(times.values()) > REPETITIONS * min_time_seconds:
                 repetitions[position] = 1
-        present = [side for side in ("base", "head") if taken[side]]
-        yield {name: [taken[side][name] for side in present] for name in sides.names}
+        yield {name: [own[name] for own in taken.values()] for name in sides.names}
 
 
 def measure(

@@ -13,6 +13,7 @@ from plots.render.blocks import Paragraph, Row, Table
 from plots.render.formats import NOTHING, number
 from plots.render.markdown import render_markdown
 from prl.statistics import Estimate
+from prl.text_table import text_table
 
 SLOWER = "slower"
 UNCONFIRMED = "slower once, not again"
@@ -103,24 +104,12 @@ def summary(outcome: Outcome) -> str:
     return f"{'REGRESSION' if outcome.red else 'no regression'}: {'; '.join(parts)}"
 
 
-def _aligned(header: Sequence[str], rows: Sequence[Sequence[str]], right: range) -> str:
-    lines = [header, *rows]
-    widths = [max(len(line[column]) for line in lines) for column in range(len(header))]
-    text = [
-        "  ".join(
-            cell.rjust(w) if i in right else cell.ljust(w) for i, (cell, w) in enumerate(zip(line, widths, strict=True))
-        ).rstrip()
-        for line in lines
-    ]
-    return "\n".join([text[0], "-" * max(map(len, text)), *text[1:]])
-
-
 def as_text(outcome: Outcome) -> str:
     blocks = []
     if outcome.batches:
-        blocks.append(_aligned(_TIME_HEADER, _times(outcome.batches, outcome.threshold), range(1, 6)))
+        blocks.append(text_table([_TIME_HEADER, *_times(outcome.batches, outcome.threshold)], range(1, 6)))
     if outcome.counts:
-        blocks.append(_aligned(_COUNT_HEADER, _counts(outcome.counts), range(1, 3)))
+        blocks.append(text_table([_COUNT_HEADER, *_counts(outcome.counts)], range(1, 3)))
     return "\n\n".join([*blocks, "\n".join([*outcome.notes, summary(outcome)])])
 
 

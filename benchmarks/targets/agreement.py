@@ -14,7 +14,7 @@ from benchmarks.targets.rows import Row, Samples, benchmark_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from plots.render.formats import number
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 TITLE = "synchronisation of two workers"
 ALL_REDUCE_LINE = 1.1
@@ -58,11 +58,11 @@ def judge(samples: Samples, setting: Setting) -> list[Target]:
     for kind, name in _ALL_REDUCES.items():
         own = _seconds(samples, kind)
         remark = reason or f"{_microseconds(own)} over {_microseconds(library)}"
-        estimate = None if reason else paired_ratio(own, library)
+        estimate = None if reason else speedup(own, library)
         targets.append(Target(f"all-reduce, {name}: over MPI_Allreduce", estimate, ALL_REDUCE_LINE, True, remark))
     for name, (merge, messages) in _SERVERS.items():
         own, bound = _seconds(samples, merge), _seconds(samples, messages)
         remark = reason or f"{_microseconds(bound)} over {_microseconds(own)}"
-        estimate = None if reason else paired_ratio(bound, own)
+        estimate = None if reason else speedup(bound, own)
         targets.append(Target(f"asynchronous server, {name}: of what messages move", estimate, SERVER_LINE, remark=remark))
     return targets

@@ -5,7 +5,7 @@ from __future__ import annotations
 from benchmarks.targets.rows import Row, Samples, phase_seconds, prl_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 TITLE = "busy steps, two workers"
 LINE = 1.9
@@ -30,5 +30,5 @@ def judge(samples: Samples, setting: Setting) -> list[Target]:
         if setting.usable_cores < WORKERS:
             targets.append(Target(what, None, LINE, remark=f"needs {WORKERS} cores, {setting.usable_cores} usable"))
         else:
-            targets.append(Target(what, paired_ratio(serial, own), LINE))
+            targets.append(Target(what, speedup(serial, own), LINE))
     return targets

@@ -9,7 +9,7 @@ from benchmarks.targets.rows import Row, Sample, Samples, phase_seconds, prl_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from plots.render.formats import percent
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 TITLE = "weights and trajectories, four ranks"
 LINE = 0.02
@@ -34,4 +34,4 @@ def judge(samples: Samples, _: Setting) -> list[Target]:
     remark = ", ".join(f"{p} {percent(sum(parts[p]) / sum(totals))}" for p in _PURPOSES)
     moved = [sum(seconds) for seconds in zip(*parts.values(), strict=True)]
     what = f"communication, mpi, W={WORKERS}: share of the round"
-    return [Target(what, paired_ratio(moved, totals), LINE, at_most=True, remark=remark)]
+    return [Target(what, speedup(moved, totals), LINE, at_most=True, remark=remark)]

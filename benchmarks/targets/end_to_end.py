@@ -12,7 +12,7 @@ from benchmarks.targets.rows import OUTPUT, Row, Sample, Samples, phase_seconds,
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from plots.render.formats import whole
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 TITLE = "end to end, one core"
 LINE = 5.0
@@ -51,7 +51,7 @@ def judge(samples: Samples, _: Setting) -> list[Target]:
     return [
         Target(
             f"end to end, N={n}: times the better peer",
-            paired_ratio(rates[f"prl-{n}"], rates[better]),
+            speedup(rates[f"prl-{n}"], rates[better]),
             LINE,
             remark=f"{whole(means[f'prl-{n}'])} steps/s; {said}",
         )

@@ -10,7 +10,7 @@ from __future__ import annotations
 from benchmarks.targets.rows import Row, Samples, phase_seconds, prl_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 TITLE = "asynchronous actors, blocking steps"
 LINE = 0.95
@@ -49,5 +49,5 @@ def judge(samples: Samples, _: Setting) -> list[Target]:
                 learning = sum(phase_seconds(sample, "learn") for sample in launches) / sum(total)
                 remark = f"learning {100 * learning:.0f} % of the time"
                 what = f"free-running, {rule}, {place}, W={w}: of the actors' own speed"
-                targets.append(Target(what, paired_ratio(own, total), LINE, remark=remark))
+                targets.append(Target(what, speedup(own, total), LINE, remark=remark))
     return targets

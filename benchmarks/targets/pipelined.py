@@ -11,7 +11,7 @@ from benchmarks.targets.rows import Row, Samples, phase_seconds, prl_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from plots.render.formats import number
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 TITLE = "pipelined rounds"
 LINE = 1.05
@@ -54,5 +54,5 @@ def judge(samples: Samples, setting: Setting) -> list[Target]:
         own = [phase_seconds(sample, "total") for sample in pipelined]
         saved = sum(phase_seconds(sample, "total") for sample in lock_step) / sum(own)
         remark = f"phases {means} ms, speedup {number(saved)}"
-        targets.append(Target(what, paired_ratio(own, longer), LINE, at_most=True, remark=remark))
+        targets.append(Target(what, speedup(own, longer), LINE, at_most=True, remark=remark))
     return targets

@@ -18,7 +18,7 @@ from benchmarks.targets.released_speeds import *  # noqa: F403
 from benchmarks.targets.rows import Row, Samples, repeated_row, results_of
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 TITLE = "shares of the machine's limits"
 # By program; names of limits are regular expressions.
@@ -70,7 +70,7 @@ def judge(samples: Samples, setting: Setting) -> list[Target]:
             if (share := share_of_limit(result, rates)) is not None:
                 shares.setdefault(short_name(result["name"]), []).append((share, measured_seconds(result)))
     targets = [
-        Target(name, paired_ratio([share for share, _ in taken], [1.0] * len(taken)), None, remark=time_text(fmean(s for _, s in taken)))
+        Target(name, speedup([share for share, _ in taken], [1.0] * len(taken)), None, remark=time_text(fmean(s for _, s in taken)))
         for name, taken in shares.items()
     ]
     missing = [name for names in ON_TWO_CORES.values() for name in names if name not in shares]

@@ -14,7 +14,7 @@ from benchmarks.targets.rows import Row, Samples, benchmark_row, phase_seconds, 
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from plots.render.formats import number
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 TITLE = "split gradients, two workers"
 THREADS_LINE = 1.8
@@ -50,12 +50,12 @@ def judge(samples: Samples, setting: Setting) -> list[Target]:
             Target(shards, None, THREADS_LINE, remark=reason),
             Target(ranks, None, RANKS_LINE, remark=reason),
         ]
-    speedup = paired_ratio(learn["serial"], learn["mpi"]).value
+    gain = speedup(learn["serial"], learn["mpi"]).value
     bound = sum(learn["serial"]) / sum(bounds)
     a = sum(all_reduce) / len(all_reduce)
     return [
-        Target(threads, paired_ratio(learn["serial"], learn["threads"]), THREADS_LINE),
-        Target(shards, paired_ratio(learn["serial"], learn["shards"]), THREADS_LINE),
-        Target(ranks, paired_ratio(bounds, learn["mpi"]), RANKS_LINE,
-               remark=f"speedup {number(speedup)} of {number(bound)}; all-reduce {number(1e6 * a)} us"),
+        Target(threads, speedup(learn["serial"], learn["threads"]), THREADS_LINE),
+        Target(shards, speedup(learn["serial"], learn["shards"]), THREADS_LINE),
+        Target(ranks, speedup(bounds, learn["mpi"]), RANKS_LINE,
+               remark=f"speedup {number(gain)} of {number(bound)}; all-reduce {number(1e6 * a)} us"),
     ]  # fmt: skip

@@ -18,7 +18,7 @@ from statistics import fmean
 from benchmarks.targets.rows import Row, Samples, by_benchmark, repeated_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 TITLE = "stepping against its limits"
 LOOP_LINE = 0.5
@@ -61,7 +61,7 @@ def _share_of_loop(rates: dict[str, list[float]], environment: str, count: int) 
     remark = f"{fmean(own) / 1e6:.0f} M steps/s"
     if subject != "stepping":
         remark += f"; {fmean(own) / fmean(best('stepping')):.2f} of the loop that knows an episode's angles"
-    return Target(f"{count} {environment}: of the bare loop", paired_ratio(own, best(subject)), LOOP_LINE, remark=remark)
+    return Target(f"{count} {environment}: of the bare loop", speedup(own, best(subject)), LOOP_LINE, remark=remark)
 
 
 def _two_threads(samples: Samples, setting: Setting, environment: str) -> Target:
@@ -70,7 +70,7 @@ def _two_threads(samples: Samples, setting: Setting, environment: str) -> Target
         return Target(what, None, TWO_THREADS_LINE, remark=f"needs 2 cores, {setting.usable_cores} usable")
     slower, faster = (by_benchmark({"turns": samples["turns"]}, ratio)[_in_turns(environment)] for ratio in _RATIOS)
     remark = f"{fmean(faster):.2f} over one on the faster core"
-    return Target(what, paired_ratio(slower, [1.0] * len(slower)), TWO_THREADS_LINE, remark=remark)
+    return Target(what, speedup(slower, [1.0] * len(slower)), TWO_THREADS_LINE, remark=remark)
 
 
 def judge(samples: Samples, setting: Setting) -> list[Target]:

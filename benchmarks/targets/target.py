@@ -7,7 +7,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from plots.render.formats import interval, number
+from prl.measuring.decisions import Side, side_of
 from prl.statistics import Estimate
+from prl.text_table import text_table
 
 
 @dataclass(frozen=True)
@@ -27,16 +29,8 @@ class Target:
             return "not run"
         if self.line is None:
             return "measured"
-        low, high = self.estimate.low, self.estimate.high
-        if math.isnan(low):
-            return "inconclusive"
-        if self.at_most:
-            low, high, line = -high, -low, -self.line
-        else:
-            line = self.line
-        if low >= line:
-            return "reached"
-        return "missed" if high < line else "inconclusive"
+        side = side_of(self.estimate, *((-math.inf, self.line) if self.at_most else (self.line, math.inf)))
+        return {Side.WITHIN: "reached", Side.UNDECIDED: "inconclusive"}.get(side, "missed")
 
     def cells(self) -> tuple[str, ...]:
         sign = "≤" if self.at_most else "≥"
@@ -52,6 +46,7 @@ class Target:
             "what": self.what,
             "value": None if e is None else e.value,
             "interval": None if e is None or math.isnan(e.low) else [e.low, e.high],
+            "caveat": "" if e is None else e.caveat.strip(" ()"),
             "n": 0 if e is None else e.n,
             "line": self.line,
             "direction": "at most" if self.at_most else "at least",
@@ -62,11 +57,4 @@ class Target:
 
 def render_targets(targets: list[Target]) -> str:
     lines = [("target", "measured", "95 % interval", "n", "to reach", "verdict", ""), *(t.cells() for t in targets)]
-    widths = [max(len(line[column]) for line in lines) for column in range(len(lines[0]))]
-    numeric = {1, 2, 3, 4}
-    out = [
-        "  ".join(cell.rjust(w) if i in numeric else cell.ljust(w) for i, (cell, w) in enumerate(zip(line, widths, strict=True))).rstrip()
-        for line in lines
-    ]
-    out.insert(1, "-" * max(map(len, out)))
-    return "\n".join(out)
+    return text_table(lines, range(1, 5))

@@ -17,7 +17,8 @@ from benchmarks.table import time_text
 from benchmarks.targets.rows import Row, Sample, Samples, by_benchmark, prl_row, repeated_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from prl.statistics import Estimate, paired_ratio
+from prl.measuring.estimates import speedup
+from prl.statistics import Estimate
 
 TITLE = "seconds to learn, as a share of the limit"
 ASKED_SECONDS = 0.2  # by the first release, whose programs may import it
@@ -63,7 +64,7 @@ def _target(samples: Samples, setting: Setting, cores: int) -> Target:
     seconds = [fmean(launch["seconds"] for launch in launches) for launches in seeds]
     rate = cores * fmean(by_benchmark({"rate": samples["rate"]}, "rate")[RATE])
     least = [launches[0]["steps"] * launches[0]["flops_per_step"] / rate for launches in seeds]
-    return Target(what, paired_ratio(least, seconds), None, remark=f"{remark} in {time_text(fmean(seconds))}")
+    return Target(what, speedup(least, seconds), None, remark=f"{remark} in {time_text(fmean(seconds))}")
 
 
 def judge(samples: Samples, setting: Setting) -> list[Target]:

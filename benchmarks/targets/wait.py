@@ -12,7 +12,7 @@ from benchmarks.targets.rows import Row, Samples, phase_seconds, prl_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from plots.render.formats import number
-from prl.statistics import paired_ratio
+from prl.measuring.estimates import speedup
 
 TITLE = "waiting steps, 1 to 16 workers"
 LINE = 0.95
@@ -39,8 +39,8 @@ def judge(samples: Samples, _: Setting) -> list[Target]:
             own = samples[f"{mode}-{w}"]
             own_collect = [phase_seconds(sample, "collect") for sample in own]
             own_total = [phase_seconds(sample, "total") for sample in own]
-            phase = paired_ratio([c / w for c in collect], own_collect)
-            whole = paired_ratio([c / w + l for c, l in zip(collect, learn, strict=True)], own_total)
+            phase = speedup([c / w for c in collect], own_collect)
+            whole = speedup([c / w + l for c, l in zip(collect, learn, strict=True)], own_total)
             bound = (sum(collect) + sum(learn)) / (sum(collect) / w + sum(learn))
             targets.append(
                 Target(f"wait, {mode}, W={w}: collecting efficiency", phase, LINE, remark=f"speedup {number(phase.value * w)}")

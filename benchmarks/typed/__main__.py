@@ -19,6 +19,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -30,6 +31,8 @@ from stable_baselines3.common.env_util import make_vec_env
 from stable_baselines3.common.vec_env import VecNormalize
 
 from benchmarks.typed import environments
+from prl.measuring.estimates import typical
+from prl.measuring.series import in_turns
 
 SEEDS = range(11, 16)
 PRL = Path(__file__).resolve().parents[2] / "build" / "prl"
@@ -73,47 +76,54 @@ def returns(environment: str, options: str) -> list[float]:
         return [record["final_evaluation"]["mean"] for record in records]
 
 
+def _sides(ours: Callable[[int], Any], theirs: Callable[[int], Any]) -> tuple[Any, Any]:
+    """What each side gives for every seed, as arrays."""
+    with one_core():
+        taken = in_turns((ours, theirs), len(SEEDS), lambda side, index: side(SEEDS[index]))
+    return np.array(taken[ours]), np.array(taken[theirs])
+
+
 def masks() -> Samples:
-    rows = []
-    for seed in SEEDS:
-        with one_core():
-            options = "--preset sb3-defaults --envs 8 --steps-per-round 2048 --steps 12288 --final-episodes 10"
-            record = train("masked", seed, options)
-            model = MaskablePPO("MlpPolicy", make_vec_env(environments.masked, 8), n_steps=256, seed=seed)
-            speed = peer_rate(model, 12288)
-        peer = evaluate_policy(model, model.get_env(), 10)[0]
-        rows.append((record["final_evaluation"]["mean"], peer, rate(record) / speed))
-    return dict(zip(("return", "MaskablePPO's", "steps/s over its"), np.transpose(rows).tolist(), strict=True))
+    def ours(seed: int) -> tuple[float, float]:
+        options = "--preset sb3-defaults --envs 8 --steps-per-round 2048 --steps 12288 --final-episodes 10"
+        record = train("masked", seed, options)
+        return rate(record), record["final_evaluation"]["mean"]
+
+    def theirs(seed: int) -> tuple[float, float]:
+        model = MaskablePPO("MlpPolicy", make_vec_env(environments.masked, 8), n_steps=256, seed=seed)
+        return peer_rate(model, 12288), evaluate_policy(model, model.get_env(), 10)[0]
+
+    (own_rates, own), (rates, peer) = (side.T for side in _sides(ours, theirs))
+    return {"return": own.tolist(), "MaskablePPO's": peer.tolist(), "steps/s over its": (own_rates / rates).tolist()}
 
 
 def lstm_speed() -> Samples:
-    ratios = []
-    for seed in SEEDS:
-        with one_core():
-            batch = VecNormalize(make_vec_env(environments.no_velocities, 16))
-            network = {"lstm_hidden_size": 64, "net_arch": [64]}
-            model = RecurrentPPO("MlpLstmPolicy", batch, 2e-3, 64, 256, 4, policy_kwargs=network, seed=seed)
-            ratios.append(rate(train("no_velocities", seed, "--recurrent lstm --steps 16384")) / peer_rate(model, 4096))
-    return {"steps/s over RecurrentPPO's": ratios}
+    def theirs(seed: int) -> float:
+        batch = VecNormalize(make_vec_env(environments.no_velocities, 16))
+        network = {"lstm_hidden_size": 64, "net_arch": [64]}
+        return peer_rate(RecurrentPPO("MlpLstmPolicy", batch, 2e-3, 64, 256, 4, policy_kwargs=network, seed=seed), 4096)
+
+    own, peer = _sides(lambda seed: rate(train("no_velocities", seed, "--recurrent lstm --steps 16384")), theirs)
+    return {"steps/s over RecurrentPPO's": (own / peer).tolist()}
 
 
 def pool() -> Samples:
     """A hidden layer of one unit leaves inference out. Both sides count reset steps."""
-    samples: Samples = {}
-    for count in (16, 256):
-        for seed in SEEDS:
-            with one_core():
-                record = train(
-                    "pool", seed, f"--envs {count} --hidden 1 --epochs 1 --steps-per-round {256 * count} --rounds 9"
-                )
-                alone, actions = environments.pool(count), np.random.default_rng(seed).integers(2, size=(2048, count))
-                alone.reset()
-                begin = time.perf_counter()
-                for action in actions:
-                    alone.step(action)
-                own = actions.size / (time.perf_counter() - begin)
-            samples.setdefault(f"steps/s over its own, {count} environments", []).append(rate(record, "collect") / own)
-    return samples
+
+    def ours(count: int, seed: int) -> float:
+        options = f"--envs {count} --hidden 1 --epochs 1 --steps-per-round {256 * count} --rounds 9"
+        return rate(train("pool", seed, options), "collect")
+
+    def alone(count: int, seed: int) -> float:
+        batch, actions = environments.pool(count), np.random.default_rng(seed).integers(2, size=(2048, count))
+        batch.reset()
+        begin = time.perf_counter()
+        for action in actions:
+            batch.step(action)
+        return actions.size / (time.perf_counter() - begin)
+
+    sides = {count: _sides(partial(ours, count), partial(alone, count)) for count in (16, 256)}
+    return {f"steps/s over its own, {n} environments": (own / peer).tolist() for n, (own, peer) in sides.items()}
 
 
 def doom() -> Samples:
@@ -149,5 +159,13 @@ if __name__ == "__main__":
         parser.error(f"there is no part {min(unknown)}: give some of {', '.join(PARTS)}")
     for part in chosen:
         for figure, values in PARTS[part]().items():
-            line = {"part": part, "figure": figure, "median": statistics.median(values), "samples": values}
+            middle = typical(values)
+            bounds = [middle.low, middle.high, middle.confidence] if middle.n > 1 else None
+            line = {
+                "part": part,
+                "figure": figure,
+                "median": middle.value,
+                "low, high, coverage": bounds,
+                "samples": values,
+            }
             print(json.dumps(line), flush=True)

@@ -8,8 +8,8 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from experiments.machine.build import Build
 from experiments.costs.calibration import StepCosts
+from experiments.machine.build import Build
 from experiments.machine.software import missing_software
 
 Amounts = Mapping[str, Any]
@@ -51,6 +51,8 @@ class Configuration:
     shared_launch: bool = False
     headline_replicates: int | None = None  # later ones run after the three tables are first shown
     fixed_seeds: bool = False  # the profile's seed_offset is not added
+    warm: str = ""  # cells with the same name here share a process that stays alive between their runs
+    control: bool = False
 
     def option(self, name: str, default: str = "") -> str:
         return dict(self.options).get(name, default)

@@ -10,7 +10,6 @@ from statistics import geometric_mean
 
 from experiments.planning.runs import Run, Stage
 from experiments.planning.task import Costs
-from prl import core_distance
 
 # What the two calibrations measure on the reference machine.
 _LEARNING_SECONDS_PER_STEP = 70e-6
@@ -38,6 +37,4 @@ def wall_seconds(stage: Stage, run: Run, slower: float) -> float:
     seconds *= 1 + computing * (slower - 1)
     if stage.slots > 1:
         return seconds / min(stage.slots, len(stage.runs))
-    # Hosts use between none and all of the time that is allowed for displaced cores.
-    patience = core_distance.PATIENCE_SHARE / 2 if run.cell.near_cores else 0.0
-    return seconds * (1 + patience) + _AROUND_A_TIMED_RUN_SECONDS * slower
+    return seconds + _AROUND_A_TIMED_RUN_SECONDS * slower

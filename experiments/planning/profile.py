@@ -37,6 +37,7 @@ class Profile:
     short_cost_steps: int = 0  # of a round that needs no full length with a step cost; 0: cost_steps_per_round
     best_case_seeds: int = 0  # 0: learning_seeds
     programs: dict[str, int] = field(default_factory=dict)  # amounts of the documents' own programs
+    budget_factor: float = 0.0  # of the groups' budgets for open questions
 
     def launches_of(self, regime: str) -> int:
         return self.launches if regime == "as_is" else self.cost_launches

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
 from experiments.machine.build import Build
 from experiments.running.freshness import SCHEMA_VERSION, record_name
 from experiments.planning.profile import Profile
+from prl.measuring.series import order_of_pass
 
 # Separates the options of runs that share a launch.
 THEN = "--then"
@@ -55,6 +56,15 @@ class Run:
 
 
 @dataclass(frozen=True)
+class Comparison:
+    """A question of a study: the steps/s of the fastest of `cells` over those of `against`, perhaps beside a threshold."""
+
+    cells: tuple[str, ...]
+    against: str
+    threshold: float | None = None
+
+
+@dataclass(frozen=True)
 class Stage:
     """Runs that belong together; `slots` of them at a time. Runs that are timed have the machine for themselves."""
 
@@ -64,6 +74,11 @@ class Stage:
     study: str = ""
     group: str = ""
     shared_launch: bool = False  # one process does all runs of a replicate
+    control: bool = False  # it runs whichever studies are chosen
+    # Beyond `runs`, the cells of open questions get further ones until the budget is spent.
+    questions: tuple[Comparison, ...] = ()
+    budget_seconds: float = 0.0
+    further: Callable[[Any, int], Run] | None = field(default=None, compare=False)  # by cell and replicate
 
 
 def planned_run(
@@ -85,12 +100,8 @@ def planned_run(
 
 def interleave(cells: Iterable[AnyCell], launches: dict[str, int]) -> list[tuple[AnyCell, int]]:
     """Launch rounds over all cells, every second one backwards (A B C, C B A, ...), so that drift hits all alike."""
-    forward = list(cells)
-    order: list[tuple[AnyCell, int]] = []
-    for launch in range(1, max(launches.values(), default=0) + 1):
-        direction = forward if launch % 2 else reversed(forward)
-        order += [(cell, launch) for cell in direction if launch <= launches[cell.name]]
-    return order
+    forward, passes = list(cells), range(max(launches.values(), default=0))
+    return [(cell, index + 1) for index in passes for cell in order_of_pass(forward, index) if index < launches[cell.name]]
 
 
 def plan_document(

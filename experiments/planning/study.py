@@ -8,7 +8,7 @@ Python module of this repository.
 from __future__ import annotations
 
 import tomllib
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +17,7 @@ from experiments.costs.calibration import StepCosts
 from experiments.planning.configuration import Amounts, Configuration, fill, named_function
 from experiments.criteria.definitions import Experiment, experiment_of
 from experiments.running.freshness import digest_of_sources
-from experiments.planning.runs import Run, Stage, interleave, planned_run
+from experiments.planning.runs import Comparison, Run, Stage, interleave, planned_run
 from experiments.planning.profile import Profile, load_profile, profile_names
 from experiments.planning.worker_counts import sweep_sizes, worker_counts
 
@@ -25,7 +25,7 @@ ROOT = Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "experiments" / "studies"
 # Keys of a group that one of its cells may override. All other keys of a cell are options.
 _OWN_KEYS: tuple[str, ...] = ("seconds", "replicates", "program", "near_cores", "when_oversubscribed", "omit_in")
-_OWN_KEYS += ("record_kind", "unavailable", "sources", "headline_replicates")
+_OWN_KEYS += ("record_kind", "unavailable", "sources", "headline_replicates", "warm")
 
 
 class StudyCell(Configuration):
@@ -47,6 +47,8 @@ class Study:
     tables: tuple[str, ...]  # ids of those that have a measured row in every profile
     amounts_function: str = ""  # module:function that takes the amounts from a Profile
     headline: bool = False  # the report is written as soon as this study is measured
+    questions: dict[str, tuple[Comparison, ...]] = field(default_factory=dict)  # by group
+    budgets: dict[str, float] = field(default_factory=dict)  # by group: seconds for those, in profile default
 
     def experiment(self, name: str) -> Experiment:
         return next(experiment for experiment in self.experiments if experiment.id == name)
@@ -79,12 +81,28 @@ class Study:
         amounts, missing = self.amounts_of(profile), self.reasons(build)
         available = [cell for cell in self.cells_on(build) if cell.name not in missing and profile.name not in cell.omit_in]
         stages = []
+
+        def further(cell: StudyCell, replicate: int) -> Run:
+            return self.run(cell, amounts, replicate, build, costs)
+
         for group in dict.fromkeys(cell.group for cell in available):
             own = [cell for cell in available if cell.group == group]
             replicates = {cell.name: cell.count(amounts, build.physical_cores) for cell in own}
-            runs = tuple(self.run(cell, amounts, replicate, build, costs) for cell, replicate in interleave(own, replicates))
-            stages.append(Stage(own[0].title, 1 if own[0].timed else build.usable_cores, runs, self.name, group, own[0].shared_launch))
+            runs = tuple(further(cell, replicate) for cell, replicate in interleave(own, replicates))
+            slots, questions = 1 if own[0].timed else build.usable_cores, self._questions(group, runs, build)
+            budget = self.budgets.get(group, 0.0) * profile.budget_factor * bool(questions)
+            stages.append(Stage(own[0].title, slots, runs, self.name, group, own[0].shared_launch, own[0].control, questions, budget, further))
         return [stage for stage in stages if stage.runs]
+
+    def _questions(self, group: str, runs: tuple[Run, ...], build: Build) -> tuple[Comparison, ...]:
+        """With the cells that are run here, and have a core for each worker."""
+        planned = {run.cell.name for run in runs}
+        planned -= {cell.name for cell in self.cells_on(build) if cell.oversubscribed(build.physical_cores)}
+        asked = []
+        for question in self.questions.get(group, ()):
+            names = (fill(name, {"workers": count}) for name in question.cells for count in worker_counts(build.physical_cores))
+            asked.append(replace(question, cells=tuple(name for name in dict.fromkeys(names) if name in planned)))
+        return tuple(question for question in asked if question.cells and question.against in planned)
 
     def seconds(self, cell: StudyCell, amounts: Amounts) -> float:
         """A cell's `seconds` are those of profile default; they grow with the length of the run."""
@@ -101,9 +119,27 @@ class Study:
         return {"cells": cells, "unavailable": self.reasons(build)}
 
 
+def _prefix(study: str, group: str, content: dict[str, Any]) -> str:
+    return str(content.get("prefix", f"{study}.{group}-"))
+
+
+def _comparisons(prefix: str, content: dict[str, Any]) -> tuple[Comparison, ...]:
+    """Raises ValueError for a question that names no cell, or that its group cannot answer."""
+    found = []
+    for question in content.get("questions", ()):
+        sets = [[name] for name in _listed(question["each"])] if "each" in question else [_listed(question["fastest"])]
+        if unknown := {question["against"]}.union(*sets) - content["cells"].keys():
+            raise ValueError(f"a question names '{min(unknown)}', which is no cell of its group")
+        if not content.get("timed") or content.get("shared_launch"):
+            raise ValueError("questions need a timed group without shared_launch")
+        against, threshold = prefix + question["against"], question.get("threshold")
+        found += [Comparison(tuple(prefix + name for name in names), against, threshold and float(threshold)) for names in sets]
+    return tuple(found)
+
+
 def cells_of(study: str, groups: dict[str, Any]) -> tuple[StudyCell, ...]:
     return tuple(
-        _cell(content.get("prefix", f"{study}.{group}-") + name, group, content, own)
+        _cell(_prefix(study, group, content) + name, group, content, own)
         for group, content in groups.items()
         for name, own in content["cells"].items()
     )
@@ -114,7 +150,7 @@ def _cell(name: str, group: str, content: dict[str, Any], own: dict[str, Any]) -
     content = {**content, **{key: options.pop(key) for key in _OWN_KEYS if key in options}}
     program = tuple(content.get("program", ()))
     optional: tuple[str, ...] = ("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch")
-    optional += ("headline_replicates",)
+    optional += ("headline_replicates", "warm", "control")
     return StudyCell(
         name=name,
         group=group,
@@ -140,17 +176,19 @@ def load_study(path: Path) -> Study:
     """Raises ValueError, with the file's name, for one that is no study."""
     try:
         data = tomllib.loads(path.read_text(encoding="utf-8-sig"))
-        function = data.get("amounts", "")
+        function, groups = data.get("amounts", ""), data.get("groups", {})
         study = Study(
             name=path.stem,
             title=data["title"],
             order=data["order"],
             amounts={n: named_function(function)(load_profile(n)) for n in profile_names()} if function else data["profiles"],
-            cells=cells_of(path.stem, data.get("groups", {})),
+            cells=cells_of(path.stem, groups),
             experiments=tuple(experiment_of(entry) for entry in data.get("experiment", ())),
             tables=tuple(data.get("tables", ())),
             amounts_function=function,
             headline=data.get("headline", False),
+            questions={name: _comparisons(_prefix(path.stem, name, own), own) for name, own in groups.items()},
+            budgets={name: float(own["budget"]) for name, own in groups.items() if "questions" in own},
         )
         digest_of_sources(ROOT, {pattern for cell in study.cells for pattern in cell.sources})
     except KeyError as error:

@@ -8,14 +8,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from experiments.costs import calibration, reinforce_cost
-from experiments.running import optimum
-from experiments.machine.build import Build
 from experiments.costs.calibration import StepCosts
 from experiments.criteria.documents import load_documents
-from experiments.running.freshness import read_run_record
+from experiments.machine.build import Build
 from experiments.planning.profile import Profile
 from experiments.planning.runs import Run, Stage
 from experiments.planning.study import Study, study_named
+from experiments.running import optimum
+from experiments.running.freshness import read_run_record
 
 if TYPE_CHECKING:
     from experiments.released import View
@@ -64,7 +64,7 @@ class Task:
 
     def chosen(self, stage: Stage) -> bool:
         """The plan stays whole, so the report keeps what earlier calls have measured of the rest."""
-        return not self.only or stage.study in self.only or f"{stage.study}.{stage.group}" in self.only
+        return not self.only or stage.control or stage.study in self.only or f"{stage.study}.{stage.group}" in self.only
 
     def stages(self, costs: Costs) -> list[Stage]:
         both = replace(costs.pendulum, reinforce=costs.reinforce_seconds)

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from experiments.machine.build import Build
 from experiments.costs.calibration import StepCosts
+from experiments.machine.build import Build
 from experiments.planning.profile import Profile, ppo_amounts
-from experiments.released import built_in
-from experiments.released.cell import Cell
 from experiments.planning.runs import *  # noqa: F403 (the old module offered them all)
 from experiments.planning.runs import Run, Stage
+from experiments.released import built_in
+from experiments.released.cell import Cell
 
 
 def left_out(cell: Cell, usable_cores: int) -> str:

@@ -6,16 +6,16 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-from experiments.machine.build import Build
 from experiments.costs.calibration import StepCosts
-from experiments.criteria.definitions import REGIMES
-from experiments.criteria.documents import Documents
-from experiments.planning.profile import Profile
 from experiments.costs.reinforce_cost import *  # noqa: F403 (the old module offered them all)
 from experiments.costs.reinforce_cost import whole_training
-from experiments.released import View, built_in, entries
+from experiments.criteria.definitions import REGIMES
+from experiments.criteria.documents import Documents
+from experiments.machine.build import Build
+from experiments.planning.profile import Profile
 from experiments.planning.runs import Run, Stage
 from experiments.planning.study import StudyCell
+from experiments.released import View, built_in, entries
 
 
 @dataclass(frozen=True)

@@ -6,9 +6,12 @@ import json
 import os
 import sys
 import time
-from dataclasses import dataclass, field
-from functools import cached_property
-from itertools import groupby
+from collections import defaultdict
+from collections.abc import Sequence
+from contextlib import ExitStack
+from dataclasses import dataclass, field, replace
+from functools import cache, cached_property
+from itertools import count, groupby, takewhile
 from pathlib import Path
 from typing import Any
 
@@ -18,13 +21,19 @@ from experiments.planning.runs import THEN, Run, Stage
 from experiments.running.progress import Progress
 from prl import core_distance
 from prl.core_distance import CoreDistance
-from prl.launcher import Child
+from prl.launcher import BenchmarkError, Child
+from prl.measuring.series import Series, Speedup, spread
+from prl.measuring.warm import WarmProgram
 
 _POLL_SECONDS = 0.02
 _REDRAW_SECONDS = 0.2
 _TIMEOUT_FACTOR = 20.0
 _TIMEOUT_AT_LEAST_SECONDS = 180.0
-_SHORT_RUN_SECONDS = 3.0
+
+
+def budget_key(stage: Stage) -> str:
+    """Under which the progress counts a stage's seconds for open questions."""
+    return f"{stage.study}.{stage.group}"
 
 
 @dataclass
@@ -35,6 +44,7 @@ class Execution:
     records: Path
     failures: dict[str, str] = field(default_factory=dict)  # by record name
     failed_cells: dict[str, str] = field(default_factory=dict)  # by cell name
+    _settled: set[str] = field(default_factory=set)  # records of the runs that were done or dropped
 
     @property
     def running(self) -> Path:
@@ -42,7 +52,7 @@ class Execution:
 
     @property
     def aside(self) -> Path:
-        """Records of runs that were repeated, for whoever wants to compare; no table is made from them."""
+        """Where earlier releases kept the records of runs that they repeated."""
         return self.records / "cores_displaced"
 
     def prepare(self) -> None:
@@ -75,27 +85,81 @@ class Execution:
 
     def run_stage(self, stage: Stage, due: set[str], progress: Progress) -> None:
         """Does the runs of `stage` whose records are in `due`, stage.slots at a time."""
-        waiting = [run for run in stage.runs if run.record in due]
-        if not waiting:
-            return
-        progress.say(f"{stage.title}: {len(waiting)} of {len(stage.runs)} runs to do")
-        if stage.shared_launch:
-            for _, runs in groupby(waiting, lambda run: run.replicate):
-                self._run_in_one_launch([run for run in runs if not self._dropped(run, progress)], progress)
-            return
-        if stage.slots > 1:
-            self._run_side_by_side(waiting, stage.slots, progress)
-            return
-        self._patience_seconds = core_distance.PATIENCE_SHARE * sum(run.estimate_seconds for run in waiting)
-        for run in waiting:
-            if not self._dropped(run, progress):
+        self.run_stages([stage], due, progress)
+
+    def run_stages(self, stages: Sequence[Stage], due: set[str], progress: Progress) -> None:
+        """Their passes are spread over the time that all of them take."""
+        with ExitStack() as stack:
+            self._warm: dict[str, WarmProgram] = defaultdict(lambda: stack.enter_context(WarmProgram()))
+            whole = [stage.shared_launch or stage.slots > 1 for stage in stages]
+            makers = [self._in_batches if one else self._run_by_run for one in whole]
+            list(spread(*(make(stage, due, progress) for make, stage in zip(makers, stages, strict=True))))
+        for stage in stages:
+            if stage.budget_seconds:
+                progress.dropped(budget_key(stage))
+
+    def with_further_runs(self, stage: Stage) -> Stage:
+        """With those that its questions have got, in this call or an earlier one."""
+        runs = list(stage.runs)
+        for last in {run.cell.name: run for run in stage.runs if stage.budget_seconds}.values():
+            assert stage.further
+            further = (stage.further(last.cell, replicate) for replicate in count(last.replicate + 1))
+            runs += takewhile(lambda run: run.record in self.failures or (self.records / run.record).is_file(), further)
+        return replace(stage, runs=tuple(runs))
+
+    def _in_batches(self, stage: Stage, due: set[str], progress: Progress) -> Series[str, bool]:
+        """A pass is a shared launch, or all the runs that are not timed."""
+        waiting = [run for run in stage.runs if run.record in due and run.record not in self._settled]
+        batches = [list(runs) for _, runs in groupby(waiting, lambda run: stage.shared_launch and run.replicate)]
+
+        def take(_: str, index: int) -> bool:
+            if stage.shared_launch:
+                self._run_in_one_launch([run for run in batches[index] if not self._dropped(run, progress)], progress)
+            else:
+                self._run_side_by_side(batches[index], stage.slots, progress)
+            return True
+
+        return Series(take, {stage.title: len(batches)})
+
+    def _run_by_run(self, stage: Stage, due: set[str], progress: Progress) -> Series[str, Run]:
+        """A run with a fresh record is not done again, but counts. So a second call ends where the first one did."""
+        planned: dict[str, list[Run]] = defaultdict(list)
+        for run in stage.runs:
+            planned[run.cell.name].append(run)
+
+        def take(cell: str, index: int) -> Run | None:
+            runs = planned[cell]
+            run = runs[index] if index < len(runs) or not stage.further else stage.further(runs[0].cell, index + 1)
+            if cell not in self.failed_cells and index >= len(runs) and self.due(run):
+                progress.added(run.record, run.estimate_seconds, budget_key(stage))
                 self._run_alone(run, progress)
+            elif run.record in due and run.record not in self._settled and not self._dropped(run, progress):
+                self._run_alone(run, progress)
+            if cell not in self.failed_cells:
+                return run
+            for later in runs[index + 1 :]:
+                if later.record in due and later.record not in self._settled:
+                    self._dropped(later, progress)
+            return None
+
+        @cache
+        def speed(record: str, kind: str) -> float:
+            return float(read_measurement(self.records / record, kind)["steps_per_second"])
+
+        least = {cell: len(runs) for cell, runs in planned.items()}
+        questions = [
+            Speedup(one.cells, [one.against], lambda run: speed(run.record, run.record_kind), min(map(least.__getitem__, one.cells)), one.threshold)
+            for one in stage.questions
+            if stage.budget_seconds
+        ]
+        return Series(take, least, questions, stage.budget_seconds, {cell: runs[0].estimate_seconds for cell, runs in planned.items()})
 
     def _dropped(self, run: Run, progress: Progress) -> bool:
         """Whether the run is left out because another one of its cell has failed."""
         if run.cell.name not in self.failed_cells:
             return False
         self.failures[run.record] = self.failed_cells[run.cell.name]
+        self._settled.add(run.record)
         progress.dropped(run.record)
         return True
 
@@ -132,46 +196,37 @@ class Execution:
                 self._note(run, reason, child.seconds * run.estimate_seconds / estimate, 1.0, progress)
 
     def _run_alone(self, run: Run, progress: Progress) -> None:
-        """With the machine for itself: again where its cores were displaced (python/prl/core_distance.py)."""
-        short = run.estimate_seconds <= _SHORT_RUN_SECONDS and run.cell.near_cores
-        for repeats in range(core_distance.MOST_REPEATS + 1):
-            begin = time.monotonic()
-            before = self._cores.settle(self._patience_seconds) if short else self._cores.look()
-            self._patience_seconds -= time.monotonic() - begin
-            with Child(self.command(run), self._timeout(run)) as child:
-                child.finish(lambda: progress.running([f"{run.title} ({child.seconds:.0f} s)"]))
-                after = self._cores.look()
-                displaced = self._cores.displaced(before) or self._cores.displaced(after)
-                again = displaced and short and repeats < core_distance.MOST_REPEATS and self._patience_seconds > 0.0
-                if child.poll() == 0 and again:
-                    self._patience_seconds -= child.seconds
-                    self._put_aside(run)
-                    continue
-                seen = self._cores.document(before, after, repeats) if before.round_trip_seconds else None
-                self._finish(run, child, 1.0, progress, seen)
-                return
+        """With the machine for itself. Its record keeps how the cores lay before and after it."""
+        before, begin, command, reason = self._cores.look(), time.monotonic(), self.command(run), ""
 
-    def _put_aside(self, run: Run) -> None:
-        """Keeps the record of a run that is going to be repeated; the last one, if there are several."""
-        self.aside.mkdir(exist_ok=True)
-        (self.running / run.record).replace(self.aside / run.record)
-        remove_stale(self.aside / run.record)
+        def tick() -> None:
+            progress.running([f"{run.title} ({time.monotonic() - begin:.0f} s)"])
+
+        if warm := getattr(run.cell, "warm", ""):
+            try:
+                self._warm[warm].turn(command, command[len(run.program) :], self._timeout(run), run.cell.name, tick)
+            except BenchmarkError as error:
+                reason = str(error)
+        else:
+            with Child(command, self._timeout(run)) as child:
+                reason = child.reason() if child.finish(tick) else ""
+        seen = self._cores.document(before, self._cores.look(), 0) if before.round_trip_seconds else None
+        self._note(run, reason or self._accept(run, seen), time.monotonic() - begin, 1.0, progress)
 
     @staticmethod
     def _timeout(run: Run) -> float:
         return max(_TIMEOUT_AT_LEAST_SECONDS, _TIMEOUT_FACTOR * run.estimate_seconds)
 
-    def _finish(
-        self, run: Run, child: Child, share: float, progress: Progress, cores: dict[str, Any] | None = None
-    ) -> None:
-        """`share`: the part of the machine that the run had. `cores`: how they lay, where that was looked at."""
+    def _finish(self, run: Run, child: Child, share: float, progress: Progress) -> None:
+        """`share`: the part of the machine that the run had."""
         seconds = child.seconds
         with child:
-            reason = child.reason() if child.poll() != 0 else self._accept(run, cores)
+            reason = child.reason() if child.poll() != 0 else self._accept(run, None)
         self._note(run, reason, seconds, share, progress)
 
     def _note(self, run: Run, reason: str, seconds: float, share: float, progress: Progress) -> None:
         """`reason`: why the run failed; empty if it did not."""
+        self._settled.add(run.record)
         if reason:
             self.failures[run.record] = self.failed_cells[run.cell.name] = reason
         progress.finished(run.record, run.title, seconds, share, f"failed: {reason}" if reason else "")

@@ -62,8 +62,15 @@ class Progress:
 
     def dropped(self, key: str) -> None:
         """A run that will not be done."""
-        self._left.pop(key)
-        self._total -= 1
+        self._total -= self._left.pop(key, None) is not None
+
+    def added(self, key: str, guess: float, budget: str) -> None:
+        """A run for an open question, whose seconds come out of the entry `budget`."""
+        kind, left = self._left.get(budget, (budget, 0.0))
+        if budget in self._left:
+            self._left[budget] = kind, max(0.0, left - guess)
+        self._left[key] = kind, guess
+        self._total += 1
 
     def _counts(self) -> str:
         elapsed = clock(time.monotonic() - self._started)

@@ -8,7 +8,7 @@ import json
 import os
 import signal
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any
@@ -17,6 +17,7 @@ from experiments.running.freshness import write_json
 from prl.launcher import stop_by_signals
 
 Document = dict[str, Any]
+Work = Callable[[], Document]
 # What the program needs until it ends, such as Ray.
 RESOURCES = contextlib.ExitStack()
 
@@ -30,13 +31,13 @@ def _write(output: Path, document: Document) -> None:
 
 
 def run_subject(
-    parser: argparse.ArgumentParser, works: Mapping[Path, Callable[[], Document]], packages: Sequence[str]
+    parser: argparse.ArgumentParser, works: Mapping[Path, Work] | Iterable[tuple[Path, Work]], packages: Sequence[str]
 ) -> None:
     """Writes what each work returns to its file, with the versions of `packages`.
 
     Exits with 2 on bad input, and with 130 on a signal.
     """
-    for output in works:
+    for output in works if isinstance(works, Mapping) else ():
         if not output.resolve().parent.is_dir() or output.is_dir():
             parser.error(f"{output} cannot be written: name a file in a folder that exists")
     stop_by_signals()
@@ -44,7 +45,7 @@ def run_subject(
     os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGTERM, signal.SIG_DFL))
     try:
         with RESOURCES:
-            for output, work in works.items():
+            for output, work in works.items() if isinstance(works, Mapping) else works:
                 _write(output, {**work(), "versions": {package: version(package) for package in packages}})
     except ModuleNotFoundError as error:
         parser.exit(2, f"{parser.prog}: the package {error.name} is not installed\n")

@@ -7,7 +7,7 @@ import argparse
 import shlex
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import groupby
@@ -16,11 +16,12 @@ from typing import Any, SupportsFloat
 
 import gymnasium
 
-from experiments.machine.build import Build, BuildError, describe_build
-from experiments.running.freshness import SCHEMA_VERSION
 from experiments.hosts.link import parse_delay
+from experiments.machine.build import Build, BuildError, describe_build
 from experiments.planning.runs import THEN
-from experiments.subjects.launch import Document, run_subject
+from experiments.running.freshness import SCHEMA_VERSION
+from experiments.subjects.launch import Document, Work, run_subject
+from prl.measuring import turns
 
 ROOT = Path(__file__).resolve().parents[2]
 Training = Callable[[argparse.Namespace], Document]
@@ -100,10 +101,10 @@ def subject_parser(module: str, description: str | None, modes: Sequence[str]) -
     return parser
 
 
-def parse_runs(parser: argparse.ArgumentParser) -> list[argparse.Namespace]:
+def parse_runs(parser: argparse.ArgumentParser, given: Sequence[str] = ()) -> list[argparse.Namespace]:
     """The runs that THEN separates."""
     runs: list[argparse.Namespace] = []
-    for words in [list(part) for then, part in groupby(sys.argv[1:], THEN.__eq__) if not then] or [[]]:
+    for words in [list(part) for then, part in groupby(given or sys.argv[1:], THEN.__eq__) if not then] or [[]]:
         options = parser.parse_args(words)
         if options.collect == "serial" and options.workers > 1:
             parser.error(f"--collect serial has one worker, not {options.workers}")
@@ -131,10 +132,25 @@ def _record(build: Build, train: Training, options: argparse.Namespace) -> Docum
     }
 
 
-def write_records(parser: argparse.ArgumentParser, runs: Sequence[argparse.Namespace], train: Training) -> None:
+def write_records(
+    parser: argparse.ArgumentParser,
+    runs: Sequence[argparse.Namespace],
+    train: Training,
+    check: Callable[[argparse.Namespace], None] = lambda _: None,
+) -> None:
+    """A warm program does the run of each job instead, which `check` may complete or refuse."""
     try:
         build = describe_build(runs[0].prl)
     except BuildError as error:
         parser.error(str(error))
     packages = ["torch", "gymnasium", "numpy", *{"ray"} & {options.collect for options in runs}]
-    run_subject(parser, {options.record: partial(_record, build, train, options) for options in runs}, packages)
+
+    def in_turns() -> Iterator[tuple[Path, Work]]:
+        for words in turns.jobs():
+            (options,) = parse_runs(parser, words)
+            check(options)
+            yield options.record, partial(_record, build, train, options)
+            turns.answer(None)
+
+    works = {options.record: partial(_record, build, train, options) for options in runs}
+    run_subject(parser, in_turns() if turns.is_warm() else works, packages)

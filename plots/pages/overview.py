@@ -1,4 +1,4 @@
-"""The first page: real workloads, the three tables, and one line for each claim. It stays below 1,500 words."""
+"""The first page: real workloads, the three tables, and one line for each claim."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from dataclasses import replace
 from plots.amendments import Amendments
 from plots.material import Material
 from plots.pages.headline import brief, headline_tables
+from plots.precision import control_sentence
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
 from plots.render.formats import milliseconds, number, percent
 from plots.render.text import Link, literal
@@ -77,14 +78,17 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     frozen = " Criteria were frozen before these seeds were run." if material.tested and not marks else ""
     return [
         Heading(1, TITLE),
-        Paragraph(f"{machine}. Timings and their verdicts depend on the machine."),
+        Paragraph(
+            f"{machine}. Speedups and their verdicts depend on the machine. Absolute times and steps/s are true of "
+            f"this run only. {control_sentence(records)}"
+        ),
         *earlier_release(material),
         *failed,
         Heading(2, "Real workloads"),
         fastest_table(records),
         Paragraph(
             "PPO runs at native cost, in modes that keep the serial run's batches. The straggler's steps block 8 times "
-            "as long."
+            "as long. The fastest mode was chosen on other pairs than those that give its speedup."
         ),
         Heading(2, "Speedup"),
         Paragraph("The three tables are those of the PPO report, on Pendulum-v1. Matched means within 10 %."),
@@ -110,5 +114,10 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         Paragraph(f"† depends on the machine.{amended * marks}{frozen}"),
         *claims,
         Heading(2, "Evidence"),
-        Bullets((Link("All figures, machine and files", "run"), *studies)),
+        Bullets(
+            (
+                Link("All figures with their numbers of pairs, the placement of the cores, machine and files", "run"),
+                *studies,
+            )
+        ),
     ]

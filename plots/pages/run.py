@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from plots import settings
 from plots.material import Material
+from plots.precision import precision_blocks
 from plots.render.blocks import Block, Bullets, Heading, Paragraph
 from plots.render.text import Link, literal
 from plots.summary import summary_table
@@ -47,5 +48,6 @@ def run_page(material: Material) -> list[Block]:
             "verdict on speed, except in claim D3.c8."
         ),
         summary_table(material.experiments, documents, material.records),
+        *precision_blocks(material.records),
         *closing_blocks(material),
     ]

@@ -39,7 +39,7 @@ def interval(estimate: Estimate, digits: int = 3) -> str:
     if math.isnan(estimate.low):
         return NOTHING
     decimals = _decimals(estimate.value, digits)
-    return f"[{_fixed(estimate.low, decimals)}, {_fixed(estimate.high, decimals)}]"
+    return f"[{_fixed(estimate.low, decimals)}, {_fixed(estimate.high, decimals)}]{estimate.caveat}"
 
 
 def inline(figure: str, bounds: str) -> str:
@@ -53,7 +53,7 @@ def percent(value: float, digits: int = 2) -> str:
 
 def percent_interval(estimate: Estimate, digits: int = 2) -> str:
     bounds = interval(estimate.scaled(100), digits)
-    return bounds if bounds == NOTHING else f"{bounds} %"
+    return bounds.replace("]", "] %")
 
 
 def milliseconds(seconds: float, digits: int = 3) -> str:
@@ -80,7 +80,7 @@ def censored(value: float, limit: float) -> str:
 def censored_interval(estimate: Estimate, limit: float) -> str:
     if math.isnan(estimate.low) or math.isinf(estimate.low):
         return NOTHING
-    return f"[{censored(estimate.low, limit)}, {censored(estimate.high, limit)}]"
+    return f"[{censored(estimate.low, limit)}, {censored(estimate.high, limit)}]{estimate.caveat}"
 
 
 def time_text(seconds: float) -> str:

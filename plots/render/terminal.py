@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Container
+from itertools import zip_longest
 
 from plots.render.blocks import Table
 from plots.render.data import figure_and_interval
 from plots.render.text import plain
 from plots.verdicts import Verdict
+from prl.text_table import GAP, table_line
 
 WIDTH = 100
-_GAP = "  "
 _NARROWEST = 15
 
 
@@ -22,7 +23,7 @@ def _plain(content: str | Verdict) -> str:
 def _fit(widths: list[int], textual: list[int]) -> list[int]:
     """Narrows the widest textual columns until a line fits."""
     widths = list(widths)
-    while sum(widths) + len(_GAP) * (len(widths) - 1) > WIDTH:
+    while sum(widths) + len(GAP) * (len(widths) - 1) > WIDTH:
         widest = max(textual, key=lambda column: widths[column])
         if widths[widest] <= _NARROWEST:
             break
@@ -35,13 +36,7 @@ def _lines(cells: list[str], widths: list[int], numeric: frozenset[int], with_in
         list(filter(None, figure_and_interval(cell))) if i in with_intervals and len(cell) > width else textwrap.wrap(cell, width) or [""]
         for i, (cell, width) in enumerate(zip(cells, widths, strict=True))
     ]
-    height = max(len(lines) for lines in wrapped)
-    out = []
-    for line in range(height):
-        parts = [lines[line] if line < len(lines) else "" for lines in wrapped]
-        aligned = [p.rjust(w) if i in numeric else p.ljust(w) for i, (p, w) in enumerate(zip(parts, widths, strict=True))]
-        out.append(_GAP.join(aligned).rstrip())
-    return out
+    return [table_line(parts, widths, numeric) for parts in zip_longest(*wrapped, fillvalue="")]
 
 
 def render_table(table: Table) -> str:
@@ -50,7 +45,7 @@ def render_table(table: Table) -> str:
     natural = [max(len(line[i]) for line in [header, *rows]) for i in range(len(header))]
     textual = [i for i in range(len(header)) if i not in table.numeric] or [0]
     widths = _fit(natural, textual)
-    if sum(widths) + len(_GAP) * (len(widths) - 1) > WIDTH:
+    if sum(widths) + len(GAP) * (len(widths) - 1) > WIDTH:
         # Headings of figures may take several lines, and an interval may stand below its figure.
         parts = [
             [part for row in rows for part in (figure_and_interval(row[i]) if i in table.with_intervals else [row[i]])]
@@ -58,7 +53,7 @@ def render_table(table: Table) -> str:
         ]
         widths = _fit([max(map(len, ["", *name.split(), *parts[i]])) for i, name in enumerate(header)], textual)
     lines = [*textwrap.wrap(f"{table.id}: {table.title}", WIDTH), *_lines(header, widths, table.numeric)]
-    lines.append("-" * min(WIDTH, sum(widths) + len(_GAP) * (len(widths) - 1)))
+    lines.append("-" * min(WIDTH, sum(widths) + len(GAP) * (len(widths) - 1)))
     for row in rows:
         lines += _lines(row, widths, table.numeric, table.with_intervals)
     return "\n".join(lines)

@@ -1,22 +1,15 @@
-"""Whether the usable cores lie to each other as well as they can, while something is timed.
+"""How the usable cores lie to each other while something is timed.
 
 A host moves virtual cores about (core_distance.cpp measures how they lie). Without a cache in common a line takes up to five
 times as long from one to the other; both on one core of the host, two workers compute at half their speed. Whatever two
-workers do is a different measurement then. So it is looked at before and after every run that has the machine for itself:
-
-  before   a short run waits a moment for the cores to come back
-  after    one that began or ended with displaced cores is repeated, at most twice; its record keeps what was seen
-
-A longer run sees the cores come and go; what was seen before and after it is kept in its record. Some hosts keep cores
-displaced for good, so waiting and repeating take a share of a stage's time at most: later runs are only noted.
+workers do is a different measurement then. So it is looked at before and after every timed run, and speedups are also
+given for each placement.
 
 Of a pair, by the best that was seen of it so far:
 
   sharing a core   it computes at less than 0.7 of its best speed together
   apart            its round trip takes 3.5 times the shortest one, of those in which it shared no core; a tenth of them is
                    left out, since cores may be moved between the two measurements of a look
-
-Whether a run is repeated depends on that alone, never on the run's figure.
 """
 
 from __future__ import annotations
@@ -25,14 +18,16 @@ import json
 import math
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 PROGRAM = "core_distance"
+PLACEMENTS = ("near", "apart", "on one core", "changing")
+# These two and settle() are for programs that repeat displaced runs. The suite does not.
 MOST_REPEATS = 2
-PATIENCE_SHARE = 0.15  # of the time that a stage is expected to take
+PATIENCE_SHARE = 0.15
 _APART_FACTOR = 3.5
 _SHARING_FACTOR = 0.7
 _PATIENCE_SECONDS = 2.0
@@ -104,6 +99,23 @@ class CoreDistance:
             "sharing": self.sharing(before) or self.sharing(after),
             "repeats": repeats,
         }
+
+
+def placements(documents: Sequence[dict[str, Any]]) -> list[str]:
+    """One of PLACEMENTS for each run's document(), by the best that any of them saw."""
+    looks = [
+        list(zip(one["speed_together"][when], one["round_trip_seconds"][when], strict=True))
+        for one in documents
+        for when in ("before", "after")
+    ]
+    pairs = map(list, zip(*filter(None, looks), strict=False))
+    limits = [(_least_speed(pair), _APART_FACTOR * _shortest_trip(pair)) for pair in pairs]
+    # A look is as bad as its worst pair of cores.
+    seen = [
+        max((2 if speed < least else trip > most for (speed, trip), (least, most) in zip(look, limits, strict=False)), default=0)
+        for look in looks
+    ]
+    return [PLACEMENTS[before if before == after else -1] for before, after in zip(seen[::2], seen[1::2], strict=True)]
 
 
 def _least_speed(pair: list[tuple[float, float]]) -> float:

@@ -1,28 +1,38 @@
-"""Launches rows interleaved, A B C, C B A, A B C, ..., so that a drift of the machine hits all alike: pass k of one row
-is a pair with pass k of any other."""
+"""Programs that write a JSON document, as subjects of the measuring engine (measuring/series.py)."""
 
 from __future__ import annotations
 
 import time
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from pathlib import Path
+from typing import Any
 
-from prl.core_distance import MOST_REPEATS, CoreDistance
-from prl.launcher import BenchmarkError, run_for_document
+from prl.core_distance import CoreDistance
+from prl.launcher import OUTPUT, BenchmarkError, run_for_document
+from prl.measuring import control
+from prl.measuring.series import Question, Series, spread
+from prl.measuring.series import order_of_pass as order_of_pass
+from prl.measuring.warm import TURNS_OF_A_LAUNCH, WarmProgram
 
 _TIMEOUT_SECONDS = 900.0
-_Launched = TypeVar("_Launched")
 Sample = dict[str, Any]
 
 
 @dataclass(frozen=True)
 class Row:
-    """`command` writes a JSON document to OUTPUT; `keep` is what of it becomes the launch's sample."""
+    """`command` writes a JSON document to OUTPUT; `keep` is what of it becomes the launch's sample.
+
+    A `warm` one is a peer that takes --rounds (benchmarks/peers/command_line.py). Its first sample is a whole launch,
+    and each later one a round of a program that is kept alive.
+    """
 
     name: str
     command: Sequence[str]
     keep: Callable[[dict[str, Any]], Sample]
+    warm: bool = False
 
     def launch(self) -> Sample:
         """Raises BenchmarkError."""
@@ -41,21 +51,24 @@ def clock(seconds: float) -> str:
     return f"{hours}:{minutes:02}:{rest:02}" if hours else f"{minutes}:{rest:02}"
 
 
-def order_of_pass(rows: Sequence[_Launched], index: int) -> list[_Launched]:
-    return list(rows) if index % 2 == 0 else list(reversed(rows))
+def control_rows(prl: Path) -> list[Row]:
+    command = [str(prl), "train", *control.OPTIONS.split(), "--progress", "none", "--record", OUTPUT]
+    return [Row(name, command, lambda record: {"rate": record["steps_per_second"]}) for name in control.NAMES]
+
+
+def control_speeds(samples: dict[str, list[Sample]]) -> list[list[float]]:
+    """Takes the control's rows out of the samples."""
+    return [[sample["rate"] for sample in samples.pop(name, [])] for name in control.NAMES]
+
+
+def _with_placement(take: Callable[[], Sample], cores: CoreDistance) -> Sample:
+    before, sample = cores.look(), take()
+    return {**sample, "cores": cores.document(before, cores.look(), 0)}
 
 
 def launch_with_cores_in_place(row: Row, cores: CoreDistance) -> Sample:
-    """Again, at most twice, where the cores were displaced before or after (python/prl/core_distance.py), whatever the
-    figure. Raises BenchmarkError."""
-    repeats = 0
-    while True:
-        before = cores.settle()
-        sample = row.launch()
-        after = cores.look()
-        if repeats == MOST_REPEATS or not (cores.displaced(before) or cores.displaced(after)):
-            return {**sample, "cores": cores.document(before, after, repeats)}
-        repeats += 1
+    """One launch, with how the cores lay before and after it. Raises BenchmarkError."""
+    return _with_placement(row.launch, cores)
 
 
 def interleaved_passes(
@@ -64,26 +77,46 @@ def interleaved_passes(
     passes: int,
     cores: CoreDistance,
     may_fail: Callable[[str], bool] = lambda _: False,
+    questions: Sequence[Question[str, Sample]] = (),
+    budget_seconds: float = 0.0,
 ) -> Iterator[tuple[dict[str, list[Sample]], dict[str, str]]]:
     """After each pass, the samples so far and why rows failed, both by name.
 
-    A row that may fail is left out once it has; any other raises BenchmarkError. Every pass has the same names.
+    A row that may fail is left out once it has; any other raises BenchmarkError. Every pass has the same names. The
+    control's rows, where there are some, are in every pass.
     """
-    samples: dict[str, list[Sample]] = {row.name: [] for row in rows_of(0)}
     failures: dict[str, str] = {}
-    started = time.monotonic()
-    for index in range(passes):
-        for row in order_of_pass([row for row in rows_of(index) if row.name not in failures], index):
-            try:
-                samples[row.name].append(launch_with_cores_in_place(row, cores))
-            except BenchmarkError as error:
-                if not may_fail(row.name):
-                    raise
-                failures[row.name] = str(error).removeprefix(f"{row.name}: ")
-        taken = time.monotonic() - started
-        left = taken / (index + 1) * (passes - index - 1)
-        print(f"{title}: pass {index + 1} of {passes}; {clock(taken)} gone, about {clock(left)} left", flush=True)
-        yield samples, failures
+    stack, started = ExitStack(), time.monotonic()
+    programs: dict[str, WarmProgram] = defaultdict(lambda: stack.enter_context(WarmProgram()))
+
+    def warm_round(row: Row) -> Sample:
+        command = [*(word.replace(OUTPUT, "/dev/null") for word in row.command), "--rounds", str(TURNS_OF_A_LAUNCH + 1)]
+        seconds = programs[row.name].turn(command, None, _TIMEOUT_SECONDS)
+        return {**series.by_pass[row.name][0], "round_seconds": [seconds]}
+
+    def take(name: str, index: int) -> Sample | None:
+        row = next(row for row in rows_of(index) if row.name == name)
+        try:
+            return _with_placement((lambda: warm_round(row)) if row.warm and index else row.launch, cores)
+        except BenchmarkError as error:
+            if name not in control.NAMES and not may_fail(name):
+                raise
+            failures[name] = str(error).removeprefix(f"{name}: ")
+            return None
+
+    def with_control(question: Question[str, Sample]) -> Question[str, Sample]:
+        return lambda samples: [*names, *control.NAMES] if (names := question(samples)) else []
+
+    least = {row.name: passes for row in rows_of(0)}
+    series = Series(take, least, list(map(with_control, questions)), budget_seconds)
+    with stack:
+        for _ in spread(series):
+            taken = time.monotonic() - started
+            left = taken / series.passes * max(0, passes - series.passes)
+            left += max(0.0, budget_seconds - series.further_seconds) * bool(series.questions)
+            which = f"{series.passes} of {passes}" if series.passes <= passes else f"{series.passes}, of open rows"
+            print(f"{title}: pass {which}; {clock(taken)} gone, about {clock(left)} left", flush=True)
+            yield series.samples, failures
 
 
 def launch_interleaved(title: str, rows: Sequence[Row], passes: int, cores: CoreDistance) -> dict[str, list[Sample]]:

@@ -90,6 +90,18 @@ class Child:
     def seconds(self) -> float:
         return time.monotonic() - self._started
 
+    @property
+    def alive(self) -> bool:
+        return self._process.poll() is None
+
+    def allow(self, seconds: float) -> None:
+        """Its time begins anew, with so many seconds."""
+        self._started, self._timeout_seconds = time.monotonic(), seconds
+
+    def signal_all(self, number: signal.Signals) -> None:
+        """To it and all that it has started."""
+        self._signal(processes_of_session(self._process.pid), number)
+
     def wait(self, seconds: float) -> None:
         """Until it has ended, so long at most."""
         if self._ended >= 0:
@@ -117,9 +129,10 @@ class Child:
         session = self._process.pid
         if self._process.poll() is None:
             self._signal([session], signal.SIGINT)
+            self.signal_all(signal.SIGCONT)  # it may have been stopped between its turns
             with suppress(subprocess.TimeoutExpired):
                 self._process.wait(_INTERRUPT_GRACE_SECONDS)
-        self._signal(processes_of_session(session), signal.SIGKILL)
+        self.signal_all(signal.SIGKILL)
         self._process.wait()
 
     @staticmethod

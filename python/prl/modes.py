@@ -6,10 +6,11 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from prl.statistics import Estimate, paired_ratio
+from prl.measuring.estimates import FEWEST, speedup
+from prl.statistics import Estimate
 
 # Of two launches, an interval that holds for many modes reaches from nothing to 1e20.
-FEWEST_LAUNCHES = 3
+FEWEST_LAUNCHES = FEWEST
 MODE_OPTIONS = ("--collect", "--inference", "--agreement", "--schedule", "--record", "--progress")
 TABULAR = ("q-learning", "sarsa")
 PLACES = {"threads": "threads", "processes": "processes", "mpi": "MPI ranks"}
@@ -65,6 +66,5 @@ def worker_counts(given: str) -> list[int]:
 
 def times_as_fast(speeds: Sequence[float], others: Sequence[float], run: int) -> Estimate:
     """With an interval that is right for all of the `run` modes at once, held against one of them (Bonferroni)."""
-    if len(speeds) < FEWEST_LAUNCHES:
-        return Estimate(sum(speeds) / sum(others), math.nan, math.nan, len(speeds))
-    return paired_ratio(speeds, others, 0.025 / max(1, run - 1))
+    ratio = speedup(speeds, others, max(1, run - 1))
+    return ratio if ratio.n >= FEWEST_LAUNCHES else Estimate(ratio.value, math.nan, math.nan, ratio.n)

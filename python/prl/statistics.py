@@ -1,4 +1,4 @@
-"""Estimates with 95 % bootstrap intervals. A replicate is a process launch or a seed, never an episode or a round.
+"""Estimates over seeds, with 95 % bootstrap intervals. Timings have their own in measuring/estimates.py.
 
 Percentile bootstrap (Efron & Tibshirani 1993, chapter 13) with the expanded percentiles of Hesterberg, "What teachers
 should know about the bootstrap" (2015), section 5.3: with n replicates the plain percentile interval is too short by
@@ -34,6 +34,7 @@ from scipy import special
 _RESAMPLES = 10_000
 _SEED = 20_240_229
 _TAIL = 0.025
+ROUGH = 0.0  # as a confidence: the interval has its 95 % only if the replicates are about normal
 
 # Takes one array for each group, resamples first, replicates second; returns one value for each resample.
 Statistic = Callable[..., NDArray[np.float64]]
@@ -47,10 +48,18 @@ class Estimate:
     low: float
     high: float
     n: int
+    confidence: float = 0.95  # less where so few replicates have no 95 % interval
 
     def scaled(self, factor: float) -> Estimate:
         bounds = sorted((self.low * factor, self.high * factor))
-        return Estimate(self.value * factor, bounds[0], bounds[1], self.n)
+        return Estimate(self.value * factor, bounds[0], bounds[1], self.n, self.confidence)
+
+    @property
+    def caveat(self) -> str:
+        """What to write after an interval that is announced as one of 95 %."""
+        if self.confidence >= 0.95:
+            return ""
+        return " (rough)" if self.confidence == ROUGH else f" ({100 * self.confidence:.0f} %)"
 
 
 def mean(samples: NDArray[np.float64]) -> NDArray[np.float64]:
@@ -110,10 +119,11 @@ def bootstrap(
     outside = tail_probability(n, tail)
     few = n == 5 and np.isfinite(values).all() and not _resists_outliers(samples, statistic, value)
     if few or max(n**-n, 1 / len(values)) > outside:
-        return Estimate(value, *_t_interval(value, values, n, tail, positive), n)
+        return Estimate(value, *_t_interval(value, values, n, tail, positive), n, 0.95 if n >= 5 else ROUGH)
     # No interpolation: between a number and infinity there is nothing.
     low, high = np.quantile(values, [outside, 1 - outside], method="inverted_cdf")
-    return Estimate(value, float(low), float(high), n)
+    # No resample lies outside the replicates' range, which misses their median with probability 2 / 2^n.
+    return Estimate(value, float(low), float(high), n, min(0.95, 1 - 2 ** (1 - n)) if len(samples) == 1 else 0.95)
 
 
 def _resists_outliers(samples: list[NDArray[np.float64]], statistic: Statistic, value: float) -> bool:

@@ -220,7 +220,7 @@ def test_a_quick_run_leaves_the_samples_of_the_long_one_and_missing_peers_are_sa
 ) -> None:
     folders = []
     monkeypatch.setattr(compare, "describe_build", lambda program: Build(program, {}, {"usable_cores": 2}, ()))
-    monkeypatch.setattr(compare, "measure", lambda *words: folders.append(words[-1]))
+    monkeypatch.setattr(compare, "measure", lambda *words, **_: folders.append(words[-1]))
     words = ["--only", "ppo", "--peers", "RLlib", "--output", str(tmp_path), "--peer-python", str(tmp_path / "python")]
     for options in ([], ["--quick"]):
         assert compare.main([*words, *options]) == 0

@@ -124,11 +124,11 @@ def test_a_mode_that_surely_pays_is_named_beside_one_with_a_lucky_launch() -> No
     assert said[1] == "as fast, as far as these launches show: lucky"
 
 
-def test_the_more_modes_the_more_has_the_best_to_show() -> None:
-    better = [101.0, 102.0, 103.0, 104.0, 105.0]
-    assert modes.conclusion(judged(better=better), [])[0].startswith("the fastest: better")
-    others = {f"other {index}": [100.0] * 5 for index in range(23)}
-    assert modes.conclusion(judged(better=better, **others), []) == ["no mode is clearly faster than the serial code"]
+def test_the_fastest_is_reported_from_the_pairs_that_did_not_choose_it() -> None:
+    said = modes.conclusion(judged(early=[300.0, 300.0, 120.0, 120.0, 120.0], steady=[110.0] * 5), [])
+    assert said[0].startswith("the fastest: early, 1.20 ")
+    said = modes.conclusion(judged(early=[300.0, 300.0, 101.0, 102.0, 101.0], steady=[101.0] * 5), [])
+    assert said[0] == "no mode is clearly faster than the serial code" and said[1].endswith("equal within 5 %")
 
 
 def test_two_launches_that_lie_far_apart_have_no_interval() -> None:
@@ -171,7 +171,7 @@ def measured(label: str, *speeds: float) -> Measured:
 
 def test_launches_that_scatter_more_than_they_differ_tell_nothing_apart() -> None:
     scattered = measured("scattered", 90.0, 200.0, 95.0, 110.0, 105.0)
-    assert modes.conclusion([scattered], []) == ["no mode is clearly faster than the serial code"]
+    assert modes.conclusion([scattered], [])[0] == "no mode is clearly faster than the serial code"
     fast, level = measured("fast", 300.0, 310.0, 290.0, 305.0, 295.0), measured("level", 280.0, 320.0, 290.0, 300.0, 298.0)
     _, as_fast, _ = modes.conclusion([fast, level, scattered], [])
     assert as_fast == "as fast, as far as these launches show: level"

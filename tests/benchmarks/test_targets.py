@@ -31,7 +31,6 @@ from benchmarks.targets.rows import OUTPUT, Row, Sample, benchmark_row, prl_row,
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from experiments.machine.build import Build
-from prl import core_distance
 from prl.core_distance import CoreDistance, Look
 from prl.statistics import Estimate
 
@@ -76,22 +75,15 @@ class CountedRow(Row):
         return {"launch": True}
 
 
-@pytest.mark.parametrize(
-    ("looks", "launches", "apart"),
-    [("nnn", 1, False), ("nnann", 2, False), ("nannn", 2, False), ("nnonn", 2, False), ("nnanana", 3, True)],
-)
-def test_a_launch_with_displaced_cores_is_repeated(
-    looks: str, launches: int, apart: bool, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(core_distance, "_PATIENCE_SECONDS", 0.0)
-    seen = {"n": Look((100e-9,), (1.0,)), "a": Look((500e-9,), (1.0,)), "o": Look((20e-9,), (0.5,))}
+@pytest.mark.parametrize(("looks", "apart"), [("nnn", False), ("nna", True), ("nan", True)])
+def test_a_launch_with_displaced_cores_counts_and_says_so(looks: str, apart: bool) -> None:
+    seen = {"n": Look((100e-9,), (1.0,)), "a": Look((500e-9,), (1.0,))}
     left = iter(seen[look] for look in looks)
     cores = CoreDistance(lambda: next(left))
     cores.look()
     begun: list[dict[str, object]] = []
     sample = launch_with_cores_in_place(CountedRow("a", [], lambda document: begun.append(document) or {}), cores)
-    assert len(begun) == launches
-    assert (sample["cores"]["apart"], sample["cores"]["repeats"]) == (apart, launches - 1)
+    assert (len(begun), sample["cores"]["apart"]) == (1, apart)
 
 
 def run(collect: float, learn: float, **more: object) -> Sample:

@@ -7,10 +7,10 @@ import pytest
 import synthetic
 
 from experiments import freeze
-from experiments.machine.build import Build
 from experiments.costs.calibration import StepCosts
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
+from experiments.machine.build import Build
 from experiments.planning.profile import load_profile
 from experiments.planning.study import load_studies
 

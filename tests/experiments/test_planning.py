@@ -8,13 +8,13 @@ import pytest
 import synthetic
 from small_task import FEW_CELLS, FinishedChild, small_task
 
-from experiments.machine.build import Build
 from experiments.costs.calibration import StepCosts
+from experiments.machine.build import Build
 from experiments.planning.estimate import slowness, wall_seconds
 from experiments.planning.profile import load_profile
-from experiments.reproduce import execute
 from experiments.planning.study import FOLDER, load_study, study_named
 from experiments.planning.task import Costs
+from experiments.reproduce import execute
 from plots.records import load_records
 
 
@@ -35,7 +35,7 @@ def stages(study, cpus=2, cores=2):
     ],
 )
 def test_workers_are_swept_up_to_the_physical_cores_on_one_problem(cpus, cores, counts):
-    for stage in stages("workers", cpus, cores):
+    for stage in (stage for stage in stages("workers", cpus, cores) if not stage.control):
         runs = [synthetic.parse_options(list(run.arguments)) for run in stage.runs]
         assert {int(run["workers"]) for run in runs} == {1, *counts}
         (sizes,) = {(run["envs"], run["steps-per-round"], run["minibatch"]) for run in runs}

@@ -313,6 +313,6 @@ def test_only_the_named_studies_are_run(tmp_path: Path, capsys: pytest.CaptureFi
     words = ["--profile", "smoke", "--prl", str(FAKE_RUNNER), "--output", str(tmp_path), "--dry-run", "--only"]
     assert main([*words, "real_workloads.pendulum"]) == 0
     commands = [line for line in capsys.readouterr().out.splitlines() if "--seed" in line]
-    assert commands and all("InvertedPendulum-v5" in command for command in commands)
+    assert {command.split()[0].partition("-")[0] for command in commands} == {"real_workloads.pendulum", "workers.control"}
     assert main([*words, "real"]) == 2
     assert "real_workloads" in capsys.readouterr().err

@@ -7,8 +7,8 @@ from unittest import mock
 from program import ROOT
 from small_task import FinishedChild, small_task
 
-from experiments.reproduce import execute
 from experiments.planning.study import load_study, study_named
+from experiments.reproduce import execute
 from plots.records import load_records
 
 STUDY = """

@@ -41,7 +41,7 @@ def test_a_mean_of_five_bimodal_launches_would_not():
 
 
 def test_nine_launches_tolerate_a_slow_one():
-    assert Method().estimate([50, *range(101, 109)]) == Estimate(104, 101, 107, 9)
+    assert Method().estimate([104, 108, 50, 105, 102, 107, 101, 106, 103]) == Estimate(104, 101, 107, 9)
 
 
 @pytest.mark.parametrize(("returns", "steps"), [("1011110111110", 8), ("0001111", math.inf), ("11111", 1)])

@@ -5,12 +5,13 @@ import re
 import tarfile
 import tomllib
 from copy import deepcopy
+from dataclasses import replace
 
 import pytest
 from matplotlib.figure import Figure
 from program import ROOT
 
-from plots import difference
+from plots import difference, precision
 from plots.amendments import amendments_of
 from plots.material import gather
 from plots.readme import REFERENCE, with_tables
@@ -55,7 +56,7 @@ def test_the_readme_has_the_tables_of_the_reference():
 
 
 def test_the_first_page_is_short_and_no_link_is_broken():
-    assert len((REFERENCE / "report.md").read_text().split()) <= 1500
+    assert len((REFERENCE / "report.md").read_text().split()) <= 1700
     for page in REFERENCE.rglob("*.html"):
         for target, anchor in re.findall(r'(?:href|src)="(?!data:)([^"#]*)#?([^"]*)"', page.read_text()):
             path = page.parent / target if target else page
@@ -101,3 +102,15 @@ def test_only_what_differs_is_listed(reference):
 def test_a_folder_without_records_is_named(tmp_path, capsys):
     assert difference.main([str(tmp_path), str(RELEASED)]) == 2
     assert str(tmp_path) in capsys.readouterr().err
+
+
+def test_speedups_that_moved_lie_outside_the_other_runs_interval(reference):
+    runs = reference.records.runs
+    serial = {n: {**run, "steps_per_second": run["steps_per_second"] * 9} for n, run in runs["as_is.serial"].items()}
+    moved = replace(reference, records=replace(reference.records, runs=runs | {"as_is.serial": serial}))
+    ratios = precision.native_speedups(reference.records)
+    share = sum(cell.startswith("as_is.") and "torch" not in cell for cell in ratios) / len(ratios)
+    for other, expected in ((reference, 0), (moved, share)):
+        outside, widths = difference.repeatability(reference, other).rows
+        assert [float(cell.split()[0]) for cell in outside.cells[1:]] == pytest.approx([100 * expected] * 2, abs=0.5)
+        assert share > 0 and widths.cells[1] == widths.cells[2]

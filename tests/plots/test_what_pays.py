@@ -16,7 +16,7 @@ from plots.what_pays import situations, what_pays_blocks, what_pays_table
 STATED = tomllib.loads((FOLDER / "what_pays.toml").read_text(encoding="utf-8"))["situation"]
 
 
-def records_of(speeds: dict[str, float], oversubscribed: str = "", launches: int = 5) -> RecordSet:
+def records_of(speeds: dict[str, float], oversubscribed: str = "", launches: int = 6) -> RecordSet:
     """Launches of a cell differ by a few percent, those of a pair alike."""
 
     def record(cell: str, speed: float, launch: int) -> dict[str, Any]:

@@ -2,14 +2,17 @@
 
 import math
 import random
+from types import SimpleNamespace
 
 import pytest
 
 from prl.advice.batches import Space
+from prl.advice.confirmation import confirm
 from prl.advice.learning import Curve, expected_seconds
 from prl.advice.problem import Budget
 from prl.advice.search import Search
 from prl.advice.workload import Workload
+from prl.measuring.decisions import Side
 
 
 def space(*fixed):
@@ -80,3 +83,38 @@ def test_a_seed_that_misses_the_target_costs_its_whole_run():
     holds, touches = curve([0, 0, 9, 9, 9, 9, 9], 1.0), curve([9, 9, 9, 9, 0, 9, 9, 0], 1.0)
     assert expected_seconds([holds, holds, touches], 9) == (3 + 3 + 8) / 2
     assert expected_seconds([touches], 9) == math.inf
+
+
+def confirmed(winner_seconds, own_seconds, budget=400):
+    """The seconds to the target are functions of the seed."""
+    clock, settings, seeds = Clock(budget), space(), []
+    own = settings.fastest(settings.own)
+    winner = next(settings.neighbours(own))
+
+    def train(one, seed, seconds):
+        seeds.append(seed)
+        needed = (winner_seconds if one == winner else own_seconds)(seed)
+        clock.spent += min(needed, seconds)
+        returns = [0, 9, 9, 9, 9, 9] if needed <= seconds else [0, 0]
+        return curve(returns, min(needed, seconds) / 2, min(needed, seconds), needed > seconds)
+
+    found = confirm(SimpleNamespace(target=9, curve=train), winner, own, 3.0, clock)
+    assert min(seeds) > 14 and clock.left() >= 0
+    return found
+
+
+def test_a_winner_that_was_lucky_in_the_search_is_not_confirmed():
+    assert confirmed(lambda seed: 11, lambda seed: 6).side is Side.BELOW
+    assert confirmed(lambda seed: 6.1, lambda seed: 6).side is Side.WITHIN
+    # It is sooner in most seeds, and never gets there in every third.
+    assert confirmed(lambda seed: 3 if seed % 3 else 99, lambda seed: 6).side is not Side.ABOVE
+
+
+def test_fresh_seeds_confirm_a_real_gain_or_name_the_time_that_could():
+    def noisy(mean):
+        return lambda seed: mean * random.Random(f"{mean}{seed}").uniform(0.7, 1.4)
+
+    assert confirmed(noisy(3), noisy(6)).side is Side.ABOVE
+    short = confirmed(noisy(3), noisy(6), budget=20)
+    assert short.side is Side.UNDECIDED
+    assert confirmed(noisy(3), noisy(6), budget=short.seconds_to_tell(9.0)).side is Side.ABOVE

@@ -1,4 +1,4 @@
-"""Timed runs are repeated where a virtual machine's cores lay apart or were one core, whatever their figure."""
+"""Timed runs say whether a virtual machine's cores lay apart or were one core."""
 
 from __future__ import annotations
 
@@ -31,7 +31,6 @@ def looks(*seen: Look) -> Callable[[], Look]:
 @pytest.fixture(autouse=True)
 def no_patience(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(core_distance, "_PATIENCE_SECONDS", 0.0)
-    monkeypatch.setattr(core_distance, "PATIENCE_SHARE", 100.0)
 
 
 def test_a_pair_is_apart_by_its_own_shortest_trip() -> None:
@@ -96,47 +95,21 @@ def run_once(tmp_path: Path, *seen: Look, **where: str) -> tuple[Execution, dict
 
 
 @pytest.mark.parametrize(
-    ("seen", "repeats", "apart"),
-    [
-        ((NEAR, NEAR), 0, False),
-        ((NEAR, APART, NEAR, NEAR), 1, False),
-        ((APART, NEAR, NEAR, NEAR), 1, False),
-        ((NEAR, ONE, NEAR, NEAR), 1, False),
-        ((NEAR, APART, NEAR, APART, NEAR, APART), 2, True),
-    ],
+    ("seen", "apart", "sharing"),
+    [((NEAR, NEAR), False, False), ((NEAR, APART), True, False), ((APART, NEAR), True, False), ((NEAR, ONE), False, True)],
 )
-def test_a_run_with_displaced_cores_is_repeated_and_says_so(
-    tmp_path: Path, seen: tuple[Look, ...], repeats: int, apart: bool
-) -> None:
-    execution, cores = run_once(tmp_path, *seen)
-    assert (cores["repeats"], cores["apart"]) == (repeats, apart)
-    assert cores["sharing"] is False
+def test_a_run_is_done_once_and_says_how_its_cores_lay(tmp_path: Path, seen: tuple[Look, ...], apart: bool, sharing: bool) -> None:
+    _, cores = run_once(tmp_path, *seen)
+    assert (cores["repeats"], cores["apart"], cores["sharing"]) == (0, apart, sharing)
     for key in ("round_trip_seconds", "speed_together"):
-        assert cores[key] == {"before": list(getattr(seen[-2], key)), "after": list(getattr(seen[-1], key))}
-    assert len(list(execution.aside.glob("*.json"))) == (1 if repeats else 0)
+        assert cores[key] == {"before": list(getattr(seen[0], key)), "after": list(getattr(seen[1], key))}
 
 
-def test_a_run_that_fails_is_not_repeated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("FAKE_PRL_FAIL", "serial")
-    execution, run = execute_one(tmp_path, NEAR, APART)
-    assert execution.failures.keys() == {run.record}
-
-
-def test_repeats_take_a_share_of_the_stage_at_most(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(core_distance, "PATIENCE_SHARE", 1e-9)
-    _, cores = run_once(tmp_path, NEAR, APART, NEAR, APART)
-    assert cores["repeats"] == 0 and cores["apart"] is True
-
-
-def test_a_long_run_is_noted_and_not_repeated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("experiments.running.execution._SHORT_RUN_SECONDS", 0.0)
-    _, cores = run_once(tmp_path, APART, NEAR)
-    assert cores["repeats"] == 0 and cores["apart"] is True
-
-
-def test_a_run_whose_steps_wait_for_long_is_noted_and_not_repeated(tmp_path: Path) -> None:
-    _, cores = run_once(tmp_path, APART, NEAR, cell="wait.mpi-16", title="speed, blocking steps")
-    assert cores["repeats"] == 0 and cores["apart"] is True
+def test_early_runs_are_placed_by_what_later_ones_saw() -> None:
+    cores = CoreDistance(looks())
+    runs = [(APART, APART), (NEAR, NEAR), (NEAR, APART), (ONE, ONE)]
+    assert core_distance.placements([cores.document(*run, 0) for run in runs]) == ["apart", "near", "changing", "on one core"]
+    assert core_distance.placements([cores.document(Look(), Look(), 0)]) == ["near"]
 
 
 def test_the_report_says_how_often() -> None:

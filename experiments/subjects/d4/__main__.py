@@ -59,7 +59,8 @@ def main() -> None:
     if any(options.collect == "ray" for options in runs):
         confine()
     # Ray and its actors stay once they are started. In this order, none is idle beside a run.
-    write_records(parser, sorted(runs, key=lambda options: (options.collect == "ray", options.workers)), _train)
+    runs.sort(key=lambda options: (options.collect == "ray", options.workers))
+    write_records(parser, runs, _train, lambda options: _check(parser, options))
 
 
 if __name__ == "__main__":

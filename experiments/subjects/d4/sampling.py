@@ -6,6 +6,8 @@ that process or in one process each. Distributed: each Ray actor gets the weight
 
 from __future__ import annotations
 
+import os
+import signal
 import time
 from functools import cache
 from typing import Any
@@ -23,6 +25,7 @@ from experiments.subjects.record import Blocking
 ENVIRONMENT = "Pendulum-v1"
 Transfers = dict[str, float]  # seconds, by purpose
 _FIELDS = ("observations", "actions", "log_probs", "values", "rewards", "successors", "ended")
+_PROCESSES: dict[int, int] = {}  # of the actors, by their index
 
 
 class VectorSampler:
@@ -55,10 +58,11 @@ class VectorSampler:
 
 
 class RolloutActor:
-    def begin(self, settings: OpenSettings, seed: int) -> None:
+    def begin(self, settings: OpenSettings, seed: int) -> int:
         torch.set_num_threads(1)
         torch.manual_seed(seed)
         self._model, self._sampler = ActorCritic(settings), VectorSampler(1, seed)
+        return os.getpid()
 
     def set_weights(self, weights: dict[str, torch.Tensor]) -> None:
         self._model.load_state_dict(weights)
@@ -83,7 +87,11 @@ class RaySampler:
         import ray
 
         self._get, self._actors = ray.get, [_actor(index) for index in range(workers)]
-        ray.get([actor.begin.remote(settings, seed + index) for index, actor in enumerate(self._actors)])
+        # The further actors of an earlier run would take CPU time even when idle.
+        for index, process in _PROCESSES.items():
+            os.kill(process, signal.SIGCONT if index < workers else signal.SIGSTOP)
+        begun = [actor.begin.remote(settings, seed + index) for index, actor in enumerate(self._actors)]
+        _PROCESSES.update(enumerate(ray.get(begun)))
 
     def sample(self, model: ActorCritic, steps: int, step_seconds: float) -> tuple[Rollout, Transfers]:
         """Weights count until every actor has loaded them, and trajectories from when the last one is complete."""

@@ -7,6 +7,7 @@ import shutil
 import textwrap
 
 from prl.advice.learning import IN_A_ROW
+from prl.measuring.decisions import Side
 from prl.records import Record
 
 Section = tuple[str, list[str]]  # a sentence, and the lines below it
@@ -21,7 +22,8 @@ def _time(seconds: float) -> str:
 
 def _ratio(estimate: Record) -> str:
     bounds = "" if estimate["low"] is None else f" [{estimate['low']:.2f}, {estimate['high']:.2f}]"
-    return f"{estimate['value']:.2f}{bounds}"
+    caveat = f" ({estimate['caveat']})" if bounds and estimate.get("caveat") else ""
+    return f"{estimate['value']:.2f}{bounds}{caveat}"
 
 
 def _spread(times: Record | None) -> str:
@@ -107,7 +109,8 @@ def _advice(found: Record) -> Section:
     if best["mode"] == "serial":
         title = "Serial is the fastest of the modes that were timed." if others else "Only the serial mode can run."
     else:
-        title = f"Fastest with the serial run's batches: {best['mode']}, {_ratio(best['speedup'])} times serial."
+        title = f"Fastest with the serial run's batches: {best['mode']}, {_ratio(best['speedup'])} times serial"
+        title += f" in {best['speedup']['launches']} pairs."
         if (best["speedup"]["low"] or 0) <= 1:
             lines.append("These launches do not prove it faster than serial.")
     return title, [*lines, *_sameness(found), *_notes(found, best), *(_rival(row, best) for row in others[:3])]
@@ -174,21 +177,40 @@ def _changing_learning(found: Record) -> Section:
     )
 
 
+def _on_fresh_seeds(fresh: Record, title: str) -> Section:
+    winner, sooner = fresh["winner"], fresh["times_as_soon"]
+    lines = ["No fresh seed of both fitted into the budget."]
+    if sooner:
+        seeds = f"{sooner['launches']} fresh seed{'s' * (sooner['launches'] > 1)}"
+        bound = "at least " * bool(fresh["own"]["cut"] and not winner["cut"])
+        lines = [f"On {seeds} it was {bound}{_ratio(sooner)} times as soon as your batches, with start-up."]
+        lines += [f"that setting: {_to_target(winner)}", f"your batches: {_to_target(fresh['own'])}"]
+    if fresh["outcome"] == Side.ABOVE.value:
+        return title, [f"{winner['mode']}. This changes learning.", winner["command"], *lines]
+    doubt = f"fresh seeds showed it to be {fresh['outcome']}"
+    if seconds := fresh["budget_to_tell_seconds"]:
+        doubt = "this budget could not tell whether it is sooner"
+        lines.append(f"--budget {math.ceil(seconds / 60)}m is predicted to be enough to tell.")
+    keep = ["Keep your batches:", fresh["own"]["command"]]
+    return title, [*keep, f"The search's winner changes learning, and {doubt}: {winner['mode']}.", *lines]
+
+
 def _soonest(found: Record) -> Section:
     search, target = found["search"], found["target_return"]
     best, own, tried = search["best"], search["own"], len(search["tried"])
     remedy = "give more --steps or a larger --budget"
     if best is None:
         guess = search["predicted"]
-        lines = (
-            [f"Predicted to give {guess['speed']:.1f} times the steps/s, and to change learning:", guess["command"]]
-            if guess
-            else []
-        )
+        lines = ["Keep your batches until then."]
+        if guess:
+            speed = f"{guess['speed']:.1f} times the steps/s"
+            lines.append(f"{guess['options']} is predicted to give {speed}, but it changes learning and is untested.")
         return f"None of {tried} settings held a higher return than it began with: {remedy}.", lines
     missed = "" if search["return"] == target else f"A return of {target:g} was out of reach: {remedy}. "
     varied = ", ".join([*search["varied"], "mode"])
     title = f"{missed}Soonest to hold {search['return']:.4g}, of {tried} settings of {varied}:"
+    if "confirmation" in search:
+        return _on_fresh_seeds(search["confirmation"], title)
     figure = f"{_to_target(best)} with start-up, on the seeds that chose it"
     if own and best["options"] == own["options"]:
         return title, [f"the fastest mode with the serial run's batches, above: {figure}"]

@@ -45,7 +45,7 @@ def _measured(question: Question, workload: Workload, race: Race) -> list[Record
     return [
         {
             **named(question, one),
-            "steps_per_second": statistics.fmean(speeds),
+            "steps_per_second": statistics.median(speeds),
             "speedup": estimate(race.ratio(one, SERIAL)),
             "speed_over_leader": estimate(race.ratio(one, race.leader())),
             "impossible": checks.is_impossible(workload, one, race.ratio(one, SERIAL).value),

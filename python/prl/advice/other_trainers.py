@@ -19,11 +19,12 @@ from prl.advice.race import Race
 from prl.advice.workload import Workload
 from prl.env_host import pickled
 from prl.errors import Error
-from prl.interleave import order_of_pass
+from prl.measuring.series import Series
 from prl.modes import FEWEST_LAUNCHES, times_as_fast
 from prl.options import given, without
 from prl.program import interpreter
 from prl.records import Record
+from prl.statistics import Estimate
 from prl.trainers import snippets
 from prl.trainers.snippets import Setup
 
@@ -31,7 +32,8 @@ TRAINERS = {"sb3": ("ppo", "a2c", "dqn", "sac"), "gymnasium": ("ppo",)}
 _PRESETS = {"sb3": "sb3-defaults", "gymnasium": "cleanrl"}
 _MOST_ENVIRONMENTS = 32
 _SHARE = 0.88  # of the budget; the rest is for prl
-_KEPT_AFTER_PASS = (3, 4, 3, 3, 2, 2, 2)
+_KEPT_AFTER_PASS = (3, 4, 3, 3, 2, 2)
+_MOST_FRESH_PAIRS = 6
 
 
 @dataclass
@@ -49,6 +51,7 @@ class Subject:
     trials: dict[Setup, dict[int, Record]] = field(default_factory=dict)
     failures: dict[Setup, str] = field(default_factory=dict)
     passes: int = 0
+    first_fresh_pass: int = 0  # of those that followed the choice
 
     def __post_init__(self) -> None:
         """Raises Error and OutOfTime."""
@@ -101,24 +104,36 @@ class Subject:
 
     def run_pass(self, setups: Sequence[Setup], seconds: float, shorten: bool = True) -> bool:
         """False if the budget ended it."""
-        self.passes += 1
         steady = {"learning_starts": "0"} if "learning_starts" in self.configuration["hyperparameters"] else {}
-        for one in order_of_pass([one for one in setups if one not in self.failures], self.passes - 1):
+
+        def take(one: Setup, _: int) -> Record | None:
             timed = self._shortened(one) if shorten else one
-            try:
-                result = self._run(self.code(timed, **steady), seconds)
-            except OutOfTime:
-                return False
+            result = self._run(self.code(timed, **steady), seconds)
             if "failure" in result:
                 self.failures[one] = result["failure"]
-                continue
-            result["steps_per_second"] = result["rounds"] * timed.steps / result["seconds"]
-            self.trials.setdefault(one, {})[self.passes] = result
+                return None
+            return {**result, "steps_per_second": result["rounds"] * timed.steps / result["seconds"]}
+
+        series = Series(take, by_pass=self.trials, failed=set(self.failures), passes=self.passes)
+        self.passes += 1
+        try:
+            series.run_pass(setups)
+        except OutOfTime:
+            return False
         return True
 
-    def speeds(self, one: Setup, other: Setup) -> list[float]:
-        """In the passes that both were in."""
-        return [trial["steps_per_second"] for index, trial in self.trials[one].items() if index in self.trials[other]]
+    def speeds(self, one: Setup, other: Setup, first: int = 0) -> list[float]:
+        """In the passes that both were in, from pass `first` on."""
+        both = [trial for index, trial in self.trials[one].items() if index >= first and index in self.trials[other]]
+        return [trial["steps_per_second"] for trial in both]
+
+    def speedup(self, one: Setup, usual: Setup) -> Estimate | None:
+        """From the fresh pairs where there are enough, or else with an interval that holds for all set-ups at once."""
+        for first in (self.first_fresh_pass, 0):
+            speeds = self.speeds(one, usual, first) if usual in self.trials else []
+            if len(speeds) >= (FEWEST_LAUNCHES if first else 1):
+                return times_as_fast(speeds, self.speeds(usual, one, first), 1 if first else len(self.trials))
+        return None
 
     def ranked(self, setups: Sequence[Setup]) -> list[Setup]:
         """As with prl's workers, twice the environments or threads must gain 2 %."""
@@ -130,7 +145,7 @@ class Subject:
 
 def _race(subject: Subject, usual: Setup) -> tuple[list[Setup], list[Setup]]:
     """The survivors, and those of them with the user's batches, each with the best first."""
-    seconds = min(1.0, max(0.05, subject.budget.seconds / 120))
+    seconds = min(0.5, max(0.05, subject.budget.seconds / 240))
     threads = sorted({1, min(4, usual.threads), usual.threads})
 
     def own(setups: Sequence[Setup]) -> list[Setup]:
@@ -149,7 +164,15 @@ def _race(subject: Subject, usual: Setup) -> tuple[list[Setup], list[Setup]]:
         running = list(dict.fromkeys([*leaders, *more, usual]))
         if not finished or not leaders:
             break
-    return subject.ranked(running), own(running)
+    survivors, with_own_batches = subject.ranked(running), own(running)
+    winners = list(dict.fromkeys([usual, *survivors[:1], *with_own_batches[:1]]))
+    subject.first_fresh_pass = subject.passes
+    for _ in range(_MOST_FRESH_PAIRS * (finished and len(winners) > 1)):
+        if not subject.run_pass(winners, seconds):
+            break
+    return [one for one in survivors if one not in subject.failures], [
+        one for one in with_own_batches if one not in subject.failures
+    ]
 
 
 def _row(subject: Subject, one: Setup, usual: Setup) -> Record:
@@ -158,7 +181,7 @@ def _row(subject: Subject, one: Setup, usual: Setup) -> Record:
     phases = {name: sum(trial[name] for trial in trials) / whole for name in ("environments", "learning")}
     vectors = ("DummyVecEnv", "SubprocVecEnv") if subject.trainer == "sb3" else ("SyncVectorEnv", "AsyncVectorEnv")
     threads = f"{one.threads} torch thread{'s' * (one.threads > 1)}"
-    paired = usual in subject.trials and subject.speeds(one, usual)
+    gain = subject.speedup(one, usual)
     steps = subject.configuration["steps"] if subject.problem.names() & {"--steps", "--rounds"} else 100_000
     learn = f"\nmodel.learn({steps:_})" * (subject.trainer == "sb3")
     return {
@@ -166,7 +189,7 @@ def _row(subject: Subject, one: Setup, usual: Setup) -> Record:
         "mode": f"{vectors[one.subprocesses]} of {one.environments}, {threads}",
         "steps_per_second": statistics.median(subject.speeds(one, one)),
         "passes": len(trials),
-        "speedup": estimate(times_as_fast(paired, subject.speeds(usual, one), len(subject.trials))) if paired else None,
+        "speedup": gain and estimate(gain),
         "phases": {**phases, "inference": max(0.0, 1 - sum(phases.values()))},
         "code": subject.code(one) + learn,
     }

@@ -30,7 +30,8 @@ def finite(value: float) -> float | None:
 
 
 def estimate(ratio: Estimate) -> Record:
-    return {"value": ratio.value, "low": finite(ratio.low), "high": finite(ratio.high), "launches": ratio.n}
+    bounds = {"low": finite(ratio.low), "high": finite(ratio.high), "caveat": ratio.caveat.strip(" ()")}
+    return {"value": ratio.value, **bounds, "launches": ratio.n}
 
 
 def named(question: Question, one: Candidate) -> Record:

@@ -1,9 +1,10 @@
-"""Launches the most promising modes in turns, and drops those that fall behind."""
+"""Launches the most promising modes in turns, drops those that fall behind, and times the winner on fresh pairs."""
 
 from __future__ import annotations
 
 import statistics
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import accumulate, zip_longest
 
@@ -12,7 +13,7 @@ from prl.advice.model import Machine, round_seconds, speedup
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds
 from prl.errors import Error
-from prl.interleave import order_of_pass
+from prl.measuring.series import Series, Speedup, spread
 from prl.modes import FEWEST_LAUNCHES, times_as_fast
 from prl.records import Record
 from prl.statistics import Estimate
@@ -20,7 +21,7 @@ from prl.statistics import Estimate
 _MOST_CONTENDERS = 6
 _MOST_PASSES = 15
 _KEPT_AFTER_PASS = {3: 4, 5: 3, 8: 2}
-_SERIAL_PASSES = 5  # for the interval of the speedup
+_CHOOSING = 0.6  # of the race's time, once every mode has had three launches
 _BEHIND = 0.8  # of the leader's speed
 
 
@@ -36,47 +37,67 @@ class Race:
     failures: dict[Candidate, str] = field(default_factory=dict)
     digests: dict[Candidate, list[str]] = field(default_factory=dict)
     _seconds: dict[Candidate, float] = field(default_factory=dict)
+    _winner: Candidate | None = None
+    _fresh: Estimate | None = None  # its speedup in the pairs that followed the choice
+
+    def _take(self, one: Candidate, _: int) -> float | None:
+        before = self.budget.used()
+        try:
+            record = self.problem.launch(f"{self.options} {one.mode.options}", self.budget.left())
+        except Error as error:
+            if one == SERIAL:
+                raise
+            self.failures[one] = str(error)
+            return None
+        self.configurations[one], self._seconds[one] = record["configuration"], self.budget.used() - before
+        self.digests.setdefault(one, []).append(record["parameters_digest"])
+        return float(record["steps_per_second"])
 
     def run_pass(self, modes: Sequence[Candidate], share: float) -> bool:
         """False if it does not fit into that share of the budget."""
         modes = [one for one in modes if one not in self.failures]
         if not modes or sum(self._seconds.get(one, 0.0) for one in modes) > self.budget.left(share):
             return False
-        taken: dict[Candidate, float] = {}
-        for one in order_of_pass(modes, max(len(self.speeds.get(one, ())) for one in modes)):
-            before = self.budget.used()
-            try:
-                record = self.problem.launch(f"{self.options} {one.mode.options}", self.budget.left())
-            except OutOfTime:
-                # Part of a first pass is better than none.
-                if not self.speeds and SERIAL in taken:
-                    self.speeds = {one: [speed] for one, speed in taken.items()}
-                return False
-            except Error as error:
-                if one == SERIAL:
-                    raise
-                self.failures[one] = str(error)
-                continue
-            taken[one], self.configurations[one] = record["steps_per_second"], record["configuration"]
-            self.digests.setdefault(one, []).append(record["parameters_digest"])
-            self._seconds[one] = self.budget.used() - before
-        for one, speed in taken.items():
-            self.speeds.setdefault(one, []).append(speed)
+        series = Series(self._take, passes=max(len(self.speeds.get(one, ())) for one in modes))
+        try:
+            series.run_pass(modes)
+        except OutOfTime:
+            # Part of a first pass is better than none.
+            if not self.speeds and SERIAL in series.by_pass:
+                self.speeds = series.samples
+            return False
+        for one, speeds in series.samples.items():
+            self.speeds.setdefault(one, []).extend(speeds)
         return True
 
     def ratio(self, one: Candidate, other: Candidate) -> Estimate:
+        """The winner's speedup is that of its fresh pairs. Other intervals hold for all raced modes at once."""
+        if self._fresh and (one, other) == (self._winner, SERIAL):
+            return self._fresh
         passes = min(len(self.speeds[one]), len(self.speeds[other]))
         return times_as_fast(self.speeds[one][:passes], self.speeds[other][:passes], len(self.speeds))
 
+    def time_the_winner(self, share: float) -> None:
+        """Ends the choice. The best of several modes was lucky in the passes that chose it."""
+        winner = self._winner = self.leader()
+        seconds = self.budget.left(share) - self._seconds[SERIAL] - self._seconds[winner]
+        series = Series(self._take, {SERIAL: 0, winner: 0}, [Speedup([winner], [SERIAL], float, 1)], seconds)
+        with suppress(OutOfTime):
+            list(spread(series))
+        if len(speeds := series.paired(winner, SERIAL)) >= FEWEST_LAUNCHES:
+            self._fresh = times_as_fast(speeds, series.paired(SERIAL, winner), 1)
+
     def score(self, one: Candidate) -> float:
         """Twice the workers must gain 2 %, which noise alone could give."""
-        return float(statistics.fmean(self.speeds[one]) / one.workers**0.03)
+        # Paired with the mode that was in most passes, so that the machine's drift cancels.
+        steady = max(self.speeds, key=lambda other: len(self.speeds[other]))
+        return float(statistics.median(self.speeds[steady]) * self.ratio(one, steady).value / one.workers**0.03)
 
     def leader(self) -> Candidate:
         """Of the modes that were never dropped."""
         passes = max(map(len, self.speeds.values()))
         finished = (one for one, speeds in self.speeds.items() if len(speeds) == passes)
-        return max(finished, key=self.score)
+        return self._winner or max(finished, key=self.score)
 
 
 def by_promise(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate]:
@@ -114,7 +135,7 @@ def survivors(race: Race, running: Sequence[Candidate], passes: int) -> list[Can
     line = max(statistics.median(race.speeds[one]) for one in running) * (_BEHIND if passes > 1 else 0.6)
     close = sorted((one for one in running if max(race.speeds[one]) >= line), key=race.score, reverse=True)
     kept = close[: _KEPT_AFTER_PASS.get(passes)]
-    return [one for one in running if one in kept or (one == SERIAL and passes < _SERIAL_PASSES)]
+    return [one for one in running if one in kept or (one == SERIAL and passes < FEWEST_LAUNCHES)]
 
 
 def _least_launch_seconds(workload: Workload, one: Candidate, counted: float = 0.0) -> float:
@@ -147,7 +168,7 @@ def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate],
     running, waiting = [SERIAL, *waiting[:count]], waiting[count:]
     budget.say(f"racing {len(running)} of {len(modes)} modes")
     for index in range(_MOST_PASSES):
-        if not race.run_pass(running, share):
+        if not race.run_pass(running, share if index < FEWEST_LAUNCHES else _CHOOSING * share):
             break
         budget.say(f"pass {index + 1}: {len(running)} modes timed, {race.leader().mode.label} leads")
         if index == 0 and race.failures and waiting:
@@ -157,4 +178,7 @@ def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate],
         running = survivors(race, running, index + 1)
         if len(running) == 1 and index + 1 >= FEWEST_LAUNCHES:
             break
+    if race.speeds and race.leader() != SERIAL:
+        budget.say(f"fresh pairs of {race.leader().mode.label}")
+        race.time_the_winner(share)
     return race

@@ -5,19 +5,22 @@ from __future__ import annotations
 import math
 import statistics
 from collections.abc import Sequence
+from dataclasses import replace
 
 from prl.advice import learning
 from prl.advice.batches import Space
 from prl.advice.candidates import Candidate
+from prl.advice.confirmation import confirm
 from prl.advice.question import Question, estimate, finite, named
 from prl.advice.race import Race, by_promise
 from prl.advice.search import Search
 from prl.advice.workload import Workload, launch_seconds
+from prl.measuring.decisions import Side
 from prl.modes import ASYNCHRONOUS, FEWEST_LAUNCHES, PIPELINED
 from prl.records import Record
 
-# Parts of the budget by which each stage ends, when there is a target.
-EXACT_SHARE, _INEXACT_SHARE, _SEARCH_SHARE = 0.17, 0.23, 0.94
+# Parts of the budget by which each stage ends, when there is a target. Fresh seeds get the rest.
+EXACT_SHARE, _INEXACT_SHARE, _SEARCH_SHARE = 0.17, 0.21, 0.6
 
 
 def _race_at_equal_steps(exact: Race, workload: Workload, space: Space, modes: Sequence[Candidate]) -> Race:
@@ -55,8 +58,9 @@ def _to_target(result: learning.Learned) -> Record:
     return {**seeds, "median_seconds": finite(result.median)}
 
 
-def _setting(question: Question, search: Search, one: Candidate, level: float) -> Record:
-    curves = search.curves[one]
+def _setting(
+    question: Question, search: Search, one: Candidate, level: float, curves: Sequence[learning.Curve]
+) -> Record:
     seconds = [curve.start_up_seconds + curve.held_from(level) for curve in curves]
     cut = [curve.spent(level) for curve in curves if curve.cut and curve.level < level]
     return {
@@ -64,35 +68,39 @@ def _setting(question: Question, search: Search, one: Candidate, level: float) -
         **_to_target(learning.Learned(seconds, len(cut), search.failures.get(one, ""))),
         "cut_after_seconds": min(cut, default=None),
         "expected_seconds": finite(learning.expected_seconds(curves, level)),
-        "median_steps": finite(statistics.median(curve.held_from(level, "steps") for curve in curves)),
+        "median_steps": finite(statistics.median([curve.held_from(level, "steps") for curve in curves] or [math.inf])),
     }
 
 
-def _soonest(question: Question, workload: Workload, search: Search, exact: Race) -> Record:
+def _soonest(question: Question, search: Search) -> Record:
     survivors = search.halve()
     level = search.compared_return(survivors)
     found: Record = {"varied": [name for name, free in search.space.free.items() if free], "return": level}
     order = [*survivors, *search.ranked([one for one in search.curves if one not in survivors])]
-    rows = {one: _setting(question, search, one, search.trainer.target if level is None else level) for one in order}
+    shown = search.trainer.target if level is None else level
+    rows = {one: _setting(question, search, one, shown, search.curves[one]) for one in order}
     found |= {"own": rows.get(search.own), "tried": list(rows.values()), "best": None}
     if level is None:
         guess = search.space.first_guess(search.own)
         gain = search.space.gain(guess) / search.space.gain(search.own)
         return {**found, "predicted": {**named(question, guess), "speed": gain} if guess != search.own else None}
-    best = survivors[0]
-    found["best"] = rows[best]
-    if best.exact and best.batches:
-        # Exact modes share a learning curve, so a few rounds of each say which gets along it soonest.
-        modes = [one for one in search.space.modes(best.batches) if one.exact and one.place != "mpi"]
-        kinds = {(one.form, one.learners, one.by_network): one for one in reversed(modes)}
-        rivals = [one for one in modes if one in kinds.values() and one != best][:2]
-        race = _race_at_equal_steps(exact, workload, search.space, [best, *rivals])
-        if len(race.speeds.get(best, ())) == FEWEST_LAUNCHES:
-            faster = race.leader()
-            if (ratio := race.ratio(faster, best)).value > 1.1:
-                found["best"] = {**rows[best], **named(question, faster), "learned_in": rows[best]["mode"]}
-                found["best"]["speed_over_learned"] = estimate(ratio)
-    return found
+    winner, budget = survivors[0], search.budget
+    if winner == search.own:
+        return {**found, "best": rows[winner]}
+    run_seconds = statistics.fmean(curve.wall_seconds for curve in search.curves[winner])
+    fresh = confirm(replace(search.trainer, target=level), winner, search.own, run_seconds, budget)
+    own = _setting(question, search, search.own, level, fresh.own)
+    other = _setting(question, search, winner, level, fresh.winner)
+    pairs = [a.wall_seconds + b.wall_seconds for a, b in zip(fresh.winner, fresh.own, strict=True)]
+    needed = fresh.seconds_to_tell(statistics.fmean(pairs or [3 * run_seconds])) / (1 - _SEARCH_SHARE)
+    found["confirmation"] = {
+        "winner": other,
+        "own": own,
+        "times_as_soon": estimate(fresh.sooner) if pairs else None,
+        "outcome": fresh.side.value,
+        "budget_to_tell_seconds": max(needed, 1.5 * budget.seconds) if fresh.side is Side.UNDECIDED else None,
+    }
+    return {**found, "best": other if fresh.side is Side.ABOVE else own if pairs else rows.get(search.own, own)}
 
 
 def changing_learning(
@@ -104,8 +112,10 @@ def changing_learning(
     if decided:
         leader = exact.leader()
         others = [one for form in (PIPELINED, ASYNCHRONOUS) for one in [one for one in ranked if one.form == form][:1]]
-        race = learning.race_inexact(exact, others, 0.85 if question.target is None else _INEXACT_SHARE)
-        exact.failures |= race.failures
+        # The search trains these modes anyway, and each launch of a Python environment starts interpreters.
+        if question.target is None or not workload.in_python:
+            race = learning.race_inexact(exact, others, 0.85 if question.target is None else _INEXACT_SHARE)
+            exact.failures |= race.failures
     rows = {
         one: {
             **named(question, one),
@@ -122,7 +132,7 @@ def changing_learning(
     trainer = learning.Trainer(question.problem, workload, question.target, reachable)
     search = Search(trainer, space, leader, exact.budget, _SEARCH_SHARE)
     search.explore(list(rows))
-    found["search"] = _soonest(question, workload, search, exact)
+    found["search"] = _soonest(question, search)
     for one in (leader, *rows):
         result = trainer.learned(search.curves.get(one, []), search.failures.get(one, ""))
         rows.setdefault(one, {})["to_target"] = _to_target(result)

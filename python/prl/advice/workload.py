@@ -47,8 +47,8 @@ class Workload:
 
 
 def launch_seconds(budget: Budget) -> float:
-    """How long the counted rounds of one launch should take."""
-    return min(1.0, max(0.08, budget.seconds / 120))
+    """How long the counted rounds of one launch should take. Longer launches scatter almost as much."""
+    return min(0.3, max(0.08, budget.seconds / 240))
 
 
 def _profile(problem: Problem, budget: Budget) -> Record:

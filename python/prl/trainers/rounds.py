@@ -7,9 +7,10 @@ import time
 from collections.abc import Callable
 from itertools import pairwise
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar, TypeVar
 
 STEPS_PER_ROUND = 2048  # of document D4's settings
+_Result = TypeVar("_Result")
 
 
 def seconds_since_start() -> float:
@@ -29,7 +30,7 @@ class TrainingClock:
     def seconds(self) -> float:
         return time.perf_counter() - self._begin - self._standing_seconds
 
-    def stand_still_for(self, work: Callable[[], float]) -> float:
+    def stand_still_for(self, work: Callable[[], _Result]) -> _Result:
         begin = time.perf_counter()
         result = work()
         self._standing_seconds += time.perf_counter() - begin
@@ -39,6 +40,9 @@ class TrainingClock:
 class CountedRounds:
     """Seconds of each round but the first."""
 
+    # A warm peer waits here for its next turn, while the clock stands still. It gets the seconds of a counted round.
+    after_round: ClassVar[Callable[[float | None], None] | None] = None
+
     def __init__(self) -> None:
         self._clock = TrainingClock()
         self._ends: list[float] = []
@@ -46,6 +50,8 @@ class CountedRounds:
 
     def end_round(self) -> None:
         self._ends.append(self._clock.seconds())
+        if wait := CountedRounds.after_round:
+            self._clock.stand_still_for(lambda: wait(self._ends[-1] - self._ends[-2] if self._ends[1:] else None))
 
     @property
     def seconds(self) -> float:

@@ -1,4 +1,4 @@
-"""Runs the snippet of each line of JSON that is appended to one file, and appends its result to another.
+"""Runs the snippet of each job that the measuring engine gives it.
 
 One process times them all, since importing torch takes longer than a trial. The timed code is what the user gets.
 """
@@ -7,16 +7,15 @@ from __future__ import annotations
 
 import contextlib
 import gc
-import json
 import os
 import sys
-import time
 from importlib import import_module
 from importlib.metadata import version
 from typing import Any
 
 from prl.env_host.errors import explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
+from prl.measuring import turns
 
 _RUNNERS = {"sb3": "prl.trainers.sb3", "gymnasium": "prl.trainers.vector_loop"}
 _PACKAGES = {"sb3": ("stable-baselines3", "torch"), "gymnasium": ("gymnasium", "torch")}
@@ -50,16 +49,7 @@ def _trial(code: str, job: dict[str, Any]) -> dict[str, Any]:
 
 
 def main() -> None:
-    jobs_path, results_path = sys.argv[1:]
-    del sys.argv[1:]
     sys.path.insert(0, os.getcwd())
     keep_mujoco_log_off_disk()
-    parent, line = os.getppid(), ""
-    with open(jobs_path, encoding="utf-8") as jobs, open(results_path, "w", encoding="utf-8") as results:
-        while os.getppid() == parent:
-            line += jobs.readline()
-            if not line.endswith("\n"):
-                time.sleep(0.01)
-                continue
-            job, line = json.loads(line), ""
-            print(json.dumps(_trial(job["code"], job)), file=results, flush=True)
+    for job in turns.jobs():
+        turns.answer(_trial(job["code"], job))

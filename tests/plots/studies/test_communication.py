@@ -140,6 +140,6 @@ def test_rarer_meetings_are_told_apart_by_first_passage_and_by_what_they_have_se
     rules = Rules(RecordSet({"machine": synthetic.MACHINE, "cells": {}}, {}, runs, {}, None), "communication")
     table = meetings_table(STUDY.experiment("communication.meetings"), rules)
     shown = {row.cells[0]: row.cells[1:5] for row in table.rows}
-    assert shown["every round"] == ("3/3", "8,192", "[8,192, 8,192]", "4.00 kB")  # four rounds of 1,000 bytes
+    assert shown["every round"] == ("3/3", "8,192", "[8,192, 8,192] (rough)", "4.00 kB")  # four rounds of 1,000 bytes
     assert shown["every 4 rounds"][1] == "12,288"
     assert shown["every 8 rounds"][:2] == ("0/3", "> 20,480") and shown["every 8 rounds"][3] == "–"

@@ -1,0 +1,103 @@
+"""How often the measuring engine's 95 % intervals cover the truth, on this machine's real noise.
+
+    python -m benchmarks.coverage [--record PASSES] [--samples FILE]
+
+A recording times the control's program against itself, where the true speedup is 1, and against two threads with
+all-reduce, where the whole recording stands for it. Every stretch of the recording then counts as a
+measurement. The stretches overlap, so they are fewer independent trials than they seem.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+from statistics import fmean, median
+
+from benchmarks.ending import end_with
+from experiments.running.freshness import RecordError, read_json, write_whole
+from prl import core_distance
+from prl.core_distance import CoreDistance, placements
+from prl.interleave import control_rows, launch_interleaved
+from prl.measuring.decisions import may_stop
+from prl.measuring.estimates import LOOKS, half_width, typical
+from prl.statistics import Estimate
+from prl.text_table import text_table
+
+ROOT = Path(__file__).resolve().parents[1]
+KEPT = ROOT / "results" / "reference" / "noise" / "samples.json"
+SIZES = (3, 5, 6, 9, 25, 60)
+_KIND = "noise"
+_EQUAL = "a program against itself"
+
+
+def record(prl: Path, passes: int, output: Path) -> None:
+    serial, again = control_rows(prl)
+    mode = ("--collect", "threads", "--workers", "2", "--agreement", "all-reduce")
+    rows = [again, serial, replace(serial, name="parallel", command=[*serial.command, *mode])]
+    cores = CoreDistance(lambda: core_distance.measure(prl.with_name(core_distance.PROGRAM)))
+    samples = launch_interleaved("noise", rows, passes, cores)
+    speeds = {name: [round(sample["rate"]) for sample in own] for name, own in samples.items()}
+    placed = placements([sample["cores"] for sample in samples["parallel"]])
+    output.parent.mkdir(parents=True, exist_ok=True)
+    write_whole(output, json.dumps({"schema_version": 1, "kind": _KIND, "speeds": speeds, "placements": placed}) + "\n")
+
+
+def recorded_ratios(path: Path) -> dict[str, list[float]]:
+    """Each comparison's ratios in the order of time."""
+    again, serial, parallel = read_json(path, _KIND)["speeds"].values()
+    equal, faster = ([one / other for one, other in zip(own, serial, strict=True)] for own in (again, parallel))
+    return {_EQUAL: equal, "two threads against one": faster}
+
+
+def measurements(ratios: Sequence[float], n: int, spread: bool) -> list[Estimate]:
+    """Of n pairs in a row, or spread over half of the recording."""
+    step = max(1, len(ratios) // (2 * n)) if spread else 1
+    return [typical(ratios[first : first + n * step : step]) for first in range(len(ratios) - (n - 1) * step)]
+
+
+def stopped_early(ratios: Sequence[float], threshold: float) -> list[Estimate]:
+    """Of pairs in a row, by the engine's rule, with a budget that ends after the last look."""
+    found = []
+    for first in range(len(ratios) - LOOKS[-1]):
+        looks = (typical(ratios[first : first + n]) for n in (*LOOKS, LOOKS[-1] + 1))
+        found.append(next(one for one in looks if may_stop(one, threshold) or one.n not in LOOKS))
+    return found
+
+
+def coverage(estimates: Sequence[Estimate], name: str, ratios: Sequence[float]) -> float:
+    """A few pairs estimate the median, and more the trimmed mean."""
+    truth = 1.0 if name == _EQUAL else median(ratios) if estimates[0].n < LOOKS[0] else typical(ratios).value
+    return fmean(one.low <= truth <= one.high for one in estimates)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="benchmarks.coverage", description=__doc__.splitlines()[0])
+    parser.add_argument("--record", type=int, metavar="PASSES", help="first record so many, two to a second")
+    parser.add_argument("--samples", type=Path, metavar="FILE", help="[results/bench/noise.json, or the kept ones]")
+    parser.add_argument("--build", type=Path, default=ROOT / "build")
+    options = parser.parse_args()
+    path = options.samples or (KEPT if options.record is None else ROOT / "results" / "bench" / "noise.json")
+    if options.record is not None:
+        if options.record < 2 * LOOKS[-1]:
+            parser.error(f"--record needs at least {2 * LOOKS[-1]} passes")
+        record(options.build.resolve() / "prl", options.record, path)
+    rows: list[tuple[str, ...]] = [
+        ("comparison", "pairs", "covered, spread", "covered, in a row", "half-width, spread")
+    ]
+    for name, ratios in recorded_ratios(path).items():
+        for n in SIZES:
+            apart, in_a_row = (measurements(ratios, n, spread) for spread in (True, False))
+            figures = (coverage(apart, name, ratios), coverage(in_a_row, name, ratios), median(map(half_width, apart)))
+            rows.append((name, str(n), *(f"{100 * figure:.1f} %" for figure in figures)))
+        rows.append(
+            (name, "until it may stop", "", f"{100 * coverage(stopped_early(ratios, 1.0), name, ratios):.1f} %", "")
+        )
+    print(text_table(rows, range(1, 5)))
+    return 0
+
+
+if __name__ == "__main__":
+    end_with("coverage", main, (RecordError,), "nothing is written")

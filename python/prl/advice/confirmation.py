@@ -1,0 +1,87 @@
+"""Tests the search's winner against the user's own batches on fresh seeds, since the seeds that chose it were lucky."""
+
+from __future__ import annotations
+
+import math
+import statistics
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+
+from prl.advice.candidates import Candidate
+from prl.advice.learning import Curve, Trainer, expected_seconds
+from prl.advice.problem import Budget, OutOfTime
+from prl.errors import Error
+from prl.measuring.decisions import Side, compared, may_stop
+from prl.measuring.estimates import FEWEST, LOOKS, speedup
+from prl.measuring.series import Series, spread
+from prl.statistics import Estimate
+
+FIRST_SEED = 101  # beyond the search's
+_TOO_SLOW = 3.0  # times the winner's run in the search
+_USUAL_DEVIATION = 0.4  # of the logarithm of a ratio of two seeds' times, where too few were seen
+_SMALLEST_GAIN = 1.25  # that a larger budget is predicted for
+
+
+@dataclass(frozen=True)
+class Confirmation:
+    """Element k of both lists has one seed."""
+
+    level: float
+    winner: list[Curve]
+    own: list[Curve]
+
+    def _seconds(self) -> tuple[list[float], list[float]]:
+        """A seed that misses costs its run and another. An own run that was cut counts only as far as it got."""
+        return (
+            [curve.spent(self.level) * (1 + (curve.level < self.level and not curve.cut)) for curve in self.own],
+            [curve.spent(self.level) * (1 + (curve.level < self.level)) for curve in self.winner],
+        )
+
+    @property
+    def sooner(self) -> Estimate:
+        """How many times as soon the winner holds the level."""
+        return speedup(*self._seconds()) if self.winner else Estimate(math.nan, math.nan, math.nan, 0)
+
+    @property
+    def side(self) -> Side:
+        """The median hides a few very slow seeds, so the expected time must be shorter too."""
+        side, (own, _) = compared(self.sooner), self._seconds()
+        if side is Side.ABOVE and expected_seconds(self.winner, self.level) >= statistics.fmean(own):
+            return Side.UNDECIDED
+        return side
+
+    def seconds_to_tell(self, pair_seconds: float) -> float:
+        """A prediction for the fresh seeds alone, from the gain and the scatter so far."""
+        ratios = [math.log(own / winner) for own, winner in zip(*self._seconds(), strict=True)]
+        deviation = statistics.stdev(ratios) if len(ratios) >= FEWEST else _USUAL_DEVIATION
+        gain = max(abs(statistics.median(ratios or [0.0])), math.log(_SMALLEST_GAIN))
+        return pair_seconds * max(2 * FEWEST, 2 * len(ratios), math.ceil((3 * deviation / gain) ** 2))
+
+
+def confirm(trainer: Trainer, winner: Candidate, own: Candidate, run_seconds: float, budget: Budget) -> Confirmation:
+    """Until the seeds decide or the budget ends. `run_seconds`: of one of the winner's runs in the search."""
+    limit = _TOO_SLOW * run_seconds
+
+    def take(one: Candidate, index: int) -> Curve:
+        seconds = min(limit, budget.left())
+        try:
+            curve = trainer.curve(one, FIRST_SEED + index, seconds)
+        except Error:
+            return Curve(limit, cut=True)
+        if curve.cut and seconds < limit:
+            raise OutOfTime
+        return curve
+
+    def so_far() -> Confirmation:
+        return Confirmation(trainer.target, series.paired(winner, own), series.paired(own, winner))
+
+    def undecided(_: Mapping[Candidate, Sequence[Curve]]) -> list[Candidate]:
+        sooner = so_far().sooner
+        return [] if may_stop(sooner, 1.0) or sooner.n == LOOKS[1] else [winner, own]
+
+    series = Series(take, {winner: 0, own: 0}, [undecided], budget.left())
+    budget.say(f"fresh seeds for {winner.mode.label}, and for your batches")
+    with suppress(OutOfTime):
+        list(spread(series))
+    return so_far()

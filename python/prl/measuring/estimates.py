@@ -1,0 +1,137 @@
+"""The one estimator of timings, and of the ratios within pairs: a trimmed mean that trims less as values accumulate.
+
+Of fewer than 13 values it is the median, since only that has an interval which holds for any distribution. The interval
+runs from the k-th smallest to the k-th largest of n values, and covers the median with probability
+
+  1 - 2 P(B < k),  B ~ Binomial(n, 1/2)
+
+(Hahn and Meeker, "Statistical Intervals", 1991, chapter 5). The whole range of five covers 93.75 %, and says so. Fewer
+have only a rough interval, which reaches over both their range and Student's t interval of the logarithms.
+
+From 13 values on it is the mean of the logarithms without the lowest and the highest tenth. A host that moves cores
+gives a speedup two peaks, and a median jumps between them. With the deviation s_w of the winsorised values, and the
+share h of the values that are kept, the interval is
+
+  mean -+ t(h n - 1) s_w / (h sqrt(n))
+
+(Tukey and McLaughlin, Sankhya A 25, 1963).
+
+Timings that follow each other are correlated, so both intervals take n / (1 + 2 sum_j r_j) for n. The r_j are the
+autocorrelations of the ranks, summed while the sums of two neighbouring ones stay positive (Geyer, "Practical Markov
+chain Monte Carlo", 1992, section 3.3).
+
+A measurement may stop early only at the sample sizes in LOOKS. The 5 % of error are divided over those and the last
+look, so that all their intervals hold at once, whichever of them ends the measurement (Bonferroni).
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Hashable, Mapping, Sequence
+from typing import TypeVar
+
+import numpy as np
+from numpy.typing import NDArray
+from scipy import special
+
+from prl.statistics import ROUGH, Estimate
+
+# Nobody plans these sizes, so the size alone tells that a sample was stopped early.
+LOOKS = (13, 26, 52, 104)
+FEWEST = 3  # replicates that decide anything
+_FEWEST_FOR_RANGE = 5  # whose range has a coverage worth naming
+_ERROR = 0.05
+_ERROR_OF_A_LOOK = 0.0025
+_FEWEST_FOR_CORRELATION = 8
+Key = TypeVar("Key", bound=Hashable)
+
+
+def _error(n: int) -> float:
+    return _ERROR_OF_A_LOOK if n in LOOKS else _ERROR - _ERROR_OF_A_LOOK * sum(look < n for look in LOOKS)
+
+
+def independent_values(values: Sequence[float]) -> int:
+    """How many independent values would say as much as these, which are in the order of time."""
+    n = len(values)
+    if n < _FEWEST_FOR_CORRELATION or min(values) == max(values):
+        return n
+    ordered = np.sort(values)
+    ranks = np.searchsorted(ordered, values, "left") + np.searchsorted(ordered, values, "right") - n
+    correlations = np.correlate(ranks, ranks, "full")[n - 1 :] / np.dot(ranks, ranks)
+    sums = correlations[: n - n % 2].reshape(-1, 2).sum(axis=1)
+    inflation = 2 * float(np.dot(sums, np.cumprod(sums > 0))) - 1
+    return max(FEWEST, round(n / max(1.0, inflation)))
+
+
+def _reach(deviation: float, n: float, kept: float, tail: float) -> NDArray[np.float64]:
+    reach = special.stdtrit(kept * n - 1, 1 - tail) * deviation / (kept * math.sqrt(n))
+    return np.array([-reach, reach])
+
+
+def typical(values: Sequence[float], among: int = 1) -> Estimate:
+    """Of values in the order of time. The 95 % hold for `among` such intervals at once."""
+    n, ordered = len(values), np.sort(np.asarray(values, dtype=float))
+    with np.errstate(invalid="ignore"):
+        median = float(np.median(ordered))
+    if n < 2 or np.isnan(ordered).any():
+        return Estimate(median, math.nan, math.nan, n)
+    if ordered[0] == ordered[-1] and math.isfinite(median):
+        return Estimate(median, median, median, n)
+    m, tail, finite = independent_values(values), _error(n) / 2 / among, np.isfinite(ordered).all()
+    forth, back = (np.log, np.exp) if ordered[0] > 0 else (np.asarray, np.asarray)
+    if n >= LOOKS[0] and finite:
+        kept = forth(ordered[n // 10 : n - n // 10])
+        deviation = np.clip(forth(ordered), kept[0], kept[-1]).std(ddof=1)
+        low, high = back(kept.mean() + _reach(deviation, m, len(kept) / n, tail))
+        return Estimate(float(back(kept.mean())), float(low), float(high), n)
+    if k := int(np.sum(special.bdtr(np.arange(m), m, 0.5) <= tail)):
+        k = int((k - 0.5) * n / m + 0.5)
+        return Estimate(median, float(ordered[k - 1]), float(ordered[-k]), n)
+    low, high = ordered[[0, -1]] if finite or m >= _FEWEST_FOR_RANGE else (math.nan, math.nan)
+    if m >= _FEWEST_FOR_RANGE and (among == 1 or not finite):
+        return Estimate(median, float(low), float(high), n, max(ROUGH, 1 - among * 2 ** (1 - m)))
+    if finite:
+        below, above = back(forth(ordered).mean() + _reach(forth(ordered).std(ddof=1), m, 1.0, tail))
+        low, high = min(low, below), max(high, above)
+    return Estimate(median, float(low), float(high), n, ROUGH)
+
+
+def speedup(speeds: Sequence[float], baseline: Sequence[float], among: int = 1) -> Estimate:
+    """Element k of both is a pair. A single speed is compared with the whole baseline, and gets no interval."""
+    pairs = min(len(speeds), len(baseline))
+    below = np.median(baseline) if len(speeds) == 1 else np.asarray(baseline[:pairs], dtype=float)
+    with np.errstate(divide="ignore", invalid="ignore"):
+        return typical(list(np.asarray(speeds[:pairs], dtype=float) / below), among)
+
+
+def half_width(estimate: Estimate) -> float:
+    """Of a positive quantity's interval, as a share of its middle; not a number where there is none."""
+    return math.sqrt(estimate.high / estimate.low) - 1 if estimate.low > 0 else math.nan
+
+
+def choose(speeds: Mapping[Key, Sequence[float]], passes: int | None = None) -> tuple[Key, int]:
+    """The fastest, and how many first passes chose it. The best of several is lucky in those, so they are not reported.
+
+    Without `passes` they are those that all ran, if some went on, or else the first half. Too few passes cannot be
+    divided: then all choose, and 0 is returned.
+    """
+    fewest, most = min(map(len, speeds.values())), max(map(len, speeds.values()))
+    if passes is None:
+        passes = fewest if most >= fewest + FEWEST else fewest // 2 * (fewest - fewest // 2 >= FEWEST)
+    logarithms = np.log([own[: passes or fewest] for own in speeds.values()])
+    scores = np.median(logarithms - logarithms.mean(axis=0), axis=1)
+    return list(speeds)[int(np.argmax(scores))], passes * (len(speeds) > 1)
+
+
+def fastest_over_fastest(
+    ours: Mapping[Key, Sequence[float]], theirs: Mapping[Key, Sequence[float]], passes: int | None = None
+) -> tuple[Key, Key, Estimate]:
+    """The fastest of each side, and their speedup in the pairs that did not choose them.
+
+    Where all pairs had to choose, the interval is wide enough for any choice.
+    """
+    (one, chose_one), (other, chose_other) = choose(ours, passes), choose(theirs, passes)
+    first, among = max(chose_one, chose_other), (1 if chose_one else len(ours)) * (1 if chose_other else len(theirs))
+    if min(len(ours[one]), len(theirs[other])) <= first:
+        first, among = 0, len(ours) * len(theirs)
+    return one, other, speedup(ours[one][first:], theirs[other][first:], among)

@@ -1,0 +1,95 @@
+"""A program that starts slowly stays alive between its turns, and is stopped so that it disturbs nobody."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import select
+import signal
+import tempfile
+from collections import Counter
+from collections.abc import Callable, Hashable, Sequence
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+from prl.launcher import BenchmarkError, Child
+from prl.measuring.turns import FOLDER_VARIABLE
+
+# A launch has its own luck, such as where its memory lies, so no subject gets all its samples from one.
+TURNS_OF_A_LAUNCH = 6
+_TICK_SECONDS = 0.2
+_ENDING_SECONDS = 15.0
+_SPARE_KILOBYTES = 3e6
+
+
+class TurnTimedOut(BenchmarkError):
+    """The program was ended."""
+
+
+def _memory_is_short() -> bool:
+    found = re.search(r"MemAvailable: *(\d+)", Path("/proc/meminfo").read_text(encoding="ascii"))
+    return found is not None and int(found[1]) < _SPARE_KILOBYTES
+
+
+class WarmProgram(ExitStack):
+    """The program takes its jobs from turns.py. It starts with the first one, and again after it has ended."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._child: Child | None = None
+        self._idle = False
+        self._turns: Counter[Hashable] = Counter()
+
+    def _start(self, command: Sequence[str]) -> Child:
+        self.close()
+        self._turns.clear()
+        folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
+        for name in ("jobs", "answers"):
+            os.mkfifo(folder / name)
+        self._jobs = self.enter_context((folder / "jobs").open("r+b", buffering=0))
+        self._answers = self.enter_context((folder / "answers").open("r+b", buffering=0))
+        child = self.enter_context(Child(["env", f"{FOLDER_VARIABLE}={folder}", *command], 0.0))
+        self.callback(self._let_end, child)
+        return child
+
+    def _let_end(self, child: Child) -> None:
+        """Between its turns, it gets the time to clear up."""
+        if self._idle:
+            self._jobs.close()
+            child.signal_all(signal.SIGCONT)
+            child.wait(_ENDING_SECONDS)
+
+    def turn(
+        self,
+        command: Sequence[str],
+        job: Any,
+        seconds: float,
+        subject: Hashable = None,
+        tick: Callable[[], None] = lambda: None,
+    ) -> Any:
+        """The answer, within so many seconds. Raises BenchmarkError with the program's own words if it ends instead."""
+        if self._child is None or not self._child.alive or self._turns[subject] == TURNS_OF_A_LAUNCH:
+            self._child = self._start(command)
+        child, line, self._idle = self._child, b"", False
+        self._turns[subject] += 1
+        child.allow(seconds)
+        child.signal_all(signal.SIGCONT)
+        self._jobs.write(json.dumps(job).encode() + b"\n")
+        while not line.endswith(b"\n"):
+            if select.select([self._answers], [], [], _TICK_SECONDS)[0]:
+                line += os.read(self._answers.fileno(), 2**16)
+            elif child.poll() is not None:
+                error = (TurnTimedOut if child.timed_out else BenchmarkError)(child.reason())
+                self.close()
+                if child.timed_out or self._turns.total() == 1:
+                    raise error
+                # The stop may have broken it, as by a timeout between its processes. A fresh launch will tell.
+                return self.turn(command, job, seconds, subject, tick)
+            tick()
+        child.signal_all(signal.SIGSTOP)
+        self._idle = True
+        if _memory_is_short():
+            self.close()
+        return json.loads(line)
