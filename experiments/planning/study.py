@@ -49,6 +49,7 @@ class Study:
     headline: bool = False  # the report is written as soon as this study is measured
     questions: dict[str, tuple[Comparison, ...]] = field(default_factory=dict)  # by group
     budgets: dict[str, float] = field(default_factory=dict)  # by group: seconds for those, in profile default
+    on_request_in: tuple[str, ...] = ()  # profiles that run it only when --only names it
 
     def experiment(self, name: str) -> Experiment:
         return next(experiment for experiment in self.experiments if experiment.id == name)
@@ -187,6 +188,7 @@ def load_study(path: Path) -> Study:
             tables=tuple(data.get("tables", ())),
             amounts_function=function,
             headline=data.get("headline", False),
+            on_request_in=_listed(data.get("on_request_in", ())),
             questions={name: _comparisons(_prefix(path.stem, name, own), own) for name, own in groups.items()},
             budgets={name: float(own["budget"]) for name, own in groups.items() if "questions" in own},
         )

@@ -64,7 +64,9 @@ class Task:
 
     def chosen(self, stage: Stage) -> bool:
         """The plan stays whole, so the report keeps what earlier calls have measured of the rest."""
-        return not self.only or stage.control or stage.study in self.only or f"{stage.study}.{stage.group}" in self.only
+        if self.only:
+            return stage.control or stage.study in self.only or f"{stage.study}.{stage.group}" in self.only
+        return not any(study.name == stage.study and self.profile.name in study.on_request_in for study in self.studies)
 
     def stages(self, costs: Costs) -> list[Stage]:
         both = replace(costs.pendulum, reinforce=costs.reinforce_seconds)
