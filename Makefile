@@ -2,7 +2,7 @@
 ## make reproduce ONLY=real_workloads,...       the same, running only these studies
 ## make test [PRESET=release]                   build, then run every test
 ## make plots [PROFILE=...|RESULTS=folder]      rebuild the report's tables and plots from records alone
-## make difference [A=folder] [B=folder]        figures and verdicts that differ; by default the reference and your run
+## make difference [A=folder] [B=folder]        what differs, and how well timings repeat; by default the reference and your run
 ## make bench [FILTER=regex]                    run the benchmarks: tables, a figure, one JSON file each
 ## make limits [FILTER=regex]                   what this machine can do, which `make bench` then holds its figures against
 ## make bench-targets                           the speeds to reach, as ratios in one run (docs/benchmarks.md)
