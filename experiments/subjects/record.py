@@ -4,6 +4,7 @@ report these runs as they do prl's. The record's kind is 'subject'."""
 from __future__ import annotations
 
 import argparse
+import gc
 import shlex
 import sys
 import time
@@ -149,6 +150,8 @@ def write_records(
         for words in turns.jobs():
             (options,) = parse_runs(parser, words)
             check(options)
+            # Or a full collection of the earlier turns' garbage would stall one round for a third of a second.
+            gc.collect()
             yield options.record, partial(_record, build, train, options)
             turns.answer(None)
 

@@ -31,9 +31,16 @@ def _fit(widths: list[int], textual: list[int]) -> list[int]:
     return widths
 
 
+def _parts(cell: str) -> list[str]:
+    """A figure, its interval and the interval's caveat, which may each take a line."""
+    figure, bounds = figure_and_interval(cell)
+    bounds, bracket, caveat = bounds.partition(" (")
+    return list(filter(None, (figure, bounds, bracket.strip() + caveat)))
+
+
 def _lines(cells: list[str], widths: list[int], numeric: frozenset[int], with_intervals: Container[int] = ()) -> list[str]:
     wrapped = [
-        list(filter(None, figure_and_interval(cell))) if i in with_intervals and len(cell) > width else textwrap.wrap(cell, width) or [""]
+        _parts(cell) if i in with_intervals and len(cell) > width else textwrap.wrap(cell, width) or [""]
         for i, (cell, width) in enumerate(zip(cells, widths, strict=True))
     ]
     return [table_line(parts, widths, numeric) for parts in zip_longest(*wrapped, fillvalue="")]
@@ -48,7 +55,7 @@ def render_table(table: Table) -> str:
     if sum(widths) + len(GAP) * (len(widths) - 1) > WIDTH:
         # Headings of figures may take several lines, and an interval may stand below its figure.
         parts = [
-            [part for row in rows for part in (figure_and_interval(row[i]) if i in table.with_intervals else [row[i]])]
+            [part for row in rows for part in (_parts(row[i]) if i in table.with_intervals else [row[i]])]
             for i in range(len(header))
         ]
         widths = _fit([max(map(len, ["", *name.split(), *parts[i]])) for i, name in enumerate(header)], textual)
