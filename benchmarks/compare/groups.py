@@ -74,12 +74,17 @@ def measure(name: str, peer: str, setting: Setting, passes: int, build: Build, o
         "build": build.build,
         "machine": build.machine,
     }
+
+    def write(taken: Sequence[Taken]) -> None:
+        load, control = watch.load(), [[sample["rate"] for sample in one.samples] for one in taken if one.side == CONTROL]
+        entrants = [asdict(one) for one in taken if one.side != CONTROL]
+        write_json(_file(output, name, peer), document | {"load": {**load.document(), "text": load.text()}, "entrants": entrants, CONTROL: control})
+
     entrants_of = partial(group.entrants, setting, peer)
     for taken in launch_all(f"{name}, {peer}", entrants_of, passes, setting, cores, budget_seconds, control_rows(setting.prl)):
-        load = watch.load()
-        document |= {"load": {**load.document(), "text": load.text()}, "entrants": [asdict(one) for one in taken if one.side != CONTROL]}
-        document[CONTROL] = [[sample["rate"] for sample in one.samples] for one in taken if one.side == CONTROL]
-        write_json(_file(output, name, peer), document)
+        write(taken)
+    # A warm peer's CPU time counts as another process's until it has ended.
+    write(taken)
 
 
 def read_measured(name: str, output: Path) -> Measured:

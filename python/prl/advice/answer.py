@@ -202,6 +202,8 @@ def _soonest(found: Record) -> Section:
     if best is None:
         guess = search["predicted"]
         lines = ["Keep your batches until then."]
+        if seconds := search.get("budget_to_tell_seconds"):
+            remedy = f"the budget cut the runs short, and --budget {math.ceil(seconds / 60)}m is predicted to be enough"
         if guess:
             speed = f"{guess['speed']:.1f} times the steps/s"
             lines.append(f"{guess['options']} is predicted to give {speed}, but it changes learning and is untested.")

@@ -93,7 +93,8 @@ class Space:
 
     def first_guess(self, own: Candidate) -> Candidate:
         """Workers that wait cost little, so blocking steps begin with more environments and the same round."""
-        factor = _BLOCKING_ENVIRONMENTS // self.own.environments
+        # In Python each of them starts an interpreter, which takes a large part of a short run.
+        factor = _BLOCKING_ENVIRONMENTS // (1 + self._workload.in_python) // self.own.environments
         wanted = self._workload.blocks and self.free["environments"] and factor > 1
         return self.fastest(more) if wanted and (more := self.scaled(self.own, (factor, 1, 1))) else own
 

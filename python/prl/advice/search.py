@@ -20,7 +20,7 @@ from prl.advice.problem import Budget
 from prl.errors import Error
 
 _FIRST_RUNG = 0.5  # of the search's time
-_PATIENCE = 0.22  # likewise, for one run of that rung
+_PATIENCE = 0.38  # likewise, for one run of that rung
 _MOST_SETTINGS = 24
 _MOST_SURVIVORS = 8
 _SEEDS_A_RUNG = 3

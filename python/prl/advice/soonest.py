@@ -21,6 +21,8 @@ from prl.records import Record
 
 # Parts of the budget by which each stage ends, when there is a target. Fresh seeds get the rest.
 EXACT_SHARE, _INEXACT_SHARE, _SEARCH_SHARE = 0.17, 0.21, 0.6
+_WITHOUT_WINNER_SHARE = 0.94  # of a search that has nothing to confirm yet
+_PAIRS_TO_TELL = 6
 
 
 def _race_at_equal_steps(exact: Race, workload: Workload, space: Space, modes: Sequence[Candidate]) -> Race:
@@ -73,6 +75,8 @@ def _setting(
 
 
 def _soonest(question: Question, search: Search) -> Record:
+    if search.compared_return(list(search.curves)) is None:
+        search.share = _WITHOUT_WINNER_SHARE
     survivors = search.halve()
     level = search.compared_return(survivors)
     found: Record = {"varied": [name for name, free in search.space.free.items() if free], "return": level}
@@ -83,6 +87,11 @@ def _soonest(question: Question, search: Search) -> Record:
     if level is None:
         guess = search.space.first_guess(search.own)
         gain = search.space.gain(guess) / search.space.gain(search.own)
+        if any(curve.cut for curves in search.curves.values() for curve in curves):
+            steps = search.trainer.workload.profile["configuration"]["steps"]
+            pair_seconds = sum(steps / search.space.steps_per_second(one) for one in (guess, search.own))
+            needed = _PAIRS_TO_TELL * pair_seconds / (1 - _SEARCH_SHARE)
+            found["budget_to_tell_seconds"] = max(needed, 2 * search.budget.seconds)
         return {**found, "predicted": {**named(question, guess), "speed": gain} if guess != search.own else None}
     winner, budget = survivors[0], search.budget
     if winner == search.own:
