@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -46,11 +47,15 @@ def style(name: str) -> Iterator[None]:
         yield
 
 
+_COORDINATES, _EXTRA_DIGITS = re.compile(rb' [dxy]="[^"]*"'), re.compile(rb"(\.\d\d)\d+")
+
+
 def svg_bytes(drawing: Drawing) -> bytes:
     buffer = io.BytesIO()
     drawing.savefig(buffer, format="svg", metadata={"Date": None}, bbox_inches="tight", pad_inches=0.12)
     plt.close(drawing)
-    return buffer.getvalue()
+    # A hundredth of a point is finer than any screen, and further digits are a quarter of the file.
+    return _COORDINATES.sub(lambda found: _EXTRA_DIGITS.sub(rb"\1", found[0]), buffer.getvalue())
 
 
 def _spread(wanted: list[float], gap: float) -> list[float]:
