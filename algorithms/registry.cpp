@@ -43,6 +43,16 @@ std::optional<RulePreset> sb3_defaults(const RuleSetting& algorithm, ActionKind 
   return preset;
 }
 
+// CnnPolicy has one layer behind its convolutions, which policy and value share.
+RulePreset with_nature_cnn(RulePreset preset) {
+  preset.name = "sb3-atari";
+  preset.description = "sb3-defaults with the network of its CnnPolicy";
+  preset.network.hidden = {512};
+  preset.network.shared_trunk = true;
+  preset.network.activation = Activation::kRelu;
+  return preset;
+}
+
 }  // namespace
 
 std::vector<std::string_view> rule_names() {
@@ -99,7 +109,10 @@ std::vector<RulePreset> presets_of(std::string_view rule, std::string_view envir
   }
   for (const RulePreset& stable : stable_presets(presets, environment)) presets.push_back(stable);
   for (const RulePreset& atari : atari_presets(defaults)) presets.push_back(atari);
-  if (const auto library = sb3_defaults(defaults, actions)) presets.push_back(*library);
+  if (const auto library = sb3_defaults(defaults, actions)) {
+    presets.push_back(*library);
+    if (descriptor_of(defaults).capabilities.images) presets.push_back(with_nature_cnn(*library));
+  }
   return presets;
 }
 

@@ -16,7 +16,7 @@ endif()
 
 file(GLOB_RECURSE sources
   ${SOURCE_DIR}/core/*.?pp ${SOURCE_DIR}/envs/*.?pp ${SOURCE_DIR}/device/*.?pp ${SOURCE_DIR}/device/*.cu*
-  ${SOURCE_DIR}/algorithms/*.?pp ${SOURCE_DIR}/python/prl/env_host/*.py
+  ${SOURCE_DIR}/algorithms/*.?pp ${SOURCE_DIR}/python/prl/env_host/*.py ${SOURCE_DIR}/python/prl/*.toml
   ${SOURCE_DIR}/parallel/*.?pp ${SOURCE_DIR}/runner/*.?pp)
 list(SORT sources)
 set(digests "")

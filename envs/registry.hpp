@@ -40,7 +40,7 @@ struct EnvironmentInfo {
   bool masked = false;       // a single agent's observations end with an action mask
   bool vectorised = false;   // a vector environment of the user's, whose members cannot be truncated one by one
   bool reset_steps = false;  // it is one with next-step autoreset
-  // Of a Python environment, what --images and --action-masks came to, and its observation's parts as JSON, if it has some.
+  // Of a Python environment, what --images and --action-masks came to, and its observation's parts as JSON.
   std::string images_choice = "whole";
   std::string mask_source = "none";
   std::string observation_parts = {};

@@ -33,6 +33,12 @@ add_library(prl_runner_cold OBJECT ${cold_sources})
 target_link_libraries(prl_runner_cold PRIVATE prl_settings ${libraries} prl_cold_code prl_build_info)
 target_compile_definitions(prl_runner_cold PRIVATE PRL_VERSION="${PROJECT_VERSION}")
 
+set(keywords_file ${CMAKE_SOURCE_DIR}/python/prl/sb3_keywords.toml)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${keywords_file})
+file(READ ${keywords_file} keywords)
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/sb3_keywords_text.hpp @ONLY
+  CONTENT "#pragma once\ninline constexpr const char* kSb3KeywordsText = R\"toml(@keywords@)toml\";\n")
+
 # Puts cells together. The library is apart from the program, so that tests and benchmarks can run cells in process.
 add_library(prl_runner STATIC ${sources} $<TARGET_OBJECTS:prl_runner_cold>)
 target_link_libraries(prl_runner PUBLIC ${libraries})

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Brings the system packages that the build needs.
 #
-# usage: tools/system_packages.sh LOG
+# usage: tools/system_packages.sh LOG [isolation]
+#
+# With `isolation` it also brings the tools without which the tests of Ray's and of two hosts' networks are skipped.
 #
 # Debian and Ubuntu: what is missing is installed through apt-get, as root or with sudo. Where neither is possible,
 # the one line to run is printed and the exit status is 1. Other systems: what is missing is named, exit status 1.
@@ -27,7 +29,7 @@ nlohmann-json3-dev  header  nlohmann/json.hpp
 libcli11-dev        header  CLI/CLI.hpp
 libtomlplusplus-dev header  toml++/toml.h
 libfmt-dev          header  fmt/format.h
-'
+'"$([[ ${2-} != isolation ]] || printf '%s\n' 'iproute2 command ip' 'strace command strace')"
 
 package_installed() { # PACKAGE
   [[ $(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null) == installed ]]
@@ -95,7 +97,7 @@ fi
 
 # Optional, so only along with others.
 command -v ccache >/dev/null || missing+=(ccache)
-PATH=$PATH:/usr/sbin:/sbin command -v ip >/dev/null || missing+=(iproute2)
+PATH=$PATH:/usr/sbin:/sbin command -v ip >/dev/null || [[ ${2-} == isolation ]] || missing+=(iproute2)
 mkdir -p "$(dirname "$log")"
 : >>"$log"
 log_start_bytes=$(stat -c %s "$log")

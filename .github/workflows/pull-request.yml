@@ -41,6 +41,11 @@ jobs:
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
 
+      - name: Allow the network namespaces that keep Ray on loopback
+        run: |
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+          tools/system_packages.sh build/setup.log isolation
+
       - name: Test
         run: make test
 
@@ -131,6 +136,11 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-file: environment.yml
+
+      - name: Allow the network namespaces that keep Ray on loopback
+        run: |
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+          sudo apt-get update && sudo apt-get install -y iproute2 strace
 
       - name: Test against current dependencies
         shell: bash -el {0}

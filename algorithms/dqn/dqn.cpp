@@ -267,7 +267,7 @@ void DqnLearner::compute_gradient(int /*update*/, int local_shard) {
 
 void DqnLearner::apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) {
   adam_.step(range, storage_.parameters, gradient, clipping_scale(gradient_square_sum, setting_.max_gradient_norm),
-             setting_.learning_rate);
+             learning_rate_of(setting_, round_, plan_.total_rounds));
 }
 
 void DqnLearner::finish_update() {

@@ -15,6 +15,7 @@ void require(bool holds, const std::string& message) {
 std::vector<SettingField> fields_of(DqnSetting& s) {
   return {
       number_field("learning_rate", s.learning_rate, 0.0, 10.0, "learning rate"),
+      truth_field("anneal_learning_rate", s.anneal_learning_rate, "decrease it linearly to 0 over the run"),
       number_field("gamma", s.gamma, 0.0, 1.0, "discount"),
       count_field("n_step", s.n_step, "length of n-step returns"),
       count_field("batch", s.batch, "transitions per update, all shards together"),

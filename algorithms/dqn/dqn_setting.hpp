@@ -36,6 +36,7 @@ struct DqnSetting {
   AdamSetting adam;
   ExplorationSetting exploration{.kind = Exploration::kScheduled};  // its environments come from the run
   Backpropagation backpropagation = Backpropagation::kFlat;
+  bool anneal_learning_rate = false;  // linearly to 0 over total_rounds
 };
 
 std::vector<SettingField> fields_of(DqnSetting& setting);

@@ -27,6 +27,13 @@ inline float annealed_learning_rate(float initial, long rounds, long total_round
   return static_cast<float>(static_cast<double>(initial) * std::max(0.0, left));
 }
 
+// The same for a setting that says whether it is annealed.
+template <typename Setting>
+float learning_rate_of(const Setting& setting, long rounds, long total_rounds) {
+  if (!setting.anneal_learning_rate) return setting.learning_rate;
+  return annealed_learning_rate(setting.learning_rate, rounds, std::max(1L, total_rounds));
+}
+
 // The rounds that have been finished, by which the step size is annealed: a learner's own, or those of all learners that
 // step the same parameters.
 class RoundCount {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "algorithms/optimisers/gradient_step.hpp"
 #include "algorithms/replay/replay_buffer.hpp"
 #include "algorithms/sac/sac_loss.hpp"
 
@@ -117,7 +118,7 @@ void SacLearner::compute_gradient_part(int /*update*/, int shard, int part) {
 }
 
 void SacLearner::apply_gradient(ParameterRange range, std::span<const float> gradient, double /*gradient_square_sum*/) {
-  adam_.step(range, storage_.parameters, gradient, 1.0F, setting_.learning_rate);
+  adam_.step(range, storage_.parameters, gradient, 1.0F, learning_rate_of(setting_, round_, plan_.total_rounds));
 }
 
 void SacLearner::finish_update() {
@@ -133,6 +134,8 @@ void SacLearner::add_state(RunState& state) {
   adam_.add_state(state);
   state.add("target parameters", targets_.span().subspan(layout_.acting_count));
   state.add_value("steps taken", steps_taken_);
+  // Released checkpoints have neither the count nor an annealed rate.
+  if (setting_.anneal_learning_rate) state.add_value("rounds finished", round_);
   for (const auto& shard : shards_) shard->replay.add_state(state, shard->index);
 }
 

@@ -39,7 +39,8 @@ class SacLearner final : public Learner {
   std::span<float> gradient(int shard) override { return storage_.gradients[static_cast<std::size_t>(shard)]; }
   void apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) override;
   void finish_update() override;
-  void finish_round() override {}
+  void finish_round() override { ++round_; }
+  void pass_to_round(long finished) override { round_ = finished; }
   void add_state(RunState& state) override;
   Diagnostics diagnostics() const override;
   std::optional<ReplayCounts> replay_counts() const override;
@@ -62,6 +63,7 @@ class SacLearner final : public Learner {
   Adam adam_;
   std::vector<std::unique_ptr<Shard>> shards_;
   long steps_taken_ = 0;
+  long round_ = 0;
   int updates_due_ = 0;
 };
 

@@ -23,7 +23,7 @@ constexpr std::array kZoo = {
              .setting = {.gamma = 0.9999F, .tau = 0.01F, .batch = 512, .replay_capacity = 50'000, .learning_starts = 0,
                          .temperature = 0.1F, .learn_temperature = false},
              .steps = 32, .widths = {64, 64}, .gsde = true, .log_std = -3.67F},
-    // Deviation: the zoo anneals this learning rate.
+    // Deviation: the zoo anneals this learning rate, as --anneal-learning-rate true does.
     SacEntry{.name = "LunarLanderContinuous", .setting = {.learning_rate = 7.3e-4F, .tau = 0.01F, .learning_starts = 10'000},
              .widths = {400, 300}},
     // Deviation: the zoo bounds the deviations of gSDE by expln.

@@ -18,6 +18,7 @@ struct SacSetting {
   float temperature = 1.0F;  // at the start
   bool learn_temperature = true;
   float target_entropy = -1.0F;  // per action dimension
+  bool anneal_learning_rate = false;  // linearly to 0 over total_rounds
 };
 
 std::vector<SettingField> fields_of(SacSetting& setting);

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "algorithms/optimisers/gradient_step.hpp"
 #include "algorithms/returns/explained_variance.hpp"
 #include "core/policies/observation_normaliser.hpp"
 
@@ -47,7 +48,8 @@ TrpoLearner::TrpoLearner(const NetworkLayout& layout, const TrpoSetting& setting
       adam_(layout.parameter_count, {}),
       solver_(layout.log_std_offset + layout.log_std_count, static_cast<double>(setting.cg_damping)),
       start_(layout.parameter_count),
-      theta_(layout.parameter_count) {
+      theta_(layout.parameter_count),
+      total_rounds_(plan.total_rounds) {
   for (int s = 0; s < plan.shards.count; ++s) {
     shards_.push_back(std::make_unique<Shard>(layout_, minibatches_, setting.epochs, plan.shards.first + s, samples_));
   }
@@ -130,7 +132,7 @@ void TrpoLearner::apply_gradient(ParameterRange range, std::span<const float> gr
     return;
   }
   if (done_in_phase_ == 0) std::copy_n(theta_.data() + range.begin, range.size(), to);
-  adam_.step(range, storage_.parameters, gradient, 1.0F, setting_.learning_rate);
+  adam_.step(range, storage_.parameters, gradient, 1.0F, learning_rate_of(setting_, round_, total_rounds_));
 }
 
 void TrpoLearner::finish_update() {

@@ -74,6 +74,7 @@ class TrpoLearner final : public Learner {
   double length_ = 0.0;
   TrustRegion::Trial accepted_;
   long round_ = 0;
+  long total_rounds_;
 };
 
 }  // namespace prl

@@ -72,6 +72,7 @@ std::vector<SettingField> fields_of(TrpoSetting& setting) {
   TrpoSetting& s = setting;
   return {
       number_field("learning_rate", s.learning_rate, 0.0, 10.0, "learning rate"),
+      truth_field("anneal_learning_rate", s.anneal_learning_rate, "decrease it linearly to 0 over the run"),
       number_field("gamma", s.gamma, 0.0, 1.0, "discount"),
       number_field("gae_lambda", s.gae_lambda, 0.0, 1.0, "lambda of generalised advantage estimation"),
       number_field("target_kl", s.target_kl, 1e-8, 100.0, "bound on the mean KL divergence of a policy step"),

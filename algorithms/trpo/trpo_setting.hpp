@@ -19,6 +19,7 @@ struct TrpoSetting {
   int epochs = 10;  // of the value network
   int minibatch = 128;
   bool normalise_advantages = true;
+  bool anneal_learning_rate = false;  // linearly to 0 over total_rounds
 };
 
 std::vector<SettingField> fields_of(TrpoSetting& setting);

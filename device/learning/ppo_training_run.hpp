@@ -42,13 +42,13 @@ class PpoTrainingRun {
 
   // Collects a round and learns from it. Returns the seconds that it took, on the device by its own events. Throws
   // DeviceError.
-  double round() {
+  virtual double round() {
     const double collecting = collect();
     return collecting + learn();
   }
-  // Its two halves.
-  virtual double collect() = 0;
-  virtual double learn() = 0;
+  // Its two halves. A subclass overrides both, or else round().
+  virtual double collect() { return round(); }
+  virtual double learn() { return 0.0; }
 
   // Of the last round.
   virtual EndedEpisodes episodes() = 0;

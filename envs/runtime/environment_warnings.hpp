@@ -12,7 +12,7 @@
 
 namespace prl {
 
-// python/prl/env_host/warn.py has the first six.
+// python/prl/env_host/warn.py has the first six and the last two.
 enum class WarningKind : std::uint8_t {
   kLostPrecision,
   kGlobalRandom,
@@ -25,8 +25,10 @@ enum class WarningKind : std::uint8_t {
   kHugeObservation,
   kClippedActions,
   kCutEpisode,
+  kUnknownAutoreset,
+  kLateMask,
 };
-inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kCutEpisode) + 1;
+inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kLateMask) + 1;
 
 class EnvironmentWarnings {
  public:

@@ -21,6 +21,12 @@ from pathlib import Path
 _MARK = "PRL_HOSTS_ISOLATED"
 _NEEDED = (("unshare", "util-linux"), ("nsenter", "util-linux"), ("taskset", "util-linux"), ("hostname", "hostname"))
 _ROUTING = (("ip", "iproute2"), ("tc", "iproute2"), ("mpirun", "openmpi-bin"))
+# Of Ubuntu from 23.10, of Debian, and of Red Hat's systems: the value that forbids, and one that allows.
+_SWITCHES = {
+    "kernel.apparmor_restrict_unprivileged_userns": ("1", "0"),
+    "kernel.unprivileged_userns_clone": ("0", "1"),
+    "user.max_user_namespaces": ("0", "15000"),
+}
 
 
 def _own_network() -> list[str]:
@@ -30,6 +36,15 @@ def _own_network() -> list[str]:
 
 def _prefix() -> list[str]:
     return [*_own_network(), "--pid", "--mount-proc", "--fork", "--kill-child"]
+
+
+def remedy(settings: Path = Path("/proc/sys")) -> str:
+    """What lets this user make namespaces, by the setting that forbids them on this system."""
+    for name, (forbidding, allowing) in _SWITCHES.items():
+        file = settings / name.replace(".", "/")
+        if file.exists() and file.read_text().strip() == forbidding:
+            return f"run as root, or allow user namespaces (sysctl {name}={allowing})"
+    return "run as root, in a container with the capabilities SYS_ADMIN and NET_ADMIN, or allow user namespaces"
 
 
 def loopback_prefix() -> list[str]:
@@ -55,8 +70,7 @@ def reason_unavailable(delay: bool = False) -> str:
     if result.returncode == 0:
         return ""
     said = (result.stderr.strip().splitlines() or [f"exit status {result.returncode}"])[-1]
-    needed = "run as root, or allow user namespaces (sysctl kernel.unprivileged_userns_clone=1), with veth, tbf and tun"
-    return f"network namespaces with a limited link cannot be made here ({said}): {needed}"
+    return f"network namespaces with a limited link cannot be made here ({said}): {remedy()}, with veth, tbf and tun"
 
 
 def _environment() -> dict[str, str]:

@@ -17,7 +17,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from unittest import mock
 
-from experiments.hosts.isolation import loopback_prefix
+from experiments.hosts.isolation import loopback_prefix, remedy
 
 _MARK = "PRL_RAY_CONFINED"
 # Ray reads these when it is imported.
@@ -34,7 +34,7 @@ def confine() -> None:
         return
     prefix = loopback_prefix()
     if not prefix:
-        print("warning: no network namespace can be made here; Ray runs with its reporting off", file=sys.stderr)
+        print(f"warning: Ray runs with its reporting off, but in no network namespace: {remedy()}", file=sys.stderr)
     sys.stdout.flush()
     sys.stderr.flush()
     command = [*prefix, sys.executable, *sys.orig_argv[1:]]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
 from typing import Any
 
 import numpy as np
@@ -11,7 +10,7 @@ from numpy.lib.stride_tricks import sliding_window_view
 
 from prl.action_space import ActionSpace
 from prl.errors import Error
-from prl.observation_parts import split
+from prl.observation_parts import is_in_parts, split
 from prl.policy_file import Floats, encoders_of, planes_of, vector_size
 
 OBSERVATION_BOUND = 10.0
@@ -52,12 +51,8 @@ class Network:
 
     def inputs(self, observation: Any) -> list[Floats]:
         """The images, and then the vector if there is one. Without images, a flattened observation will do."""
-        parts, size = self.header.get("observation_parts"), self.header["observation_size"]
-        if parts and not parts[0]["path"]:
-            in_parts = np.shape(observation)[-1:] != (size,)
-        else:
-            in_parts = isinstance(observation, Mapping) or (isinstance(observation, tuple) and len(observation) != size)
-        if parts and (in_parts or "further_images" in self.header or self._observation_space is not None):
+        parts = self.header.get("observation_parts")
+        if parts and (is_in_parts(parts, observation) or "further_images" in self.header or (parts[0]["path"] and self._observation_space is not None)):
             return split(parts, observation, self._observation_space)
         return [np.asarray(observation, np.float32)]
 

@@ -19,13 +19,30 @@ def entry_at(nested: Any, path: Sequence[Any]) -> Any:
     return functools.reduce(operator.getitem, path, nested)
 
 
-def flat_mask(mask: Any, keys: Sequence[Any] | None = None) -> NDArray[Any]:
-    """Of one mask that is flat already or has a part for each action. `keys` is the order of a Dict action space."""
+def flat_mask(mask: Any, keys: Sequence[Any] | None = None, batch: tuple[int, ...] = ()) -> NDArray[Any]:
+    """Of a mask that is flat already or has a part for each action. `keys` is the order of a Dict action space."""
     if isinstance(mask, Mapping):
-        mask = [mask[key] for key in keys or mask]
-    if isinstance(mask, (tuple, list)) and not np.isscalar(mask[0]):
-        return np.concatenate([flat_mask(part) for part in mask])
-    return np.asarray(mask).ravel()
+        mask = tuple(mask[key] for key in keys or mask)
+    if isinstance(mask, tuple if batch else (tuple, list)) and not np.isscalar(mask[0]):
+        return np.concatenate([flat_mask(part, None, batch) for part in mask], -1)
+    return np.asarray(mask).reshape(*batch, -1)
+
+
+def is_in_parts(parts: Sequence[dict[str, Any]], observation: Any) -> bool:
+    """Whether it is a member of the space or a batch of them, and not flattened already."""
+    first, size = parts[0], sum(part["size"] for part in parts)
+    if first["path"]:
+        if not isinstance(observation, tuple) or len(observation) != size:
+            return isinstance(observation, (Mapping, tuple))
+        return not all(map(np.isscalar, observation))
+    if first["kind"] == "other":
+        return isinstance(observation, (Mapping, tuple, str)) or np.shape(observation)[-1:] != (size,)
+    shape, own = tuple(np.shape(observation)), tuple(first["shape"])
+    if first["kind"] == "one_hot":
+        array = np.asarray(observation)
+        is_hot = np.isin(array, (0, 1)).all() and (np.atleast_1d(array).sum(-1) == len(first["counts"])).all()
+        return shape[-1:] != (size,) or not (array.dtype.kind == "f" or is_hot)
+    return shape[-1:] != (size,) or (len(own) > 1 and shape[-len(own) :] == own)
 
 
 def _values(part: dict[str, Any], observation: Any, space: Any) -> NDArray[Any]:

@@ -28,6 +28,9 @@ class Policy(network.Network):
         super().__init__(header, tensors)
         self._env = env
         self._observation_space = getattr(env, "observation_space", None)
+        if env is not None and hasattr(env, "possible_agents"):
+            self._observation_space = env.observation_space(env.possible_agents[0])
+        self._action_keys = header.get("action_space", {}).get("keys")
         self._rng = np.random.default_rng()
 
     def _perturbed(self, outputs: Floats, hidden: Floats, rng: np.random.Generator) -> Any:
@@ -72,6 +75,8 @@ class Policy(network.Network):
         rng = None if deterministic else rng or self._rng
         if self.header.get("masked") and action_mask is None:
             action_mask = self._own_mask(observation)
+        if self.header.get("agents") and isinstance(observation, Mapping):
+            action_mask = observation.get("action_mask", action_mask)
         if self._env is not None:
             return self._predict_in_spaces(observation, action_mask, rng)
         chosen = self._choose(observation, action_mask, rng)
@@ -86,14 +91,28 @@ class Policy(network.Network):
         if isinstance(observation, Mapping):
             for key in observation.keys() & MASK_KEYS:
                 return observation[key]
-        elif "image_shape" not in self.header:
-            begin = 0
-            for part in self.header.get("observation_parts", ()):
-                if part["path"] and part["path"][0] in MASK_KEYS and part["size"] == self.header["head_size"]:
-                    return np.asarray(observation)[..., begin : begin + part["size"]]
-                begin += part["size"]
+        elif "image_shape" not in self.header and (places := self._places_of_mask()):
+            return np.asarray(observation)[..., places]
         warnings.warn("the policy was trained with action masks, and may act illegally without one", stacklevel=3)
         return None
+
+    def _places_of_mask(self) -> list[int]:
+        """In a flattened observation; empty if it holds no mask."""
+        places: dict[Any, list[int]] = {key: [] for key in self._action_keys or ()}
+        begin = 0
+        for part in self.header.get("observation_parts", ()):
+            if part["path"] and part["path"][0] in MASK_KEYS:
+                places.setdefault((*part["path"], None)[1], []).extend(range(begin, begin + part["size"]))
+            begin += part["size"]
+        joined = [place for own in places.values() for place in own]
+        return joined if len(joined) == self.header["head_size"] else []
+
+    def _joined(self, mask: Any, shape: tuple[int, ...]) -> Any:
+        """The parts of several actions' masks side by side. A batch may also share one mask, or list one for each member."""
+        whole = mask[0] if isinstance(mask, tuple) else mask
+        if len(shape) > 1 and not isinstance(whole, Mapping) and (np.isscalar(whole) or np.shape(whole) == shape[-1:]):
+            return mask
+        return flat_mask(mask, self._action_keys, shape[:-1])
 
     def _choose(self, observation: Any, action_mask: Any, rng: np.random.Generator | None) -> Any:
         hidden = self._last_hidden(observation)
@@ -101,8 +120,8 @@ class Policy(network.Network):
         if self.squashed and self.header.get("sde"):
             outputs = np.clip(outputs, -SDE_MEAN_BOUND, SDE_MEAN_BOUND)
         if action_mask is not None:
-            if self.action_counts and outputs.ndim == 1:
-                action_mask = flat_mask(action_mask, self.header.get("action_space", {}).get("keys"))
+            if self.action_counts:
+                action_mask = self._joined(action_mask, outputs.shape)
             if not self.header["discrete"] or not np.any(action_mask, axis=-1).all():
                 raise Error("an action mask needs discrete actions, and must allow one of them")
             outputs = np.where(action_mask, outputs, np.float32(-np.inf))
@@ -119,16 +138,17 @@ class Policy(network.Network):
         if hasattr(self._env, "possible_agents"):
             observed, actions = (space(self._env.possible_agents[0]) for space in (observed, actions))
             if isinstance(observation, Mapping) and "action_mask" in observation:
-                action_mask = observation["action_mask"]
                 observed = spaces.Dict({key: part for key, part in observed.items() if key != "action_mask"})
-        if not {"image_shape", "observation_parts"} & self.header.keys():
+        if "image_shape" not in self.header and not self.header.get("observation_parts", [{}])[0].get("path"):
             observation = spaces.flatten(observed, observation)
         chosen = self._choose(observation, action_mask, rng)
+        if self.action_space and "parts" in self.header["action_space"]:
+            return self.action_space.members(chosen)  # by the keys that it was trained with
         read = reader_of([actions], self.header.get("rescaled_actions", False))
         return read(np.asarray(chosen, np.float32).reshape(1, -1))[0]
 
     def to_torch(self) -> TorchPolicy:
-        """A module from flat observations, images or what inputs() gives to actions, with the normalisation inside."""
+        """A module from observations, in their space's shape or as inputs() gives them, to actions."""
         try:
             from prl.torch_policy import TorchPolicy
         except ModuleNotFoundError as error:

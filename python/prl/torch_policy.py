@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import torch
 
+from prl.errors import Error
 from prl.network import OBSERVATION_BOUND, SDE_MEAN_BOUND, Network
+from prl.observation_parts import MASK_KEYS, entry_at, is_in_parts
 from prl.policy_file import encoders_of, planes_of, vector_size
 
 
@@ -65,18 +67,54 @@ class TorchPolicy(torch.nn.Module):
         return x.reshape(*images.shape[: -len(image["image_shape"])], -1)
 
     def _vector(self, x: torch.Tensor) -> torch.Tensor:
-        parts = self.header.get("observation_parts")
-        if parts and not parts[0]["path"] and x.shape[-1] != self.header["observation_size"]:
-            x = x.flatten(-len(parts[0]["shape"]))
         if not self.normalises:
             return x
         x = (x - self.observation_mean) * torch.rsqrt(self.observation_variance.clamp(min=0) + 1e-8)
         return x.clamp(-OBSERVATION_BOUND, OBSERVATION_BOUND)
 
-    def outputs(self, observations: torch.Tensor | Sequence[torch.Tensor], state: Any = None) -> Any:
+    def _part(self, part: dict[str, Any], observations: Any) -> torch.Tensor:
+        """As observation_parts.split, and differentiable."""
+        if part["kind"] == "other":
+            raise Error("only its space can flatten this observation: give the module what policy.inputs() returns")
+        x, shape = torch.as_tensor(entry_at(observations, part["path"]), device=self.head.weight.device), part["shape"]
+        batch = x.shape[: x.ndim - len(shape)]
+        if list(x.shape[len(batch) :]) != shape:
+            raise Error(f"an observation has shape {tuple(x.shape)}, and the policy takes {tuple(shape)}")
+        if part["kind"] != "one_hot":
+            return x if part["kind"] == "image" else x.reshape(*batch, part["size"])
+        columns = zip(x.reshape(*batch, -1).long().unbind(-1), part["start"], part["counts"], strict=True)
+        return torch.cat([torch.nn.functional.one_hot(index - start, count) for index, start, count in columns], -1)
+
+    def _inputs(self, observations: Any) -> list[torch.Tensor]:
+        parts, weight = self.header.get("observation_parts"), self.head.weight
+        if isinstance(observations, tuple) and parts and parts[0]["path"]:
+            # A tuple may also hold what inputs() gives, which is the images and then one vector.
+            in_parts = not self._are_inputs(observations)
+        elif isinstance(observations, list | tuple) or not parts or parts[0]["kind"] == "other":
+            in_parts = isinstance(observations, Mapping)
+        elif parts[0]["kind"] == "one_hot" and not parts[0]["path"]:
+            x = torch.as_tensor(observations)
+            in_parts = not x.is_floating_point() and is_in_parts(parts, x.cpu().numpy())
+        else:
+            in_parts = is_in_parts(parts, observations)
+        if not parts or not in_parts:
+            given = observations if isinstance(observations, list | tuple) else [observations]
+            return [torch.as_tensor(x).to(weight.dtype) for x in given]
+        values = [self._part(part, observations).to(weight.dtype) for part in parts]
+        images = len(encoders_of(self.header))
+        return values[:images] + ([torch.cat(values[images:], -1)] if values[images:] else [])
+
+    def _are_inputs(self, given: Sequence[Any]) -> bool:
+        shapes = [image["image_shape"] for image, _ in encoders_of(self.header)]
+        shapes += [[size] for size in [vector_size(self.header)] if size]
+        return len(given) == len(shapes) and all(
+            isinstance(x, torch.Tensor) and x.is_floating_point() | (len(shape) > 1) and list(x.shape[-len(shape) :]) == shape
+            for x, shape in zip(given, shapes, strict=True)
+        )
+
+    def outputs(self, observations: Any, state: Any = None) -> Any:
         """As Policy.outputs, and differentiable."""
-        given = [observations] if isinstance(observations, torch.Tensor) else observations
-        inputs = [x.to(self.head.weight.dtype) for x in given]
+        inputs = self._inputs(observations)
         features = [self._features(*encoder, x) for encoder, x in zip(encoders_of(self.header), inputs, strict=False)]
         x = torch.cat(features + ([self._vector(inputs[-1])] if vector_size(self.header) else []), -1)
         for layer in self.hidden:
@@ -88,17 +126,28 @@ class TorchPolicy(torch.nn.Module):
 
     def forward(
         self,
-        observations: torch.Tensor | Sequence[torch.Tensor],
+        observations: Any,
         action_mask: torch.Tensor | None = None,
         state: Any = None,
     ) -> Any:
         """A Dict or Tuple action comes as the indices of its parts, side by side."""
         result = self.outputs(observations, state)
         outputs, state = (result, None) if self.lstm is None else result
+        if action_mask is None and self.header.get("masked") and isinstance(observations, Mapping):
+            action_mask = self._own_mask(observations, outputs)
         if action_mask is not None:
             outputs = outputs.masked_fill(action_mask == 0, -torch.inf)
         actions = self._members(self._actions(outputs))
         return actions if self.lstm is None else (actions, state)
+
+    def _own_mask(self, observations: Mapping[Any, Any], outputs: torch.Tensor) -> torch.Tensor | None:
+        def flat(mask: Any, keys: Any = None) -> torch.Tensor:
+            if isinstance(mask, Mapping | tuple):
+                return torch.cat([flat(mask[key]) for key in keys or mask] if isinstance(mask, Mapping) else [*map(flat, mask)], -1)
+            return torch.as_tensor(mask, device=outputs.device).reshape(*outputs.shape[:-1], -1)
+
+        keys = self.header["action_space"].get("keys")
+        return next((flat(observations[key], keys) for key in MASK_KEYS if key in observations), None)
 
     def _members(self, actions: torch.Tensor) -> torch.Tensor:
         space = self.action_space

@@ -15,10 +15,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from prl.env_host import pickled
+from prl.env_host import caller, pickled
 from prl.errors import Error
 from prl.program import checked_program, variables
 from prl.records import Record, load_record, read_json
+from prl.sb3_keywords import ALGORITHMS, KEYWORDS, translated
 
 LONGEST_ARGUMENT = 100_000  # Linux takes 128 KiB
 
@@ -34,7 +35,31 @@ def _texts(value: Any) -> list[str]:
         return [",".join(map(str, value))]
     if isinstance(value, bool):
         return [str(value).lower()]
+    if isinstance(value, float) and value.is_integer() and abs(value) <= 1e15:
+        return [str(int(value))]  # as in total_timesteps=1e6
     return [] if value is None else [str(value)]
+
+
+def _from_sb3(options: dict[str, Any]) -> dict[str, Any]:
+    """With the values that only Stable-Baselines3 takes, such as a schedule or policy_kwargs, as options."""
+    names = {one.name for one in KEYWORDS}
+
+    def is_theirs(name: str, value: Any) -> bool:
+        if name in ("policy_kwargs", "normalize") or (name == "target_entropy" and isinstance(value, str) and value == "auto"):
+            return True
+        if name == "net_arch" and isinstance(value, list | tuple):
+            return not value or any(isinstance(part, Mapping) for part in value)
+        return name in names and not isinstance(_plain(value), str | int | float | os.PathLike | None)
+
+    theirs = {name: value for name, value in options.items() if is_theirs(name, value)}
+    if not theirs:
+        return options
+    algorithm = str(options.get("algorithm") or options.get("algo")).lower()
+    discount = {"gamma": options["gamma"]} if "gamma" in options and "normalize" in theirs else {}
+    made, warnings = translated(algorithm if algorithm in ALGORITHMS else "ppo", theirs | discount)
+    for warning in warnings:
+        print(f"prl: warning: {warning}", file=sys.stderr)
+    return made | {name: value for name, value in options.items() if name not in theirs and value is not None}
 
 
 def _literal(value: Any) -> str | None:
@@ -91,10 +116,13 @@ def _hand_over(environment: Any, path: str) -> str:
 
 
 def _run(command: list[str], options: dict[str, Any], folder: str, output: Any = None) -> None:
-    environment = variables()
+    environment, options = variables(), _from_sb3(options)
     if not isinstance(options.get("env"), str | os.PathLike | None):
         environment[pickled.VARIABLE] = f"{folder}/environment.pickle"
         options["env"] = _hand_over(options["env"], environment[pickled.VARIABLE])
+    if ":" in str(options.get("env")):
+        environment[caller.VARIABLE] = f"{folder}/caller.pickle"
+        caller.write(str(options["env"]), environment[caller.VARIABLE])
     words = [f"--env-arg={text}" for text in _arguments(options.pop("env_arg", None), folder, environment)]
     words += [f"--{name.replace('_', '-')}={text}" for name, value in options.items() for text in _texts(value)]
     said = []

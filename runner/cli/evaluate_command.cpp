@@ -11,6 +11,7 @@
 #include "runner/cli/commands.hpp"
 #include "runner/cli/return_decimals.hpp"
 #include "runner/cli/run_summary.hpp"
+#include "runner/config/trained_space.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/launch/interrupt.hpp"
@@ -19,20 +20,10 @@
 namespace prl {
 namespace {
 
-// The value of --images that gives the network its images again (python/prl/env_host/fields.py).
-std::string images_choice_of(const NetworkSpec& network) {
-  constexpr int kSmallestLargeSide = 36;
-  if (!network.image.nested) return network.image ? "whole" : "none";
-  const auto is_large = [](const ImageShape& image) {
-    return std::min(image.height(), image.width()) >= kSmallestLargeSide;
-  };
-  return std::ranges::all_of(network.images(), is_large) ? "large" : "all";
-}
-
 constexpr int kMostWorkers = 4096;
 
 // By name and what a policy needs of it: policies of the same environment share its interpreters.
-using OpenEnvironments = std::map<std::tuple<std::string, int, bool, bool, std::string, std::string>,
+using OpenEnvironments = std::map<std::tuple<std::string, int, bool, bool, std::string, std::string, std::string>,
                                   std::shared_ptr<const EnvironmentEntry>>;
 
 // Escaped as in JSON, since what a file says may hold any character.
@@ -55,15 +46,17 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
   }
   given.rescale_actions = policy.rescaled_actions;
   given.action_masks = policy.network.masked;
-  given.images = images_choice_of(policy.network);
-  if (given.ignored_keys.empty()) given.ignored_keys = policy.ignored_keys;
-  std::shared_ptr<const EnvironmentEntry>& entry = open[{name, given.max_episode_steps, given.rescale_actions,
-                                                         given.action_masks, given.images, given.ignored_keys}];
+  const TrainedSpace space = trained_space_of(policy);
+  space.impose_on(given);
+  std::shared_ptr<const EnvironmentEntry>& entry =
+      open[{name, given.max_episode_steps, given.rescale_actions, given.action_masks, given.images, given.ignored_keys,
+            given.observation_order}];
   if (entry == nullptr) {
     given.first_worker_index += kIndicesOfRun * static_cast<int>(open.size() - 1);
     entry = open_environment(name, given);
     for (const std::string& warning : entry->info().warnings) print_warning(warning);
   }
+  for (const std::string& warning : space.check(entry->info(), "the policy")) print_warning(warning);
   if (!entry->info().fits(policy.network)) {
     throw UsageError(
         fmt::format("the policy was trained on {} and does not fit {}: {}", trained_on(policy), name,

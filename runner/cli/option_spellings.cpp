@@ -8,6 +8,7 @@
 #include "envs/mujoco/tasks.hpp"
 #include "envs/multi_agent/simple_spread.hpp"
 #include "envs/tabular/registry.hpp"
+#include "runner/cli/sb3_keywords.hpp"
 #include "runner/cli/spelling.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
@@ -25,6 +26,10 @@ constexpr std::array kShorthands = {Shorthand{"a3c", "a2c", "stable", Agreement:
                                     Shorthand{"impala", "vtrace", "stable", Agreement::kNone},
                                     Shorthand{"ape-x", "dqn", "apex-stable", Agreement::kNone}};
 
+// sb3-contrib's variants of PPO.
+constexpr const char* kRecurrentPpo = "recurrent-ppo";
+constexpr const char* kMaskablePpo = "maskable-ppo";
+
 std::string environment_spelling(const std::string& text) {
   const std::string_view random = "RandomMdp-S";
   std::string table = plain_words(text);
@@ -38,6 +43,10 @@ std::string environment_spelling(const std::string& text) {
 }
 
 std::string usual_spelling(const std::string& option, const std::string& type, const std::string& text) {
+  for (const Sb3Keyword& keyword : sb3_keywords()) {
+    const auto meaning = keyword.means.find(text);
+    if (meaning != keyword.means.end() && option == option_name(keyword.same + keyword.sets)) return meaning->second;
+  }
   if (option == "--algorithm") return known_spelling(text, algorithm_names());
   if (option == "--env") return environment_spelling(text);
   if (type == "N") return plain_count(text);
@@ -63,6 +72,7 @@ std::vector<std::string> algorithm_names() {
   for (const auto& name : rule_names()) names.emplace_back(name);
   for (const auto& name : tabular_rule_names()) names.emplace_back(name);
   for (const Shorthand& shorthand : kShorthands) names.emplace_back(shorthand.name);
+  names.insert(names.end(), {kRecurrentPpo, kMaskablePpo});
   return names;
 }
 
@@ -80,6 +90,9 @@ TrainOptions without_shorthand(TrainOptions options) {
   const auto unless_given = [&options](const char* option, auto& field, const auto& value) {
     if (!options.given.contains(option)) field = value;
   };
+  if (options.algorithm == kRecurrentPpo && !options.sb3.policy) options.sb3.policy = "MlpLstmPolicy";
+  if (options.sb3.policy || options.algorithm == kMaskablePpo) unless_given("--preset", c.preset, "sb3-defaults");
+  if (options.algorithm == kRecurrentPpo || options.algorithm == kMaskablePpo) options.algorithm = "ppo";
   for (const Shorthand& shorthand : kShorthands) {
     if (options.algorithm != shorthand.name) continue;
     options.algorithm = shorthand.algorithm;

@@ -15,8 +15,8 @@ void accept_usual_spellings(CLI::App& command);
 std::vector<std::string> algorithm_names();
 std::vector<std::string> environment_names();
 
-// With --algorithm a3c, impala or ape-x replaced by its algorithm and parallel mode. Throws UsageError where another
-// option contradicts the name.
+// With --algorithm a3c, impala or ape-x replaced by its algorithm and parallel mode, and recurrent-ppo or maskable-ppo by
+// PPO with sb3-contrib's settings. Throws UsageError where another option contradicts the name.
 TrainOptions without_shorthand(TrainOptions options);
 
 }  // namespace prl

@@ -124,6 +124,7 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
     options["--images"] = "whole";
     take(settings, "/images", "--images", options);
     take(settings, "/ignore_keys", "--ignore-keys", options);
+    take(mode, "autoreset", "--autoreset", options);
   }
   options["--env"] = settings.at("/environment").get<std::string>();
   if (!typed.contains("--env") && is_python_environment(options["--env"])) {

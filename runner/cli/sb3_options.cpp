@@ -5,31 +5,100 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <utility>
 
+#include "algorithms/networks/network_setting.hpp"
 #include "runner/cli/add_option.hpp"
+#include "runner/cli/sb3_keywords.hpp"
 #include "runner/cli/train_options.hpp"
 
 namespace prl {
 namespace {
 
 constexpr long kLargestCount = 1'000'000'000;
+// Defaults that a preset cannot hold, since they scale with other options or belong to one policy class.
+constexpr double kExplorationFraction = 0.1;
+constexpr int kStepsOfTrpo = 2048;
+constexpr int kStepsAndBatchOfRecurrentPpo = 128;
 
 int checked(const char* option, long value, long least = 1) {
   if (value >= least && value <= kLargestCount) return static_cast<int>(value);
   throw UsageError(fmt::format("{} comes to {}: it must be from {} to {}", option, value, least, kLargestCount));
 }
 
-float number_in(std::string_view text, const std::string& given) {
+std::optional<float> as_number(std::string_view text) {
   float value = 0.0F;
   const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
-  if (error == std::errc{} && end == text.end()) return value;
+  return error == std::errc{} && end == text.end() ? std::optional(value) : std::nullopt;
+}
+
+float number_in(std::string_view text, const std::string& given) {
+  if (const std::optional<float> value = as_number(text)) return *value;
   throw UsageError(fmt::format("--ent-coef cannot be '{}': give a number, or for sac also auto or auto_0.1", given));
+}
+
+// Empty if the option was not given.
+template <typename Value>
+std::optional<std::string> taken_text(std::optional<Value>& option) {
+  const std::optional<Value> value = std::exchange(option, std::nullopt);
+  return value ? std::optional(fmt::format("{}", *value)) : std::nullopt;
 }
 
 class Translation {
  public:
   Translation(const RulePreset& preset, TrainOptions& options, std::vector<std::string>& warnings)
       : preset_(preset), options_(options), sb3_(options.sb3), warnings_(warnings) {}
+
+  // Takes the keywords that prl has no setting for out of the options, also where another algorithm has one of that name.
+  void unsupported() {
+    for (const Sb3Keyword& keyword : sb3_keywords()) {
+      if (!keyword.only || find_sb3_keyword(options_.algorithm, keyword.name) != &keyword) continue;
+      const std::optional<std::string> text = take(keyword.name);
+      const auto equal = [&text](const std::string& value) {
+        return plain_words(*text) == value || (as_number(value) && as_number(value) == as_number(*text));
+      };
+      if (!text || equal("none") || std::ranges::any_of(*keyword.only, equal)) continue;
+      warnings_.push_back(
+          fmt::format("{} {:.60} cannot be expressed for {}, and is left out", keyword.name, *text, options_.algorithm));
+    }
+    for (const auto& [name, text] : sb3_.unsupported) refuse({option_name(name).c_str()});
+  }
+
+  void policy() {
+    if (sb3_.ortho_init) set("--ortho-init", "uniform_initialisation", !*sb3_.ortho_init);
+    if (sb3_.use_rms_prop) set("--use-rms-prop", "optimiser", std::string(*sb3_.use_rms_prop ? "rmsprop" : "adam"));
+    if (!sb3_.policy) return;
+    const std::string& name = *sb3_.policy;
+    if (!name.ends_with("Policy")) {
+      throw UsageError(fmt::format("--policy '{}' is no class like MlpPolicy: give a file as --initial-policy", name));
+    }
+    const bool has_nature_cnn = preset_.name.ends_with("atari") && !given<std::string>("hidden");
+    const bool same = preset_.network.image ? name == "CnnPolicy" && has_nature_cnn
+                                            : name == "MlpPolicy" || name == "MultiInputPolicy";
+    if (name.ends_with("LstmPolicy")) {
+      set("--policy", "recurrent", std::string("lstm"));
+      warnings_.push_back(fmt::format(
+          "policy {}: prl's LSTM stands behind the hidden layers and is as wide as the last of them", name));
+    } else if (!same) {
+      warnings_.push_back(fmt::format("policy {} cannot be expressed: the network is that of the preset and --hidden", name));
+    }
+  }
+
+  void library_defaults() {
+    if (!preset_.name.starts_with("sb3-") && (preset_.name != "zoo" || preset_.caveat.empty())) return;
+    const bool sized = sb3_.n_steps || options_.steps_per_round;
+    if (options_.algorithm == "trpo") {
+      if (sb3_.n_steps && !sb3_.n_envs && !options_.given.contains("--envs")) sb3_.n_envs = 1;
+      if (sb3_.n_envs && !sized) sb3_.n_steps = kStepsOfTrpo;
+    }
+    if (options_.algorithm == "dqn" && !sb3_.exploration_fraction && !given<int>("epsilon_steps")) {
+      sb3_.exploration_fraction = kExplorationFraction;
+    }
+    if (options_.algorithm == "ppo" && sb3_.policy && sb3_.policy->ends_with("LstmPolicy")) {
+      if (!sized) sb3_.n_steps = kStepsAndBatchOfRecurrentPpo;
+      if (!sb3_.batch_size && !given<int>("minibatch")) sb3_.batch_size = kStepsAndBatchOfRecurrentPpo;
+    }
+  }
 
   void round() {
     const int preset_environments = preset_.environments > 0 ? preset_.environments : RunConfiguration().environments;
@@ -39,7 +108,7 @@ class Translation {
     if (environments) options_.given.insert("--envs");
     options_.base.environments = environments.value_or(preset_environments);
     // There, n_steps is the length of the returns.
-    if (sb3_.n_steps && replays()) set("--n-steps", "n_step", *sb3_.n_steps);
+    if (sb3_.n_steps && replays()) set("--n-steps", setting_of("n_steps", "n_step"), *sb3_.n_steps);
     const char* const name = replays() ? "--train-freq" : "--n-steps";
     const std::optional<int> each = replays() ? sb3_.train_freq : sb3_.n_steps;
     if (!each && (!sb3_.n_envs || options_.steps_per_round || needs_of(preset_.setting).episodes > 0)) return;
@@ -48,7 +117,34 @@ class Translation {
   }
 
   void batch() {
-    if (sb3_.batch_size) set("--batch-size", replays() ? "batch" : "minibatch", *sb3_.batch_size);
+    if (!sb3_.batch_size) return;
+    const int size = *sb3_.batch_size;
+    set("--batch-size", setting_of("batch_size", "minibatch"), size);
+    if (replays() || size < 1 || size >= round_steps()) return;
+    const int rollout = std::max(1, round_steps() / std::max(1, options_.base.environments));
+    if (given<std::string>("recurrent") == "lstm" && size % rollout != 0) {
+      warnings_.push_back(fmt::format("batch_size {}: an LSTM's minibatches are whole rollouts of {} steps", size, rollout));
+    } else if (round_steps() % size != 0) {
+      warnings_.push_back(fmt::format(
+          "batch_size {} does not divide the {} steps of a round, so prl makes all minibatches equally smaller", size,
+          round_steps()));
+    }
+  }
+
+  void target_entropy() {
+    const auto actions = static_cast<float>(preset_.network.head_size);
+    const std::optional<float> each = given<float>("target_entropy");
+    if (!sb3_.total_target_entropy) {
+      if (!each || actions == 1.0F || !options_.base.checkpoint.resume.empty()) return;
+      warnings_.push_back(fmt::format(
+          "target_entropy {} counts for each of {} actions; Stable-Baselines3's is of all together, as is "
+          "total_target_entropy", *each, actions));
+      return;
+    }
+    const std::string& text = *sb3_.total_target_entropy;
+    const std::optional<float> total = text == "auto" ? -actions : as_number(text);
+    if (!total) throw UsageError(fmt::format("--total-target-entropy cannot be '{}': give a number or auto", text));
+    set("--total-target-entropy", "target_entropy", *total / actions);
   }
 
   void entropy() {
@@ -66,7 +162,7 @@ class Translation {
     const auto* sac = std::get_if<SacSetting>(&preset_.setting);
     if (dqn == nullptr) refuse({"--target-update-interval", "--exploration-fraction"});
     if (!replays()) return refuse({"--train-freq", "--gradient-steps"});
-    const int steps = options_.steps_per_round.value_or(std::max(preset_.steps_per_round, options_.base.environments));
+    const int steps = round_steps();
     const bool reshaped = sb3_.n_envs || sb3_.train_freq || sb3_.gradient_steps;
     const double each_step = dqn != nullptr ? 1.0 / dqn->train_every : static_cast<double>(sac->updates_per_step);
     const long usual = std::max(1L, std::lround(each_step * preset_.steps_per_round));
@@ -80,6 +176,28 @@ class Translation {
 
  private:
   bool replays() const { return options_.algorithm == "dqn" || options_.algorithm == "sac"; }
+
+  int round_steps() const {
+    return options_.steps_per_round.value_or(std::max(preset_.steps_per_round, options_.base.environments));
+  }
+
+  // `otherwise` is for the algorithms that Stable-Baselines3 does not have.
+  const char* setting_of(const char* name, const char* otherwise) const {
+    const Sb3Keyword* const keyword = find_sb3_keyword(options_.algorithm, name);
+    return keyword != nullptr ? keyword->sets.c_str() : otherwise;
+  }
+
+  std::optional<std::string> take(const std::string& name) {
+    options_.given.erase(option_name(name));
+    if (name == "n_steps") return taken_text(sb3_.n_steps);
+    if (name == "target_update_interval") return taken_text(sb3_.target_update_interval);
+    for (auto& [setting, value] : options_.settings) {
+      if (known_spelling(name, {setting}) != setting || !std::visit([](auto& one) { return one.has_value(); }, value)) continue;
+      return std::visit([](auto& one) { return taken_text(one); }, value);
+    }
+    const auto found = sb3_.unsupported.find(name);
+    return found == sb3_.unsupported.end() ? std::nullopt : found->second;
+  }
 
   // Options that a program has filled in without a command line have no entries.
   template <typename Value>
@@ -98,10 +216,17 @@ class Translation {
     if (updates > 0 && (!every || sb3_.gradient_steps)) set("--gradient-steps", "train_every", steps / updates);
     const int between = std::max(1, every.value_or(preset.train_every));  // validation refuses less
     if (sb3_.target_update_interval || (updates > 0 && !options_.given.contains("--target-interval"))) {
-      // Its target network changes at most once a round.
-      const int target = sb3_.target_update_interval.value_or(preset.target_interval * preset.train_every);
-      const int interval = std::max(checked("--target-update-interval", target), steps) / between;
-      set("--target-update-interval", "target_interval", std::max(1, interval));
+      // Its target network changes after whole steps of all environments, and at most once a round.
+      const int target = checked("--target-update-interval",
+                                 sb3_.target_update_interval.value_or(preset.target_interval * preset.train_every));
+      const int period = std::max(target - target % std::max(1, options_.base.environments), steps);
+      const int interval = std::max(1, period / between);
+      set("--target-update-interval", "target_interval", interval);
+      if (sb3_.target_update_interval && steps > 0 && period % steps != 0) {
+        warnings_.push_back(fmt::format(
+            "target_update_interval {} is no multiple of the {} steps of a round: prl copies after every {} updates",
+            target, steps, interval));
+      }
     }
     if (!sb3_.exploration_fraction) return;
     const double share = *sb3_.exploration_fraction;
@@ -128,14 +253,15 @@ class Translation {
   template <typename Value>
   void set(const char* source, const char* setting, Value value) {
     RuleSetting rule = preset_.setting;
+    NetworkSpec network;
     const auto named = [setting](const SettingField& field) { return field.name == setting; };
-    if (std::ranges::none_of(fields_of(rule), named)) refuse({source});
+    if (std::ranges::none_of(fields_of(rule), named) && std::ranges::none_of(fields_of(network), named)) refuse({source});
     set(source, option_name(setting), given<Value>(setting), value);
   }
 
   const RulePreset& preset_;
   TrainOptions& options_;
-  const Sb3Options& sb3_;
+  Sb3Options& sb3_;
   std::vector<std::string>& warnings_;
 };
 
@@ -155,14 +281,31 @@ void add_sb3_options(CLI::App& command, Sb3Options& options) {
             "environment steps between copies to the target network (dqn)");
   add_value(command, "--exploration-fraction", options.exploration_fraction, "X",
             "share of the run over which epsilon falls (dqn)");
+  add_value(command, "--total-target-entropy", options.total_target_entropy, "X",
+            "target entropy of all actions together, or auto; also --target_entropy, with the underscore (sac)");
+  add_value(command, "--policy", options.policy, "CLASS", "MlpPolicy or another; makes sb3-defaults the default preset");
+  add_value(command, "--ortho-init", options.ortho_init, "true|false", "the opposite of --uniform-initialisation");
+  add_value(command, "--use-rms-prop", options.use_rms_prop, "true|false", "false means --optimiser adam (a2c)");
+  std::vector<std::string> names;
+  for (const CLI::Option* option : command.get_options()) names.push_back(option->get_name());
+  // Help leaves out the keywords that are only there to be named in a warning.
+  for (const Sb3Keyword& keyword : sb3_keywords()) {
+    const std::string name = option_name(keyword.name);
+    if (!keyword.only || command.get_option_no_throw(known_spelling(name, names)) != nullptr) continue;
+    add_value(command, name, options.unsupported[keyword.name], "VALUE", "")->group("");
+  }
 }
 
 void translate_sb3_options(const RulePreset& preset, TrainOptions& options, std::vector<std::string>& warnings) {
   if (!options.sb3.zoo.empty()) throw UsageError("a file cannot set zoo: give --zoo FILE on the command line");
   Translation translation(preset, options, warnings);
+  translation.unsupported();
+  translation.policy();
+  translation.library_defaults();
   translation.round();
   translation.batch();
   translation.entropy();
+  translation.target_entropy();
   translation.updates();
 }
 

@@ -1,7 +1,8 @@
 // Stable-Baselines3's options whose meaning depends on the algorithm or on other options. Those that only have another
-// name here, such as n_epochs, are spellings (spelling.hpp).
+// name here, such as n_epochs, are spellings (spelling.hpp). sb3_keywords.hpp has the table of both.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,11 +26,17 @@ struct Sb3Options {
   std::optional<double> exploration_fraction;
   std::optional<std::string> ent_coef;
   std::string zoo;  // Python reads the file before the options are parsed (python_commands.hpp)
+  std::optional<std::string> total_target_entropy = {};
+  std::optional<std::string> policy = {};
+  std::optional<bool> use_rms_prop = {};
+  std::optional<bool> ortho_init = {};
+  std::map<std::string, std::optional<std::string>> unsupported = {};  // by keyword
 };
 
 void add_sb3_options(CLI::App& command, Sb3Options& options);
 
-// Sets prl's own options from them. One that was given stays, with a warning if they disagree. Throws UsageError.
+// Sets prl's own options from them. One that was given stays, with a warning if they disagree. What prl cannot do exactly
+// is named in a warning too. The preset's network must have the environment's sizes. Throws UsageError.
 void translate_sb3_options(const RulePreset& preset, TrainOptions& options, std::vector<std::string>& warnings);
 
 }  // namespace prl

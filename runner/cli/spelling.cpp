@@ -5,9 +5,12 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <numeric>
 #include <regex>
 #include <utility>
+
+#include "runner/cli/sb3_keywords.hpp"
 
 namespace prl {
 namespace {
@@ -15,45 +18,31 @@ namespace {
 // std::regex recurses for each character, so it never sees longer text.
 constexpr std::size_t kLongestText = 256;
 
-std::string folded(std::string_view word) {
-  constexpr std::pair<std::string_view, std::string_view> kShortForms[] = {
-      {"lr", "learningrate"},
-      {"sync", "lockstep"},
-      {"synchronous", "lockstep"},
-      {"async", "freerunning"},
-      {"asynchronous", "freerunning"},
-      // Stable-Baselines3's names.
-      {"algo", "algorithm"},
-      {"totaltimesteps", "steps"},
-      {"ntimesteps", "steps"},
-      {"nepochs", "epochs"},
-      {"ncriticupdates", "epochs"},
-      {"cliprange", "clip"},
-      {"vfcoef", "valuecoefficient"},
-      {"maxgradnorm", "maxgradientnorm"},
-      {"normaliseadvantage", "normaliseadvantages"},
-      {"normobs", "normaliseobservations"},
-      {"normreward", "normaliserewards"},
-      {"usesde", "sde"},
-      {"sdesamplefreq", "sdeinterval"},
-      {"buffersise", "replaycapacity"},
-      {"explorationinitialeps", "epsilonstart"},
-      {"explorationfinaleps", "epsilonend"},
-      {"cgmaxsteps", "cgsteps"},
-      {"linesearchmaxiter", "linesearchsteps"},
-      {"linesearchshrinkingfactor", "linesearchshrink"},
-      {"netarch", "hidden"},
-      {"activationfn", "activation"},
-      {"logstdinit", "initiallogstd"}};
+std::string without_separators(std::string_view word) {
   std::string text;
   for (const char character : word) {
     const auto lower = static_cast<char>(std::tolower(static_cast<unsigned char>(character)));
     if (lower != '-' && lower != '_') text += lower == 'z' && text.ends_with('i') ? 's' : lower;
   }
-  for (const auto& [form, meaning] : kShortForms) {
-    if (text == form) return std::string(meaning);
-  }
   return text;
+}
+
+std::string folded(std::string_view word) {
+  static const std::map<std::string, std::string> meanings = [] {
+    std::map<std::string, std::string> forms = {{"lr", "learningrate"},
+                                                {"sync", "lockstep"},
+                                                {"synchronous", "lockstep"},
+                                                {"async", "freerunning"},
+                                                {"asynchronous", "freerunning"},
+                                                {"ppolstm", "recurrentppo"}};
+    for (const Sb3Keyword& keyword : sb3_keywords()) {
+      if (!keyword.same.empty()) forms.emplace(without_separators(keyword.name), without_separators(keyword.same));
+    }
+    return forms;
+  }();
+  const std::string text = without_separators(word);
+  const auto meaning = meanings.find(text);
+  return meaning == meanings.end() ? text : meaning->second;
 }
 
 // Levenshtein's.

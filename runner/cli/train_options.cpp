@@ -17,6 +17,7 @@
 #include "runner/cli/spelling.hpp"
 #include "runner/config/cell_matrix.hpp"
 #include "runner/config/environment_options.hpp"
+#include "runner/config/trained_space.hpp"
 #include "runner/launch/mpi_launch.hpp"
 
 namespace prl {
@@ -32,7 +33,7 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
   RunConfiguration& c = o.base;
   command.get_help_ptr()->group(kRunGroup);
   command.option_defaults()->group(kRunGroup);
-  add_value(command, "--algorithm", o.algorithm, "NAME", "see prl list; also a3c, impala, ape-x");
+  add_value(command, "--algorithm", o.algorithm, "NAME", "see prl list; also a3c, impala, ape-x, recurrent-ppo, maskable-ppo");
   add_value(command, "--env", c.environment, "NAME", "see prl list; gym:ID; py:FILE:CALLABLE");
   add_environment_options(command, c.environment_options);
   add_value(command, "--rescale-actions", c.environment_options.rescale_actions, "true|false",
@@ -325,14 +326,22 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (!options.save_best_policy.empty() && c.evaluation.every_rounds == 0 && c.evaluation.final_episodes == 0) {
     throw UsageError("--save-best-policy needs evaluations: give --evaluate-every");
   }
+  const auto trained_spaces = trained_spaces_of(c);
+  if (!trained_spaces.empty()) trained_spaces.front().second.impose_on(c.environment_options);
+  if (options.base.environment_options.images != "auto") c.environment_options.images = options.base.environment_options.images;
   if (c.environment_options.images == "auto") c.environment_options.images = images_beside(options);
   c.environment_options.describing_index = describing_index(c);
   c.opened_environment = open_environment(c.environment, c.environment_options);
   const EnvironmentInfo info = c.opened_environment->info();
   c.warnings.insert(c.warnings.end(), info.warnings.begin(), info.warnings.end());
+  for (const auto& [source, space] : trained_spaces) {
+    std::ranges::copy(space.check(info, source), std::back_inserter(c.warnings));
+  }
   if (info.image) {
     require_images(options.algorithm, c.environment);
-    if (typed.base.preset.empty()) c.preset = c.preset.starts_with("apex") ? "apex-atari" : "atari";
+    if (typed.base.preset.empty()) {
+      c.preset = c.preset.starts_with("apex") ? "apex-atari" : c.preset.starts_with("sb3") ? "sb3-atari" : "atari";
+    }
   } else if (c.preset.empty() && options.algorithm == "ppo" &&
              given_setting<std::string>(options, "recurrent") == "lstm") {
     c.preset = "lstm";
@@ -340,12 +349,12 @@ RunConfiguration configure(const TrainOptions& typed) {
              options.base.environment_options.images == "auto") {
     c.preset = "symbols";
   }
-  const RulePreset preset = known_preset(options.algorithm, c.preset, info);
+  RulePreset preset = known_preset(options.algorithm, c.preset, info);
   if (!preset.caveat.empty() && (!c.preset.empty() || preset.name == "zoo")) {
     c.warnings.push_back(fmt::format("--preset {} on {}: {}", preset.name, c.environment, preset.caveat));
   }
   c.preset = preset.name;
-  c.network = info.fitted(preset.network);
+  c.network = preset.network = info.fitted(preset.network);
   c.network.device = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kHost ? Device::kEmulated : c.device;
   translate_sb3_options(preset, options, c.warnings);
   if (options.given.contains("--envs")) {

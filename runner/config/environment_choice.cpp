@@ -42,7 +42,8 @@ SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& o
     return python_backend(
         {name, options.keyword_arguments(), options.python, options.timeout_seconds, options.rescale_actions,
          options.info_keys, options.first_worker_index, options.describing_index,
-         options.action_masks ? "auto" : "none", options.images, options.ignored_keys},
+         options.action_masks ? "auto" : "none", options.images, options.ignored_keys, options.observation_order,
+         options.autoreset},
         stop_requested());
   } catch (const EnvironmentError& error) {
     throw UsageError(fmt::format("{}: {}", name, error.what()));
@@ -89,7 +90,8 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
   for (const auto& [option, given] : {std::pair{"--env-arg", !options.arguments.empty()},
                                       {"--rescale-actions", options.rescale_actions},
                                       {"--log-info", !options.info_keys.empty()},
-                                      {"--ignore-keys", !options.ignored_keys.empty()}}) {
+                                      {"--ignore-keys", !options.ignored_keys.empty()},
+                                      {"--autoreset", options.autoreset != "auto"}}) {
     require(python || !given,
             fmt::format("{} is for Python environments, and {} is native: give --env {}", option, name,
                         name == SimpleSpread::kName ? "py:mpe2.simple_spread_v4:parallel_env" : "gym:" + name));

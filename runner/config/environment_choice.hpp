@@ -25,6 +25,8 @@ struct EnvironmentOptions {
   bool action_masks = true;  // where the environment has them
   std::string images = "auto";
   std::string ignored_keys = {};
+  std::string observation_order = {};  // envs/external/python_request.hpp
+  std::string autoreset = "auto";
 
   // The arguments sorted by key, with the last value of each. Throws UsageError.
   std::vector<std::string> keyword_arguments() const;

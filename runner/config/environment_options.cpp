@@ -31,6 +31,9 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
       ->type_name("KEYS");
   add_value(command, "--ignore-keys", options.ignored_keys, "KEYS",
             "entries of a Dict or Tuple observation that the network does not get, like mission,state.name");
+  add_choice<std::string>(command, "--autoreset", options.autoreset,
+                          {{"auto", "auto"}, {"next-step", "next-step"}, {"same-step", "same-step"}},
+                          "when a vector environment restarts an episode that has ended [what it declares]");
   add_value(command, "--first-worker-index", options.first_worker_index, "N",
             "the smallest worker_index that a factory with this parameter gets");
 }

@@ -23,7 +23,7 @@ void validate_environment(const RunConfiguration& c) {
   require(
       !info.reset_steps || why_not.empty(),
       fmt::format("{} spends a step on each reset, which {} cannot leave out because {}: make the vector environment "
-                  "with autoreset_mode SameStep",
+                  "with autoreset_mode SameStep, or give --autoreset same-step if it restarts so already",
                   c.environment, c.algorithm(), why_not));
   require(!info.image || !c.network.sde,
           "a convolutional network has no state-dependent exploration: give --sde false");

@@ -38,11 +38,17 @@ double memory_bytes() {
   return std::min(bytes, control_group_bytes());
 }
 
-void expect_largest(std::initializer_list<Demand> demands, CollectMode collect) {
-  const Demand largest = advise_on_largest(demands);
-  // Ranks may divide it over hosts, and a GPU has memory of its own.
-  if (collect == CollectMode::kMpi || collect == CollectMode::kGpu) return;
-  if (largest.bytes > memory_bytes()) throw std::bad_alloc();
+// The share of a run's memory that this process answers for. A central learner's rank holds it all. Learners on every
+// rank may be spread over hosts, which only ranks that have started know; the first of each host checks.
+double share_to_check(CollectMode collect, bool central) {
+  if (collect == CollectMode::kGpu) return 0.0;  // it has memory of its own
+  if (collect != CollectMode::kMpi) return 1.0;
+  if (central) return launched_rank() == 0 ? 1.0 : 0.0;
+  return launched_ranks() > 0 && launched_rank_on_host() == 0 ? share_of_ranks_on_host() : 0.0;
+}
+
+void expect_largest(std::initializer_list<Demand> demands, double share) {
+  if (share * advise_on_largest(demands).bytes > memory_bytes()) throw std::bad_alloc();
 }
 
 // A replay of images gets its memory as it fills, so a run that is too large would be killed hours after its start. Here
@@ -75,10 +81,9 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
       {image * c.environments * settings.value("n_step", 0.0), "n-step returns", "--n-step"},
       {c.network.device == Device::kCuda ? 0.0 : learners * activations * rows, "activations", batch}};
   advise_on_largest(demands);
-  // Only a central learner's own rank holds it all. Ranks that prl starts itself were checked before they started.
-  if (launched_ranks() > 0 && (launched_rank() > 0 || c.agreement != Agreement::kNone)) return;
+  const double share = share_to_check(c.collect, c.agreement == Agreement::kNone);
   double all = 0.0;
-  for (const Demand& demand : demands) all += demand.bytes;
+  for (const Demand& demand : demands) all += share * demand.bytes;
   if (const double there = memory_bytes(); all > there) {
     throw UsageError(fmt::format("the run needs {:.3g} GB of memory, and there are {:.3g}; {}", all / 1e9, there / 1e9,
                                  memory_advice()));
@@ -109,7 +114,7 @@ void expect_memory(const RunConfiguration& configuration) {
        {activations * minibatch, "activations", "--minibatch"},
        {8.0 * std::max(c.evaluation.episodes, c.evaluation.final_episodes), "evaluation",
         "--evaluation-episodes or --final-episodes"}},
-      c.collect);
+      share_to_check(c.collect, c.agreement == Agreement::kNone));
 }
 
 void expect_memory(const TabularConfiguration& configuration) {
@@ -119,7 +124,7 @@ void expect_memory(const TabularConfiguration& configuration) {
       {{kTransition * c.agents * std::max(1, c.setting.replay_capacity), "the agents", "--replay or --agents"},
        {c.experience == Experience::kPool ? kTransition * c.pool : 0.0, "the pool", "--pool"},
        {c.in_batches() ? kTransition * c.batch : 0.0, "the batches", "--batch"}},
-      c.collect);
+      share_to_check(c.collect, false));
 }
 
 }  // namespace prl

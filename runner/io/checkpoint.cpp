@@ -87,11 +87,15 @@ Json options_json(const RunConfiguration& c) {
   if (c.slow_worker >= 0) options["slow_worker"] = fmt::format("{}:{}", c.slow_worker, c.slow_factor);
   options["checkpoint_every"] = c.checkpoint.every_rounds;
   options["record_points"] = c.record_points;
+  options["autoreset"] = c.environment_options.autoreset;
   return options;
 }
 
 Json header_of(const RunConfiguration& c, const RunStart& reached) {
+  const EnvironmentInfo info = environment_of(c).info();
   return {{"settings", defining_settings(c)},
+          {"observation_parts", info.observation_parts},
+          {"action_space", info.action_space},
           {"options", options_json(c)},
           {"reached", fmt::format("round {}", reached.rounds_done)},
           {"rounds_done", reached.rounds_done},

@@ -141,7 +141,14 @@ Policy load_policy(const std::filesystem::path& path) {
   std::size_t count = 0;
   std::string checksum;
   try {
-    const nlohmann::json header = nlohmann::json::parse(line);
+    // Printing JSON recurses.
+    const auto shallow = [&path](int depth, nlohmann::json::parse_event_t, const nlohmann::json&) {
+      if (depth > 32) refuse(path, "is nested too deeply");
+      return true;
+    };
+    const nlohmann::json header = nlohmann::json::parse(line, shallow);
+    if (header.contains("observation_parts")) policy.observation_parts = header.at("observation_parts").dump();
+    if (header.contains("action_space")) policy.action_space = header.at("action_space").dump();
     const char* format = header.contains("normalise_observations") ? kExtendedFormat : kPolicyFormat;
     policy.rescaled_actions = header.value("rescaled_actions", false);
     policy.ignored_keys = header.value("ignored_keys", "");

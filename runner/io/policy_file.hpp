@@ -25,7 +25,7 @@ struct Policy {
   std::string action_space = {};  // JSON of a Python environment's (python/prl/env_host/actions.py); or empty
   bool rescaled_actions = false;  // the network acts in [-1, 1], which stands for that space's bounds
   std::optional<double> evaluation_return = {};  // that made it the best of its run
-  std::string observation_parts = {};  // JSON of a Dict's or Tuple's (python/prl/observation_parts.py); or empty
+  std::string observation_parts = {};  // JSON of a Python environment's (python/prl/observation_parts.py); or empty
   std::string ignored_keys = {};
 };
 

@@ -8,6 +8,7 @@
 #include "build_info.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
+#include "runner/launch/mpi_launch.hpp"
 #include "runner/trainers/resident_rounds.hpp"
 
 namespace prl {
@@ -151,7 +152,7 @@ Json build_json() {
           {"libraries",
            {{"libtorch", PRL_BUILD_TORCH_VERSION},
             {"onetbb", PRL_BUILD_TBB_VERSION},
-            {"mpi", PRL_BUILD_MPI_VERSION},
+            {"mpi", open_mpi_version().empty() ? PRL_BUILD_MPI_VERSION : open_mpi_version()},
             {"cuda", std::string(cuda_toolkit_version())}}}};
 }
 

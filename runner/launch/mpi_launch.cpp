@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -52,11 +53,8 @@ LaunchedJob launched_job() {
   return {};
 }
 
-#ifdef OMPI_MAJOR_VERSION
-constexpr int kOpenMpi = OMPI_MAJOR_VERSION;
-#else
-constexpr int kOpenMpi = 0;
-#endif
+// 0 for another library.
+int open_mpi_major() { return std::atoi(open_mpi_version().c_str()); }
 
 // A batch script has SLURM_NTASKS as well, but is no step.
 bool is_one_of_several_srun_tasks() {
@@ -70,6 +68,20 @@ bool is_one_of_several_srun_tasks() {
 }
 
 }  // namespace
+
+std::string open_mpi_version() {
+  std::array<char, MPI_MAX_LIBRARY_VERSION_STRING> text{};
+  int length = 0;
+  MPI_Get_library_version(text.data(), &length);  // allowed before MPI_Init
+  constexpr std::string_view kName = "Open MPI v";
+  const std::string whole = text.data();
+  return whole.starts_with(kName) ? whole.substr(kName.size(), whole.find(',') - kName.size()) : "";
+}
+
+double share_of_ranks_on_host() {
+  const LaunchedJob job = launched_job();
+  return job.ranks > 0 ? static_cast<double>(job.ranks_on_host) / job.ranks : 1.0;
+}
 
 int launched_ranks() { return launched_job().ranks; }
 int launched_rank() { return launched_job().rank; }
@@ -96,9 +108,9 @@ void check_launched_ranks(CollectMode collect, int workers, int ranks) {
 }
 
 void require_recovering_mpi() {
-  if (kOpenMpi == 4) return;
+  if (open_mpi_major() == 4) return;
   throw UsageError(
-      "--spawn-actors needs Open MPI 4, and this build has another MPI library: omit it, or use --collect processes, "
+      "--spawn-actors needs Open MPI 4, and prl runs with another MPI library: omit it, or use --collect processes, "
       "which also replaces actors that die");
 }
 
@@ -133,7 +145,7 @@ void start_under_mpirun(int ranks, const std::vector<std::string>& arguments, co
         "srun started several tasks without MPI support, and each would start the whole run: use srun --mpi=pmix, or "
         "start prl without srun");
   }
-  if (kOpenMpi == 0) {
+  if (open_mpi_major() == 0) {
     throw UsageError(fmt::format("prl starts its own ranks only with Open MPI: start it with mpiexec -n {}", ranks));
   }
   // Oversubscription is always allowed: mpirun counts cores where prl counts the processors that it may use.

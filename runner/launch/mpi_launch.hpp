@@ -15,6 +15,12 @@ int launched_ranks();
 int launched_rank();
 int launched_rank_on_host();
 
+// Of that job's ranks; 1 if there is none.
+double share_of_ranks_on_host();
+
+// Of the library that is loaded, which in a wheel need not be the one it was built with; empty if that is not Open MPI.
+std::string open_mpi_version();
+
 // Cores of all hosts of that job together, where each has as many for a rank as this one, which has `usable_cores`.
 int cores_of_job(int usable_cores);
 

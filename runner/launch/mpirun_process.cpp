@@ -24,6 +24,8 @@
 namespace prl {
 namespace {
 
+constexpr int kEndsMpirun = SIGINT;
+
 struct Pipe {
   Pipe() {
     if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
@@ -45,13 +47,16 @@ struct Pipe {
 };
 
 // A process group of its own keeps a terminal's Ctrl-C away, which mpirun would get twice: the second time it ends the
-// ranks before they can keep anything.
+// ranks before they can keep anything. Slurm sends SIGTERM to every process of a job, and mpirun would then kill its
+// ranks within a second, so it never sees that signal, and kEndsMpirun stands in for it.
 [[noreturn]] void become_mpirun(const std::vector<char*>& words, pid_t parent, const sigset_t& mask, const Pipe& errors,
                                 const Pipe& failure) {
   ::setpgid(0, 0);
-  ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+  ::prctl(PR_SET_PDEATHSIG, kEndsMpirun);
   if (::getppid() != parent) ::_exit(1);
-  ::sigprocmask(SIG_SETMASK, &mask, nullptr);
+  sigset_t blocked = mask;
+  ::sigaddset(&blocked, SIGTERM);
+  ::sigprocmask(SIG_SETMASK, &blocked, nullptr);
   ::dup2(errors.ends[1], STDERR_FILENO);
   ::execvp(words[0], words.data());
   const int error = errno;
@@ -118,7 +123,7 @@ MpirunEnd attend(pid_t mpirun, int signals, int errors) {
       if (std::exchange(stopping, true) && signal.ssi_signo != SIGINT) continue;
       const int passed = signal.ssi_signo == SIGINT ? SIGINT : SIGTERM;
       const pid_t rank = rank_to_signal(mpirun, static_cast<unsigned>(passed));
-      ::kill(rank > 0 ? rank : mpirun, passed);
+      ::kill(rank > 0 ? rank : mpirun, rank > 0 ? passed : kEndsMpirun);
       notice.hide_notices();
     }
   }

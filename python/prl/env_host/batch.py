@@ -15,7 +15,7 @@ from prl.env_host.errors import ContractError
 from prl.env_host.fields import Fields
 from prl.env_host.global_random import LateUseWatch, OnTrial, seeded_reset
 from prl.env_host.infos import number_of
-from prl.env_host.masks import mask_in, mask_method
+from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
 from prl.env_host.observations import Writer
 from prl.env_host.setting import Setting
 from prl.env_host.shared_batch import IDLE, LAST_STEP, RESET, TERMINATED, TRUNCATED, SharedBatch
@@ -40,7 +40,7 @@ class Batch:
         if isinstance(first, World):
             if setting.ignored:
                 raise ContractError("--ignore-keys is for a single agent: wrap the PettingZoo environment instead")
-            setting = replace(setting, masks="none")
+            setting = replace(setting, masks="none", watch_for_masks=False)
         self._mask_methods = [mask_method(each) if setting.masks != "none" else None for each in environments]
         self._found = found = inspection.Inspection(
             first,
@@ -49,7 +49,7 @@ class Batch:
             lambda: seeded_reset(first, 0)[0],
             self._mask_methods[0],
         )
-        self._fields = [Fields(each, each.observation_space, found.images, setting.ignored) for each in environments]
+        self._fields = [Fields(each, each.observation_space, found.images, setting.ignored, setting.order) for each in environments]
         heads = {head_of(each.action_space) for each in environments}
         if len(heads) > 1 or any(fields.parts != found.fields.parts for fields in self._fields):
             raise ContractError("its spaces differ from one instance to the next")
@@ -58,6 +58,7 @@ class Batch:
         self._passed_trial = [False] * len(environments)
         self._late_use, self._steps = LateUseWatch(), 0
         self._info_keys = setting.info_keys
+        self._late_mask = LateMaskWatch(setting.watch_for_masks)
         # A world rescales the actions of its agents itself.
         own = setting.rescale and not isinstance(first, World)
         self._read_actions = reader_of([each.action_space for each in environments], own)
@@ -69,7 +70,7 @@ class Batch:
         if not isinstance(first, World):
             return self._found.description()
         return self._found.description(
-            observation_size=first.agent_observation_size, action_space=first.agent_actions, agents=len(first.agents)
+            observation_size=first.agent_observation_size, action_space=first.agent_actions, agents=len(first.agents), parts=first.agent_fields.json()
         )
 
     def map(self, descriptor: int) -> SharedBatch:
@@ -83,6 +84,7 @@ class Batch:
         actions = self._read_actions(shared.actions)
         progress, rewards, ends = shared.progress, shared.rewards, shared.ends
         masked = self._found.masks is not None
+        watched = self._late_mask.left > 0
         for i, command in enumerate(shared.commands):
             if command == IDLE:
                 continue
@@ -108,6 +110,8 @@ class Batch:
             ends[i] = end
             if masked:
                 self._write_mask(i, observation, info, end)
+            elif watched:
+                self._late_mask.after_step(info)
             if end:
                 shared.final_observations[i] = shared.observations[i]
                 if self._info_keys:
@@ -152,6 +156,7 @@ class Batch:
             raise ContractError(f"reset() did not return (observation, info); if it returns no info, {OLD_API}")
         self._writers[i](result[0])
         self._write_mask(i, result[0], result[1], 0)
+        self._late_mask.after_reset(result[1])
 
     def _write_mask(self, i: int, observation: Any, info: Any, end: int) -> None:
         if masks := self._found.masks:

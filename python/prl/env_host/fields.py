@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import dataclasses
 import json
-from collections.abc import Iterator, Sequence
+import math
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 import numpy as np
@@ -19,14 +20,15 @@ from prl.observation_parts import entry_at
 Path = tuple[Any, ...]
 # The Nature CNN needs this side. Smaller images whose values stay as low hold symbols, and are better flattened.
 SMALLEST_LARGE_SIDE, LARGEST_SYMBOL = 36, 32
+MOST_BOUNDS = 1024
 
 
 def key_of(path: Path) -> str:
     return ".".join(map(str, path))
 
 
-def name_of(path: Path) -> str:
-    return "the observation" + "".join(f"[{key!r}]" for key in path)
+def name_of(path: Path, whole: str = "the observation") -> str:
+    return whole + "".join(f"[{key!r}]" for key in path)
 
 
 def _leaves(space: Any, ignored: Sequence[str], unused: set[str], path: Path = ()) -> Iterator[tuple[Path, Any]]:
@@ -77,6 +79,13 @@ def _gets_cnn(choice: str, path: Path, image: Image) -> bool:
     return choice == "all" or (choice == "whole" and not path) or (choice == "large" and _is_large(image))
 
 
+def _bounds(bounds: NDArray[Any], widest: Callable[[Any], Any]) -> Any:
+    """One number where all are equal, or too many for a file's header. Null stands for no bound."""
+    single = bounds.size > MOST_BOUNDS or np.unique(bounds).size == 1
+    values = [one if math.isfinite(one) else None for one in map(float, [widest(bounds)] if single else bounds.flat)]
+    return values[0] if single else values
+
+
 @dataclasses.dataclass(frozen=True)
 class Part:
     path: Path
@@ -94,15 +103,17 @@ class Part:
             counts = self.space.n if type(self.space) is spaces.Discrete else self.space.nvec
             known |= {"kind": "one_hot", "shape": list(map(int, self.space.shape))}
             known |= {"counts": np.ravel(counts).tolist(), "start": np.ravel(self.space.start).tolist()}
-        return known
+        if type(self.space) is spaces.Box:
+            known |= {"low": _bounds(self.space.low, np.min), "high": _bounds(self.space.high, np.max)}
+        return known | {"dtype": str(self.space.dtype)}
 
 
 class Fields:
-    """`size` is in words of four bytes, without the mask."""
+    """`size` is in words of four bytes, without the mask. Entries lie in the `order` of these paths, if it is given."""
 
-    def __init__(self, environment: Any, space: Any, images: str, ignored: Sequence[str]) -> None:
-        found = []
-        for path, leaf in leaves_of(space, ignored):
+    def __init__(self, environment: Any, space: Any, images: str, ignored: Sequence[str], order: Sequence[Any] = ()) -> None:
+        found, places = [], {str(path): place for place, path in enumerate(order)}
+        for path, leaf in sorted(leaves_of(space, ignored), key=lambda one: places.get(str(list(one[0])), len(order))):
             image = image_in(leaf, 1 if path else stack_of(environment))
             found.append((path, leaf, image if image and _gets_cnn(images, path, image) else None))
         self.parts: list[Part] = []
@@ -119,15 +130,13 @@ class Fields:
         self.nested = bool(self.images and self.parts[0].path)
 
     def json(self) -> str:
-        """Empty where the observation is what the network takes."""
-        plain = not self.parts[0].path and (self.images or not image_in(self.parts[0].space))
-        return "" if plain else json.dumps([part.json() for part in self.parts])
+        return json.dumps([part.json() for part in self.parts])
 
-    def writer(self, row: NDArray[np.float32]) -> Writer:
+    def writer(self, row: NDArray[np.float32], whole: str = "the observation") -> Writer:
         """A function that copies one observation into `row`. It raises ContractError if that does not fit."""
         writers = []
         for part in self.parts:
-            own, name = row[part.begin : part.end], name_of(part.path)
+            own, name = row[part.begin : part.end], name_of(part.path, whole)
             writers.append(
                 (part.path, part.image.writer(own, name) if part.image else writer_of(part.space, own, name))
             )
@@ -136,15 +145,15 @@ class Fields:
 
         def write(observation: Any) -> None:
             for path, write_part in writers:
-                write_part(required_entry(observation, path))
+                write_part(required_entry(observation, path, whole))
 
         return write
 
 
-def required_entry(observation: Any, path: Path) -> Any:
+def required_entry(observation: Any, path: Path, whole: str = "the observation") -> Any:
     for depth, key in enumerate(path):
         try:
             observation = observation[key]
         except (LookupError, TypeError):
-            raise ContractError(f"{name_of(path[:depth])} has no entry {key!r}, which its space has") from None
+            raise ContractError(f"{name_of(path[:depth], whole)} has no entry {key!r}, which its space has") from None
     return observation

@@ -44,7 +44,7 @@ class Inspection:
             self.mask_source, warning = find_masks(actions, mask_method, observation, info)
         self.masks = None if self.mask_source == "none" else MaskWriter(actions, self.mask_source)
         self.images = choose_images(observed, setting.ignored, setting.images, observation)
-        self.fields = Fields(environment, observed, self.images, setting.ignored)
+        self.fields = Fields(environment, observed, self.images, setting.ignored, setting.order)
         for name, size in (("observation", self.fields.size), ("action", sum(head))):
             if not 1 <= size <= LARGEST_SIZE:
                 raise ContractError(f"its {name} space flattens to {size} values: prl takes 1 to {LARGEST_SIZE}")

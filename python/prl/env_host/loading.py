@@ -17,11 +17,13 @@ from typing import Any
 
 import gymnasium
 
-from prl.env_host import pickled
+from prl.env_host import caller, pickled
 from prl.env_host.errors import ContractError
+from prl.env_host.vec_env import VecEnvAdapter, is_vec_env
 from prl.env_host.world import World
 
 INDEX = "worker_index"
+_UNKNOWN_ID = (gymnasium.error.UnregisteredEnv, gymnasium.error.DeprecatedEnv)
 
 
 def parse_value(text: str) -> Any:
@@ -83,15 +85,24 @@ def find_callable(source: str) -> Callable[..., Any]:
     return found
 
 
+def _knowing_callers_ids(make: Callable[[], Any]) -> Any:
+    try:
+        return make()
+    except _UNKNOWN_ID:
+        if not caller.register_missing():
+            raise
+    return make()
+
+
 def make_registered(name: str, /, **keywords: Any) -> Any:
     try:
-        return gymnasium.make(name, **keywords)
-    except (gymnasium.error.UnregisteredEnv, gymnasium.error.DeprecatedEnv) as error:
+        return _knowing_callers_ids(lambda: gymnasium.make(name, **keywords))
+    except _UNKNOWN_ID as error:
         raise ContractError(f"{error} (If a module registers it, give gym:MODULE:ID.)") from None
 
 
 def is_vector(environment: Any) -> bool:
-    return isinstance(environment, gymnasium.vector.VectorEnv)
+    return isinstance(environment, (gymnasium.vector.VectorEnv, VecEnvAdapter))
 
 
 def check_interface(environment: Any) -> None:
@@ -114,11 +125,11 @@ def check_interface(environment: Any) -> None:
 class Factory:
     """The user's callable with the user's arguments."""
 
-    def __init__(self, name: str, arguments: Sequence[str], rescale: bool = False) -> None:
+    def __init__(self, name: str, arguments: Sequence[str], rescale: bool = False, order: Sequence[Any] = ()) -> None:
         sys.path.insert(0, os.getcwd())
         kind, _, source = name.partition(":")
         self._construct = functools.partial(make_registered, source) if kind == "gym" else find_callable(source)
-        self._arguments, self._rescale = arguments, rescale
+        self._arguments, self._rescale, self._order = arguments, rescale, order
         try:
             self._parameters = dict(inspect.signature(self._construct).parameters)
         except (TypeError, ValueError):
@@ -140,15 +151,16 @@ class Factory:
         if "num_envs" in own and self.names("seed") and self._parameters["seed"].default is inspect.Parameter.empty:
             own.setdefault("seed", 0)
         # Parsed for each environment, since one may change a list or a dictionary that it is given.
-        environment = self._construct(**own | keywords_of(self._arguments) | pickled.arguments())
+        keywords = own | keywords_of(self._arguments) | pickled.arguments()
+        environment = _knowing_callers_ids(lambda: self._construct(**keywords))
         # The make_env of CleanRL and of Stable-Baselines3 returns a function that makes it.
         if isinstance(environment, type) or (callable(environment) and not hasattr(environment, "step")):
-            environment = environment()
-        return environment
+            environment = _knowing_callers_ids(environment)
+        return VecEnvAdapter(environment) if is_vec_env(environment) else environment
 
     def single(self, environment: Any) -> Any:
         if hasattr(environment, "possible_agents"):
-            return World(environment, self._rescale)
+            return World(environment, self._rescale, self._order)
         check_interface(environment)
         return environment
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import faulthandler
 import os
 import signal
@@ -10,7 +11,7 @@ import sys
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from prl.env_host import warn
+from prl.env_host import caller, warn
 from prl.env_host.errors import ContractError, explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
 from prl.env_host.setting import split_words
@@ -36,7 +37,8 @@ def answer(text: str) -> None:
 def await_request(last_answer: bytes) -> bool:
     """False once prl has closed the connection."""
     while warn.unsent:
-        answer("W{:d}{}".format(*warn.unsent.pop()))
+        kind, text = warn.unsent.pop()
+        answer(f"W{chr(ord('0') + kind)}{text}")
     try:
         os.write(ANSWERS, last_answer)
         return bool(os.read(REQUESTS, 1))
@@ -79,7 +81,7 @@ def make_batch(
         if setting.info_keys or setting.ignored or setting.images == "none":
             raise ContractError("--log-info, --ignore-keys and --images none are for gym: and py: environments")
         return AtariBatch(name, count, keywords_of(arguments), setting.rescale)
-    factory = Factory(name, arguments, setting.rescale)
+    factory = Factory(name, arguments, setting.rescale, setting.order)
     environments: list[Any] = []
     for index in range(first, first + count):
         answer("P")
@@ -89,12 +91,15 @@ def make_batch(
             return closing.enter_context(contextlib.closing(VectorBatch(made, setting, remake)))
         environments.append(made)
         closing.callback(getattr(made, "close", lambda: None))
+    if setting.autoreset != "auto":
+        raise ContractError("--autoreset is for a vector environment, and prl resets this one itself: omit it")
     return Batch(environments, setting)
 
 
 def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> None:
     batch = make_batch(name, count, arguments, closing)
-    answer(f"D{batch.description}")
+    description = batch.description
+    answer(f"D{dataclasses.replace(description, warnings=description.warnings + caller.warnings(name))}")
     if not await_request(b""):
         return
     shared = batch.map(MEMORY)

@@ -71,6 +71,26 @@ class MaskWriter:
             warn(Kind.EMPTY_MASK, f"{self._name} allowed no action, so prl allowed all: end the episode in that step")
 
 
+class LateMaskWatch:
+    """Notices a mask that steps give and resets do not, in the first steps of a run."""
+
+    def __init__(self, watch: bool) -> None:
+        self.left = 1000 * watch
+
+    def after_reset(self, info: Any) -> None:
+        if self.left and mask_in(info) is not None:
+            self.left = 0  # find_masks() has said why it is of no use
+
+    def after_step(self, info: Any) -> None:
+        self.left = max(0, self.left - 1)
+        if self.left and mask_in(info) is not None:
+            warn(
+                Kind.LATE_MASK,
+                "step() gives an action mask in its info and reset() does not, so prl takes illegal actions too: "
+                "return it from reset() as well, or give --action-masks false",
+            )
+
+
 def find_masks(action_space: Any, method: Callable[[], Any] | None, observation: Any, info: Any) -> tuple[str, str]:
     """The source of masks after a reset, and a warning if the only ones are of no use."""
     warning = ""

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import itertools
+import json
 import os
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import Any
 
 
 @dataclass(frozen=True)
@@ -19,6 +21,10 @@ class Setting:
     # ones.
     images: str = "whole"
     ignored: tuple[str, ...] = ()
+    # The paths of the observation's entries in the order that a saved network has them.
+    order: tuple[Any, ...] = ()
+    autoreset: str = "auto"
+    watch_for_masks: bool = False
 
 
 def split_words(words: Sequence[str]) -> tuple[Setting, Sequence[str]]:
@@ -33,5 +39,8 @@ def split_words(words: Sequence[str]) -> tuple[Setting, Sequence[str]]:
         last.get("--masks", "none"),
         last.get("--images", "whole"),
         tuple(filter(None, last.get("--ignore", "").split(","))),
+        tuple(json.loads(last.get("--order") or "[]")),
+        last.get("--autoreset", "auto"),
+        "--watch-for-masks" in last,
     )
     return setting, words[len(own) :]

@@ -19,7 +19,8 @@ from prl.env_host.errors import ContractError
 from prl.env_host.fields import Part, name_of, required_entry
 from prl.env_host.infos import number_of
 from prl.env_host.inspection import LARGEST_INT, Inspection
-from prl.env_host.masks import mask_in, mask_method
+from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
+from prl.env_host.members import Splitter, member
 from prl.env_host.observations import Writer, writer_of
 from prl.env_host.setting import Setting
 from prl.env_host.shared_batch import (
@@ -32,20 +33,18 @@ from prl.env_host.shared_batch import (
     TRUNCATED,
     SharedBatch,
 )
+from prl.env_host.vec_env import VecEnvAdapter
+from prl.env_host.warn import Kind, warn, wrapper_warnings
+from prl.observation_parts import MASK_KEYS
 
 UNSEEDED = (
     "an EnvPool takes its seeds when it is made, so all workers and evaluations repeat the same episodes: "
     "give the factory a parameter `seed`, pass it on to EnvPool, and omit --env-arg seed"
 )
-
-
-def member(batched: Any, i: int) -> Any:
-    """Environment i's share of a batched observation, info or mask."""
-    if isinstance(batched, Mapping):
-        # Gymnasium's entry `_key` says which environments have `key`.
-        present = (key for key in batched if f"_{key}" not in batched or batched[f"_{key}"][i])
-        return {key: member(batched[key], i) for key in present}
-    return batched[i] if isinstance(batched, (np.ndarray, list, tuple)) else batched
+_FINAL_KEYS = ("final_obs", "final_observation", "terminal_observation")
+_MODES = {"auto": None, "next-step": "NextStep", "same-step": "SameStep"}
+# The attribute by which a member's wrapper is known, also in another process.
+_STATISTICS = {"NormalizeObservation": "obs_rms", "NormalizeReward": "return_rms"}
 
 
 def _bytes_of(flags: Any) -> int:
@@ -56,9 +55,10 @@ def _rows_writer(part: Part, rows: NDArray[np.float32]) -> Writer:
     own, name = rows[:, part.begin : part.end], name_of(part.path)
     if type(part.space) not in (spaces.Box, spaces.MultiBinary):
         writers = [writer_of(part.space, row, name) for row in own]
+        split = Splitter(part.space, len(own))
 
         def write_each(values: Any) -> None:
-            for write_one, value in zip(writers, values, strict=True):
+            for write_one, value in zip(writers, split(values), strict=True):
                 write_one(value)
 
         return write_each
@@ -72,6 +72,16 @@ def _rows_writer(part: Part, rows: NDArray[np.float32]) -> Writer:
     return write
 
 
+def _declared_mode(vector: Any) -> Any:
+    # Gymnasium's own classes keep their metadata in the members' class, where another instance may overwrite it.
+    mode = getattr(vector.unwrapped, "autoreset_mode", None) or vector.metadata.get("autoreset_mode")
+    return getattr(mode, "value", mode)
+
+
+def _final_key(info: Any) -> str | None:
+    return next((key for key in _FINAL_KEYS if info.get(key) is not None), None)
+
+
 class VectorBatch:
     """`remake` makes the environment anew with a list of seeds, if its factory takes them."""
 
@@ -81,8 +91,9 @@ class VectorBatch:
             vector.unwrapped, "all_env_ids"
         )
         self._remake = remake if self._is_pool else None
-        mode = vector.metadata.get("autoreset_mode", "NextStep")
-        mode = getattr(mode, "value", mode)
+        self._told = _MODES[setting.autoreset]
+        declared = self._told or _declared_mode(vector) or ("NextStep" if self._is_pool else None)
+        self._mode_known, mode = declared is not None, declared or "NextStep"
         if mode not in ("NextStep", "SameStep") or gymnasium.__version__.startswith("0."):
             raise ContractError("a vector environment needs Gymnasium 1, and autoreset_mode NextStep or SameStep")
         if self._is_pool and vector.unwrapped.config["batch_size"] not in (0, vector.num_envs):
@@ -91,6 +102,8 @@ class VectorBatch:
         self._steps_members = isinstance(
             vector.unwrapped, (gymnasium.vector.SyncVectorEnv, gymnasium.vector.AsyncVectorEnv)
         )
+        self._split = Splitter(vector.single_observation_space, vector.num_envs)
+        self._late_mask = LateMaskWatch(setting.watch_for_masks)
         actions, method = vector.single_action_space, self._mask_method()
         self._found = found = Inspection(
             vector,
@@ -101,38 +114,40 @@ class VectorBatch:
         )
         self._method = method
         self._read_actions = batch_reader_of(actions, vector.num_envs, setting.rescale)
-        warnings = found.description().warnings + ((UNSEEDED,) if self._is_pool and not remake else ())
+        if found.mask_source == "observation":
+            observed = vector.single_observation_space
+            self._split_masks = Splitter(next(observed[key] for key in MASK_KEYS if key in observed.spaces), vector.num_envs)
+        inner = [name for name, mark in _STATISTICS.items() if self._members_have(mark)]
+        updated = not self._members_have("update_running_mean") or vector.unwrapped.get_attr("update_running_mean")[0]
+        unseeded = [UNSEEDED] * (self._is_pool and not remake)
+        warnings = tuple(dict.fromkeys([*found.description().warnings, *wrapper_warnings(None, inner * updated), *unseeded]))
         self.description = found.description(vectorised=True, reset_steps=self._next_step, warnings=warnings)
 
     def close(self) -> None:
         self._vector.close()
 
+    def _members_have(self, name: str) -> bool:
+        inner = self._vector.unwrapped
+        if isinstance(inner, VecEnvAdapter):
+            return inner.members_have(name)
+        # A call that fails would end the workers of an AsyncVectorEnv.
+        return self._steps_members and bool(inner.call("has_wrapper_attr", name)[0])
+
     def _mask_method(self) -> Callable[[], Any] | None:
         if method := mask_method(self._vector):
             return method
-        inner = self._vector.unwrapped
-        # A call that fails would end the workers of an AsyncVectorEnv.
-        if self._steps_members and inner.call("has_wrapper_attr", "action_masks")[0]:
-            return lambda: inner.call("action_masks")
-        return None
+        return (lambda: list(self._vector.unwrapped.call("action_masks"))) if self._members_have("action_masks") else None
 
     def _first_of_one(self) -> tuple[Any, Any]:
         observations, info = self._vector.reset(seed=None if self._is_pool else 0)
-        return self._observation_of(observations, self._vector.single_observation_space), member(info, 0)
-
-    def _observation_of(self, batched: Any, space: Any) -> Any:
-        if isinstance(space, spaces.Dict):
-            return {key: self._observation_of(batched[key], part) for key, part in space.items()}
-        if isinstance(space, spaces.Tuple):
-            return tuple(map(self._observation_of, batched, space))
-        return batched[0]
+        return self._split(observations)[0], member(info, 0)
 
     def map(self, descriptor: int) -> SharedBatch:
         count, fields = self._vector.num_envs, self._found.fields
         size = action_size(self._vector.single_action_space)
         shared = SharedBatch(descriptor, count, self._found.row_size, size, len(self._info_keys))
         self._writers = [(part.path, _rows_writer(part, shared.observations)) for part in fields.parts]
-        self._final_writers = [] if self._next_step else [fields.writer(row) for row in shared.final_observations]
+        self._final_writers = [fields.writer(row) for row in shared.final_observations]
         self._commands, self._rewards, self._ends = map(np.asarray, (shared.commands, shared.rewards, shared.ends))
         self._resetting = 0
         return shared
@@ -153,18 +168,38 @@ class VectorBatch:
         observations, info = self._vector.reset(
             seed=None if self._is_pool else seeds if self._steps_members else seeds[0]
         )
-        self._resetting = 0
+        self._resetting, self._keys_of_reset = 0, set(member(info, 0) or ())
+        self._late_mask.after_reset(member(info, 0))
         self._observe(shared, observations, info, ())
 
     def _observe(self, shared: SharedBatch, observations: Any, info: Any, ended: Sequence[int]) -> None:
         for path, write in self._writers:
             write(required_entry(observations, path))
         if masks := self._found.masks:
-            source = self._found.mask_source
-            all_masks = self._method() if self._method and source == "method" else None
-            all_masks = mask_in(info if source == "info" else observations) if all_masks is None else all_masks
+            each = self._masks(observations, info)
             for i, row in enumerate(shared.observations):
-                masks.write(member(all_masks, i), row[-masks.size :], i in ended)
+                masks.write(each[i], row[-masks.size :], i in ended)
+
+    def _masks(self, observations: Any, info: Any) -> Sequence[Any]:
+        members = range(self._vector.num_envs)
+        if self._found.mask_source == "observation":
+            return self._split_masks(mask_in(observations))
+        if self._found.mask_source == "method" and self._method:
+            batched = self._method()
+            return [member(batched, i) for i in members]
+        if isinstance(info, Mapping):
+            info = {key: info[key] for name in MASK_KEYS for key in (name, f"_{name}") if key in info}
+        return [mask_in(member(info, i)) for i in members]
+
+    def _learn_mode(self, info: Any) -> None:
+        """From the info of the first episode that ends, where only a same-step reset leaves a final observation."""
+        self._mode_known, self._next_step = True, _final_key(info) is None
+        if self._next_step:
+            warn(
+                Kind.UNKNOWN_AUTORESET,
+                "the vector environment declares no autoreset_mode, so prl drops the step after each episode as its "
+                "reset: give --autoreset same-step if it restarts within the last step, or else next-step",
+            )
 
     def _step(self, shared: SharedBatch, plain: bool) -> None:
         observations, rewards, terminated, truncated, info = self._vector.step(self._read_actions(shared.actions))
@@ -174,8 +209,14 @@ class VectorBatch:
         flags = stopped * TERMINATED | cut_off * TRUNCATED | self._resetting * (TERMINATED | GAME_GOES_ON | RESET_STEP)
         shared.ends[:] = flags.to_bytes(len(self._ends), "little")
         any_end = stopped | cut_off
+        if any_end and not self._mode_known:
+            self._learn_mode(member(info, int(np.argmax(np.logical_or(terminated, truncated)))))
+        if self._late_mask.left:
+            self._late_mask.after_step(info if isinstance(info, Mapping) else member(info, 0))
         in_detail = self._found.masks or self._info_keys or self._found.fields.images or not self._next_step
         ended = np.flatnonzero(np.logical_or(terminated, truncated)).tolist() if any_end and in_detail else []
+        if ended and self._told == "SameStep":
+            shared.final_observations[ended] = shared.observations[ended]  # in case that it gives none
         self._observe(shared, observations, info, ended if self._next_step else ())
         if self._next_step:
             self._resetting = any_end
@@ -190,14 +231,23 @@ class VectorBatch:
             shared.final_observations[cut], self._ends[cut] = shared.observations[cut], TRUNCATED
 
     def _finish(self, shared: SharedBatch, i: int, info: Any) -> None:
-        last_info = member(info if self._next_step else info.get("final_info", {}), i)
+        own = member(info, i) or {}
+        last_info = own
+        if not self._next_step:
+            # The rest is of the next episode's reset, but for what a wrapper of the whole batch has added.
+            last_info = {key: own[key] for key in own.keys() - self._keys_of_reset} | (own.get("final_info") or {})
         shared.infos[i] = [number_of(last_info, key) for key in self._info_keys]
         if self._next_step:
             return
-        if "final_obs" not in info:
-            raise ContractError("its autoreset_mode is SameStep, but an episode ended without info['final_obs']")
-        observation = info["final_obs"][i]
+        if (key := _final_key(own)) is None:
+            if not self._told:
+                raise ContractError("its autoreset_mode is SameStep, but an episode ended without info['final_obs']")
+            if not shared.ends[i] & TERMINATED:
+                warn(Kind.UNKNOWN_AUTORESET, "a truncation has no info['final_obs'], so prl bootstraps from the step before it")
+            return
+        by_parts = isinstance(info, Mapping) and isinstance(info[key], (Mapping, tuple))
+        observation = self._split(info[key])[i] if by_parts else own[key]
         self._final_writers[i](observation)
         if masks := self._found.masks:
-            mask = mask_in(observation if self._found.mask_source == "observation" else last_info)
+            mask = mask_in(observation if self._found.mask_source == "observation" else own.get("final_info"))
             masks.write(mask, shared.final_observations[i, -masks.size :], True)

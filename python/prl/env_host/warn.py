@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from enum import IntEnum
 from typing import Any
 
@@ -15,6 +16,8 @@ class Kind(IntEnum):
     DEAD_AGENT_REWARD = 3
     MISSING_INFO = 4
     EMPTY_MASK = 5
+    UNKNOWN_AUTORESET = 11
+    LATE_MASK = 12
 
 
 unsent: list[tuple[Kind, str]] = []
@@ -33,12 +36,21 @@ def warn(kind: Kind, text: str) -> None:
         unsent.append((kind, " ".join(text.split())[:400]))
 
 
-def wrapper_warnings(environment: Any) -> list[str]:
-    found = {}
-    # Not getattr: a wrapper may pass unknown names on.
-    while (inner := getattr(environment, "__dict__", {}).get("env")) not in (None, environment):
-        for name in (kind.__name__ for kind in type(environment).__mro__):
-            if name in _STATEFUL_WRAPPERS and getattr(environment, "update_running_mean", True):
-                found[name] = f"the environment is wrapped in {name}, so {_STATEFUL_WRAPPERS[name]}"
-        environment = inner
-    return list(found.values())
+def _stateful_wrappers(environment: Any) -> Iterator[str]:
+    while environment is not None:
+        # Not getattr: a wrapper may pass unknown names on.
+        own = getattr(environment, "__dict__", {})
+        inner = own.get("env", own.get("venv"))
+        names = [kind.__name__ for kind in type(environment).__mro__] if inner is not None else []
+        if "VecNormalize" in names and environment.training:
+            yield from ["NormalizeObservation"] * environment.norm_obs + ["NormalizeReward"] * environment.norm_reward
+        for name in _STATEFUL_WRAPPERS.keys() & names:
+            if getattr(environment, "update_running_mean", True):
+                yield name
+        environment = None if inner is environment else inner
+
+
+def wrapper_warnings(environment: Any, of_members: Iterable[str] = ()) -> list[str]:
+    """`of_members` names the wrappers inside a vector environment."""
+    names = dict.fromkeys([*_stateful_wrappers(environment), *of_members])
+    return [f"the environment is wrapped in {name}, so {_STATEFUL_WRAPPERS[name]}" for name in names]

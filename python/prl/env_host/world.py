@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import numpy as np
@@ -11,8 +11,9 @@ from numpy.typing import NDArray
 
 from prl.env_host.actions import action_size, head_of, reader_of
 from prl.env_host.errors import ContractError
+from prl.env_host.fields import Fields
 from prl.env_host.infos import AgentInfos
-from prl.env_host.observations import flat_size, writer_of
+from prl.env_host.observations import flat_size
 from prl.env_host.shared_batch import TERMINATED, TRUNCATED
 from prl.env_host.warn import Kind, warn
 
@@ -34,7 +35,7 @@ def _without_mask(parts: Mapping[str, Any]) -> dict[str, Any]:
 class World:
     """Masks are read from an observation's entry `action_mask`, or else from the agent's info."""
 
-    def __init__(self, environment: Any, rescale: bool = False) -> None:
+    def __init__(self, environment: Any, rescale: bool = False, order: Sequence[Any] = ()) -> None:
         if hasattr(environment, "agent_iter"):
             raise ContractError("it is a turn-based PettingZoo environment: return its parallel_env")
         self.unwrapped = self._environment = environment
@@ -47,11 +48,12 @@ class World:
         if self._mask_in_observation:
             observed = spaces.Dict(_without_mask(observed.spaces))
         self.agent_observation_size = size = flat_size(observed)
+        self.agent_fields = Fields(None, observed, "none", (), order)
         choices = int(self.agent_actions.n) if isinstance(self.agent_actions, spaces.Discrete) else 0
         self._slots = np.zeros((len(self.agents), size + choices + 3), np.float32)
         self._masks = self._slots[:, size : size + choices]
         names = (f"the observation of {agent!r}" for agent in self.agents)
-        self._writers = [writer_of(observed, slot[:size], name) for name, slot in zip(names, self._slots)]
+        self._writers = [self.agent_fields.writer(slot[:size], name) for name, slot in zip(names, self._slots)]
         self.observation_space = spaces.Box(-np.inf, np.inf, self._slots.shape)
         self.action_space = spaces.Box(-np.inf, np.inf, (len(self.agents), action_size(self.agent_actions)))
         self._read_actions: Any = None

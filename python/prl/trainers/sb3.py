@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import statistics
 from functools import partial
 from typing import Any
 
@@ -35,6 +36,11 @@ class RoundCallback(BaseCallback):  # type: ignore[misc]
 def run(names: dict[str, Any], job: dict[str, Any]) -> CountedRounds:
     """`names` are those that the snippet defines."""
     callback = RoundCallback(job["seconds"])
-    names["model"].learn(10**9, callback=callback)
+    model = names["model"]
+    if hasattr(model, "exploration_schedule"):
+        # A trial is the very beginning of its run, where DQN's network hardly acts. The printed run has this mean epsilon.
+        mean = statistics.fmean(model.exploration_schedule((step + 0.5) / 1000) for step in range(1000))
+        model.exploration_schedule = lambda _: mean
+    model.learn(10**9, callback=callback)
     assert callback.rounds is not None
     return callback.rounds

@@ -3,22 +3,30 @@
 from __future__ import annotations
 
 import keyword
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from prl.env_host.loading import keywords_of
 from prl.env_host.pickled import SOURCE as PICKLED
-from prl.options import SB3_NAMES
 from prl.records import Record
+from prl.sb3_keywords import KEYWORDS
+from prl.sb3_keywords import keywords_of as sb3_keywords_of
 
-_SB3_KEYWORDS = {
-    **{name: name for name in ("learning_rate", "gamma", "gae_lambda", "tau", "learning_starts")},
-    **{name: theirs for name, theirs in SB3_NAMES.items() if not theirs.startswith("norm_")},
-    "entropy_coefficient": "ent_coef",
-    "n_step": "n_steps",
+_OF_THE_POLICY = tuple(dict.fromkeys(one.name for one in KEYWORDS if one.part == "policy"))
+# From prl's settings to the source of a keyword that the table says `sets` one of them. Sizes come from the set-up.
+_SOURCES: dict[str, Callable[[Record], str]] = {
+    "activation": lambda s: {"relu": "torch.nn.ReLU", "tanh": "torch.nn.Tanh"}[s["activation"]],
+    "sde_interval": lambda s: repr(s["sde_interval"] or -1),
+    "uniform_initialisation": lambda s: repr(not s["uniform_initialisation"]),
+    "optimiser": lambda s: repr(s["optimiser"] == "rmsprop"),
+    "temperature": lambda s: repr(f"auto_{s['temperature']}" if s["learn_temperature"] else s["temperature"]),
+    "target_entropy": lambda s: f"{s['target_entropy']!r} * env.action_space.low.size",
+    "target_interval": lambda s: repr(max(1, s["target_interval"] * s["train_every"])),
+    "epsilon_steps": lambda s: f"{max(1, s['epsilon_steps']) / s['steps']:.6g}",
 }
-_OF_THE_POLICY = ("net_arch", "activation_fn", "log_std_init", "ortho_init")
+_OF_THE_SET_UP = ("minibatch", "batch", "train_every", "updates_per_step")
 
 
 @dataclass(frozen=True)
@@ -94,27 +102,22 @@ def gymnasium_snippet(configuration: Record, observations: str, setup: Setup) ->
 def sb3_keywords(configuration: Record, defaults: Record) -> tuple[dict[str, str], list[str]]:
     """As source, where they differ from the library's defaults; and the settings that it does not have."""
     settings = configuration["hyperparameters"]
-    left = {name: value for name, value in settings.items() if value != defaults["hyperparameters"][name]}
-    keywords = {_SB3_KEYWORDS[name]: repr(left.pop(name)) for name in list(left) if name in _SB3_KEYWORDS}
-    for name in ("learning_rate", "clip"):
-        if left.pop(f"anneal_{name}", False):
-            keywords[_SB3_KEYWORDS[name]] = f"lambda left: {settings[name]!r} * left"
-    if "activation_fn" in keywords:
-        keywords["activation_fn"] = {"relu": "torch.nn.ReLU", "tanh": "torch.nn.Tanh"}[settings["activation"]]
-    if "gae_lambda" in settings and left.pop("uniform_initialisation", False):
-        keywords["ortho_init"] = "False"
-    if left.pop("optimiser", None):
-        keywords["use_rms_prop"] = "False"
-    if left.keys() & {"temperature", "learn_temperature"}:
-        start = settings["temperature"]
-        keywords["ent_coef"] = repr(f"auto_{start}" if settings["learn_temperature"] else start)
-    if left.keys() & {"target_interval", "train_every"}:
-        keywords["target_update_interval"] = str(max(1, settings["target_interval"] * settings["train_every"]))
-    if left.pop("epsilon_steps", None):
-        keywords["exploration_fraction"] = f"{settings['epsilon_steps'] / configuration['steps']:.3g}"
-    elsewhere = "minibatch batch train_every updates_per_step target_interval temperature learn_temperature"
-    elsewhere += " normalise_observations normalise_rewards backpropagation"
-    return keywords, [name for name in left if name not in elsewhere.split()]
+    left = [name for name, value in settings.items() if value != defaults["hyperparameters"][name]]
+    # These keywords count in other units, so they change with further settings and with the length of the run.
+    changed = {*left, "epsilon_steps", *["temperature"] * ("learn_temperature" in left)}
+    changed.update(["target_interval"] * ("train_every" in left))
+    keywords, expressed = {}, {"learn_temperature", "backpropagation", *_OF_THE_SET_UP}
+    for one in sb3_keywords_of(configuration["algorithm"]).values():
+        name = one.same or one.sets
+        if name not in settings or name in _OF_THE_SET_UP or one.part == "run":
+            continue
+        expressed |= {name, one.schedule}
+        if settings.get(one.schedule):
+            keywords[one.name] = f"lambda left: {settings[name]!r} * left"
+        elif name in changed and one.part != "normalize":
+            source = _SOURCES.get(name)
+            keywords[one.name] = source(settings | {"steps": configuration["steps"]}) if source else repr(settings[name])
+    return keywords, [name for name in left if name not in expressed]
 
 
 def sb3_snippet(configuration: Record, keywords: dict[str, str], observations: str, setup: Setup) -> str:
@@ -142,7 +145,7 @@ def sb3_snippet(configuration: Record, keywords: dict[str, str], observations: s
         *imports,
         f"torch.set_num_threads({setup.threads})",
         f"env = make_vec_env(lambda: {made}, n_envs={setup.environments}{vector})",
-        *[f"env = VecNormalize(env, norm_obs={normalised[0]}, norm_reward={normalised[1]})"] * any(normalised),
+        *[f"env = VecNormalize(env, norm_obs={normalised[0]}, norm_reward={normalised[1]}, gamma={settings['gamma']})"] * any(normalised),
         f"model = {algorithm}({policy!r}, env, {', '.join(arguments)}, device='cpu')",
     ]
     return "\n".join(lines)

@@ -13,6 +13,7 @@ from importlib import import_module
 from importlib.metadata import version
 from typing import Any
 
+from prl.env_host import caller
 from prl.env_host.errors import explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
 from prl.measuring import turns
@@ -51,5 +52,7 @@ def _trial(code: str, job: dict[str, Any]) -> dict[str, Any]:
 def main() -> None:
     sys.path.insert(0, os.getcwd())
     keep_mujoco_log_off_disk()
+    if caller.VARIABLE in os.environ:
+        caller.register_missing()
     for job in turns.jobs():
         turns.answer(_trial(job["code"], job))

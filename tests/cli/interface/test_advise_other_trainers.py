@@ -57,6 +57,14 @@ def test_the_model_has_the_problems_settings(tmp_path, options, expected):
     assert {name: getattr(model, name) for name in expected} == expected and not subject.left_out
 
 
+def test_dqn_is_timed_with_the_mean_epsilon_of_the_printed_run():
+    from prl.trainers.sb3 import run as timed
+
+    model = sb3.DQN("MlpPolicy", "CartPole-v1", exploration_fraction=0.5, exploration_final_eps=0.2)
+    timed({"model": model}, {"seconds": 0.01})
+    assert model.exploration_rate == pytest.approx(0.5 * 0.6 + 0.5 * 0.2)
+
+
 def test_the_users_text_stays_text_in_the_code(tmp_path):
     source = tmp_path / "my env's.py"
     source.write_text("import gymnasium\ndef make(**given):\n    return gymnasium.make('CartPole-v1')\n")

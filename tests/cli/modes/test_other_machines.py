@@ -71,6 +71,44 @@ def test_the_slurm_script_saves_and_requeues_unless_cancelled(tmp_path, cancelle
     assert record["parameters_digest"] == train(tmp_path, "--rounds 4")["parameters_digest"]
 
 
+def test_a_run_is_saved_when_all_its_processes_are_signalled_in_a_long_update(tmp_path):
+    """As scancel does. An mpirun that sees the signal kills its ranks within two seconds."""
+    (tmp_path / "slow.c").write_text(
+        "#define _GNU_SOURCE\n#include <dlfcn.h>\n#include <unistd.h>\n"
+        "int rename(const char* from, const char* to) { static int left = 30; while (left-- > 0) usleep(100000);\n"
+        '  return ((int (*)(const char*, const char*))dlsym(RTLD_NEXT, "rename"))(from, to); }\n'
+    )
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", "slow.so", "slow.c"], cwd=tmp_path, check=True)
+    words = ["train", *SMALL, *LONG_WAIT, *MPI, "--rounds", "4", "--cost-rounds", "3", "--checkpoint", "kept"]
+    program = Program(words, tmp_path, environment={"LD_PRELOAD": str(tmp_path / "slow.so")})
+    program.await_condition(lambda: len(program.workers()) == 2, "start its ranks")
+    program.await_rest()
+    for pid in program.members():
+        os.kill(pid, signal.SIGTERM)
+    program.finish()
+    assert (tmp_path / "kept").exists()
+
+
+def test_the_mpi_library_is_asked_for_its_version(tmp_path):
+    (tmp_path / "five.c").write_text(
+        "#include <string.h>\nint MPI_Get_library_version(char* text, int* length) {\n"
+        '  *length = strlen(strcpy(text, "Open MPI v5.0.7, package: Debian")); return 0; }\n'
+    )
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", "five.so", "five.c"], cwd=tmp_path, check=True)
+    five = {"LD_PRELOAD": str(tmp_path / "five.so")}
+    assert train(tmp_path, "--rounds 1", environment=five)["provenance"]["libraries"]["mpi"] == "5.0.7"
+    outcome = run(["train", *MPI, "--schedule", "async", "--spawn-actors", "true"], tmp_path, environment=five)
+    assert outcome.status == 2 and "Open MPI 4" in outcome.errors
+
+
+@pytest.mark.parametrize("learners", ["none", "all-reduce"])
+def test_the_memory_of_ranks_is_checked_before_they_take_it(tmp_path, learners):
+    """Nothing is initialised yet, so the line that announces that is not there."""
+    words = f"--algorithm sac --env HalfCheetah-v5 --envs 2 --replay-capacity 2000000000 --hidden 1500,1500 --agreement {learners}"
+    outcome = run(["train", *MPI, *words.split()], tmp_path)
+    assert outcome.status == 1 and "--replay-capacity" in outcome.errors and "initialising" not in outcome.errors
+
+
 def without_pidfd_open():
     """A seccomp filter for the child: system call 434 does not exist."""
     rules = [(0x20, 0, 0, 0), (0x15, 0, 1, 434), (0x06, 0, 0, 0x50000 | errno.ENOSYS), (0x06, 0, 0, 0x7FFF0000)]

@@ -1,11 +1,16 @@
 """Stable-Baselines3's option names and the zoo's files give the configuration of prl's own options."""
 
 import json
+from collections import OrderedDict
 
 import pytest
-from program import expect_usage_error, read_json, run
+import yaml
+from program import PRL, digest, expect_usage_error, read_json, run
 
-from prl.options import SB3_NAMES, name_of
+import prl
+from prl.errors import Error
+from prl.options import SB3_NAMES, name_of, typed
+from prl.zoo import expanded
 
 CARTPOLE = "--env CartPole-v1"
 DQN = f"--algorithm dqn {CARTPOLE} --preset sb3-defaults"
@@ -43,6 +48,44 @@ def settings(folder, options):
 )
 def test_an_option_means_what_it_does_there(tmp_path, theirs, ours):
     assert settings(tmp_path, theirs) == settings(tmp_path, ours)
+
+
+@pytest.mark.parametrize(
+    ("options", "setting", "value"),
+    [
+        (f"{DQN} --total_timesteps 50000", "epsilon_steps", 5000),
+        (f"{DQN} --total_timesteps 50000 --epsilon-steps 7", "epsilon_steps", 7),
+        (f"{SAC} --env HalfCheetah-v5 --target_entropy -3", "target_entropy", -0.5),
+        (f"{SAC} --env HalfCheetah-v5 --target-entropy -3", "target_entropy", -3),
+        (f"{SAC} --target_update_interval 1 --sde_sample_freq -1", "sde_interval", 0),
+        ("--algorithm RecurrentPPO", "minibatch", 128),
+    ],
+)
+def test_a_setting_comes_to_its_value(tmp_path, options, setting, value):
+    assert settings(tmp_path, options)["hyperparameters"][setting] == value
+
+
+@pytest.mark.parametrize("options", ["--algorithm sac --updates-per-step 0.02", "--algorithm dqn", "--algorithm trpo"])
+def test_an_annealed_rate_is_halved_in_the_second_of_two_rounds(tmp_path, options):
+    def digests(*rates):
+        return {digest(tmp_path, options, f"--learning-rate {rate}") for rate in rates}
+
+    if "trpo" in options:
+        # It learns in every round, so only the first round has a twin with a constant rate.
+        assert len(digests("0.01 --rounds 1", "0.01 --rounds 1 --anneal-learning-rate true")) == 1
+        assert len(digests("0.01 --rounds 2", "0.01 --rounds 2 --anneal-learning-rate true")) == 2
+        return
+    options += " --rounds 2 --learning-starts 300"
+    assert len(digests("0.0078125", "0.015625 --anneal-learning-rate true")) == 1 < len(digests("0.0078125", "0.015625"))
+
+
+def test_python_takes_their_values(monkeypatch, capsys):
+    monkeypatch.setenv("PRL_PROGRAM", str(PRL))
+    theirs = {"policy_kwargs": {"net_arch": [16], "dropout": 0.5}, "learning_rate": lambda left: 0.5 * left}
+    found = prl.train(policy="MlpPolicy", total_timesteps=1e2, n_steps=50, batch_size=50, **theirs)["configuration"]
+    own = found["hyperparameters"]
+    assert (found["steps"], own["hidden"], own["learning_rate"], own["anneal_learning_rate"]) == (100, [16], 0.5, True)
+    assert "dropout" in capsys.readouterr().err
 
 
 def test_the_program_and_the_package_know_the_same_names(tmp_path):
@@ -84,6 +127,49 @@ def test_a_zoo_file_is_read_without_running_it_and_other_options_override_it(tmp
     assert "frame_stack" in outcome.errors and "trap" in outcome.errors
     assert {**read_json(tmp_path / "r.json")["configuration"], "preset": ""} == settings(tmp_path, f"{own} --epochs 3")
     assert settings(tmp_path, "--zoo=ppo.yml --config c.toml") == settings(tmp_path, f"{own} --epochs 5")
+
+
+def zoo_options(path, content, *words):
+    path.write_text(content)
+    return typed(expanded(["--zoo", str(path), *words]))
+
+
+@pytest.mark.parametrize(
+    ("name", "entry", "expected"),
+    [
+        ("SAC.yml", "{learning_rate: lin_7.3e-4}", {"--algorithm": "sac", "--anneal-learning-rate": "true"}),
+        ("my-dqn.yaml", "{}", {"--algorithm": "dqn"}),
+        ("mine.yml", "{n_epochs: 2}", {"--algorithm": "ppo"}),
+        ("ppo_lstm.yml", "{}", {"--algorithm": "ppo", "--policy": "MlpLstmPolicy"}),
+        ("sac.yml", "{target_entropy: -2}", {"--total-target-entropy": "-2"}),
+        ("ppo.yml", "{policy_kwargs: 'dict(net_arch=[dict(pi=[9, 8], vf=[9, 8])])'}", {"--hidden": "9,8"}),
+    ],
+)
+def test_a_zoo_file_gives_its_algorithm(tmp_path, capsys, name, entry, expected):
+    assert expected.items() <= zoo_options(tmp_path / name, f"default: {entry}").items()
+    assert ("warning" in capsys.readouterr().err) == (name == "mine.yml")
+
+
+@pytest.mark.parametrize(("name", "entry"), [("tqc.yml", "{}"), ("td3.yml", "{}"), ("mine.yml", "{buffer_size: 9}")])
+def test_a_zoo_file_of_another_algorithm_is_refused(tmp_path, name, entry):
+    with pytest.raises(Error, match="--algorithm"):
+        zoo_options(tmp_path / name, f"default: {entry}")
+    assert zoo_options(tmp_path / name, f"default: {entry}", "--algorithm", "sac")["--algorithm"] == "sac"
+
+
+def test_a_constant_overrides_a_schedule_and_games_get_the_atari_entry(tmp_path):
+    file, content = tmp_path / "ppo.yml", "default: {gamma: 0.5}\natari: {gamma: 0.25, learning_rate: lin_1e-3}"
+    found = zoo_options(file, content, "--env", "gym:SpaceInvadersNoFrameskip-v4", "--learning_rate", "3e-4")
+    assert found["--gamma"] == "0.25" and "--anneal-learning-rate" not in found
+    file.write_text("atari: {learning_rate: 0.001}")
+    own = settings(tmp_path, "--env ALE/Pong-v5 --zoo ppo.yml")["hyperparameters"]
+    assert (own["anneal_learning_rate"], own["anneal_clip"], own["epochs"], own["hidden"]) == (False, False, 10, [512])
+
+
+def test_the_files_that_the_zoo_saves_with_an_agent_are_read(tmp_path):
+    (tmp_path / "args.yml").write_text(yaml.dump(OrderedDict(algo="sac")))
+    found = zoo_options(tmp_path / "config.yml", yaml.dump(OrderedDict(n_timesteps=5e3, train_freq=(8, "step"))))
+    assert (found["--algorithm"], found["--steps"], found["--train-freq"]) == ("sac", "5000", "8")
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,130 @@
+"""Reads sb3_keywords.toml, and turns the Python values of Stable-Baselines3's keywords into options of `prl train`."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+import re
+import tomllib
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+_NUMBER = r"[-+]?(\d[\d_]*\.?\d*|\.\d+)([eE][-+]?\d+)?"
+_GROUPS = ("policy_kwargs", "normalize")
+
+
+@dataclass(frozen=True)
+class Keyword:
+    """A row of the table, which explains the columns."""
+
+    name: str
+    of: str = "ppo a2c trpo dqn sac"
+    same: str = ""
+    sets: str = ""
+    only: list[str] | None = None
+    means: dict[str, str] = field(default_factory=dict)
+    schedule: str = ""
+    part: str = "model"
+
+
+KEYWORDS = [Keyword(**row) for row in tomllib.loads(Path(__file__).with_suffix(".toml").read_text())["keywords"]]
+ALGORITHMS = Keyword.of.split()
+
+
+def keywords_of(algorithm: str) -> dict[str, Keyword]:
+    return {keyword.name: keyword for keyword in KEYWORDS if algorithm in keyword.of.split()}
+
+
+def _flat(settings: Mapping[Any, Any]) -> Iterator[tuple[str, Any]]:
+    for key, value in settings.items():
+        if key == "normalize" and isinstance(value, bool):
+            yield from {"norm_obs": value, "norm_reward": value}.items()
+        elif key == "normalize" and isinstance(value, Mapping):
+            # The zoo writes the model's discount in here, which is the one that prl normalises with.
+            own = {"gamma": settings.get("gamma", 0.99), "epsilon": 1e-8}
+            for name, one in {"norm_obs": True, "norm_reward": True, **value}.items():
+                if name not in own or (one != own[name] and (name != "gamma" or "gamma" not in settings)):
+                    yield f"normalize.{name}" if name in own else name, one
+        elif key in _GROUPS and isinstance(value, Mapping):
+            yield from value.items()
+        else:
+            yield key, value
+
+
+def _widths(value: Any) -> str | None:
+    # Before version 1.8 the dictionary stood in a list.
+    if isinstance(value, list | tuple) and len(value) == 1 and isinstance(value[0], Mapping):
+        (value,) = value
+    parts = list(value.values()) if isinstance(value, Mapping) and len(value) == 2 else [value]
+    widths = parts[0] if isinstance(parts[0], list | tuple) and parts.count(parts[0]) == len(parts) else []
+    return ",".join(map(str, widths)) if widths and all(isinstance(width, int) for width in widths) else None
+
+
+def _text(key: str, value: Any) -> str | None:
+    """The option's value, or None if it has none that means the same."""
+    if key == "net_arch":
+        return _widths(value)
+    if key == "train_freq" and isinstance(value, list | tuple) and list(value[1:]) == ["step"]:
+        value = value[0]
+    if isinstance(value, list | tuple | Mapping):
+        return None if value else "{}"
+    text = str(getattr(value, "__name__", value))
+    if key in ("policy", "tensorboard_log"):
+        return text if key != "policy" or re.fullmatch(r"\w+Policy", text) else None
+    text = text.lower()
+    if key == "activation_fn":
+        return name if (name := text.rpartition(".")[2]) in ("relu", "tanh") else None
+    if re.fullmatch(_NUMBER, text):
+        with contextlib.suppress(ValueError):
+            return str(int(float(text))) if float(text).is_integer() else str(float(text))
+    return text if re.fullmatch(f"true|false|cpu|cuda|auto(_{_NUMBER})?", text) else None
+
+
+def _schedule(value: Any) -> tuple[Any, bool | None]:
+    """The first value, and whether it falls linearly to 0; None for any other schedule."""
+    if isinstance(value, str) and value.startswith("lin_"):
+        return value.removeprefix("lin_"), True
+    if not callable(value):
+        return value, False
+    first, remaining = float(value(1.0)), [step / 16 for step in range(16)]
+    if all(value(left) == first for left in remaining):
+        return first, False
+    return first, all(math.isclose(value(left), first * left, rel_tol=1e-6) for left in remaining) or None
+
+
+def _options(keyword: Keyword, value: Any) -> tuple[dict[str, str], str]:
+    """With what is lost, in words."""
+    left_out = "cannot be expressed, and is left out"
+    value, annealed = _schedule(value) if keyword.schedule else (value, False)
+    text = _text(keyword.name, value)
+    if keyword.only is not None:
+        return {}, "" if text in keyword.only else left_out
+    if text in (None, "{}"):
+        return {}, left_out
+    name = "total_target_entropy" if keyword.name == "target_entropy" else keyword.same or keyword.name
+    options = {name: str(text)} | ({keyword.schedule: "true"} if annealed else {})
+    return options, "is neither constant nor linear to 0, and stays at its first value" if annealed is None else ""
+
+
+def translated(algorithm: str, settings: Mapping[Any, Any]) -> tuple[dict[str, str], list[str]]:
+    """Options by their names with underscores, and a warning for each keyword that they do not carry over exactly."""
+    known, flat = keywords_of(algorithm), dict(_flat(settings))
+    options: dict[str, str] = {}
+    warnings = []
+    arguments = flat.get("optimizer_kwargs")
+    like_tensorflow = "RMSpropTFLike" in str(flat.get("optimizer_class")) and algorithm == "a2c"
+    if like_tensorflow and isinstance(arguments, Mapping) and list(arguments) == ["eps"]:
+        del flat["optimizer_class"], flat["optimizer_kwargs"]
+        options["rmsprop_epsilon"] = _text("eps", arguments["eps"]) or ""
+        warnings.append("optimizer_class RMSpropTFLike: prl's mean square starts at 0, not at 1")
+    for key, value in flat.items():
+        if value is None:
+            continue
+        made, lost = _options(known[key], value) if key in known else ({}, "cannot be expressed, and is left out")
+        options |= made
+        if lost:
+            shown = f" {value!r:.60}" if isinstance(value, str | int | float) else ""
+            warnings.append(f"{key}{shown} {lost}")
+    return options, warnings

@@ -1,0 +1,140 @@
+#include "runner/config/trained_space.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "runner/io/checkpoint_file.hpp"
+
+namespace prl {
+namespace {
+
+// The value of --images that gives the network its images again (python/prl/env_host/fields.py).
+std::string images_choice_of(const NetworkSpec& network) {
+  constexpr int kSmallestLargeSide = 36;
+  if (!network.image.nested) return network.image ? "whole" : "none";
+  const auto is_large = [](const ImageShape& image) {
+    return std::min(image.height(), image.width()) >= kSmallestLargeSide;
+  };
+  return std::ranges::all_of(network.images(), is_large) ? "large" : "all";
+}
+
+// A file may hold anything here, and copying or printing JSON recurses.
+Json parsed(const std::string& text) {
+  const auto shallow = [](int depth, Json::parse_event_t, const Json&) { return depth < 32; };
+  return Json::parse(text, shallow, false);
+}
+
+std::string name_of_part(const Json& part) {
+  std::string name = "the observation";
+  for (const Json& key : part.at("path")) name += fmt::format("[{}]", key.dump());
+  return name;
+}
+
+// The first of `properties` that differs, in words; empty if none does.
+std::string changed(const Json& trained, const Json& found, std::initializer_list<const char*> properties) {
+  constexpr std::size_t kLongestValue = 60;
+  for (const char* property : properties) {
+    if (!trained.contains(property) || trained.at(property) == found.value(property, Json())) continue;
+    return fmt::format("{} had {} {:.{}}, and now has {:.{}}", name_of_part(trained), property,
+                       trained.at(property).dump(), kLongestValue, found.value(property, Json()).dump(), kLongestValue);
+  }
+  return "";
+}
+
+std::string first_difference(const Json& trained, const Json& found, std::initializer_list<const char*> properties) {
+  std::map<std::string, const Json*> unmatched;
+  for (const Json& part : found) unmatched[name_of_part(part)] = &part;
+  for (const Json& part : trained) {
+    const auto same = unmatched.extract(name_of_part(part));
+    if (!same && part.at("path").empty()) return "the observation had no entries, and now has some";
+    if (!same) return fmt::format("{} is missing", name_of_part(part));
+    if (std::string change = changed(part, *same.mapped(), properties); !change.empty()) return change;
+  }
+  if (!unmatched.empty()) return fmt::format("{} is new, and --ignore-keys would omit it", unmatched.begin()->first);
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    if (trained.at(i).at("path") != found.at(i).at("path")) return "the observation's entries were in another order";
+  }
+  return "";
+}
+
+// Of a Dict action space, also a nested one. Their order is that of the policy's outputs.
+Json keys_of_actions(const Json& space) {
+  Json keys = space.value("keys", Json::array());
+  for (const Json& part : space.value("parts", Json::array())) {
+    for (const Json& key : keys_of_actions(part)) keys.push_back(key);
+  }
+  return keys;
+}
+
+TrainedSpace space_of_checkpoint(const std::filesystem::path& file) {
+  TrainedSpace space;
+  CheckpointFile("", file).read_header([&space](const Json& header) {
+    const auto setting = [&settings = header.at("settings")](const char* name, const char* otherwise) {
+      const Json value = settings.value(name, Json());
+      return value.is_null() ? otherwise : value.get<std::string>();
+    };
+    space = {header.value("observation_parts", ""), header.value("action_space", ""), setting("/images", "whole"),
+             setting("/ignore_keys", "")};
+  });
+  return space;
+}
+
+}  // namespace
+
+void TrainedSpace::impose_on(EnvironmentOptions& options) const {
+  options.images = images;
+  if (options.ignored_keys.empty()) options.ignored_keys = ignored_keys;
+  const Json parts = parsed(observation_parts);
+  if (!parts.is_array() || parts.size() < 2) return;
+  Json order = Json::array();
+  for (const Json& part : parts) order.push_back(part.is_object() ? part.value("path", Json()) : Json());
+  options.observation_order = order.dump(-1, ' ', true);
+}
+
+std::vector<std::string> TrainedSpace::check(const EnvironmentInfo& environment, const std::string& source) const {
+  if (observation_parts.empty() || environment.observation_parts.empty()) return {};
+  try {
+    const Json trained = parsed(observation_parts);
+    const Json found = parsed(environment.observation_parts);
+    std::string difference = first_difference(trained, found, {"shape", "kind", "counts", "start", "size"});
+    const Json keys = keys_of_actions(parsed(action_space));
+    const Json keys_now = keys_of_actions(parsed(environment.action_space));
+    if (difference.empty() && keys != keys_now) {
+      difference = fmt::format("its actions had the keys {}, and now have {}", keys.dump(), keys_now.dump());
+    }
+    // Files without types are of releases that accepted any observation of the same size.
+    if (!difference.empty() && trained.at(0).contains("dtype")) {
+      throw UsageError(
+          fmt::format("{} was trained on other spaces than {} has: {}; give the same --env and --env-arg", source,
+                      environment.name, difference));
+    }
+    if (difference.empty()) difference = first_difference(trained, found, {"dtype", "low", "high"});
+    if (difference.empty()) return {};
+    return {fmt::format("{} was trained on other spaces: {}", source, difference)};
+  } catch (const nlohmann::json::exception&) {
+    throw UsageError(fmt::format("{} describes no observation space: give a file that prl train wrote", source));
+  }
+}
+
+TrainedSpace trained_space_of(const Policy& policy) {
+  return {policy.observation_parts, policy.action_space, images_choice_of(policy.network), policy.ignored_keys};
+}
+
+std::vector<std::pair<std::string, TrainedSpace>> trained_spaces_of(const RunConfiguration& c) {
+  std::vector<std::pair<std::string, TrainedSpace>> spaces;
+  if (!is_python_environment(c.environment)) return spaces;
+  const auto add = [&spaces](const char* option, const std::filesystem::path& file, const auto& read) {
+    try {
+      if (!file.empty()) spaces.emplace_back(fmt::format("{} {}", option, file.string()), read(file));
+    } catch (const UsageError&) {  // NOLINT(bugprone-empty-catch): reported where the run opens the file
+    }
+  };
+  add("--resume", c.checkpoint.resume, space_of_checkpoint);
+  add("--learner-from", c.checkpoint.learner_from, space_of_checkpoint);
+  add("--initial-policy", c.initial_policy, [](const auto& file) { return trained_space_of(load_policy(file)); });
+  return spaces;
+}
+
+}  // namespace prl
