@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <utility>
 
 #include "core/numerics/matrix_product.hpp"
@@ -37,6 +38,12 @@ FlatNetwork::FlatNetwork(const NetworkLayout& layout, int max_rows)
     stack.joined_weights = AlignedBuffer<float>(area(layout_.spec.head_size + 1, width));
     stack.head_scratch = AlignedBuffer<float>(area(layout_.spec.head_size + 1, width));
   }
+  branching_ = !layout_.branches[0].empty() || !layout_.branches[1].empty();
+  for (std::size_t own = 0; branching_ && own < branches_.size(); ++own) {
+    for (const DenseLayer& layer : layout_.branches[own])
+      branches_[own].activations.emplace_back(area(max_rows, layer.outputs));
+    branches_[own].delta = Delta(block_rows_, width);
+  }
 }
 
 void FlatNetwork::copy_state_after(int row, float* state) const {
@@ -56,25 +63,42 @@ void FlatNetwork::forward_part(int part, const float* parameters, const float* o
   }
 }
 
-void FlatNetwork::forward_block(std::size_t index, const float* parameters, Block block, float* heads, float* values) {
-  Stack& stack = stacks_[index];
-  const float* inputs = stack.observations + area(block.first, layout_.stacks[index].front().inputs);
-  for (std::size_t l = 0; l < stack.activations.size(); ++l) {
-    const DenseLayer& layer = layout_.stacks[index][l];
-    float* outputs = stack.activations[l].data() + area(block.first, layer.outputs);
+const float* FlatNetwork::forward_layers(const std::vector<DenseLayer>& layers,
+                                         std::vector<AlignedBuffer<float>>& activations, const float* parameters,
+                                         const float* inputs, Block block) const {
+  for (std::size_t l = 0; l < layers.size(); ++l) {
+    const DenseLayer& layer = layers[l];
+    float* outputs = activations[l].data() + area(block.first, layer.outputs);
     forward_dense(layer, parameters, inputs, block.rows, outputs);
     activate(layout_.spec.activation, outputs, area(block.rows, layer.outputs));
     inputs = outputs;
   }
+  return inputs;
+}
+
+void FlatNetwork::forward_block(std::size_t index, const float* parameters, Block block, float* heads, float* values) {
+  Stack& stack = stacks_[index];
+  const float* inputs = stack.observations + area(block.first, layout_.stacks[index].front().inputs);
+  inputs = forward_layers(layout_.stacks[index], stack.activations, parameters, inputs, block);
   if (stack.core) inputs = stack.core->forward(parameters, inputs, *stack.sequences);
   float* weights = stack.joined_weights.data();
-  const auto forward_head = [&](const DenseLayer& head, float* results) {
+  const auto forward_head = [&](std::size_t own, const DenseLayer& head, float* results) {
+    const float* features = forward_layers(layout_.branches[own], branches_[own].activations, parameters, inputs, block);
     transpose(parameters + head.weight_offset, head.inputs, head.outputs, weights);
-    apply_head(head, parameters, weights, inputs, block.rows, results + area(block.first, head.outputs));
+    apply_head(head, parameters, weights, features, block.rows, results + area(block.first, head.outputs));
     weights += head.weight_count();
   };
-  if (index == 0) forward_head(layout_.policy_head, heads);
-  if (index == layout_.value_stack()) forward_head(layout_.value_head, values);
+  if (index == 0) forward_head(0, layout_.policy_head, heads);
+  if (index == layout_.value_stack()) forward_head(1, layout_.value_head, values);
+}
+
+const float* FlatNetwork::features_of(const Stack& stack) {
+  return stack.core ? stack.core->outputs() : stack.activations.back().data();
+}
+
+const float* FlatNetwork::features_of_head(std::size_t head) const {
+  const auto& own = branches_[head].activations;
+  return own.empty() ? features_of(head == 0 ? stacks_.front() : stacks_.back()) : own.back().data();
 }
 
 void FlatNetwork::pass_back_heads(Stack& stack, std::span<const HeadOutputs> heads, Block block) {
@@ -94,17 +118,34 @@ void FlatNetwork::pass_back_heads(Stack& stack, std::span<const HeadOutputs> hea
                  stack.delta.data());
 }
 
-void FlatNetwork::backward_stack(std::size_t index, const float* parameters, Block block, std::span<float> gradient) {
-  Stack& stack = stacks_[index];
-  const auto& layers = layout_.stacks[index];
+void FlatNetwork::pass_back_branches(Stack& stack, std::span<const HeadOutputs> heads, const float* parameters,
+                                     Block block, std::span<float> gradient) {
+  float* const sum = stack.delta.data();
+  const std::size_t count = area(block.rows, layout_.spec.hidden.back());
+  std::fill_n(sum, count, 0.0F);
+  const float* weights = stack.joined_weights.data();
+  for (const auto& [own, head, d_outputs] : heads) {
+    Branch& branch = branches_[own];
+    multiply_whole(block.rows, head.outputs, head.inputs, d_outputs + area(block.first, head.outputs), weights,
+                   branch.delta.data());
+    weights += head.weight_count();
+    backward_layers(layout_.branches[own], branch.activations, parameters, features_of(stack), true, block,
+                    branch.delta, gradient);
+    std::transform(sum, sum + count, branch.delta.data(), sum, std::plus<>());
+  }
+}
+
+void FlatNetwork::backward_layers(const std::vector<DenseLayer>& layers,
+                                  const std::vector<AlignedBuffer<float>>& activations, const float* parameters,
+                                  const float* inputs, bool to_inputs, Block block, Delta& delta,
+                                  std::span<float> gradient) const {
   for (std::size_t l = layers.size(); l-- > 0;) {
     const DenseLayer& layer = layers[l];
-    pass_back_activation(layout_.spec.activation, stack.activations[l].data() + area(block.first, layer.outputs),
-                         area(block.rows, layer.outputs), stack.delta.data());
-    const float* inputs = l == 0 ? stack.observations : stack.activations[l - 1].data();
-    dense_gradient(layer, inputs + area(block.first, layer.inputs), stack.delta.data(), block.rows, gradient,
-                   block.first > 0);
-    if (l > 0 || layout_.spec.image) stack.delta.pass_back(layer, parameters, block.rows);
+    pass_back_activation(layout_.spec.activation, activations[l].data() + area(block.first, layer.outputs),
+                         area(block.rows, layer.outputs), delta.data());
+    const float* below = l == 0 ? inputs : activations[l - 1].data();
+    dense_gradient(layer, below + area(block.first, layer.inputs), delta.data(), block.rows, gradient, block.first > 0);
+    if (l > 0 || to_inputs) delta.pass_back(layer, parameters, block.rows);
   }
 }
 
@@ -112,22 +153,26 @@ void FlatNetwork::backward_part(int part, const float* parameters, const float* 
                                 std::span<float> gradient) {
   const auto index = static_cast<std::size_t>(part);
   Stack& stack = stacks_[index];
-  const std::array<HeadOutputs, 2> both{HeadOutputs{layout_.policy_head, d_heads},
-                                        HeadOutputs{layout_.value_head, d_values}};
+  const std::array<HeadOutputs, 2> both{HeadOutputs{0, layout_.policy_head, d_heads},
+                                        HeadOutputs{1, layout_.value_head, d_values}};
   std::span<const HeadOutputs> heads(both);
   if (!layout_.spec.shared_trunk) heads = heads.subspan(index, 1);
-  const float* features = stack.core ? stack.core->outputs() : stack.activations.back().data();
   for (int first = 0; first == 0 || first < stack.rows; first += block_rows_) {
     const Block block{first, std::min(block_rows_, stack.rows - first)};
     float* scratch = stack.head_scratch.data();
-    for (const auto& [head, d_outputs] : heads) {
-      head_gradient(head, features + area(first, head.inputs), d_outputs + area(first, head.outputs), block.rows,
-                    scratch, gradient, first > 0);
+    for (const auto& [own, head, d_outputs] : heads) {
+      head_gradient(head, features_of_head(own) + area(first, head.inputs), d_outputs + area(first, head.outputs),
+                    block.rows, scratch, gradient, first > 0);
       scratch += head.weight_count();
     }
-    pass_back_heads(stack, heads, block);
+    if (branching_) {
+      pass_back_branches(stack, heads, parameters, block, gradient);
+    } else {
+      pass_back_heads(stack, heads, block);
+    }
     if (stack.core) stack.core->backward(parameters, stack.delta.data(), gradient);
-    backward_stack(index, parameters, block, gradient);
+    backward_layers(layout_.stacks[index], stack.activations, parameters, stack.observations,
+                    static_cast<bool>(layout_.spec.image), block, stack.delta, gradient);
   }
 }
 

@@ -10,6 +10,7 @@
 // A large batch passes all layers in blocks that stay in the cache. Sums go on from block to block, so the bits are the same.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <vector>
 
@@ -26,7 +27,7 @@ class FlatNetwork final : public DifferentiableNetwork {
   FlatNetwork(const NetworkLayout& layout, int max_rows);
 
   int parts() const override { return static_cast<int>(stacks_.size()); }
-  const float* features() const override { return stacks_.front().activations.back().data(); }
+  const float* features() const override { return features_of_head(0); }
   void set_sequences(int part, const Sequences& sequences) override { stacks_[area(part, 1)].sequences = &sequences; }
   void copy_state_after(int row, float* state) const override;
   void forward_part(int part, const float* parameters, const float* observations, int rows, float* heads,
@@ -52,8 +53,15 @@ class FlatNetwork final : public DifferentiableNetwork {
 
   // A head with the derivatives of its outputs, [rows][outputs].
   struct HeadOutputs {
+    std::size_t index = 0;  // 0 the policy's, 1 the value's
     DenseLayer head;
     const float* d_outputs = nullptr;
+  };
+
+  // The same for the hidden layers of one head.
+  struct Branch {
+    std::vector<AlignedBuffer<float>> activations;
+    Delta delta;
   };
 
   struct Block {
@@ -64,12 +72,24 @@ class FlatNetwork final : public DifferentiableNetwork {
   void forward_block(std::size_t index, const float* parameters, Block block, float* heads, float* values);
   // delta = sum over the given heads of d_output W^T.
   static void pass_back_heads(Stack& stack, std::span<const HeadOutputs> heads, Block block);
-  // Takes d loss / d (last activations) in delta and writes the gradients of the stack's layers.
-  void backward_stack(std::size_t index, const float* parameters, Block block, std::span<float> gradient);
+  // The same through the heads' hidden layers, whose gradients it writes.
+  void pass_back_branches(Stack& stack, std::span<const HeadOutputs> heads, const float* parameters, Block block,
+                          std::span<float> gradient);
+  // `inputs` are of the block. Returns the block's last activations.
+  const float* forward_layers(const std::vector<DenseLayer>& layers, std::vector<AlignedBuffer<float>>& activations,
+                              const float* parameters, const float* inputs, Block block) const;
+  // Takes d loss / d (last activations) in `delta` and writes the gradients of the layers. `inputs` are of all rows.
+  void backward_layers(const std::vector<DenseLayer>& layers, const std::vector<AlignedBuffer<float>>& activations,
+                       const float* parameters, const float* inputs, bool to_inputs, Block block, Delta& delta,
+                       std::span<float> gradient) const;
+  static const float* features_of(const Stack& stack);
+  const float* features_of_head(std::size_t head) const;
 
   NetworkLayout layout_;
   int block_rows_;
   std::vector<Stack> stacks_;
+  std::array<Branch, 2> branches_;
+  bool branching_ = false;
 };
 
 }  // namespace prl

@@ -51,6 +51,9 @@ void initialise_parameters(const NetworkLayout& layout, std::uint64_t seed, std:
   for (const auto& stack : layout.stacks) {
     for (const DenseLayer& layer : stack) initialise(layer, std::sqrt(2.0F));
   }
+  for (const auto& branch : layout.branches) {
+    for (const DenseLayer& layer : branch) initialise(layer, std::sqrt(2.0F));
+  }
   initialise(layout.policy_head, 0.01F);
   if (layout.critics.empty()) initialise(layout.value_head, 1.0F);
   for (const LstmLayer& core : layout.cores) {

@@ -12,6 +12,17 @@ RulePreset document_preset() {
   return preset;
 }
 
+// What the document leaves open is the best of experiments/studies/ppo_search.toml, on seeds 101 to 103.
+RulePreset faithful_preset() {
+  RulePreset preset = document_preset();
+  preset.name = "d4-faithful";
+  preset.description = "d4 with the document's value head of several layers, relu and normalised rewards";
+  preset.network.value_hidden = {64};
+  preset.network.activation = Activation::kRelu;
+  preset.network.normalise_rewards = true;
+  return preset;
+}
+
 RulePreset stable_baselines_preset() {
   RulePreset preset = document_preset();
   preset.name = "sb3";
@@ -102,7 +113,7 @@ RulePreset symbols_preset() {
 
 std::vector<RulePreset> ppo_presets(std::string_view environment) {
   return {document_preset(), stable_baselines_preset(), tuned_preset(environment), fast_preset(environment),
-          lstm_preset(),     symbols_preset()};
+          lstm_preset(),     symbols_preset(),          faithful_preset()};
 }
 
 }  // namespace prl

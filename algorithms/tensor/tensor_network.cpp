@@ -21,6 +21,9 @@ TensorNetwork::TensorNetwork(const NetworkLayout& layout, const float* parameter
   for (const auto& stack : layout.stacks) {
     for (const DenseLayer& layer : stack) add(layer);
   }
+  for (const auto& branch : layout.branches) {
+    for (const DenseLayer& layer : branch) add(layer);
+  }
   for (const LstmLayer& core : layout.cores) {
     add(core.input);
     add(core.hidden);
@@ -119,10 +122,10 @@ torch::Tensor TensorNetwork::run_core(std::size_t stack, const torch::Tensor& in
   return torch::cat(states).index_select(0, torch::tensor(places).to(device_));
 }
 
-torch::Tensor TensorNetwork::run_stack(std::size_t stack, torch::Tensor x) const {
-  const std::size_t depth = layout_->spec.hidden.size();
-  for (std::size_t l = 0; l < depth; ++l) {
-    x = apply(layers_[layout_->convolutions.size() + stack * depth + l], x);
+torch::Tensor TensorNetwork::run_layers(const std::vector<DenseLayer>& own, torch::Tensor x) const {
+  for (const DenseLayer& layer : own) {
+    const auto is_it = [&layer](const Layer& one) { return one.place.weight_offset == layer.weight_offset; };
+    x = apply(*std::ranges::find_if(layers_, is_it), x);
     x = layout_->spec.activation == Activation::kTanh ? torch::tanh(x) : torch::relu(x);
   }
   return x;
@@ -132,17 +135,18 @@ TensorNetwork::Outputs TensorNetwork::forward(const torch::Tensor& observations,
   std::vector<torch::Tensor> features;
   std::vector<torch::Tensor> states;
   for (std::size_t stack = 0; stack < layout_->stacks.size(); ++stack) {
-    features.push_back(run_stack(stack, observations));
+    features.push_back(run_layers(layout_->stacks[stack], observations));
     if (sequences == nullptr) continue;
     states.push_back(run_core(stack, features.back(), *sequences));
     features.back() = states.back().narrow(1, 0, layout_->cores[stack].width());
   }
-  return {apply(policy_head(), features.front()), apply(value_head(), features.back()),
+  return {apply(policy_head(), run_layers(layout_->branches[0], features.front())),
+          apply(value_head(), run_layers(layout_->branches[1], features.back())),
           states.empty() ? torch::Tensor() : torch::cat(states, 1).detach()};
 }
 
 torch::Tensor TensorNetwork::values(const torch::Tensor& observations) const {
-  return apply(value_head(), run_stack(layout_->value_stack(), observations));
+  return apply(value_head(), run_layers(layout_->branches[1], run_layers(layout_->stacks.back(), observations)));
 }
 
 }  // namespace prl

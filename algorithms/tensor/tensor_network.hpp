@@ -51,7 +51,7 @@ class TensorNetwork {
   // Backward passes add to `gradient`, [parameter_count] floats on the same device, from now on.
   void accumulate_in(float* gradient);
 
-  // All layers: the convolutions, the stacks, the LSTMs, the heads.
+  // All layers: the convolutions, the stacks, the branches, the LSTMs, the heads.
   const std::vector<Layer>& layers() const { return layers_; }
   // [head_size] of a Gaussian policy, else undefined.
   const torch::Tensor& log_std() const { return log_std_; }
@@ -60,7 +60,8 @@ class TensorNetwork {
   torch::Tensor convolve(const torch::Tensor& pixels, std::size_t first_layer, std::size_t layers) const;
   // Returns h and c side by side.
   torch::Tensor run_core(std::size_t stack, const torch::Tensor& inputs, const Sequences& sequences) const;
-  torch::Tensor run_stack(std::size_t stack, torch::Tensor x) const;
+  // `own`: a stack or a branch of the layout.
+  torch::Tensor run_layers(const std::vector<DenseLayer>& own, torch::Tensor x) const;
   torch::Tensor apply(const Layer& layer, const torch::Tensor& x) const;
   const Layer& policy_head() const { return layers_[layers_.size() - 2]; }
   const Layer& value_head() const { return layers_.back(); }

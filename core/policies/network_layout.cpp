@@ -31,6 +31,11 @@ std::vector<DenseLayer> place_stack(int inputs, const std::vector<int>& widths, 
   return stack;
 }
 
+std::vector<int> joined(std::vector<int> first, const std::vector<int>& second) {
+  first.insert(first.end(), second.begin(), second.end());
+  return first;
+}
+
 struct Filters {
   int count;
   int kernel;
@@ -118,7 +123,10 @@ std::vector<ImageShape> NetworkSpec::images() const {
 }
 
 NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
-  if (spec.hidden.empty()) throw std::invalid_argument("a network needs at least one hidden layer: give its width");
+  const bool branching = (spec.shared_trunk && !spec.squashed) || spec.recurrent;
+  if (spec.hidden.empty() && (branching || spec.policy_hidden.empty() || spec.value_hidden.empty())) {
+    throw std::invalid_argument("a network needs at least one hidden layer: give its width");
+  }
   std::size_t next = 0;
   if (spec.agents < 0 || spec.agents * (4.0 + spec.observation_size + spec.head_size) > 1e9) {
     throw std::invalid_argument("the agents' observations together are too large");
@@ -134,7 +142,8 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
       (std::ssize(spec.action_low) != spec.head_size || std::ssize(spec.action_high) != spec.head_size)) {
     throw std::invalid_argument("a squashed policy needs the bounds of every action");
   }
-  const int features = spec.hidden.back();
+  const int features = spec.policy_features();
+  const int value_features = (spec.value_hidden.empty() ? spec.hidden : spec.value_hidden).back();
   if (spec.recurrent && (spec.sde || spec.squashed || spec.agents > 0)) {
     throw std::invalid_argument("--recurrent lstm needs the plain policy of a single agent: give --sde false");
   }
@@ -150,17 +159,19 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
     convolutions_of_image.push_back(static_cast<int>(convolutions.size() - before));
     inputs += static_cast<int>(convolutions.back().activations);
   }
-  const auto place_trunk = [&](int its_inputs) {
-    stacks.push_back(place_stack(its_inputs, spec.hidden, next));
-    if (spec.recurrent)
-      cores.push_back({place_layer(features, 4 * features, next), place_layer(features, 4 * features, next)});
+  const auto place_trunk = [&](int its_inputs, const std::vector<int>& of_head) {
+    stacks.push_back(place_stack(its_inputs, branching ? spec.hidden : joined(spec.hidden, of_head), next));
+    const int width = stacks.back().back().outputs;
+    if (spec.recurrent) cores.push_back({place_layer(width, 4 * width, next), place_layer(width, 4 * width, next)});
   };
-  place_trunk(inputs);
-  if (!spec.shared_trunk && !spec.squashed) place_trunk(spec.image ? inputs : spec.value_inputs());
+  place_trunk(inputs, spec.policy_hidden);
+  if (branching) branches[0] = place_stack(spec.hidden.back(), spec.policy_hidden, next);
+  if (!spec.shared_trunk && !spec.squashed) place_trunk(spec.image ? inputs : spec.value_inputs(), spec.value_hidden);
+  if (branching) branches[1] = place_stack(spec.hidden.back(), spec.value_hidden, next);
   // Without gSDE, a squashed policy's head has the means and then the log standard deviations.
   const bool head_has_log_std = spec.squashed && !spec.sde;
   policy_head = place_layer(features, (head_has_log_std ? 2 : 1) * spec.head_size, next);
-  if (!spec.squashed) value_head = place_layer(features, 1, next);
+  if (!spec.squashed) value_head = place_layer(value_features, 1, next);
   log_std_offset = next;
   if (spec.action_kind == ActionKind::kContinuous && !head_has_log_std)
     log_std_count = area(spec.sde ? features : 1, spec.head_size);
@@ -174,8 +185,9 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
   log_temperature_offset = next++;
   for (int critic = 0; critic < 2; ++critic) {
     next = round_up_to_cache_line(next * sizeof(float)) / sizeof(float);
-    std::vector<DenseLayer> hidden = place_stack(spec.observation_size + spec.head_size, spec.hidden, next);
-    critics.push_back({std::move(hidden), place_layer(features, 1, next)});
+    std::vector<DenseLayer> hidden =
+        place_stack(spec.observation_size + spec.head_size, joined(spec.hidden, spec.value_hidden), next);
+    critics.push_back({std::move(hidden), place_layer(value_features, 1, next)});
   }
   parameter_count = next;
 }
@@ -189,6 +201,12 @@ int NetworkLayout::network_of(std::size_t parameter) const {
   return in_stack || in_head ? 1 : 0;
 }
 
-int NetworkLayout::widest_layer() const { return *std::max_element(spec.hidden.begin(), spec.hidden.end()); }
+int NetworkLayout::widest_layer() const {
+  int widest = 0;
+  for (const auto* widths : {&spec.hidden, &spec.policy_hidden, &spec.value_hidden}) {
+    for (const int width : *widths) widest = std::max(widest, width);
+  }
+  return widest;
+}
 
 }  // namespace prl

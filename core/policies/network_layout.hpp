@@ -4,6 +4,9 @@
 // their hidden layers (the trunk), with a linear head each. A weight matrix is stored input-major, [inputs][outputs], so
 // that SIMD lanes run over outputs. Gaussian policies have a state-independent log standard deviation.
 //
+// Each head may have hidden layers of its own. They lengthen a separate stack, and branch off behind a shared trunk or an
+// LSTM.
+//
 // Hidden layers come first: with widths that are multiples of 16 every one of their rows starts on a cache line. There
 // is no padding: a weight broadcast, an all-reduce and a checkpoint are 4 * parameter_count bytes.
 //
@@ -15,6 +18,7 @@
 // inputs of the hidden layers. A recurrent network has an LSTM behind each stack, as wide as its last layer.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <vector>
 
@@ -58,7 +62,11 @@ struct NetworkSpec {
   bool masked = false;                          // a single agent's observations end with an action mask
   bool recurrent = false;
   bool reset_steps = false;  // the environment spends a step on each reset (kResetStep)
+  std::vector<int> policy_hidden = {};  // behind `hidden` and any LSTM
+  std::vector<int> value_hidden = {};   // the same for the value, or for SAC's critics
 
+  // Inputs of the policy head.
+  int policy_features() const { return (policy_hidden.empty() ? hidden : policy_hidden).back(); }
   std::vector<ImageShape> images() const;
   int vector_size() const {
     int size = observation_size - image.words();
@@ -148,6 +156,7 @@ struct NetworkLayout {
   std::vector<int> convolutions_of_image;  // how many of `convolutions` each image has
   std::vector<LstmLayer> cores;            // one a stack, or none
   ObservationFields fields;
+  std::array<std::vector<DenseLayer>, 2> branches;  // before the policy head and the value head, where not in their stacks
 
   std::size_t value_stack() const { return stacks.size() - 1; }
   // The network that a parameter belongs to: 0 the policy's, 1 the value's. With a shared trunk all is one network, 0.

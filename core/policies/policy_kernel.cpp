@@ -37,6 +37,9 @@ PolicyKernel::PolicyKernel(const NetworkLayout& layout, int max_rows, Batching /
       on_device_(layout.spec.image && layout.spec.device != Device::kCpu ? make_image_kernel(layout) : nullptr) {
   if (layout.spec.image && on_device_ == nullptr) encoder_.emplace(layout, max_rows);
   for (auto& buffer : hidden_) buffer = AlignedBuffer<float>(area(max_rows, layout_.widest_layer()));
+  if (!layout_.branches[0].empty() || !layout_.branches[1].empty()) {
+    for (auto& buffer : branch_) buffer = AlignedBuffer<float>(hidden_[0].size());
+  }
   head_weights_ = AlignedBuffer<float>(layout_.policy_head.weight_count());
   if (!layout.spec.recurrent) return;
   for (auto* state : {&h_, &c_}) *state = AlignedBuffer<float>(area(max_rows, layout.spec.hidden.back()));
@@ -52,18 +55,27 @@ const float* PolicyKernel::inputs_of(const float* parameters, const float* obser
   return encoder_ ? encoder_->forward(parameters, inputs, rows) : inputs;
 }
 
-const float* PolicyKernel::forward_stack(const float* parameters, std::size_t stack, const float* observations,
-                                         int rows) {
-  const float* inputs = observations;
+const float* PolicyKernel::forward_layers(const float* parameters, const std::vector<DenseLayer>& layers,
+                                          const float* inputs, int rows, AlignedBuffer<float>* buffers) const {
   int target = 0;
-  for (const DenseLayer& layer : layout_.stacks[stack]) {
-    float* outputs = hidden_[target].data();
+  for (const DenseLayer& layer : layers) {
+    float* outputs = buffers[target].data();
     forward_dense(layer, parameters, inputs, rows, outputs);
     activate(layout_.spec.activation, outputs, area(rows, layer.outputs));
     inputs = outputs;
     target = 1 - target;
   }
-  return layout_.spec.recurrent ? forward_core(parameters, stack, inputs, rows) : inputs;
+  return inputs;
+}
+
+const float* PolicyKernel::forward_stack(const float* parameters, std::size_t stack, const float* observations,
+                                         int rows) {
+  const float* features = forward_layers(parameters, layout_.stacks[stack], observations, rows, hidden_);
+  return layout_.spec.recurrent ? forward_core(parameters, stack, features, rows) : features;
+}
+
+const float* PolicyKernel::forward_branch(const float* parameters, std::size_t head, const float* features, int rows) {
+  return forward_layers(parameters, layout_.branches[head], features, rows, branch_);
 }
 
 const float* PolicyKernel::forward_core(const float* parameters, std::size_t stack, const float* inputs, int rows) {
@@ -101,9 +113,9 @@ void PolicyKernel::forward(const float* parameters, const float* observations, i
     on_device_->forward(parameters, unchanged_, inputs, rows, heads, values);
   } else {
     const float* hidden = forward_stack(parameters, 0, inputs, rows);
-    forward_head(layout_.policy_head, parameters, hidden, rows, heads);
+    forward_head(layout_.policy_head, parameters, forward_branch(parameters, 0, hidden, rows), rows, heads);
     if (!layout_.spec.shared_trunk) hidden = forward_stack(parameters, layout_.value_stack(), inputs, rows);
-    forward_head(layout_.value_head, parameters, hidden, rows, values);
+    forward_head(layout_.value_head, parameters, forward_branch(parameters, 1, hidden, rows), rows, values);
   }
   mask(observations, rows, heads);
 }
@@ -114,7 +126,7 @@ const float* PolicyKernel::forward_policy(const float* parameters, const float* 
   if (on_device_ != nullptr) {
     on_device_->forward(parameters, unchanged_, inputs, rows, heads, nullptr);
   } else {
-    hidden = forward_stack(parameters, 0, inputs, rows);
+    hidden = forward_branch(parameters, 0, forward_stack(parameters, 0, inputs, rows), rows);
     forward_head(layout_.policy_head, parameters, hidden, rows, heads);
   }
   mask(observations, rows, heads);
@@ -125,7 +137,7 @@ void PolicyKernel::forward_value(const float* parameters, const float* observati
   const float* inputs = inputs_of(parameters, observations, rows);
   if (on_device_ != nullptr) return on_device_->forward(parameters, unchanged_, inputs, rows, nullptr, values);
   const float* hidden = forward_stack(parameters, layout_.value_stack(), inputs, rows);
-  forward_head(layout_.value_head, parameters, hidden, rows, values);
+  forward_head(layout_.value_head, parameters, forward_branch(parameters, 1, hidden, rows), rows, values);
 }
 
 }  // namespace prl

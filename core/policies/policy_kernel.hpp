@@ -58,11 +58,16 @@ class PolicyKernel {
   // Runs one stack of hidden layers and returns its last activations, [rows][width].
   const float* forward_stack(const float* parameters, std::size_t stack, const float* observations, int rows);
   const float* forward_core(const float* parameters, std::size_t stack, const float* inputs, int rows);
+  // From the features of its stack to those of the policy head (0) or the value head (1). The former stay valid.
+  const float* forward_branch(const float* parameters, std::size_t head, const float* features, int rows);
+  const float* forward_layers(const float* parameters, const std::vector<DenseLayer>& layers, const float* inputs, int rows,
+                              AlignedBuffer<float>* buffers) const;
   void forward_head(const DenseLayer& head, const float* parameters, const float* hidden, int rows, float* outputs);
 
   NetworkLayout layout_;
   ObservationNormaliser inputs_;
   AlignedBuffer<float> hidden_[2];
+  AlignedBuffer<float> branch_[2];
   AlignedBuffer<float> head_weights_;  // [head_size][width]
   std::optional<ImageEncoder> encoder_;
   std::unique_ptr<ImageKernel> on_device_;

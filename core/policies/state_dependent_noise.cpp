@@ -5,7 +5,7 @@
 namespace prl {
 
 StateDependentDeviations::StateDependentDeviations(const NetworkSpec& spec, int max_rows)
-    : features_(spec.sde ? spec.hidden.back() : 0),
+    : features_(spec.sde ? spec.policy_features() : 0),
       actions_(spec.log_std_stride()),
       squared_features_(area(max_rows, features_)),
       squared_sigmas_(area(features_, actions_)),
@@ -24,7 +24,7 @@ const float* StateDependentDeviations::compute(const float* log_sigma, const flo
 }
 
 StateDependentNoise::StateDependentNoise(const NetworkSpec& spec, std::uint64_t seed, int max_rows)
-    : features_(spec.sde ? spec.hidden.back() : 0),
+    : features_(spec.sde ? spec.policy_features() : 0),
       actions_(spec.head_size),
       interval_(spec.sde_interval),
       seed_(seed),

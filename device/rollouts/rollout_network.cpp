@@ -6,6 +6,9 @@
 namespace prl {
 
 RolloutNetwork rollout_network(const NetworkLayout& layout) {
+  if (!layout.spec.policy_hidden.empty() || !layout.spec.value_hidden.empty()) {
+    throw std::invalid_argument("GPU rollouts know only linear heads: give --policy-hidden none --value-hidden none");
+  }
   const auto& hidden = layout.spec.hidden;
   const auto all_have = [&](int units) {
     return std::all_of(hidden.begin(), hidden.end(), [&](int width) { return width == units; });

@@ -95,10 +95,15 @@ class Network:
         if size := vector_size(self.header):
             features.append(self._normalised(inputs[-1], size))
         x = features[0] if len(features) == 1 else np.concatenate(features, -1)
-        for index in range(len(self.header["hidden"])):
-            x = self._layer(f"hidden.{index}", x)
+        x = self._layers("hidden", len(self.header["hidden"]), x)
+        x = self._remember(x) if "recurrent" in self.header else x
+        return self._layers("head_hidden", len(self.header.get("policy_hidden", ())), x)
+
+    def _layers(self, name: str, count: int, x: Floats) -> Floats:
+        for index in range(count):
+            x = self._layer(f"{name}.{index}", x)
             x = np.tanh(x) if self.header["activation"] == "tanh" else np.maximum(x, 0)
-        return self._remember(x) if "recurrent" in self.header else x
+        return x
 
     def outputs(self, observation: Any) -> Floats:
         """Logits, or means before any squashing. DQN's rank as its values do. An LSTM takes it as its next step."""

@@ -1,4 +1,4 @@
-"""Reads prl-policy-1, -2 and -3 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
+"""Reads prl-policy-1, -2, -3 and -4 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from numpy.typing import NDArray
 from prl.errors import Error
 
 Floats = NDArray[np.float32]
-_FORMATS = ("prl-policy-1", "prl-policy-2", "prl-policy-3")
+_FORMATS = ("prl-policy-1", "prl-policy-2", "prl-policy-3", "prl-policy-4")
 
 
 def _checksum(content: bytes) -> str:
@@ -60,30 +60,37 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
     def layer(name: str, inputs: int, outputs: int) -> None:
         tensors[f"{name}.weight"], tensors[f"{name}.bias"] = take(inputs, outputs).T.copy(), take(outputs)
 
-    def stack(prefix: str, inputs: int) -> None:
-        for index, sizes in enumerate(pairwise([inputs, *header["hidden"]])):
-            layer(f"{prefix}hidden.{index}", *sizes)
-        for side in ("ih", "hh") if "recurrent" in header else ():
-            tensors[f"{prefix}lstm.weight_{side}"] = take(features, 4 * features).T.copy()
-            tensors[f"{prefix}lstm.bias_{side}"] = take(4 * features)
+    def layers(name: str, inputs: int, widths: list[int]) -> int:
+        for index, sizes in enumerate(pairwise([inputs, *widths])):
+            layer(f"{name}.{index}", *sizes)
+        return [inputs, *widths][-1]
 
-    size, actions, features = vector_size(header), header["head_size"], header["hidden"][-1]
+    def stack(prefix: str, inputs: int) -> int:
+        width = layers(f"{prefix}hidden", inputs, header["hidden"])
+        for side in ("ih", "hh") if "recurrent" in header else ():
+            tensors[f"{prefix}lstm.weight_{side}"] = take(width, 4 * width).T.copy()
+            tensors[f"{prefix}lstm.bias_{side}"] = take(4 * width)
+        return width
+
+    size, actions = vector_size(header), header["head_size"]
     squashed, sde = "action_low" in header, header.get("sde", False)
     inputs = size
-    for image, layers in encoders_of(header):
+    for image, convolutions in encoders_of(header):
         channels, height, width = planes_of(image)
-        for index in layers:
+        for index in convolutions:
             filters, kernel, stride = header["convolutions"][index]
             tensors[f"convolutions.{index}.weight"] = take(filters, channels, kernel, kernel)
             tensors[f"convolutions.{index}.bias"] = take(filters)
             channels, height, width = filters, (height - kernel) // stride + 1, (width - kernel) // stride + 1
         inputs += channels * height * width
-    stack("", inputs)
+    trunk = stack("", inputs)
+    features = layers("head_hidden", trunk, header.get("policy_hidden", []))
     if header["trunk"] == "separate" and not squashed:
-        stack("value_", inputs * (header["agents"] if header.get("central_critic") else 1))
+        trunk = stack("value_", inputs * (header["agents"] if header.get("central_critic") else 1))
+    value_features = layers("value_head_hidden", trunk, [] if squashed else header.get("value_hidden", []))
     layer("head", features, actions * (2 if squashed and not sde else 1))
     if not squashed:
-        layer("value_head", features, 1)
+        layer("value_head", value_features, 1)
     if not header["discrete"] and (sde or not squashed):
         tensors["log_std"] = take(features, actions) if sde else take(actions)
     normalised = size * header.get("normalise_observations", False)

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 _NUMBER = r"[-+]?(\d[\d_]*\.?\d*|\.\d+)([eE][-+]?\d+)?"
+_LEFT_OUT = "cannot be expressed, and is left out"
 _GROUPS = ("policy_kwargs", "normalize")
 
 
@@ -53,19 +54,21 @@ def _flat(settings: Mapping[Any, Any]) -> Iterator[tuple[str, Any]]:
             yield key, value
 
 
-def _widths(value: Any) -> str | None:
+def _layers(net_arch: Any) -> dict[str, str] | None:
     # Before version 1.8 the dictionary stood in a list.
-    if isinstance(value, list | tuple) and len(value) == 1 and isinstance(value[0], Mapping):
-        (value,) = value
-    parts = list(value.values()) if isinstance(value, Mapping) and len(value) == 2 else [value]
-    widths = parts[0] if isinstance(parts[0], list | tuple) and parts.count(parts[0]) == len(parts) else []
-    return ",".join(map(str, widths)) if widths and all(isinstance(width, int) for width in widths) else None
+    if isinstance(net_arch, list | tuple) and len(net_arch) == 1 and isinstance(net_arch[0], Mapping):
+        (net_arch,) = net_arch
+    own: Any = [net_arch] * 2
+    if isinstance(net_arch, Mapping):
+        own = [net_arch.get("pi"), net_arch.get("vf", net_arch.get("qf"))]
+    if not all(isinstance(widths, list | tuple) and widths and all(isinstance(one, int) for one in widths) for widths in own):
+        return None
+    policy, value = (",".join(map(str, widths)) for widths in own)
+    return {"hidden": policy} if policy == value else {"hidden": "none", "policy_hidden": policy, "value_hidden": value}
 
 
 def _text(key: str, value: Any) -> str | None:
     """The option's value, or None if it has none that means the same."""
-    if key == "net_arch":
-        return _widths(value)
     if key == "train_freq" and isinstance(value, list | tuple) and list(value[1:]) == ["step"]:
         value = value[0]
     if isinstance(value, list | tuple | Mapping):
@@ -96,13 +99,14 @@ def _schedule(value: Any) -> tuple[Any, bool | None]:
 
 def _options(keyword: Keyword, value: Any) -> tuple[dict[str, str], str]:
     """With what is lost, in words."""
-    left_out = "cannot be expressed, and is left out"
+    if keyword.name == "net_arch":
+        return (layers, "") if (layers := _layers(value)) else ({}, _LEFT_OUT)
     value, annealed = _schedule(value) if keyword.schedule else (value, False)
     text = _text(keyword.name, value)
     if keyword.only is not None:
-        return {}, "" if text in keyword.only else left_out
+        return {}, "" if text in keyword.only else _LEFT_OUT
     if text in (None, "{}"):
-        return {}, left_out
+        return {}, _LEFT_OUT
     name = "total_target_entropy" if keyword.name == "target_entropy" else keyword.same or keyword.name
     options = {name: str(text)} | ({keyword.schedule: "true"} if annealed else {})
     return options, "is neither constant nor linear to 0, and stays at its first value" if annealed is None else ""
@@ -122,7 +126,7 @@ def translated(algorithm: str, settings: Mapping[Any, Any]) -> tuple[dict[str, s
     for key, value in flat.items():
         if value is None:
             continue
-        made, lost = _options(known[key], value) if key in known else ({}, "cannot be expressed, and is left out")
+        made, lost = _options(known[key], value) if key in known else ({}, _LEFT_OUT)
         options |= made
         if lost:
             shown = f" {value!r:.60}" if isinstance(value, str | int | float) else ""

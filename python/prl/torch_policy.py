@@ -52,6 +52,9 @@ class TorchPolicy(torch.nn.Module):
         )
         self.hidden = torch.nn.ModuleList(_linear(policy, f"hidden.{i}") for i in range(len(self.header["hidden"])))
         self.lstm = _lstm(policy) if "recurrent" in self.header else None
+        self.head_hidden = torch.nn.ModuleList(
+            _linear(policy, f"head_hidden.{i}") for i in range(len(self.header.get("policy_hidden", ())))
+        )
         self.head = _linear(policy, "head")
         for name in ("observation_mean", "observation_variance") if self.normalises else ():
             self.register_buffer(name, torch.tensor(policy.tensors[name]))
@@ -117,12 +120,16 @@ class TorchPolicy(torch.nn.Module):
         inputs = self._inputs(observations)
         features = [self._features(*encoder, x) for encoder, x in zip(encoders_of(self.header), inputs, strict=False)]
         x = torch.cat(features + ([self._vector(inputs[-1])] if vector_size(self.header) else []), -1)
-        for layer in self.hidden:
-            x = layer(x).tanh() if self.header["activation"] == "tanh" else layer(x).relu()
+        x = self._through(self.hidden, x)
         if self.lstm is None:
-            return self.head(x)[..., : self.header["head_size"]]
+            return self.head(self._through(self.head_hidden, x))[..., : self.header["head_size"]]
         state = self.lstm(x, state)
-        return self.head(state[0]), state
+        return self.head(self._through(self.head_hidden, state[0])), state
+
+    def _through(self, layers: torch.nn.ModuleList, x: torch.Tensor) -> torch.Tensor:
+        for layer in layers:
+            x = layer(x).tanh() if self.header["activation"] == "tanh" else layer(x).relu()
+        return x
 
     def forward(
         self,

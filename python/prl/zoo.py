@@ -131,9 +131,14 @@ def expanded(words: Sequence[str]) -> list[str]:
         # A constant that overrides a schedule is constant.
         if one.schedule and name_of(f"--{one.same}") in own:
             made.pop(one.schedule, None)
+    if "--hidden" in own:
+        made = {name: text for name, text in made.items() if not name.endswith("hidden")}
     if "--rounds" in own:
         made.pop("steps", None)
     has_cnn = (atari or made.get("policy", "").startswith("Cnn")) and algorithm in ("ppo", "a2c", "dqn")
+    if has_cnn and "hidden" in made and "policy_hidden" not in made:
+        # There net_arch stands behind the layer that policy and value share.
+        made["policy_hidden"] = made["value_hidden"] = made.pop("hidden")
     made = {"algorithm": algorithm, "preset": "sb3-atari" if has_cnn else "sb3-defaults", "n_envs": "1"} | made
     options = {f"--{name.replace('_', '-')}": text for name, text in made.items()}
     return [*(word for pair in options.items() if pair[0] not in own for word in pair), *words]

@@ -58,11 +58,12 @@ CLI::Validator seed_number() {
           ""};
 }
 
-std::vector<int> parse_widths(const std::string& text) {
+std::vector<int> parse_widths(const std::string& text, const std::string& option) {
+  if (text == "none") return {};
   auto widths = parse_list(text);
   const auto fits = [](int width) { return width >= 1 && width <= 65536; };
   if (!widths || !std::all_of(widths->begin(), widths->end(), fits)) {
-    throw UsageError(fmt::format("--hidden '{}': give widths from 1 to 65536 with commas between, like 256,256", text));
+    throw UsageError(fmt::format("{} '{}': give widths from 1 to 65536 with commas between, like 256,256", option, text));
   }
   return *std::move(widths);
 }

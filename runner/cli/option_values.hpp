@@ -20,7 +20,7 @@ CLI::Validator decimal_number();
 CLI::Validator seed_number();
 
 // "256,256" as {256, 256}. Throws UsageError unless every part is a whole number of at least 1.
-std::vector<int> parse_widths(const std::string& text);
+std::vector<int> parse_widths(const std::string& text, const std::string& option = "--hidden");
 
 // "1,50,100" as {1, 50, 100}. Throws UsageError unless every part is a whole number of at least 1 and above the one before.
 std::vector<int> parse_rounds(const std::string& text);

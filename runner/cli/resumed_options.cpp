@@ -61,6 +61,8 @@ Options hyperparameters_of(const Json& settings) {
   for (const auto& field : known.items()) {
     const std::string key = "/hyperparameters/" + field.key();
     take(settings, key, option_of(field.key()), options);
+    // An empty list is saved as null. Files from before a list was added lack it.
+    if (field.value().is_array() && !settings.contains(key + "/0")) options[option_of(field.key())] = "none";
     for (int i = 0; settings.contains(fmt::format("{}/{}", key, i)); ++i) {
       options[option_of(field.key())] +=
           fmt::format("{}{}", i > 0 ? "," : "", settings.at(fmt::format("{}/{}", key, i)).dump());

@@ -77,7 +77,7 @@ void assign(const SettingField& field, const GivenSetting& given) {
   } else if (auto* const* truth = std::get_if<bool*>(&field.value)) {
     **truth = *std::get<std::optional<bool>>(given);
   } else if (auto* const* widths = std::get_if<std::vector<int>*>(&field.value)) {
-    **widths = parse_widths(*std::get<std::optional<std::string>>(given));
+    **widths = parse_widths(*std::get<std::optional<std::string>>(given), option_name(field.name));
   } else {
     choose(field, *std::get<std::optional<std::string>>(given));
   }

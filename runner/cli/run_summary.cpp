@@ -42,7 +42,11 @@ std::string network_text(const NetworkSpec& network) {
   const NetworkLayout layout(network);
   const std::size_t images = layout.convolutions_of_image.size();
   const std::string encoder = images == 0 ? "MLP" : images == 1 ? "CNN +" : fmt::format("{} CNNs +", images);
-  return fmt::format("{} {} {}{}, {} parameters{}", encoder, fmt::join(network.hidden, "x"),
+  std::string widths = fmt::format("{}", fmt::join(network.hidden, "x"));
+  for (const auto& [head, own] : {std::pair{"policy", network.policy_hidden}, {"value", network.value_hidden}}) {
+    if (!own.empty()) widths += fmt::format("{}{} {}", widths.empty() ? "" : ", ", head, fmt::join(own, "x"));
+  }
+  return fmt::format("{} {} {}{}, {} parameters{}", encoder, widths,
                      network.activation == Activation::kTanh ? "tanh" : "ReLU", network.recurrent ? " + LSTM" : "",
                      layout.parameter_count, network.masked ? ", action masks" : "");
 }

@@ -67,6 +67,11 @@ class Translation {
   void policy() {
     if (sb3_.ortho_init) set("--ortho-init", "uniform_initialisation", !*sb3_.ortho_init);
     if (sb3_.use_rms_prop) set("--use-rms-prop", "optimiser", std::string(*sb3_.use_rms_prop ? "rmsprop" : "adam"));
+    // A net_arch of two lists leaves no common layer. An LSTM needs one, and a CNN keeps the one that it shares.
+    const bool recurrent = (sb3_.policy && sb3_.policy->ends_with("LstmPolicy")) || given<std::string>("recurrent") == "lstm";
+    if (given<std::string>("hidden") == "none" && sb3_.policy && (recurrent || preset_.network.shared_trunk)) {
+      given<std::string>("hidden").reset();
+    }
     if (!sb3_.policy) return;
     const std::string& name = *sb3_.policy;
     if (!name.ends_with("Policy")) {

@@ -98,7 +98,9 @@ void expect_memory(const RunConfiguration& configuration) {
   if (c.network.image) return expect_memory_of_images(c, settings);
   const double network = sizeof(float) * static_cast<double>(NetworkLayout(c.network).parameter_count);
   const double observation = sizeof(float) * static_cast<double>(c.network.observation_size);
-  const double activations = sizeof(float) * std::accumulate(c.network.hidden.begin(), c.network.hidden.end(), 0.0);
+  double activations = 0.0;
+  for (const auto& widths : {c.network.hidden, c.network.policy_hidden, c.network.value_hidden})
+    activations += sizeof(float) * std::accumulate(widths.begin(), widths.end(), 0.0);
   const double rollouts = static_cast<double>(segment_layout(c).block_bytes()) * c.environments;
   const double minibatch = std::min<double>(settings.value("minibatch", 0.0), c.steps_per_segment());
   expect_largest(

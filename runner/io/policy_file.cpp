@@ -24,6 +24,7 @@ static_assert(std::endian::native == std::endian::little, "policy files are litt
 constexpr const char* kPolicyFormat = "prl-policy-1";
 constexpr const char* kExtendedFormat = "prl-policy-2";
 constexpr const char* kTypedFormat = "prl-policy-3";
+constexpr const char* kBranchedFormat = "prl-policy-4";
 constexpr std::size_t kLongestHeader = 1 << 22;
 
 [[noreturn]] void refuse(const std::filesystem::path& path, const std::string& why) {
@@ -36,6 +37,8 @@ NetworkSpec network_from(const nlohmann::json& json) {
   network.head_size = json.at("head_size").get<int>();
   network.action_kind = json.at("discrete").get<bool>() ? ActionKind::kDiscrete : ActionKind::kContinuous;
   network.hidden = json.at("hidden").get<std::vector<int>>();
+  network.policy_hidden = json.value("policy_hidden", std::vector<int>());
+  network.value_hidden = json.value("value_hidden", std::vector<int>());
   const auto trunk = json.at("trunk").get<std::string>();
   const auto activation = json.at("activation").get<std::string>();
   if ((trunk != "shared" && trunk != "separate") || (activation != "tanh" && activation != "relu")) {
@@ -62,6 +65,10 @@ NetworkSpec network_from(const nlohmann::json& json) {
   network.masked = json.value("masked", false);
   network.recurrent = json.contains("recurrent");
   return network;
+}
+
+bool needs_fourth_format(const NetworkSpec& network) {
+  return !network.policy_hidden.empty() || !network.value_hidden.empty();
 }
 
 bool needs_third_format(const Policy& policy) {
@@ -91,6 +98,10 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
     header["normalise_observations"] = network.normalise_observations;
     header["normalise_rewards"] = network.normalise_rewards;
     header["action_counts"] = network.action_counts;
+  }
+  if (needs_fourth_format(network)) {
+    header.update(
+        {{"format", kBranchedFormat}, {"policy_hidden", network.policy_hidden}, {"value_hidden", network.value_hidden}});
   }
   if (network.sde) header["sde"] = true;
   if (network.squashed) header.update({{"action_low", network.action_low}, {"action_high", network.action_high}});
@@ -154,6 +165,7 @@ Policy load_policy(const std::filesystem::path& path) {
     policy.ignored_keys = header.value("ignored_keys", "");
     policy.network = network_from(header);
     if (needs_third_format(policy)) format = kTypedFormat;
+    if (needs_fourth_format(policy.network)) format = kBranchedFormat;
     if (header.contains("evaluation_return")) policy.evaluation_return = header.at("evaluation_return").get<double>();
     if (header.at("format") != format) refuse(path, "is no policy of this format");
     policy.environment = header.at("environment").get<std::string>();

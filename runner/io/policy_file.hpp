@@ -1,8 +1,8 @@
 // A trained policy on disk: one line of JSON that describes the network, then its flat parameters as little-endian
 // 32-bit floats. prl-policy-2 adds normalisation statistics (core/policies/network_layout.hpp), MultiDiscrete actions, gSDE, SAC's
 // squashed policy, agents and images; a policy with none of them is written as prl-policy-1. prl-policy-3 adds what an
-// older reader must not pass over: rescaled actions, masks, images in a Dict or Tuple, and an LSTM. `checksum` is the digest of the
-// saved parameters; released files have none.
+// older reader must not pass over: rescaled actions, masks, images in a Dict or Tuple, and an LSTM. prl-policy-4 adds hidden
+// layers of the heads. `checksum` is the digest of the saved parameters; released files have none.
 #pragma once
 
 #include <filesystem>

@@ -66,7 +66,19 @@ void compare_rounds(const prl::NetworkSpec& spec) {
   }
 }
 
+// As a program for the first two releases has it.
+struct WholeRounds final : prl::PpoTrainingRun {
+  double round() override { return 2.0; }
+  prl::EndedEpisodes episodes() override { return {}; }
+  std::vector<float> parameters() const override { return {}; }
+};
+
 }  // namespace
+
+TEST_CASE("A training run may override the whole round in place of its halves") {
+  WholeRounds run;
+  CHECK(run.collect() + run.learn() == run.round());
+}
 
 TEST_CASE("Rounds end in the learner's parameters but for rounding") {
   compare_rounds<prl::CartPole<float>>(

@@ -29,6 +29,7 @@ class TorchNetwork {
  public:
   TorchNetwork(const NetworkLayout& layout, const float* parameters, torch::Dtype type) : layout_(layout) {
     for (const auto& stack : layout_.stacks) stacks_.push_back(make_stack(stack, parameters, type));
+    for (const auto& branch : layout_.branches) branches_.push_back(make_stack(branch, parameters, type));
     policy_head_ = make_linear(layout_.policy_head, parameters, type);
     value_head_ = make_linear(layout_.value_head, parameters, type);
     const auto size = static_cast<std::int64_t>(layout_.log_std_count);
@@ -43,7 +44,10 @@ class TorchNetwork {
   Outputs forward(const torch::Tensor& observations) {
     const torch::Tensor policy = stacks_.front()->forward(observations);
     const torch::Tensor value = stacks_.size() == 1 ? policy : stacks_.back()->forward(observations);
-    return {policy_head_(policy), value_head_(value).squeeze(1)};
+    const auto through = [](torch::nn::Sequential& branch, const torch::Tensor& x) {
+      return branch->is_empty() ? x : branch->forward(x);
+    };
+    return {policy_head_(through(branches_[0], policy)), value_head_(through(branches_[1], value)).squeeze(1)};
   }
 
   const torch::Tensor& log_std() const { return log_std_; }
@@ -114,6 +118,7 @@ class TorchNetwork {
   NetworkLayout layout_;
   std::vector<Placed> placed_;
   std::vector<torch::nn::Sequential> stacks_;
+  std::vector<torch::nn::Sequential> branches_;
   torch::nn::Linear policy_head_{nullptr};
   torch::nn::Linear value_head_{nullptr};
   torch::Tensor log_std_;

@@ -74,6 +74,7 @@ std::vector<MatrixBlock> weight_matrices(const NetworkLayout& layout) {
     matrices.push_back({layer.filters.weight_offset, area(layer.filters.outputs, 1), area(layer.filters.inputs, 1)});
   }
   for (const auto& stack : layout.stacks) std::for_each(stack.begin(), stack.end(), add);
+  for (const auto& branch : layout.branches) std::for_each(branch.begin(), branch.end(), add);
   add(layout.policy_head);
   if (layout.critics.empty()) add(layout.value_head);
   for (const MlpLayout& critic : layout.critics) {

@@ -17,6 +17,7 @@ from prl.sb3_keywords import keywords_of as sb3_keywords_of
 _OF_THE_POLICY = tuple(dict.fromkeys(one.name for one in KEYWORDS if one.part == "policy"))
 # From prl's settings to the source of a keyword that the table says `sets` one of them. Sizes come from the set-up.
 _SOURCES: dict[str, Callable[[Record], str]] = {
+    "hidden": lambda s: repr(_net_arch(s)),
     "activation": lambda s: {"relu": "torch.nn.ReLU", "tanh": "torch.nn.Tanh"}[s["activation"]],
     "sde_interval": lambda s: repr(s["sde_interval"] or -1),
     "uniform_initialisation": lambda s: repr(not s["uniform_initialisation"]),
@@ -99,6 +100,11 @@ def gymnasium_snippet(configuration: Record, observations: str, setup: Setup) ->
     return "\n".join(lines)
 
 
+def _net_arch(settings: Record) -> Any:
+    policy, value = (settings["hidden"] + settings.get(name, []) for name in ("policy_hidden", "value_hidden"))
+    return policy if policy == value or "n_step" in settings else {"pi": policy, "qf" if "tau" in settings else "vf": value}
+
+
 def sb3_keywords(configuration: Record, defaults: Record) -> tuple[dict[str, str], list[str]]:
     """As source, where they differ from the library's defaults; and the settings that it does not have."""
     settings = configuration["hyperparameters"]
@@ -106,7 +112,8 @@ def sb3_keywords(configuration: Record, defaults: Record) -> tuple[dict[str, str
     # These keywords count in other units, so they change with further settings and with the length of the run.
     changed = {*left, "epsilon_steps", *["temperature"] * ("learn_temperature" in left)}
     changed.update(["target_interval"] * ("train_every" in left))
-    keywords, expressed = {}, {"learn_temperature", "backpropagation", *_OF_THE_SET_UP}
+    changed.update(["hidden"] * bool(changed & {"policy_hidden", "value_hidden"}))
+    keywords, expressed = {}, {"policy_hidden", "value_hidden", "learn_temperature", "backpropagation", *_OF_THE_SET_UP}
     for one in sb3_keywords_of(configuration["algorithm"]).values():
         name = one.same or one.sets
         if name not in settings or name in _OF_THE_SET_UP or one.part == "run":

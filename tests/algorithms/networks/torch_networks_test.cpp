@@ -30,6 +30,13 @@ std::vector<NetworkSpec> cases_and_presets() {
   for (const bool shared : {true, false}) {
     cases.push_back(
         prl::test::network_spec(3, 1, prl::ActionKind::kContinuous, {256, 256}, shared, prl::Activation::kTanh));
+    // Heads with hidden layers: one of them, and both with widths above and below the trunk's.
+    NetworkSpec spec = prl::test::network_spec(3, 2, prl::ActionKind::kContinuous, {17, 9}, shared, prl::Activation::kTanh);
+    spec.value_hidden = {33, 5};
+    cases.push_back(spec);
+    spec.policy_hidden = {12};
+    cases.push_back(spec);
+    if (!shared) cases.emplace_back(spec).hidden.clear();
   }
   return cases;
 }
@@ -39,7 +46,7 @@ std::vector<NetworkSpec> cases_and_presets() {
 TEST_CASE("Outputs and gradients equal those of torch::nn::Sequential with the same weights") {
   at::set_num_threads(1);
   for (const NetworkSpec& spec : cases_and_presets()) {
-    for (const int rows : {1, 7, 64}) {
+    for (const int rows : {1, 7, spec.value_hidden.empty() ? 64 : 300}) {
       CAPTURE(prl::test::describe(spec), rows);
       const NetworkLayout layout(spec);
       const AlignedBuffer<float> parameters = prl::test::random_parameters(layout);

@@ -95,7 +95,8 @@ def drawn(algorithm, seed):
         own |= {"n_steps": [1, 3]} | ({"ent_coef": [0.25, "auto", "auto_0.5"]} if algorithm == "sac" else {})
     small = ("n_steps", "n_epochs", "batch_size", "learning_starts")
     keywords = {name: draw.choice(values) for name, values in own.items() if name in small or draw.random() < 0.6}
-    policy = {"net_arch": draw.choice([[8], [6, 4]]), "activation_fn": draw.choice([torch.nn.ReLU, torch.nn.Tanh])}
+    apart = {"pi": [5], "qf" if algorithm == "sac" else "vf": [7, 3]}
+    policy = {"net_arch": draw.choice([[8], [6, 4]] + [apart] * (algorithm not in ("dqn", "recurrent-ppo"))), "activation_fn": draw.choice([torch.nn.ReLU, torch.nn.Tanh])}
     return keywords | {"policy_kwargs": policy}, draw.choice([1, 2, 3]), draw.choice([72, 90])
 
 
@@ -126,7 +127,7 @@ def expect_same_settings(model, configuration, steps, warned):
     round_steps = each * model.n_envs
     assert (configuration["environments"], configuration["steps_per_round"]) == (model.n_envs, round_steps)
     widths = model.policy.net_arch
-    assert own["hidden"] == (widths["pi"] if isinstance(widths, dict) else widths)
+    assert [own["hidden"] + own[name] for name in ("policy_hidden", "value_hidden")] == (list(widths.values()) if isinstance(widths, dict) else [widths] * 2)
     assert own["activation"] == model.policy.activation_fn.__name__.lower()
     for left in (1.0, 0.7, 0.25, 0.0):
         assert own["learning_rate"] * left ** own["anneal_learning_rate"] == pytest.approx(model.lr_schedule(left))
