@@ -17,7 +17,7 @@ struct SacSetting {
   float updates_per_step = 1.0F;
   float temperature = 1.0F;  // at the start
   bool learn_temperature = true;
-  float target_entropy = -1.0F;  // per action dimension
+  float target_entropy = -1.0F;       // per action dimension
   bool anneal_learning_rate = false;  // linearly to 0 over total_rounds
 };
 

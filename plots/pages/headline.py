@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from plots.learning import HELD, Learning
 from plots.material import Material
 from plots.render.blocks import Row, Table
@@ -15,7 +17,7 @@ from plots.render.formats import (
     whole,
 )
 from plots.studies.ppo.convergence_tables import distinct_runs
-from plots.studies.ppo.side_by_side import is_projected, speedups, transfers
+from plots.studies.ppo.side_by_side import has_design, is_projected, speedups, transfers
 from plots.subjects import with_interval
 from plots.timing import Timing, rate
 from plots.verdicts import NO_FIGURE, Kind, Verdict
@@ -50,7 +52,11 @@ def convergence_table(material: Material) -> Table:
     experiment, learning = material.experiments["D4.convergence"], Learning(material.records)
     target, steps, returns = experiment.parameters["threshold_return"], [], []
     for runs in distinct_runs(experiment, material.documents, learning):
-        if "document" not in runs.first or not runs.first.get("on_first_page", True):
+        if (
+            "document" not in runs.first
+            or not runs.first.get("on_first_page", True)
+            or not material.records.cell(runs.cell)
+        ):
             continue
         held, final, measured = [NOTHING] * 3, [NOTHING] * 3, bool(learning.seeds(runs.cell))
         if measured:
@@ -85,5 +91,17 @@ def communication_table(material: Material) -> Table:
     return Table("communication", title, columns, tuple(rows), frozenset(range(1, 5)), frozenset(range(2, 5)))
 
 
+def _without(table: Table, *columns: str) -> Table:
+    kept = [index for index, name in enumerate(table.columns) if name not in columns]
+    return replace(
+        table,
+        columns=tuple(table.columns[index] for index in kept),
+        rows=tuple(replace(row, cells=tuple(row.cells[index] for index in kept)) for row in table.rows),
+        numeric=frozenset(new for new, old in enumerate(kept) if old in table.numeric),
+        with_intervals=frozenset(new for new, old in enumerate(kept) if old in table.with_intervals),
+    )
+
+
 def headline_tables(material: Material) -> list[Table]:
-    return [speedup_table(material), convergence_table(material), communication_table(material)]
+    tables = [speedup_table(material), convergence_table(material), communication_table(material)]
+    return tables if has_design(material.records) else [_without(table, _SIDES[1], _SIDES[3]) for table in tables]

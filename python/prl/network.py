@@ -52,7 +52,11 @@ class Network:
     def inputs(self, observation: Any) -> list[Floats]:
         """The images, and then the vector if there is one. Without images, a flattened observation will do."""
         parts = self.header.get("observation_parts")
-        if parts and (is_in_parts(parts, observation) or "further_images" in self.header or (parts[0]["path"] and self._observation_space is not None)):
+        if parts and (
+            is_in_parts(parts, observation)
+            or "further_images" in self.header
+            or (parts[0]["path"] and self._observation_space is not None)
+        ):
             return split(parts, observation, self._observation_space)
         return [np.asarray(observation, np.float32)]
 

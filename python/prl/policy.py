@@ -108,7 +108,7 @@ class Policy(network.Network):
         return joined if len(joined) == self.header["head_size"] else []
 
     def _joined(self, mask: Any, shape: tuple[int, ...]) -> Any:
-        """The parts of several actions' masks side by side. A batch may also share one mask, or list one for each member."""
+        """The masks of several actions side by side. A batch may also share one mask, or list one for each member."""
         whole = mask[0] if isinstance(mask, tuple) else mask
         if len(shape) > 1 and not isinstance(whole, Mapping) and (np.isscalar(whole) or np.shape(whole) == shape[-1:]):
             return mask

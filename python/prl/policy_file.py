@@ -1,4 +1,4 @@
-"""Reads prl-policy-1, -2, -3 and -4 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
+"""Reads prl-policy-1 to -4 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
 
 from __future__ import annotations
 

@@ -61,7 +61,9 @@ def _layers(net_arch: Any) -> dict[str, str] | None:
     own: Any = [net_arch] * 2
     if isinstance(net_arch, Mapping):
         own = [net_arch.get("pi"), net_arch.get("vf", net_arch.get("qf"))]
-    if not all(isinstance(widths, list | tuple) and widths and all(isinstance(one, int) for one in widths) for widths in own):
+    if not all(
+        isinstance(widths, list | tuple) and widths and all(isinstance(one, int) for one in widths) for widths in own
+    ):
         return None
     policy, value = (",".join(map(str, widths)) for widths in own)
     return {"hidden": policy} if policy == value else {"hidden": "none", "policy_hidden": policy, "value_hidden": value}

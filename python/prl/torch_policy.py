@@ -111,7 +111,9 @@ class TorchPolicy(torch.nn.Module):
         shapes = [image["image_shape"] for image, _ in encoders_of(self.header)]
         shapes += [[size] for size in [vector_size(self.header)] if size]
         return len(given) == len(shapes) and all(
-            isinstance(x, torch.Tensor) and x.is_floating_point() | (len(shape) > 1) and list(x.shape[-len(shape) :]) == shape
+            isinstance(x, torch.Tensor)
+            and x.is_floating_point() | (len(shape) > 1)
+            and list(x.shape[-len(shape) :]) == shape
             for x, shape in zip(given, shapes, strict=True)
         )
 
@@ -150,7 +152,9 @@ class TorchPolicy(torch.nn.Module):
     def _own_mask(self, observations: Mapping[Any, Any], outputs: torch.Tensor) -> torch.Tensor | None:
         def flat(mask: Any, keys: Any = None) -> torch.Tensor:
             if isinstance(mask, Mapping | tuple):
-                return torch.cat([flat(mask[key]) for key in keys or mask] if isinstance(mask, Mapping) else [*map(flat, mask)], -1)
+                return torch.cat(
+                    [flat(mask[key]) for key in keys or mask] if isinstance(mask, Mapping) else [*map(flat, mask)], -1
+                )
             return torch.as_tensor(mask, device=outputs.device).reshape(*outputs.shape[:-1], -1)
 
         keys = self.header["action_space"].get("keys")

@@ -45,7 +45,9 @@ def _from_sb3(options: dict[str, Any]) -> dict[str, Any]:
     names = {one.name for one in KEYWORDS}
 
     def is_theirs(name: str, value: Any) -> bool:
-        if name in ("policy_kwargs", "normalize") or (name == "target_entropy" and isinstance(value, str) and value == "auto"):
+        if name in ("policy_kwargs", "normalize") or (
+            name == "target_entropy" and isinstance(value, str) and value == "auto"
+        ):
             return True
         if name == "net_arch" and isinstance(value, list | tuple):
             return not value or any(isinstance(part, Mapping) for part in value)

@@ -16,21 +16,27 @@ from prl.errors import Error
 from prl.options import given, name_of, without
 from prl.sb3_keywords import ALGORITHMS, KEYWORDS, keywords_of, translated
 
-_VARIANTS = {"ppo_lstm": "ppo", "recurrent_ppo": "ppo", "recurrentppo": "ppo", "maskable_ppo": "ppo", "maskableppo": "ppo"}
+_VARIANTS = {
+    "ppo_lstm": "ppo",
+    "recurrent_ppo": "ppo",
+    "recurrentppo": "ppo",
+    "maskable_ppo": "ppo",
+    "maskableppo": "ppo",
+}
 _NOT_IN_PRL = ("ars", "crossq", "ddpg", "her", "qrdqn", "td3", "tqc")
 # What prl's own Atari protocol does.
 _ATARI = {"frame_stack": 4, "env_wrapper": ["stable_baselines3.common.atari_wrappers.AtariWrapper"]}
 
 
-class _Loader(yaml.SafeLoader):
+class _Loader(yaml.SafeLoader):  # type: ignore[misc]
     """Also reads the tags in the files that the zoo saves with an agent, as plain data."""
 
 
 _Loader.add_constructor("tag:yaml.org,2002:python/tuple", _Loader.construct_sequence)
-_Loader.add_multi_constructor("tag:yaml.org,2002:python/name:", lambda _loader, name, _node: name)  # type: ignore[no-untyped-call]
+_Loader.add_multi_constructor("tag:yaml.org,2002:python/name:", lambda _loader, name, _node: name)
 _Loader.add_constructor(
     "tag:yaml.org,2002:python/object/apply:collections.OrderedDict",
-    lambda loader, node: dict(*loader.construct_sequence(node, deep=True)),  # type: ignore[arg-type]
+    lambda loader, node: dict(*loader.construct_sequence(node, deep=True)),
 )
 
 
@@ -108,8 +114,8 @@ def _algorithm(path: Path, entry: dict[Any, Any], asked: str | None) -> str:
         raise Error(f"it is for {name}, which prl does not have: to try its settings with another, {remedy}")
     if name not in (*_VARIANTS, *ALGORITHMS):
         raise Error(f"the zoo has no {name}: {remedy}")
-    if "lstm" in name or "recurrent" in name:
-        entry.setdefault("policy", "MlpLstmPolicy")
+    if ("lstm" in name or "recurrent" in name) and "Lstm" not in (policy := str(entry.get("policy", "MlpPolicy"))):
+        entry["policy"] = policy.replace("Policy", "LstmPolicy")
     return _VARIANTS.get(name, name)
 
 
@@ -124,7 +130,9 @@ def expanded(words: Sequence[str]) -> list[str]:
         algorithm = _algorithm(path, entry, own.get("--algorithm"))
     except Error as error:
         raise Error(f"--zoo {path}: {error}") from None
-    made, warnings = translated(algorithm, {key: one for key, one in entry.items() if not atari or _ATARI.get(key) != one})
+    made, warnings = translated(
+        algorithm, {key: one for key, one in entry.items() if not atari or _ATARI.get(key) != one}
+    )
     for warning in warnings:
         print(f"prl: warning: {path}: {warning}", file=sys.stderr)
     for one in KEYWORDS:

@@ -24,7 +24,8 @@ Words with_known_names(Words words, const Words& known) {
     const std::string name = name_in(word);
     if (!name.starts_with("--")) continue;
     // The one name that both have: Stable-Baselines3's is of all actions together, and --target-entropy of each.
-    word = known_spelling(name == "--target_entropy" ? "--total-target-entropy" : name, known) + word.substr(name.size());
+    word =
+        known_spelling(name == "--target_entropy" ? "--total-target-entropy" : name, known) + word.substr(name.size());
   }
   return words;
 }

@@ -58,8 +58,8 @@ class Translation {
         return plain_words(*text) == value || (as_number(value) && as_number(value) == as_number(*text));
       };
       if (!text || equal("none") || std::ranges::any_of(*keyword.only, equal)) continue;
-      warnings_.push_back(
-          fmt::format("{} {:.60} cannot be expressed for {}, and is left out", keyword.name, *text, options_.algorithm));
+      warnings_.push_back(fmt::format("{} {:.60} cannot be expressed for {}, and is left out", keyword.name, *text,
+                                      options_.algorithm));
     }
     for (const auto& [name, text] : sb3_.unsupported) refuse({option_name(name).c_str()});
   }
@@ -68,7 +68,8 @@ class Translation {
     if (sb3_.ortho_init) set("--ortho-init", "uniform_initialisation", !*sb3_.ortho_init);
     if (sb3_.use_rms_prop) set("--use-rms-prop", "optimiser", std::string(*sb3_.use_rms_prop ? "rmsprop" : "adam"));
     // A net_arch of two lists leaves no common layer. An LSTM needs one, and a CNN keeps the one that it shares.
-    const bool recurrent = (sb3_.policy && sb3_.policy->ends_with("LstmPolicy")) || given<std::string>("recurrent") == "lstm";
+    const bool recurrent =
+        (sb3_.policy && sb3_.policy->ends_with("LstmPolicy")) || given<std::string>("recurrent") == "lstm";
     if (given<std::string>("hidden") == "none" && sb3_.policy && (recurrent || preset_.network.shared_trunk)) {
       given<std::string>("hidden").reset();
     }
@@ -82,10 +83,14 @@ class Translation {
                                             : name == "MlpPolicy" || name == "MultiInputPolicy";
     if (name.ends_with("LstmPolicy")) {
       set("--policy", "recurrent", std::string("lstm"));
+      if (std::exchange(given<bool>("sde"), std::nullopt) == true) {
+        warnings_.emplace_back("use_sde cannot be expressed with an LSTM, and is left out");
+      }
       warnings_.push_back(fmt::format(
           "policy {}: prl's LSTM stands behind the hidden layers and is as wide as the last of them", name));
     } else if (!same) {
-      warnings_.push_back(fmt::format("policy {} cannot be expressed: the network is that of the preset and --hidden", name));
+      warnings_.push_back(
+          fmt::format("policy {} cannot be expressed: the network is that of the preset and --hidden", name));
     }
   }
 
@@ -128,7 +133,8 @@ class Translation {
     if (replays() || size < 1 || size >= round_steps()) return;
     const int rollout = std::max(1, round_steps() / std::max(1, options_.base.environments));
     if (given<std::string>("recurrent") == "lstm" && size % rollout != 0) {
-      warnings_.push_back(fmt::format("batch_size {}: an LSTM's minibatches are whole rollouts of {} steps", size, rollout));
+      warnings_.push_back(
+          fmt::format("batch_size {}: an LSTM's minibatches are whole rollouts of {} steps", size, rollout));
     } else if (round_steps() % size != 0) {
       warnings_.push_back(fmt::format(
           "batch_size {} does not divide the {} steps of a round, so prl makes all minibatches equally smaller", size,
@@ -141,9 +147,10 @@ class Translation {
     const std::optional<float> each = given<float>("target_entropy");
     if (!sb3_.total_target_entropy) {
       if (!each || actions == 1.0F || !options_.base.checkpoint.resume.empty()) return;
-      warnings_.push_back(fmt::format(
-          "target_entropy {} counts for each of {} actions; Stable-Baselines3's is of all together, as is "
-          "total_target_entropy", *each, actions));
+      warnings_.push_back(
+          fmt::format("target_entropy {} counts for each of {} actions; Stable-Baselines3's is of all together, as is "
+                      "total_target_entropy",
+                      *each, actions));
       return;
     }
     const std::string& text = *sb3_.total_target_entropy;
@@ -197,7 +204,8 @@ class Translation {
     if (name == "n_steps") return taken_text(sb3_.n_steps);
     if (name == "target_update_interval") return taken_text(sb3_.target_update_interval);
     for (auto& [setting, value] : options_.settings) {
-      if (known_spelling(name, {setting}) != setting || !std::visit([](auto& one) { return one.has_value(); }, value)) continue;
+      if (known_spelling(name, {setting}) != setting || !std::visit([](auto& one) { return one.has_value(); }, value))
+        continue;
       return std::visit([](auto& one) { return taken_text(one); }, value);
     }
     const auto found = sb3_.unsupported.find(name);
@@ -260,7 +268,8 @@ class Translation {
     RuleSetting rule = preset_.setting;
     NetworkSpec network;
     const auto named = [setting](const SettingField& field) { return field.name == setting; };
-    if (std::ranges::none_of(fields_of(rule), named) && std::ranges::none_of(fields_of(network), named)) refuse({source});
+    if (std::ranges::none_of(fields_of(rule), named) && std::ranges::none_of(fields_of(network), named))
+      refuse({source});
     set(source, option_name(setting), given<Value>(setting), value);
   }
 
@@ -288,7 +297,8 @@ void add_sb3_options(CLI::App& command, Sb3Options& options) {
             "share of the run over which epsilon falls (dqn)");
   add_value(command, "--total-target-entropy", options.total_target_entropy, "X",
             "target entropy of all actions together, or auto; also --target_entropy, with the underscore (sac)");
-  add_value(command, "--policy", options.policy, "CLASS", "MlpPolicy or another; makes sb3-defaults the default preset");
+  add_value(command, "--policy", options.policy, "CLASS",
+            "MlpPolicy or another; makes sb3-defaults the default preset");
   add_value(command, "--ortho-init", options.ortho_init, "true|false", "the opposite of --uniform-initialisation");
   add_value(command, "--use-rms-prop", options.use_rms_prop, "true|false", "false means --optimiser adam (a2c)");
   std::vector<std::string> names;

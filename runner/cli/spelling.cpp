@@ -29,12 +29,9 @@ std::string without_separators(std::string_view word) {
 
 std::string folded(std::string_view word) {
   static const std::map<std::string, std::string> meanings = [] {
-    std::map<std::string, std::string> forms = {{"lr", "learningrate"},
-                                                {"sync", "lockstep"},
-                                                {"synchronous", "lockstep"},
-                                                {"async", "freerunning"},
-                                                {"asynchronous", "freerunning"},
-                                                {"ppolstm", "recurrentppo"}};
+    std::map<std::string, std::string> forms = {{"lr", "learningrate"},          {"sync", "lockstep"},
+                                                {"synchronous", "lockstep"},     {"async", "freerunning"},
+                                                {"asynchronous", "freerunning"}, {"ppolstm", "recurrentppo"}};
     for (const Sb3Keyword& keyword : sb3_keywords()) {
       if (!keyword.same.empty()) forms.emplace(without_separators(keyword.name), without_separators(keyword.same));
     }

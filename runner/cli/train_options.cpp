@@ -33,7 +33,8 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
   RunConfiguration& c = o.base;
   command.get_help_ptr()->group(kRunGroup);
   command.option_defaults()->group(kRunGroup);
-  add_value(command, "--algorithm", o.algorithm, "NAME", "see prl list; also a3c, impala, ape-x, recurrent-ppo, maskable-ppo");
+  add_value(command, "--algorithm", o.algorithm, "NAME",
+            "see prl list; also a3c, impala, ape-x, recurrent-ppo, maskable-ppo");
   add_value(command, "--env", c.environment, "NAME", "see prl list; gym:ID; py:FILE:CALLABLE");
   add_environment_options(command, c.environment_options);
   add_value(command, "--rescale-actions", c.environment_options.rescale_actions, "true|false",
@@ -328,7 +329,8 @@ RunConfiguration configure(const TrainOptions& typed) {
   }
   const auto trained_spaces = trained_spaces_of(c);
   if (!trained_spaces.empty()) trained_spaces.front().second.impose_on(c.environment_options);
-  if (options.base.environment_options.images != "auto") c.environment_options.images = options.base.environment_options.images;
+  if (const std::string& asked = options.base.environment_options.images; asked != "auto")
+    c.environment_options.images = asked;
   if (c.environment_options.images == "auto") c.environment_options.images = images_beside(options);
   c.environment_options.describing_index = describing_index(c);
   c.opened_environment = open_environment(c.environment, c.environment_options);

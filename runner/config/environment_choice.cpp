@@ -39,12 +39,11 @@ SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& o
     if (name == SimpleSpread::kName) return simple_spread_backend();
     require_utf8(name, options.arguments);
     require_utf8(options.ignored_keys, options.info_keys);
-    return python_backend(
-        {name, options.keyword_arguments(), options.python, options.timeout_seconds, options.rescale_actions,
-         options.info_keys, options.first_worker_index, options.describing_index,
-         options.action_masks ? "auto" : "none", options.images, options.ignored_keys, options.observation_order,
-         options.autoreset},
-        stop_requested());
+    return python_backend({name, options.keyword_arguments(), options.python, options.timeout_seconds,
+                           options.rescale_actions, options.info_keys, options.first_worker_index,
+                           options.describing_index, options.action_masks ? "auto" : "none", options.images,
+                           options.ignored_keys, options.observation_order, options.autoreset},
+                          stop_requested());
   } catch (const EnvironmentError& error) {
     throw UsageError(fmt::format("{}: {}", name, error.what()));
   }

@@ -106,9 +106,8 @@ std::vector<std::string> TrainedSpace::check(const EnvironmentInfo& environment,
     }
     // Files without types are of releases that accepted any observation of the same size.
     if (!difference.empty() && trained.at(0).contains("dtype")) {
-      throw UsageError(
-          fmt::format("{} was trained on other spaces than {} has: {}; give the same --env and --env-arg", source,
-                      environment.name, difference));
+      throw UsageError(fmt::format("{} was trained on other spaces than {} has: {}; give the same --env and --env-arg",
+                                   source, environment.name, difference));
     }
     if (difference.empty()) difference = first_difference(trained, found, {"dtype", "low", "high"});
     if (difference.empty()) return {};

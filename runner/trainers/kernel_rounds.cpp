@@ -13,7 +13,8 @@ std::string why_not_in_kernels(const RunConfiguration& c) {
   const auto* ppo = std::get_if<PpoSetting>(&c.rule);
   if (ppo == nullptr) return "the kernels have only PPO's loss: give --algorithm ppo";
   if (ppo->anneal_clip) return "the kernels have a fixed clip range: give --anneal-clip false";
-  if (c.network.hidden.empty() || c.network.hidden.front() != kRolloutWidth) return "the kernels learn layers of 64 units: give --hidden 64,64";
+  if (c.network.hidden.empty() || c.network.hidden.front() != kRolloutWidth)
+    return "the kernels learn layers of 64 units: give --hidden 64,64";
   return why_not_resident(c);
 }
 

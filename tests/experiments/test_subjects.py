@@ -13,7 +13,7 @@ import numpy as np
 import pytest
 from program import PRL, ROOT, run
 
-from experiments.hosts.isolation import loopback_prefix
+from experiments.hosts.isolation import loopback_prefix, remedy
 from prl.policy_file import read_policy
 
 D4 = [sys.executable, "-m", "experiments.subjects.d4"]
@@ -106,6 +106,14 @@ def test_a_program_that_starts_ray_has_only_loopback():
     script += "; import os; print(os.readlink('/proc/self/ns/net'))"
     said = subprocess.check_output([sys.executable, "-c", script], cwd=ROOT, text=True)
     assert "lo:" in said and said.split()[-1] != os.readlink("/proc/self/ns/net")
+
+
+def test_the_remedy_names_the_setting_that_forbids_namespaces(tmp_path):
+    """As on Ubuntu 24.04, which has both settings."""
+    (tmp_path / "kernel").mkdir()
+    for name in ("apparmor_restrict_unprivileged_userns", "unprivileged_userns_clone"):
+        (tmp_path / "kernel" / name).write_text("1\n")
+    assert "kernel.apparmor_restrict_unprivileged_userns=0" in remedy(tmp_path)
 
 
 @needs_namespace

@@ -14,6 +14,7 @@ from program import ROOT
 from plots import difference, precision
 from plots.amendments import amendments_of
 from plots.material import gather
+from plots.pages.headline import headline_tables
 from plots.readme import REFERENCE, with_tables
 from plots.report import write_report
 from plots.rules import Rules
@@ -48,6 +49,13 @@ def test_records_of_the_second_release_get_the_corrected_verdicts():
     # The share rises in every launch. REINFORCE's held-out epoch was a later one than today's.
     assert [claims[name].verdict.kind.value for name in ("D4.c4", "D0.c1")] == ["confirmed", "confirmed"]
     assert [one.verdict for one in claims["D0.c5"].evidence if one.n] == [BEATS_BOUND]
+
+
+def test_the_tables_of_an_earlier_release_have_what_it_measured_and_no_more():
+    material = gather(ROOT / "tests/released/1ba96ee3/records")
+    speedup = headline_tables(material)[0]
+    assert not any("design" in column or "Ray" in column for column in speedup.columns[:-1])
+    assert all(row.cells[-1].kind.value != "not run" for row in speedup.rows)
 
 
 def test_the_readme_has_the_tables_of_the_reference():

@@ -37,7 +37,7 @@ def legal_action(description, row, step):
 
 
 def transitions(batch, keys=SETTING.info_keys):
-    """Of each environment, as the recorder takes them: without reset steps, and with the final observation of a truncation."""
+    """Of each environment, as the recorder takes them: without reset steps, with a truncation's final observation."""
     description, seen = batch.description, [[] for _ in range(COUNT)]
     with tempfile.TemporaryFile() as memory:
         memory.truncate(1 << 16)
@@ -51,7 +51,11 @@ def transitions(batch, keys=SETTING.info_keys):
             shared.commands[i], shared.actions[i] = STEP, legal_action(description, before[i], len(seen[i]))
         batch.run(shared)
         for i, end in enumerate(shared.ends):
-            final = shared.final_observations[i, : description.observation_size].tobytes() if end and not end & TERMINATED else None
+            final = (
+                shared.final_observations[i, : description.observation_size].tobytes()
+                if end and not end & TERMINATED
+                else None
+            )
             if not end & RESET_STEP:
                 info = shared.infos[i].tolist() if end and keys else None
                 seen[i].append((before[i].tobytes(), shared.rewards[i], bool(end), final, info))
@@ -73,7 +77,10 @@ class HandMade(gymnasium.vector.VectorEnv):
 
     def __init__(self, inner, hidden=()):
         self.inner, self.hidden, self.num_envs, self.metadata = inner, hidden, inner.num_envs, {}
-        self.single_observation_space, self.single_action_space = inner.single_observation_space, inner.single_action_space
+        self.single_observation_space, self.single_action_space = (
+            inner.single_observation_space,
+            inner.single_action_space,
+        )
 
     def reset(self, seed):
         return self.inner.reset(seed=seed)
@@ -87,7 +94,9 @@ def plain(mode):
     return SyncVectorEnv([lambda: drawn_envs.single(PLAIN)] * COUNT, autoreset_mode=mode)
 
 
-PLAIN = next(n for n in range(99) if (env := drawn_envs.Drawn(n)).source == "info" and type(env.seen) is gymnasium.spaces.Box)
+PLAIN = next(
+    n for n in range(99) if (env := drawn_envs.Drawn(n)).source == "info" and type(env.seen) is gymnasium.spaces.Box
+)
 
 
 @pytest.mark.parametrize("mode", [AutoresetMode.SAME_STEP, AutoresetMode.NEXT_STEP])
@@ -106,7 +115,9 @@ def test_a_vec_env_of_stable_baselines_equals_its_members():
     vec_env = pytest.importorskip("stable_baselines3.common.vec_env")
     made = vec_env.DummyVecEnv([lambda: drawn_envs.single(PLAIN)] * COUNT)
     assert transitions(VectorBatch(VecEnvAdapter(made), SETTING, None)) == of_members(PLAIN)
-    (warning,) = VectorBatch(VecEnvAdapter(vec_env.VecNormalize(made, norm_obs=False)), SETTING, None).description.warnings
+    (warning,) = VectorBatch(
+        VecEnvAdapter(vec_env.VecNormalize(made, norm_obs=False)), SETTING, None
+    ).description.warnings
     assert "--normalise-rewards" in warning
 
 
@@ -130,5 +141,10 @@ def test_a_mask_that_reset_lacks_is_warned_of(vector):
             return *super().step(action)[:4], {"action_mask": np.ones(2)}
 
     setting = Setting(watch_for_masks=True)
-    transitions(VectorBatch(SyncVectorEnv([Late] * COUNT), setting, None) if vector else Batch([Late(), Late(), Late()], setting), ())
+    transitions(
+        VectorBatch(SyncVectorEnv([Late] * COUNT), setting, None)
+        if vector
+        else Batch([Late(), Late(), Late()], setting),
+        (),
+    )
     assert [kind for kind, _ in warn.unsent] == [warn.Kind.LATE_MASK]

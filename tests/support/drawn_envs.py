@@ -15,7 +15,9 @@ def _nested(draw, leaf, depth=2):
         return leaf()
     parts = [_nested(draw, leaf, depth - 1) for _ in range(draw.randint(1, 3))]
     # A list of pairs keeps the keys unsorted.
-    return spaces.Tuple(parts) if kind == "tuple" else spaces.Dict(list(zip(draw.sample("abcd", 4), parts, strict=False)))
+    return (
+        spaces.Tuple(parts) if kind == "tuple" else spaces.Dict(list(zip(draw.sample("abcd", 4), parts, strict=False)))
+    )
 
 
 def _observed(draw):
@@ -36,13 +38,17 @@ def _chosen(draw):
 
 def _counts(space):
     if isinstance(space, spaces.Dict | spaces.Tuple):
-        return [count for part in (space.values() if isinstance(space, spaces.Dict) else space) for count in _counts(part)]
+        return [
+            count for part in (space.values() if isinstance(space, spaces.Dict) else space) for count in _counts(part)
+        ]
     return [int(space.n)] if isinstance(space, spaces.Discrete) else space.nvec.tolist()
 
 
 def _mask_space(space, form):
-    if form == "parts" and isinstance(space, spaces.Dict):
+    if form != "flat" and isinstance(space, spaces.Dict):
         return spaces.Dict([(key, _mask_space(part, "flat")) for key, part in reversed(list(space.items()))])
+    if form == "named":
+        return spaces.Dict({f"part {i}": spaces.MultiBinary(count) for i, count in enumerate(_counts(space))})
     if form == "parts":
         return spaces.Tuple([spaces.MultiBinary(count) for count in _counts(space)])
     return spaces.MultiBinary(sum(_counts(space)))
@@ -59,7 +65,7 @@ class Drawn(gymnasium.Env):
         self.source = None if continuous else draw.choice([None, "info", "observation", "method"])
         self.observation_space = self.seen
         if self.source:
-            self.masks = _mask_space(self.action_space, draw.choice(["flat", "parts"]))
+            self.masks = _mask_space(self.action_space, draw.choice(["flat", "parts", "named"]))
         if self.source == "observation":
             self.observation_space = spaces.Dict([("seen", self.seen), ("action_mask", self.masks)])
         if self.source == "method":
@@ -70,10 +76,13 @@ class Drawn(gymnasium.Env):
         seen = self.seen.sample()
         if not self.source:
             return seen, {}
-        parts = [np.roll(np.arange(count) < count - 1, self.np_random.integers(count)) for count in _counts(self.action_space)]
+        parts = [
+            np.roll(np.arange(count) < count - 1, self.np_random.integers(count))
+            for count in _counts(self.action_space)
+        ]
         self.legal = np.concatenate(parts).astype(np.int8)
         in_order = self.masks
-        if isinstance(in_order, spaces.Dict):
+        if isinstance(in_order, spaces.Dict) and isinstance(self.action_space, spaces.Dict):
             in_order = spaces.Dict([(key, self.masks[key]) for key in self.action_space])
         self.mask = spaces.unflatten(in_order, self.legal)
         if self.source == "observation":
@@ -97,7 +106,13 @@ class Drawn(gymnasium.Env):
 
 
 def single(number, script=False):
-    wrap = random.Random(-number).choice([lambda env: env, gymnasium.wrappers.OrderEnforcing, lambda env: gymnasium.wrappers.TimeLimit(env, 12 if script else 3)])
+    wrap = random.Random(-number).choice(
+        [
+            lambda env: env,
+            gymnasium.wrappers.OrderEnforcing,
+            lambda env: gymnasium.wrappers.TimeLimit(env, 12 if script else 3),
+        ]
+    )
     return wrap(Drawn(number, script))
 
 

@@ -16,6 +16,7 @@ from plots.learning import HELD, Learning
 from plots.records import RecordSet
 from plots.render.formats import interval, number, percent, percent_interval, whole
 from plots.studies.ppo.programs import mode_name
+from plots.studies.ppo.side_by_side import WITHOUT_DESIGN, has_design
 from plots.timing import POLICY_PURPOSES, Timing, learning_share, rate, round_seconds, share
 from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, by_parts, decide, judge_above, judge_below, not_judged, not_run
 from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean
@@ -223,8 +224,10 @@ def _with_ours(experiment: Experiment, documents: Documents, records: RecordSet)
     ours = judge(replace(experiment, parameters=parameters | parameters["ours"]), documents, records)
     if parameters.get("ours_decides"):
         return ours
-    claim = judge(experiment, documents, records)
     beside = tuple(replace(one, verdict=not_judged("beside it")) for one in ours.evidence if one.n)
+    if beside and not has_design(records):
+        return replace(ours, verdict=WITHOUT_DESIGN, evidence=beside)
+    claim = judge(experiment, documents, records)
     emulated = not claim.verdict.reason and not claim.decided_by.startswith(REGIME_NAMES["as_is"])
     verdict = replace(claim.verdict, reason="emulated") if emulated else claim.verdict
     return replace(claim, verdict=verdict, evidence=claim.evidence + beside)

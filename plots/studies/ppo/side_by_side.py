@@ -19,7 +19,7 @@ from plots.studies.ppo.communication_tables import TOTAL, document_rows
 from plots.studies.ppo.speed_tables import amdahl_bound
 from plots.subjects import summary_row
 from plots.timing import Timing, per_round, round_seconds
-from plots.verdicts import Verdict, judge_figure, not_judged, not_run
+from plots.verdicts import Kind, Verdict, judge_figure, not_judged, not_run
 from prl.statistics import Estimate
 
 
@@ -36,6 +36,15 @@ class Comparison:
     ours: Estimate | None
     link: Estimate | None
     verdict: Verdict
+
+
+# Of the records of the first two releases.
+WITHOUT_DESIGN = Verdict(Kind.NOT_COMPARABLE, "MPI replaces Ray")
+
+
+def has_design(records: RecordSet) -> bool:
+    """Whether the release that made the records could run the document's own programs."""
+    return records.cell("as_is.torch-single") is not None
 
 
 def _regime(records: RecordSet, workers: int) -> str:
@@ -55,7 +64,9 @@ def speedups(experiment: Experiment, documents: Documents, records: RecordSet) -
         workers, figure = int(theirs["workers"]), float(theirs["speedup"])
         timing = Timing(records, _regime(records, workers))
         design = timing.rate_ratio(row["design"], parameters["single"])
-        if timing.regime != "as_is":
+        if not has_design(records):
+            verdict = WITHOUT_DESIGN
+        elif timing.regime != "as_is":
             verdict = _bounds(timing, {row["design"]: parameters["single"], row["ours"]: "serial"})
         elif design is None:
             verdict = not_run(timing.why_missing(row["design"]))
@@ -99,7 +110,9 @@ def transfers(experiment: Experiment, documents: Documents, records: RecordSet, 
             _transfer(timing, f"{cell}-{workers}", partial(seconds, purposes=purposes), as_share)
             for cell, seconds in (("torch-ray", _transfer_seconds), ("mpi", _transfer_seconds), ("link", _link_seconds))
         )
-        if design is None:
+        if not has_design(records):
+            verdict = WITHOUT_DESIGN
+        elif design is None:
             verdict = not_run(timing.why_missing(f"torch-ray-{workers}"))
         elif timing.regime != "as_is":
             verdict = not_judged("emulated")

@@ -49,7 +49,9 @@ class Batch:
             lambda: seeded_reset(first, 0)[0],
             self._mask_methods[0],
         )
-        self._fields = [Fields(each, each.observation_space, found.images, setting.ignored, setting.order) for each in environments]
+        self._fields = [
+            Fields(each, each.observation_space, found.images, setting.ignored, setting.order) for each in environments
+        ]
         heads = {head_of(each.action_space) for each in environments}
         if len(heads) > 1 or any(fields.parts != found.fields.parts for fields in self._fields):
             raise ContractError("its spaces differ from one instance to the next")
@@ -70,7 +72,10 @@ class Batch:
         if not isinstance(first, World):
             return self._found.description()
         return self._found.description(
-            observation_size=first.agent_observation_size, action_space=first.agent_actions, agents=len(first.agents), parts=first.agent_fields.json()
+            observation_size=first.agent_observation_size,
+            action_space=first.agent_actions,
+            agents=len(first.agents),
+            parts=first.agent_fields.json(),
         )
 
     def map(self, descriptor: int) -> SharedBatch:

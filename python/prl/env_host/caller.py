@@ -59,7 +59,8 @@ def _state(environment: str) -> dict[tuple[str, str], str]:
             if not key[1].endswith("__"):
                 state[key] = _shown(value)
     if spec := _registry().get(environment.removeprefix("gym:")):
-        state["gymnasium", f"spec({spec.id!r})"] = _shown([spec.max_episode_steps, spec.kwargs, spec.entry_point])
+        maker = str(getattr(spec.entry_point, "__qualname__", spec.entry_point)).rpartition(":")[2]
+        state["gymnasium", f"spec({spec.id!r})"] = _shown([spec.max_episode_steps, spec.kwargs, maker])
     return state
 
 
@@ -78,7 +79,9 @@ def write(environment: str, path: str) -> None:
             specs[name] = cloudpickle.dumps(dataclasses.replace(spec, entry_point=maker))
     folders = [os.path.abspath(folder) for folder in sys.path]
     with open(path, "wb") as file:
-        pickle.dump({"state": _state(environment), "specs": specs, "path": folders, "python": sys.version_info[:2]}, file, 4)
+        pickle.dump(
+            {"state": _state(environment), "specs": specs, "path": folders, "python": sys.version_info[:2]}, file, 4
+        )
 
 
 def _read() -> dict[str, Any]:

@@ -111,7 +111,9 @@ class Part:
 class Fields:
     """`size` is in words of four bytes, without the mask. Entries lie in the `order` of these paths, if it is given."""
 
-    def __init__(self, environment: Any, space: Any, images: str, ignored: Sequence[str], order: Sequence[Any] = ()) -> None:
+    def __init__(
+        self, environment: Any, space: Any, images: str, ignored: Sequence[str], order: Sequence[Any] = ()
+    ) -> None:
         found, places = [], {str(path): place for place, path in enumerate(order)}
         for path, leaf in sorted(leaves_of(space, ignored), key=lambda one: places.get(str(list(one[0])), len(order))):
             image = image_in(leaf, 1 if path else stack_of(environment))

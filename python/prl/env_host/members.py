@@ -24,7 +24,7 @@ def member(batched: Any, i: int) -> Any:
     if isinstance(batched, Mapping):
         # Gymnasium's entry `_key` says which environments have `key`.
         present = (key for key in batched if f"_{key}" not in batched or batched[f"_{key}"][i])
-        return {key: member(batched[key], i) for key in present}
+        return {key: member(batched[key], i) for key in present if not (str(key)[:1] == "_" and key[1:] in batched)}
     if isinstance(batched, tuple) and batched and all(getattr(part, "ndim", 0) > 1 for part in batched):
         return tuple(member(part, i) for part in batched)  # as Gymnasium batches a Tuple
     has_rows = isinstance(batched, (list, tuple)) or (isinstance(batched, np.ndarray) and batched.ndim > 0)

@@ -116,11 +116,15 @@ class VectorBatch:
         self._read_actions = batch_reader_of(actions, vector.num_envs, setting.rescale)
         if found.mask_source == "observation":
             observed = vector.single_observation_space
-            self._split_masks = Splitter(next(observed[key] for key in MASK_KEYS if key in observed.spaces), vector.num_envs)
+            self._split_masks = Splitter(
+                next(observed[key] for key in MASK_KEYS if key in observed.spaces), vector.num_envs
+            )
         inner = [name for name, mark in _STATISTICS.items() if self._members_have(mark)]
         updated = not self._members_have("update_running_mean") or vector.unwrapped.get_attr("update_running_mean")[0]
         unseeded = [UNSEEDED] * (self._is_pool and not remake)
-        warnings = tuple(dict.fromkeys([*found.description().warnings, *wrapper_warnings(None, inner * updated), *unseeded]))
+        warnings = tuple(
+            dict.fromkeys([*found.description().warnings, *wrapper_warnings(None, inner * updated), *unseeded])
+        )
         self.description = found.description(vectorised=True, reset_steps=self._next_step, warnings=warnings)
 
     def close(self) -> None:
@@ -136,7 +140,9 @@ class VectorBatch:
     def _mask_method(self) -> Callable[[], Any] | None:
         if method := mask_method(self._vector):
             return method
-        return (lambda: list(self._vector.unwrapped.call("action_masks"))) if self._members_have("action_masks") else None
+        return (
+            (lambda: list(self._vector.unwrapped.call("action_masks"))) if self._members_have("action_masks") else None
+        )
 
     def _first_of_one(self) -> tuple[Any, Any]:
         observations, info = self._vector.reset(seed=None if self._is_pool else 0)
@@ -243,7 +249,10 @@ class VectorBatch:
             if not self._told:
                 raise ContractError("its autoreset_mode is SameStep, but an episode ended without info['final_obs']")
             if not shared.ends[i] & TERMINATED:
-                warn(Kind.UNKNOWN_AUTORESET, "a truncation has no info['final_obs'], so prl bootstraps from the step before it")
+                warn(
+                    Kind.UNKNOWN_AUTORESET,
+                    "a truncation has no info['final_obs'], so prl bootstraps from the step before it",
+                )
             return
         by_parts = isinstance(info, Mapping) and isinstance(info[key], (Mapping, tuple))
         observation = self._split(info[key])[i] if by_parts else own[key]

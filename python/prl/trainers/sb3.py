@@ -38,7 +38,7 @@ def run(names: dict[str, Any], job: dict[str, Any]) -> CountedRounds:
     callback = RoundCallback(job["seconds"])
     model = names["model"]
     if hasattr(model, "exploration_schedule"):
-        # A trial is the very beginning of its run, where DQN's network hardly acts. The printed run has this mean epsilon.
+        # A trial is the start of its run, where DQN's network hardly acts. The printed run has this mean epsilon.
         mean = statistics.fmean(model.exploration_schedule((step + 0.5) / 1000) for step in range(1000))
         model.exploration_schedule = lambda _: mean
     model.learn(10**9, callback=callback)

@@ -102,7 +102,11 @@ def gymnasium_snippet(configuration: Record, observations: str, setup: Setup) ->
 
 def _net_arch(settings: Record) -> Any:
     policy, value = (settings["hidden"] + settings.get(name, []) for name in ("policy_hidden", "value_hidden"))
-    return policy if policy == value or "n_step" in settings else {"pi": policy, "qf" if "tau" in settings else "vf": value}
+    return (
+        policy
+        if policy == value or "n_step" in settings
+        else {"pi": policy, "qf" if "tau" in settings else "vf": value}
+    )
 
 
 def sb3_keywords(configuration: Record, defaults: Record) -> tuple[dict[str, str], list[str]]:
@@ -123,7 +127,9 @@ def sb3_keywords(configuration: Record, defaults: Record) -> tuple[dict[str, str
             keywords[one.name] = f"lambda left: {settings[name]!r} * left"
         elif name in changed and one.part != "normalize":
             source = _SOURCES.get(name)
-            keywords[one.name] = source(settings | {"steps": configuration["steps"]}) if source else repr(settings[name])
+            keywords[one.name] = (
+                source(settings | {"steps": configuration["steps"]}) if source else repr(settings[name])
+            )
     return keywords, [name for name in left if name not in expressed]
 
 
@@ -152,7 +158,8 @@ def sb3_snippet(configuration: Record, keywords: dict[str, str], observations: s
         *imports,
         f"torch.set_num_threads({setup.threads})",
         f"env = make_vec_env(lambda: {made}, n_envs={setup.environments}{vector})",
-        *[f"env = VecNormalize(env, norm_obs={normalised[0]}, norm_reward={normalised[1]}, gamma={settings['gamma']})"] * any(normalised),
+        *[f"env = VecNormalize(env, norm_obs={normalised[0]}, norm_reward={normalised[1]}, gamma={settings['gamma']})"]
+        * any(normalised),
         f"model = {algorithm}({policy!r}, env, {', '.join(arguments)}, device='cpu')",
     ]
     return "\n".join(lines)

@@ -16,11 +16,12 @@ from benchmarks.regress.history import append_line, read_history
 from benchmarks.regress.record import read_base
 from experiments.running import freshness
 from plots.readme import REFERENCE
+from plots.timing import rate
 from prl.advice.answer import text
 from prl.advice.page import page
 
-RELEASED, SECOND = (ROOT / "tests/released" / commit for commit in ("f21396c9", "1ba96ee3"))
-RUNS = {folder: tomllib.loads((folder / "runs.toml").read_text()) for folder in (RELEASED, SECOND)}
+RELEASED, SECOND, THIRD = (ROOT / "tests/released" / commit for commit in ("f21396c9", "1ba96ee3", "6e872db0"))
+RUNS = {folder: tomllib.loads((folder / "runs.toml").read_text()) for folder in (RELEASED, SECOND, THIRD)}
 
 
 def runs_of(*tables):
@@ -86,6 +87,24 @@ def test_a_run_with_images_goes_on_as_it_did_but_for_rounding(tmp_path, stem, op
     environment = words[words.index("--env") : words.index("--steps-per-round")]
     evaluated = record_of(tmp_path, "evaluate", policy, *environment, "--episodes", 40)
     assert evaluated["returns"] == read_json(stem.with_suffix(".evaluation.json"))["returns"]
+
+
+@pytest.mark.parametrize(("stem", "options"), runs_of("python"))
+def test_a_python_environment_goes_on_and_is_evaluated_as_it_was(tmp_path, stem, options):
+    words = options.split()
+    new = record_of(tmp_path, "train", *words, "--resume", stem.with_suffix(".checkpoint"))
+    assert new["parameters_digest"] == read_json(stem.with_suffix(".json"))["parameters_digest"]
+    new = record_of(
+        tmp_path, "evaluate", stem.with_suffix(".policy"), *words[words.index("--env") :][:2], "--episodes", 4
+    )
+    assert new["returns"] == read_json(stem.with_suffix(".evaluation.json"))["returns"]
+    assert prl.load_policy(stem.with_suffix(".policy")).tensors
+
+
+def test_trainer_advice_is_shown_and_a_subject_record_opens():
+    advice = prl.load_record(THIRD / "trainer-advice.json")
+    assert advice["advised"]["code"] in text(advice) and advice["advised"]["mode"] in page(advice)
+    assert rate(freshness.read_measurement(THIRD / "subject.json", "subject")) > 0
 
 
 def test_an_export_is_made_as_it_was(tmp_path):

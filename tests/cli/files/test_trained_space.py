@@ -27,14 +27,24 @@ def flat_indices(space, action):
     """As a module gives a Dict or Tuple action: the indices of its parts, side by side."""
     if not isinstance(space, spaces.Dict | spaces.Tuple):
         return np.ravel(action - space.start)
-    return np.concatenate([flat_indices(space[key], action[key]) for key in (space if isinstance(space, spaces.Dict) else range(len(space)))])
+    return np.concatenate(
+        [
+            flat_indices(space[key], action[key])
+            for key in (space if isinstance(space, spaces.Dict) else range(len(space)))
+        ]
+    )
 
 
 @pytest.mark.parametrize("number", range(int(os.environ.get("PRL_DRAWS", "4"))))
 def test_a_policy_acts_the_same_by_every_route(tmp_path, number):
     torch = pytest.importorskip("torch")
     arguments = f"--env-arg number={number} --env-arg script=true"
-    train(tmp_path, f"--env {SOURCE}:vector", arguments, "--preset fast --steps-per-round 32 --envs 2 --rounds 1 --save-policy p")
+    train(
+        tmp_path,
+        f"--env {SOURCE}:vector",
+        arguments,
+        "--preset fast --steps-per-round 32 --envs 2 --rounds 1 --save-policy p",
+    )
     env = drawn_envs.single(number, script=True)
     policy, knowing = prl.load_policy(tmp_path / "p"), prl.load_policy(tmp_path / "p", env)
     module, source, space = policy.to_torch(), env.unwrapped.source, env.action_space
@@ -43,7 +53,9 @@ def test_a_policy_acts_the_same_by_every_route(tmp_path, number):
         mask = env.unwrapped.mask if source in ("info", "method") else None
         action = policy.predict(observation, mask)
         flat = spaces.flatten(space, action)
-        assert np.allclose(spaces.flatten(space, knowing.predict(observation, mask if source == "info" else None)), flat)
+        assert np.allclose(
+            spaces.flatten(space, knowing.predict(observation, mask if source == "info" else None)), flat
+        )
         of_module = module(observation, None if mask is None else torch.tensor(env.unwrapped.legal)).detach().numpy()
         composite = isinstance(space, spaces.Dict | spaces.Tuple)
         assert np.allclose(of_module, flat_indices(space, action) if composite else action, atol=1e-5)
@@ -108,7 +120,9 @@ def test_a_run_takes_the_files_choice_of_images(tmp_path):
     )
     env = "--env py:nested.py:Env --rounds 1"
     size = train(tmp_path, env, "--images whole --save-policy p --checkpoint c")["counts"]["parameters"]
-    assert [train(tmp_path, env, start)["counts"]["parameters"] for start in ("--initial-policy p", "--learner-from c")] == [size] * 2
+    assert [
+        train(tmp_path, env, start)["counts"]["parameters"] for start in ("--initial-policy p", "--learner-from c")
+    ] == [size] * 2
 
 
 def test_workers_know_what_the_caller_registered_and_say_what_it_changed(tmp_path, monkeypatch, capsys):

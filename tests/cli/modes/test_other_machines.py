@@ -104,7 +104,8 @@ def test_the_mpi_library_is_asked_for_its_version(tmp_path):
 @pytest.mark.parametrize("learners", ["none", "all-reduce"])
 def test_the_memory_of_ranks_is_checked_before_they_take_it(tmp_path, learners):
     """Nothing is initialised yet, so the line that announces that is not there."""
-    words = f"--algorithm sac --env HalfCheetah-v5 --envs 2 --replay-capacity 2000000000 --hidden 1500,1500 --agreement {learners}"
+    words = "--algorithm sac --env HalfCheetah-v5 --envs 2 --replay-capacity 2000000000"
+    words += f" --hidden 1500,1500 --agreement {learners}"
     outcome = run(["train", *MPI, *words.split()], tmp_path)
     assert outcome.status == 1 and "--replay-capacity" in outcome.errors and "initialising" not in outcome.errors
 

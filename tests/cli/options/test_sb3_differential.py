@@ -93,10 +93,14 @@ def drawn(algorithm, seed):
     own = {name: VALUES[name] for name in keywords_in(MODELS[algorithm]) if name in VALUES}
     if algorithm in ("dqn", "sac"):
         own |= {"n_steps": [1, 3]} | ({"ent_coef": [0.25, "auto", "auto_0.5"]} if algorithm == "sac" else {})
+    own |= {"target_kl": [0.02]} if algorithm == "trpo" else {}
     small = ("n_steps", "n_epochs", "batch_size", "learning_starts")
     keywords = {name: draw.choice(values) for name, values in own.items() if name in small or draw.random() < 0.6}
     apart = {"pi": [5], "qf" if algorithm == "sac" else "vf": [7, 3]}
-    policy = {"net_arch": draw.choice([[8], [6, 4]] + [apart] * (algorithm not in ("dqn", "recurrent-ppo"))), "activation_fn": draw.choice([torch.nn.ReLU, torch.nn.Tanh])}
+    policy = {
+        "net_arch": draw.choice([[8], [6, 4]] + [apart] * (algorithm not in ("dqn", "recurrent-ppo"))),
+        "activation_fn": draw.choice([torch.nn.ReLU, torch.nn.Tanh]),
+    }
     return keywords | {"policy_kwargs": policy}, draw.choice([1, 2, 3]), draw.choice([72, 90])
 
 
@@ -108,14 +112,16 @@ def model_of(algorithm, keywords, environments):
 
     vector = sb3.common.vec_env.DummyVecEnv([make] * environments)
     copied = keywords | {"policy_kwargs": dict(keywords.get("policy_kwargs", {}))}
-    return MODELS[algorithm]("MlpLstmPolicy" if "recurrent" in algorithm else "MlpPolicy", vector, **copied)
+    return MODELS[algorithm]("MlpLstmPolicy" if "recurrent" in algorithm else "MlpPolicy", vector, seed=1, **copied)
 
 
 def record_of(algorithm, keywords, environments, steps):
     # In Python, prl's own target_entropy has that name already.
     renamed = {name.replace("target_entropy", "total_target_entropy"): value for name, value in keywords.items()}
     env = "HalfCheetah-v5" if algorithm == "sac" else "CartPole-v1"
-    return prl.train(algorithm=algorithm, env=env, preset="sb3-defaults", n_envs=environments, total_timesteps=steps, **renamed)
+    return prl.train(
+        algorithm=algorithm, env=env, preset="sb3-defaults", n_envs=environments, total_timesteps=steps, **renamed
+    )
 
 
 def expect_same_settings(model, configuration, steps, warned):
@@ -127,14 +133,18 @@ def expect_same_settings(model, configuration, steps, warned):
     round_steps = each * model.n_envs
     assert (configuration["environments"], configuration["steps_per_round"]) == (model.n_envs, round_steps)
     widths = model.policy.net_arch
-    assert [own["hidden"] + own[name] for name in ("policy_hidden", "value_hidden")] == (list(widths.values()) if isinstance(widths, dict) else [widths] * 2)
+    assert [own["hidden"] + own[name] for name in ("policy_hidden", "value_hidden")] == (
+        list(widths.values()) if isinstance(widths, dict) else [widths] * 2
+    )
     assert own["activation"] == model.policy.activation_fn.__name__.lower()
     for left in (1.0, 0.7, 0.25, 0.0):
         assert own["learning_rate"] * left ** own["anneal_learning_rate"] == pytest.approx(model.lr_schedule(left))
         if "clip" in own:
             assert own["clip"] * left ** own["anneal_clip"] == pytest.approx(model.clip_range(left))
         if "epsilon_steps" in own:
-            epsilon = np.interp((1 - left) * steps, [0, own["epsilon_steps"]], [own["epsilon_start"], own["epsilon_end"]])
+            epsilon = np.interp(
+                (1 - left) * steps, [0, own["epsilon_steps"]], [own["epsilon_start"], own["epsilon_end"]]
+            )
             assert epsilon == pytest.approx(model.exploration_schedule(left), abs=1 / own["epsilon_steps"])
     if "optimiser" in own:
         assert own["optimiser"] == type(model.policy.optimizer).__name__.lower()
@@ -169,8 +179,8 @@ def program(monkeypatch, tmp_path):
 
 @pytest.mark.parametrize("algorithm", MODELS)
 def test_the_defaults_are_the_librarys(algorithm):
-    configuration = record_of(algorithm, {}, 1, 1000)["configuration"]
-    expect_same_settings(model_of(algorithm, {}, 1), configuration, 1000, "")
+    configuration = record_of(algorithm, {}, 1, 100)["configuration"]
+    expect_same_settings(model_of(algorithm, {}, 1), configuration, 100, "")
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PRL_DRAWS", "3"))))
@@ -188,12 +198,16 @@ def test_a_keyword_is_carried_over_or_named(capsys, algorithm, seed):
     assert counts["environment_steps"] == model.num_timesteps
     if algorithm in ("dqn", "sac"):
         # The round in which learning starts may be a partial one, and DQN waits for a full batch.
-        waits = math.ceil((model.batch_size + model.n_steps * environments) / record["configuration"]["steps_per_round"])
+        waits = math.ceil(
+            (model.batch_size + model.n_steps * environments) / record["configuration"]["steps_per_round"]
+        )
         assert abs(counts["updates"] - sum(theirs)) <= theirs[-1] * (waits if algorithm == "dqn" else 1)
     elif algorithm == "trpo":
         # prl also counts the products of conjugate gradient and the trials of the line search.
         own = record["configuration"]["hyperparameters"]
-        assert own["epochs"] * math.ceil(model.n_steps * environments / own["minibatch"]) * counts["rounds"] == sum(theirs)
+        assert own["epochs"] * math.ceil(model.n_steps * environments / own["minibatch"]) * counts["rounds"] == sum(
+            theirs
+        )
     elif "batch_size" not in warned:
         assert counts["updates"] == sum(theirs)
 
@@ -219,8 +233,17 @@ def test_the_printed_code_makes_the_model_of_the_configuration(tmp_path, algorit
     assert run([*plain.split(), "--record", "r.json"], tmp_path).status == 0
     source, left_out = snippets.sb3_keywords(configuration, read_json(tmp_path / "r.json")["configuration"])
     own = configuration["hyperparameters"]
-    setup = snippets.Setup(environments, configuration["steps_per_round"], own.get("minibatch", own.get("batch", 0)), False, 1)
+    setup = snippets.Setup(
+        environments, configuration["steps_per_round"], own.get("minibatch", own.get("batch", 0)), False, 1
+    )
     names = {}
-    exec(snippets.sb3_snippet(configuration | {"environment": f"gym:{configuration['environment']}"}, source, "Box", setup), names)
-    expect_same_settings(names["model"], configuration, configuration["steps"], "target_update_interval" * (environments > 1))
+    exec(
+        snippets.sb3_snippet(
+            configuration | {"environment": f"gym:{configuration['environment']}"}, source, "Box", setup
+        ),
+        names,
+    )
+    expect_same_settings(
+        names["model"], configuration, configuration["steps"], "target_update_interval" * (environments > 1)
+    )
     assert names["env"].gamma == own["gamma"] and not left_out

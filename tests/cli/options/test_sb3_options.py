@@ -58,7 +58,7 @@ def test_an_option_means_what_it_does_there(tmp_path, theirs, ours):
         (f"{SAC} --env HalfCheetah-v5 --target_entropy -3", "target_entropy", -0.5),
         (f"{SAC} --env HalfCheetah-v5 --target-entropy -3", "target_entropy", -3),
         (f"{SAC} --target_update_interval 1 --sde_sample_freq -1", "sde_interval", 0),
-        ("--algorithm RecurrentPPO", "minibatch", 128),
+        ("--algorithm RecurrentPPO --use_sde true", "minibatch", 128),
     ],
 )
 def test_a_setting_comes_to_its_value(tmp_path, options, setting, value):
@@ -76,7 +76,9 @@ def test_an_annealed_rate_is_halved_in_the_second_of_two_rounds(tmp_path, option
         assert len(digests("0.01 --rounds 2", "0.01 --rounds 2 --anneal-learning-rate true")) == 2
         return
     options += " --rounds 2 --learning-starts 300"
-    assert len(digests("0.0078125", "0.015625 --anneal-learning-rate true")) == 1 < len(digests("0.0078125", "0.015625"))
+    assert (
+        len(digests("0.0078125", "0.015625 --anneal-learning-rate true")) == 1 < len(digests("0.0078125", "0.015625"))
+    )
 
 
 def test_python_takes_their_values(monkeypatch, capsys):
@@ -140,7 +142,7 @@ def zoo_options(path, content, *words):
         ("SAC.yml", "{learning_rate: lin_7.3e-4}", {"--algorithm": "sac", "--anneal-learning-rate": "true"}),
         ("my-dqn.yaml", "{}", {"--algorithm": "dqn"}),
         ("mine.yml", "{n_epochs: 2}", {"--algorithm": "ppo"}),
-        ("ppo_lstm.yml", "{}", {"--algorithm": "ppo", "--policy": "MlpLstmPolicy"}),
+        ("ppo_lstm.yml", "{policy: MlpPolicy}", {"--algorithm": "ppo", "--policy": "MlpLstmPolicy"}),
         ("sac.yml", "{target_entropy: -2}", {"--total-target-entropy": "-2"}),
         ("ppo.yml", "{policy_kwargs: 'dict(net_arch=[dict(pi=[9, 8], vf=[9, 8])])'}", {"--hidden": "9,8"}),
     ],
