@@ -40,6 +40,10 @@ std::optional<RulePreset> sb3_defaults(const RuleSetting& algorithm, ActionKind 
   preset->name = "sb3-defaults";
   preset->description = "Stable-Baselines3's defaults, network included";
   preset->caveat = {};
+  if (auto* dqn = std::get_if<DqnSetting>(&preset->setting)) {
+    preset->description = "Stable-Baselines3's defaults; epsilon falls over a tenth of the run";
+    dqn->exploration.decay_steps = 10'000;  // of the default length; the command line scales it
+  }
   return preset;
 }
 

@@ -23,6 +23,12 @@ struct ClipAction : E {
   }
 };
 
+// Gymnasium's earlier version differs only in its time limit. It has no GPU kernel, so it is not among the listed ones.
+struct ShortCartPole : CartPole<float> {
+  static constexpr std::string_view kName = "CartPole-v0";
+  static constexpr int kTimeLimit = 200;
+};
+
 std::vector<const EnvironmentEntry*>& entries() {
   static const BuiltInEntry<CartPole<float>> cartpole(475.0);
   static const BuiltInEntry<Acrobot<float>> acrobot(-100.0);
@@ -74,6 +80,8 @@ void add_environment(const EnvironmentEntry& entry) {
 }
 
 const EnvironmentEntry* find_environment(std::string_view name) {
+  static const BuiltInEntry<ShortCartPole> short_cartpole(195.0);
+  if (name == ShortCartPole::kName) return &short_cartpole;
   for (const EnvironmentEntry* entry : environments()) {
     if (entry->info().name == name) return entry;
   }

@@ -42,9 +42,9 @@ def measured_rows_html(text: str) -> dict[str, int]:
 
 
 def measured_rows_markdown(text: str) -> dict[str, int]:
-    """By table id: rows under a title that ends in it, less the header, less those that read 'not run'."""
+    """By table id: rows under a title that is followed by it, less the header, less those that read 'not run'."""
     rows: dict[str, int] = {}
-    for title in re.finditer(r"^\*\*.*\*\* \(([\w.]+)\)\n\n((?:\|.*\n?)+)", text, re.MULTILINE):
+    for title in re.finditer(r"^\*\*.*\*\* (?:<!-- |\()([\w.]+)(?: -->|\))\n\n((?:\|.*\n?)+)", text, re.MULTILINE):
         body = title[2].splitlines()[2:]
         rows[title[1]] = rows.get(title[1], 0) + sum("not run" not in line for line in body)
     return rows

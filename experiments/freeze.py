@@ -3,7 +3,8 @@
     python -m experiments.freeze
 
 First give profiles default and full a `seed_offset` beyond all seeds used so far, then commit frozen.json before the
-run. A claim counts as tested while its parameters and amendments stay as frozen, in records with those seeds.
+run. A claim counts as tested while its parameters, its amendments, the options of its study's runs and the
+code that judges it stay as frozen, in records with those seeds.
 """
 
 from __future__ import annotations
@@ -13,28 +14,58 @@ import hashlib
 import json
 import sys
 import tomllib
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+import prl
 from experiments.criteria.definitions import FOLDER, Experiment, load_experiments
 from experiments.criteria.documents import load_documents
 from experiments.planning.profile import load_profile
+from experiments.planning.study import Study, load_studies
 from experiments.running.freshness import write_json
 
 FILE = FOLDER / "frozen.json"
+_JUDGING = ("verdicts", "material", "method", "learning", "timing", "rules", "tabular", "hosts", "exchanges")
+_ESTIMATING = ("statistics.py", "measuring/estimates.py", "measuring/decisions.py")
 
 
 def amendment_entries() -> list[dict[str, Any]]:
     return list(tomllib.loads((FOLDER / "amendments.toml").read_text(encoding="utf-8"))["amendment"])
 
 
-def digests(experiments: dict[str, Experiment]) -> dict[str, str]:
-    """By claim. A changed parameter or a further amendment gives another digest."""
+def _code_digest(study: Study, root: Path) -> str:
+    """Of the code that judges a study's claims, without comment lines and blank ones."""
+    own = [*root.glob(f"plots/studies/{study.name}.py"), *root.glob(f"plots/studies/{study.name}/*.py")]
+    files = [root / f"plots/{name}.py" for name in _JUDGING] + sorted(
+        path for path in own if "figures" not in path.name
+    )
+    files += [Path(prl.__file__).parent / name for name in _ESTIMATING]
+    lines = (line for path in files for line in path.read_text(encoding="utf-8").splitlines())
+    return hashlib.sha256("\n".join(line for line in lines if line.strip()[:1] not in ("", "#")).encode()).hexdigest()
+
+
+def _runs(study: Study) -> list[Any]:
+    """What decides which runs are made, and with which options."""
+    amounts = [{**study.amounts_of(load_profile(name)), "seed_offset": 0} for name in ("default", "full")]
+    return [
+        amounts,
+        [(cell.name, cell.program, cell.options, cell.replicates, cell.first_seed) for cell in study.cells],
+    ]
+
+
+def digests(
+    experiments: dict[str, Experiment], studies: Sequence[Study] = (), root: Path = FOLDER.parent
+) -> dict[str, str]:
+    """By claim. Other parameters, amendments, options of its study's runs or judging code give another digest."""
     entries, found = amendment_entries(), {}
-    for name in load_documents().claims.keys() & experiments.keys():
-        amendments = sum(name in entry.get("of", [name]) for entry in entries)
-        criterion = json.dumps([experiments[name].parameters, amendments], sort_keys=True)
-        found[name] = hashlib.sha256(criterion.encode()).hexdigest()[:12]
+    for study in studies or load_studies():
+        names = load_documents().claims.keys() & experiments.keys() & study.by_id.keys()
+        common = [_code_digest(study, root), _runs(study)] if names else []
+        for name in names:
+            amendments = sum(name in entry.get("of", [name]) for entry in entries)
+            criterion = json.dumps([experiments[name].parameters, amendments, common], sort_keys=True)
+            found[name] = hashlib.sha256(criterion.encode()).hexdigest()[:12]
     return found
 
 

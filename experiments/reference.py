@@ -44,7 +44,7 @@ def names_in(plan: dict[str, Any], folder: Path) -> list[str]:
     """Of all files that the report reads, or that say where its step costs are from."""
     names = [run["record"] for run in plan["runs"]] + [plan["optimum"], plan["reinforce"].get("record", ""), FILE_NAME]
     names.append(gpu.FILE_NAME)
-    names += [path.name for path in folder.glob("calibration.serial.*.json")]
+    names += [path.name for path in folder.glob("calibration.*.*.json")]
     return [name for name in names if name and (folder / name).is_file()]
 
 

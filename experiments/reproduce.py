@@ -27,7 +27,7 @@ from experiments.machine.build import BuildError, describe_build
 from experiments.criteria.documents import load_documents
 from experiments.planning.estimate import slowness, wall_seconds
 from experiments.running.execution import Execution, budget_key
-from experiments.running.freshness import RecordError, read_run_record, write_json
+from experiments.running.freshness import RecordError, read_json, read_measurement, read_run_record, write_json
 from experiments.planning.runs import Run, Stage, plan_document
 from experiments.planning.profile import load_profile, profile_names
 from experiments.running.progress import Progress, clock
@@ -92,6 +92,10 @@ def calibrate(task: Task, execution: Execution) -> Costs:
     path = task.records / run.record
     target = calibration.target_steps_per_second(load_documents())
     document = calibration.calibrate(read_run_record(path), path, target)
+    if trial := task.design_calibration_run():
+        run_calibration(trial, execution)
+        record = read_measurement(task.records / trial.record, "subject")
+        document |= {"design_record": trial.record, "design_step_cost_seconds": calibration.design_step_cost(record, target)}
     write_json(task.records / calibration.FILE_NAME, document)
     of_reinforce: dict[str, Any] = {}
     if task.has("reinforce"):
@@ -212,7 +216,7 @@ def dry_run(task: Task) -> None:
     if path.is_file() and (task.records / run.record).is_file():
         target = calibration.target_steps_per_second(load_documents())
         record = read_run_record(task.records / run.record)
-        costs = Costs(calibration.step_costs(calibration.calibrate(record, path, target)))
+        costs = Costs(calibration.step_costs(read_json(path, "calibration") | calibration.calibrate(record, path, target)))
     if task.has("reinforce") and (task.records / (run := task.reinforce_calibration_run()).record).is_file():
         costs = replace(costs, reinforce=task.reinforce_calibration(run))
     stages = task.stages(costs)
@@ -245,7 +249,7 @@ def report(task: Task, with_claims: bool = True) -> None:
 
 
 def report_headline(task: Task) -> None:
-    print("\nThe three tables are measured; further replicates and the other studies follow.\n")
+    print("\nThe documents' tables are measured; further replicates and the other studies follow.\n")
     report(task, with_claims=False)
     print()
 

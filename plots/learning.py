@@ -52,7 +52,7 @@ class Learning:
     """The learning cells; named in full."""
 
     def __init__(self, records: RecordSet):
-        self._records = records
+        self._records = self.records = records
 
     def seeds(self, cell: str) -> list[Record]:
         return list(self._records.runs.get(cell, {}).values())

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 
-from experiments.criteria.definitions import Experiment
+from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents, load_documents
 from experiments.freeze import tested_claims
 from experiments.planning.study import Study, load_studies
@@ -15,7 +16,10 @@ from plots.records import RecordSet, load_records
 from plots.render.text import literal
 from plots.studies import section_of
 from plots.studies.ppo.claims import not_measured
-from plots.verdicts import Kind, Verdict, not_judged
+from plots.verdicts import Kind, Verdict, emulated, not_judged
+
+_STRICTER = "our threshold missed"
+_MOST_RUNS = 1000
 
 
 @dataclass(frozen=True)
@@ -42,7 +46,7 @@ def fair_verdict(claim: Judged, experiment: Experiment) -> Judged:
     if why and kind is not Kind.NOT_RUN:
         verdict = Verdict(Kind.NOT_COMPARABLE, why)
     elif experiment.parameters.get("stricter_than_claim"):
-        verdict = Verdict(Kind.INCONCLUSIVE, "our threshold missed") if kind is Kind.REFUTED else claim.verdict
+        verdict = Verdict(Kind.INCONCLUSIVE, _STRICTER) if kind is Kind.REFUTED else claim.verdict
     else:
         return claim
     outcomes = {Kind.CONFIRMED: not_judged("criterion met"), Kind.REFUTED: not_judged("criterion missed")}
@@ -50,9 +54,32 @@ def fair_verdict(claim: Judged, experiment: Experiment) -> Judged:
     return replace(claim, verdict=verdict, evidence=evidence)
 
 
+def _marked(claim: Judged, experiment: Experiment) -> Judged:
+    added_cost = any(REGIME_NAMES[regime] in claim.decided_by for regime in ("busy", "wait"))
+    return (
+        replace(claim, verdict=emulated(claim.verdict))
+        if added_cost or experiment.parameters.get("emulated")
+        else claim
+    )
+
+
+def what_would_settle(claim: Judged) -> str:
+    """Empty unless it is inconclusive."""
+    if claim.verdict.kind is not Kind.INCONCLUSIVE:
+        return ""
+    runs = claim.verdict.runs_to_settle or max((one.verdict.runs_to_settle for one in claim.evidence), default=0.0)
+    if runs > _MOST_RUNS:
+        return f"the figure is so near its threshold that over {_MOST_RUNS:,} runs would be needed"
+    if runs:
+        return f"about {float(f'{math.ceil(runs):.2g}'):.0f} runs are predicted to settle it"
+    if claim.verdict.reason == _STRICTER:
+        return "only a threshold from the document could settle it"
+    return "the runs of profile full could settle it"
+
+
 def judge_study(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
     claims = section_of(study).judge(study, documents, records)
-    return [fair_verdict(claim, study.experiment(claim.id)) for claim in claims]
+    return [_marked(fair_verdict(claim, study.experiment(claim.id)), study.experiment(claim.id)) for claim in claims]
 
 
 def gather(folder: Path) -> Material:

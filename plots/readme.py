@@ -9,7 +9,7 @@ from pathlib import Path
 
 from experiments.running.freshness import write_whole
 from plots.material import gather
-from plots.pages.headline import headline_tables
+from plots.pages.headline import answered_tables
 from plots.render.markdown import render_markdown
 from plots.what_pays import fastest_table
 
@@ -19,11 +19,12 @@ REFERENCE = ROOT / "results" / "reference" / "amd-epyc-avx2-2-cores"
 
 def with_tables(text: str, records: Path) -> str:
     material = gather(records)
-    for table in (fastest_table(material.records), *headline_tables(material)):
+    answered = [(one.table, f"{one.answer}\n\n") for one in answered_tables(material)]
+    for table, answer in [(fastest_table(material.records), ""), *answered]:
         place = re.search(rf"<!-- table: {table.id} -->\n(.*?)<!-- end -->", text, re.DOTALL)
         if place is None:
             raise ValueError(f"README.md lacks <!-- table: {table.id} --> and its <!-- end -->")
-        body = render_markdown([table]).replace(f" ({table.id})", "", 1)
+        body = answer + render_markdown([table]).replace(f" <!-- {table.id} -->", "", 1)
         body = body.replace("](studies/", f"]({REFERENCE.relative_to(ROOT)}/studies/")
         text = f"{text[: place.start(1)]}\n{body}\n{text[place.end(1) :]}"
     return text

@@ -18,7 +18,7 @@ from pathlib import Path
 from experiments.running.freshness import write_json, write_whole
 from plots.amendments import amendments_of
 from plots.material import Material, gather
-from plots.pages.headline import headline_tables
+from plots.pages.headline import answered_tables
 from plots.pages.overview import TITLE, claim_tables, overview_blocks
 from plots.pages.released import *  # noqa: F403
 from plots.pages.run import run_page
@@ -35,7 +35,7 @@ ROOT = Path(__file__).resolve().parent.parent
 
 def terminal_text(material: Material, with_claims: bool = True) -> str:
     claims = claim_tables(material, None) if with_claims else []
-    return "\n\n".join(map(render_table, [*claims, *headline_tables(material)]))
+    return "\n\n".join(map(render_table, [*claims, *(one.table for one in answered_tables(material))]))
 
 
 def _all_blocks(blocks: Iterable[Block]) -> Iterator[Block]:
@@ -83,7 +83,7 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument("--profile", default="default", help="the profile whose records are read (default: default)")
     parser.add_argument("--records", type=Path, help="folder of records (default: results/PROFILE/records)")
     parser.add_argument("--output", type=Path, help="folder of the report (default: results/PROFILE)")
-    parser.add_argument("--tables-only", action="store_true", help="print the three tables without the claims")
+    parser.add_argument("--tables-only", action="store_true", help="print the documents' tables without the claims")
     options = parser.parse_args(arguments)
     folder = ROOT / "results" / options.profile
     try:

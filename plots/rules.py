@@ -5,14 +5,18 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
+from scipy import special
 
+from plots.evidence import Evidence
 from plots.learning import Curve, held_from, steps_to
 from plots.method import Method
 from plots.records import Record, RecordSet
-from plots.verdicts import Kind, Verdict, not_run
+from plots.render.formats import percent, percent_interval
+from plots.verdicts import Kind, Verdict, judge_above, not_run
 from prl.statistics import Estimate, bootstrap, interquartile_mean, mean, median
 
 Quantity = Callable[[Record], float]
@@ -208,6 +212,20 @@ def judge_reached(reached: int, seeds: int, seeds_at_least: int) -> Verdict:
     if reached == 0:
         return Verdict(Kind.REFUTED)
     return Verdict(Kind.INCONCLUSIVE, f"{reached}/{seeds} seeds")
+
+
+def share_of_seeds(reached: int, seeds: int) -> Estimate:
+    """With Clopper and Pearson's exact interval."""
+    low = special.betaincinv(reached, seeds - reached + 1, 0.025) if reached else 0.0
+    high = special.betaincinv(reached + 1, seeds - reached, 0.975) if reached < seeds else 1.0
+    return Estimate(reached / seeds, float(low), float(high), seeds)
+
+
+def seeds_evidence(where: str, what: str, reached: int, seeds: int, parameters: dict[str, Any]) -> Evidence:
+    """Judged by the share of seeds against `rate_line`. Where that is 0, as in an earlier criterion, all or none decide."""
+    share, line = share_of_seeds(reached, seeds), parameters["rate_line"]
+    verdict = judge_above(share, line) if line else judge_reached(reached, seeds, parameters["seeds_at_least"])
+    return Evidence(where, f"{what} ({reached}/{seeds})", percent(share.value), percent_interval(share), seeds, verdict)
 
 
 def paired_difference(samples: NDArray[np.float64]) -> NDArray[np.float64]:

@@ -35,7 +35,7 @@ def _text(value: Any) -> str:
 
 def settings_blocks(records: RecordSet) -> list[Block]:
     ours, tuned = _hyperparameters(records, "wait.serial"), _hyperparameters(records, "learning.tuned-n16")
-    best = _hyperparameters(records, "learning.best-n4")
+    best = _hyperparameters(records, "learning.document-n4") or _hyperparameters(records, "learning.best-n4")
     ours = ours or _hyperparameters(records, "learning.d4-n1")
     rows = tuple(
         Row((key.replace("_", " "), _GIVEN.get(key, "chosen"), *(literal(_text(one.get(key, "–"))) for one in (ours, best, tuned))))
@@ -47,7 +47,7 @@ def settings_blocks(records: RecordSet) -> list[Block]:
         "'given' is the document's own figure; 'chosen' is what it leaves open, the same for every mode. Preset `tuned` "
         "shows what PPO can do on Pendulum-v1; no figure of the document is held against it."
     )
-    return [Paragraph(text), Table("settings", "Hyper-parameters", ("setting", "document", "d4", "best case", "tuned"), rows)]
+    return [Paragraph(text), Table("settings", "Hyper-parameters", ("setting", "document", "d4", "d4-faithful" if records.runs.get("learning.document-n4") else "best case", "tuned"), rows)]
 
 
 def calibration_blocks(records: RecordSet) -> list[Block]:
@@ -69,6 +69,11 @@ def calibration_blocks(records: RecordSet) -> list[Block]:
             )
             if abs(measured / target - 1) > _QUIET:
                 items.append(f"{regime}: **the machine was not quiet**: speedups are compared with a serial row that is off")
+    if "design_step_cost_seconds" in data and (timing := Timing(records, "wait")).launches("torch-single"):
+        items.append(
+            f"the document's own program has T = {milliseconds(data['design_step_cost_seconds'], 3)} ms, and its single "
+            f"process then makes {number(timing.typical('torch-single', rate))} steps/s"
+        )
     return [Bullets(tuple(items))]
 
 

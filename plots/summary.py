@@ -20,7 +20,7 @@ from plots.render.formats import (
     whole,
 )
 from plots.studies.ppo.communication_tables import document_rows, judge_share
-from plots.studies.ppo.convergence_tables import judge_row
+from plots.studies.ppo.convergence_tables import judge_row, measured_rows
 from plots.studies.ppo.side_by_side import judged_figures
 from plots.studies.ppo.speed_tables import decisions
 from plots.studies.reinforce.program import program_figure
@@ -45,7 +45,7 @@ def _speed_rows(experiment: Experiment, documents: Documents, records: RecordSet
 
 def _convergence_rows(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Row]:
     learning, rows = Learning(records), []
-    for definition in experiment.parameters["rows"]:
+    for definition in measured_rows(experiment, records):
         if "document" not in definition or definition.get("deviates"):
             continue
         cell, figures = definition["cell"], documents.row(experiment.id, *definition["document"])

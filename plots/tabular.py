@@ -85,9 +85,11 @@ class Tabular:
             return None
         return self._records.method.ratio([quantity(ours[i]) for i in both], [quantity(theirs[i]) for i in both])
 
-    def unpaired(self, numerator: str, denominator: str, quantity: Callable[[Record], float]) -> Estimate:
-        """Ratio of means over seeds, whose numbers of steps have nothing to do with each other."""
-        return bootstrap([self.values(numerator, quantity), self.values(denominator, quantity)], _ratio_of_means, positive=True)
+    def unpaired(self, numerator: str, denominator: str, quantity: Callable[[Record], float], among: int = 1) -> Estimate:
+        """Ratio of means over seeds, whose numbers of steps have nothing to do with each other. The intervals of `among` such
+        ratios hold together."""
+        groups = [self.values(numerator, quantity), self.values(denominator, quantity)]
+        return bootstrap(groups, _ratio_of_means, 0.025 / among, positive=True)
 
     def reached(self, cell: str) -> str:
         runs = self.runs(cell)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from prl.measuring.decisions import Side, side_of
@@ -34,14 +34,17 @@ class Kind(Enum):
 class Verdict:
     kind: Kind
     reason: str = ""
+    words: str = field(default="", compare=False)  # what a table shows in place of the kind
+    # Of an inconclusive one: with how many runs the interval would leave the threshold, if its centre stayed.
+    runs_to_settle: float = field(default=0.0, compare=False)
 
     def __str__(self) -> str:
         return f"{self.kind.value}: {self.reason}" if self.reason else self.kind.value
 
     def short(self) -> str:
         """For narrow tables: what was not judged says only why."""
-        if self.kind is Kind.NOT_JUDGED:
-            return self.reason
+        if self.words or self.kind is Kind.NOT_JUDGED:
+            return self.words or self.reason
         return f"{self.kind.value}, {self.reason}" if self.reason else self.kind.value
 
 
@@ -53,6 +56,7 @@ def not_judged(reason: str) -> Verdict:
     return Verdict(Kind.NOT_JUDGED, reason)
 
 
+EMULATED = "emulated"  # the steps that decided had a cost added
 OVERSUBSCRIBED = not_judged("oversubscribed")
 BEATS_BOUND = Verdict(Kind.INCONCLUSIVE, "beats its bound")
 NO_FIGURE = not_judged("–")  # the document has none
@@ -63,7 +67,19 @@ def _verdict(estimate: Estimate, low: float, high: float, kinds: dict[Side, Kind
         return Verdict(Kind.INCONCLUSIVE, f"n = {estimate.n}")
     if math.isnan(estimate.low) or math.isnan(estimate.high):
         return Verdict(Kind.INCONCLUSIVE, "no interval")
-    return Verdict(kinds.get(side_of(estimate, low, high), Kind.INCONCLUSIVE))
+    if kind := kinds.get(side_of(estimate, low, high)):
+        return Verdict(kind)
+    line = min((low, high), key=lambda one: abs(one - estimate.value))
+    reach = estimate.value - estimate.low if line < estimate.value else estimate.high - estimate.value
+    # An interval shrinks with the root of the number of runs.
+    runs = estimate.n * (reach / (estimate.value - line)) ** 2 if estimate.value != line else math.inf
+    return Verdict(Kind.INCONCLUSIVE, runs_to_settle=max(runs, estimate.n + 1) if math.isfinite(runs) else math.inf)
+
+
+def emulated(verdict: Verdict) -> Verdict:
+    """Marks one that does not say already why it is what it is."""
+    judged = verdict.kind not in (Kind.NOT_RUN, Kind.NOT_JUDGED, Kind.NOT_COMPARABLE)
+    return replace(verdict, reason=EMULATED) if judged and not verdict.reason else verdict
 
 
 def judge_within(estimate: Estimate, figure: float, tolerance: float) -> Verdict:
@@ -106,7 +122,8 @@ def all_of(verdicts: Iterable[Verdict]) -> Verdict:
             if part.kind is kind:
                 return part
     reasons = dict.fromkeys(part.reason for part in parts if part.kind is Kind.INCONCLUSIVE)
-    return Verdict(Kind.INCONCLUSIVE, " and ".join(filter(None, reasons))) if reasons else Verdict(Kind.CONFIRMED)
+    runs = max((part.runs_to_settle for part in parts), default=0.0)
+    return Verdict(Kind.INCONCLUSIVE, " and ".join(filter(None, reasons)), runs_to_settle=runs) if reasons else Verdict(Kind.CONFIRMED)
 
 
 def by_parts(verdicts: Iterable[Verdict]) -> Verdict:
@@ -120,7 +137,8 @@ def any_of(verdicts: Iterable[Verdict]) -> Verdict:
     parts = list(verdicts)
     if any(part.kind is Kind.CONFIRMED for part in parts):
         return Verdict(Kind.CONFIRMED)
-    return parts[0] if all(part.kind is Kind.NOT_RUN for part in parts) else Verdict(Kind.INCONCLUSIVE)
+    runs = min((part.runs_to_settle for part in parts if part.runs_to_settle), default=0.0)
+    return parts[0] if all(part.kind is Kind.NOT_RUN for part in parts) else Verdict(Kind.INCONCLUSIVE, runs_to_settle=runs)
 
 
 def decide(by_regime: dict[str, Verdict], order: Iterable[str]) -> tuple[str, Verdict]:

@@ -12,7 +12,7 @@ ALLOWED = {
     "device": ({"core", "envs", "device"}, ()),
     "algorithms": ({"core", "algorithms"}, ("torch/",)),
     "parallel": ({"core", "parallel"}, ("tbb/", "mpi.h", "thread")),
-    "runner": ({"core", "envs", "device", "algorithms", "parallel", "runner", "build_info.hpp"}, ("tbb/", "thread", "nlohmann/", "CLI/")),
+    "runner": ({"core", "envs", "device", "algorithms", "parallel", "runner", "build_info.hpp", "sb3_keywords_text.hpp"}, ("tbb/", "thread", "nlohmann/", "CLI/")),
 }
 # Python folders; each may import those before it.
 PACKAGES = ("python/prl", "experiments", "plots", "benchmarks")

@@ -5,6 +5,11 @@ makes a serial round, learner included, last R / 245 seconds:
 
   T = (R / 245 - seconds of a round) / R
 
+The document's own program is slower than prl, and slower still after each sleep. It gets a cost of its own, from a run
+with a trial cost T':
+
+  T = T' + 1 / 245 - seconds of a step in that run
+
 Where W workers are to collect for as long as the learner learns, a step costs
 
   T = W * seconds of learning / R
@@ -22,6 +27,7 @@ from experiments.running.freshness import SCHEMA_VERSION
 from experiments.planning.profile import Profile, ppo_amounts
 
 CELL_NAME = "calibration.serial"
+DESIGN_CELL_NAME = "calibration.design"
 FILE_NAME = "calibration.json"
 _SEED = 1
 
@@ -33,11 +39,13 @@ class StepCosts:
     document: float = 0.004  # T of the first equation
     learning: float = 0.0001  # T of the second one, for one worker
     reinforce: float = 0.0003  # T of experiments/costs/reinforce_cost.py
+    design: float = 0.0015  # T of the document's own program, and T'
 
     def fill(self, text: str, workers: int) -> str:
-        """`text` with its {document}, {learning} and {reinforce}. Raises ValueError for another name."""
+        """`text` with its {document}, {design}, {learning} and {reinforce}. Raises ValueError for another name."""
         seconds = {
             "document": f"{round(1e6 * self.document)}us",
+            "design": f"{round(1e6 * self.design)}us",
             "learning": f"{round(1e6 * (workers * self.learning))}us",
             "reinforce": f"{1e6 * self.reinforce:.2f}us",
         }
@@ -90,6 +98,12 @@ def calibrate(record: dict[str, Any], record_path: Path, target: float) -> dict[
     }
 
 
+def design_step_cost(record: dict[str, Any], target: float) -> float:
+    """From the run with the trial cost. It is 0 on a machine where the program is slower than the target anyway."""
+    return max(0.0, round(StepCosts.design + 1 / target - 1 / float(record["steps_per_second"]), 6))
+
+
 def step_costs(document: dict[str, Any]) -> StepCosts:
     """Of what calibrate() made."""
-    return StepCosts(float(document["step_cost_seconds"]), float(document["learning_seconds_per_step"]))
+    design = float(document.get("design_step_cost_seconds", StepCosts.design))
+    return StepCosts(float(document["step_cost_seconds"]), float(document["learning_seconds_per_step"]), design=design)

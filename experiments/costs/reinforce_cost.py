@@ -53,7 +53,7 @@ def target_seconds(documents: Documents) -> float:
 
 def amounts(profile: Profile) -> dict[str, Any]:
     timed, held_out = timed_epochs(_experiment(), profile.reinforce["epochs"])
-    return {**profile.reinforce, "paying_epochs": ",".join(map(str, sorted({*timed, held_out})))}
+    return {"deciding_seeds": profile.reinforce.get("seeds", 0), **profile.reinforce, "paying_epochs": ",".join(map(str, sorted({*timed, held_out})))}
 
 
 def whole_training(study: Study, documents: Documents, build: Build, seed_offset: int = 0) -> Run:

@@ -27,7 +27,7 @@ def missing_software(options: Mapping[str, str]) -> str:
         ("Box2D", "box2d"): environment.startswith(_BOX2D_TASKS),
         ("ale_py", "atari"): environment.startswith("ALE/"),
         ("torch", "torch"): options.get("backpropagation") == "autograd" or environment.startswith("ALE/"),
-        ("ray", "ray"): options.get("collect") == "ray",
+        ("ray", "ray"): options.get("collect", "").startswith("ray"),
     }
     for (package, extra), needed in needs.items():
         if needed and find_spec(package) is None:

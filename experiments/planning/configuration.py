@@ -49,7 +49,7 @@ class Configuration:
     omit_in: tuple[str, ...] = ()
     first_seed: int = 1
     shared_launch: bool = False
-    headline_replicates: int | None = None  # later ones run after the three tables are first shown
+    headline_replicates: int | None = None  # later ones run after the documents' tables are first shown
     fixed_seeds: bool = False  # the profile's seed_offset is not added
     warm: str = ""  # cells with the same name here share a process that stays alive between their runs
     control: bool = False

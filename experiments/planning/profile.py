@@ -68,6 +68,7 @@ def ppo_amounts(profile: Profile) -> dict[str, Any]:
     short = profile.short_cost_steps or profile.cost_steps_per_round
     return {
         **profile.as_dict(),
+        "document_seeds": profile.learning_seeds,
         **profile.programs,
         "best_case_seeds": profile.best_case_seeds or profile.learning_seeds,
         "short_cost_round": short,
@@ -80,8 +81,8 @@ def ppo_amounts(profile: Profile) -> dict[str, Any]:
 
 
 def tabular_amounts(profile: Profile) -> dict[str, int]:
-    return profile.tabular
+    return {"deciding_seeds": profile.tabular.get("agent_seeds", 0), **profile.tabular}
 
 
 def rules_amounts(profile: Profile) -> dict[str, int]:
-    return profile.rules
+    return {"deciding_seeds": profile.rules.get("seeds", 0), **profile.rules}

@@ -78,6 +78,20 @@ class Task:
         amounts = calibration.calibration_amounts(self.profile)
         return study.run(replace(serial, name=calibration.CELL_NAME), amounts, 1, self.build, StepCosts())
 
+    def design_calibration_run(self) -> Run | None:
+        """None where the document's own program is not run with a step cost."""
+        for study in self.all_studies:
+            amounts = study.amounts_of(self.profile)
+            for cell in study.cells:
+                if (
+                    cell.name == "wait.torch-single"
+                    and cell.count(amounts, 1)
+                    and not cell.reason_unavailable(self.build)
+                ):
+                    trial = replace(cell, name=calibration.DESIGN_CELL_NAME, warm="")
+                    return study.run(trial, amounts, 1, self.build, StepCosts())
+        return None
+
     def reinforce_calibration_run(self) -> Run:
         return reinforce_cost.whole_training(
             study_named("reinforce"), load_documents(), self.build, self.profile.seed_offset

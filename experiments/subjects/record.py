@@ -144,7 +144,7 @@ def write_records(
         build = describe_build(runs[0].prl)
     except BuildError as error:
         parser.error(str(error))
-    packages = ["torch", "gymnasium", "numpy", *{"ray"} & {options.collect for options in runs}]
+    packages = ["torch", "gymnasium", "numpy", *{"ray"} & {options.collect.partition("-")[0] for options in runs}]
 
     def in_turns() -> Iterator[tuple[Path, Work]]:
         for words in turns.jobs():

@@ -1,4 +1,4 @@
-"""The first page: real workloads, the three tables, and one line for each claim."""
+"""The first page: real workloads, the documents' tables, and one line for each claim."""
 
 from __future__ import annotations
 
@@ -6,17 +6,24 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from plots.amendments import Amendments
-from plots.material import Material
-from plots.pages.headline import brief, headline_tables
+from plots.material import Material, what_would_settle
+from plots.pages.headline import Answered, answered_tables, brief
 from plots.precision import control_sentence
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
-from plots.render.formats import milliseconds, number, percent
+from plots.render.formats import percent
 from plots.render.text import Link, literal
 from plots.studies.ppo.amdahl import fit_serial_share
+from plots.studies.ppo.side_by_side import speedups
+from plots.subjects import with_interval
 from plots.timing import Timing, learning_share
 from plots.what_pays import fastest_table
 
 TITLE = "Parallel reinforcement learning, measured"
+_READING = (
+    "The first four tables are those of a report on PPO. Its program, written again in PyTorch and Ray, runs here "
+    "beside prl. Where this machine has too few cores, steps are emulated: each blocks for so long that one process "
+    "has the reported speed. Brackets hold 95 % intervals."
+)
 
 
 def earlier_release(material: Material) -> list[Block]:
@@ -37,26 +44,35 @@ def claim_tables(material: Material, amendments: Amendments | None) -> list[Tabl
             text += "†" * experiment.depends_on_machine + "‡" * amended
         link = Link(text, f"studies/{material.study_of(claim.id).name}", claim.id)
         verdict = replace(claim.verdict, reason="") if claim.verdict.reason.startswith("n = ") else claim.verdict
+        if settle := what_would_settle(claim):
+            verdict = replace(verdict, words=f"{verdict.short()}; {settle}")
         rows.setdefault(claim.id.partition(".")[0], []).append(Row((link, brief(verdict))))
     names = material.documents.names
     return [Table(key, names.get(key, key), ("claim", "verdict"), tuple(own)) for key, own in rows.items()]
 
 
 def _speedup_text(material: Material) -> str:
-    cost = milliseconds(material.records.calibration["step_cost_seconds"], 2)
-    text = (
-        "Its design is the document's PyTorch and Ray program, written from its description. Workers beyond the cores "
-        f"are emulated with steps that block for {cost} ms."
-    )
-    native, single = Timing(material.records, "as_is"), material.experiments["D4.programs"].parameters["single"]
+    experiment, native = material.experiments["D4.programs"], Timing(material.records, "as_is")
+    single = experiment.parameters["single"]
     if not native.launches(single):
-        return text
+        return "The document's own program was not run."
     theirs = [row for row in material.documents.rows("D4.scaling") if row["workers"] > 1]
     implied = fit_serial_share([row["workers"] for row in theirs], [row["speedup"] for row in theirs])
-    here = native.typical(single, learning_share)
+    emulation = Timing(material.records, "wait")
+    here = (emulation if emulation.launches(single) else native).typical(single, learning_share)
+    like_for_like = [
+        one
+        for one in speedups(experiment, material.documents, material.records)
+        if one.regime == "as_is" and one.design
+    ]
+    last = "".join(
+        f" With {one.workers} workers and no emulation it gains {with_interval(one.design)}, "
+        f"where the report has {one.document:g}."
+        for one in like_for_like[-1:]
+    )
     return (
-        f"{text} Without a GPU, learning takes {percent(here)} of the design's round, which bounds its native speedup "
-        f"at {number(1 / here, 2)} for any number of workers. The document's speedups imply {percent(implied, 1)}."
+        f"To reach its speedups, the original program must have spent at most {percent(implied, 1)} of its time "
+        f"learning. It had a GPU. Without one, learning takes {percent(here)} of the round in PyTorch.{last}"
     )
 
 
@@ -66,7 +82,10 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     def plot(name: str, description: str, caption: str) -> list[Block]:
         return [replace(figures[name], description=description, caption=caption)] if name in figures else []
 
-    records, (speedup, convergence, communication) = material.records, headline_tables(material)
+    def section(one: Answered) -> list[Block]:
+        return [Heading(3, one.heading), Paragraph(one.answer), one.table]
+
+    records, (speed, convergence, scaling, communication, reinforce) = material.records, answered_tables(material)
     machine = literal(
         f"{records.plan['machine']['cpu']}, {records.usable_cores} cores, profile {records.profile['name']}"
     )
@@ -90,26 +109,25 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
             "PPO runs at native cost, in modes that keep the serial run's batches. The straggler's steps block 8 times "
             "as long. The fastest mode was chosen on other pairs than those that give its speedup."
         ),
-        Heading(2, "Speedup"),
-        Paragraph("The three tables are those of the PPO report, on Pendulum-v1. Matched means within 10 %."),
-        speedup,
+        Heading(2, "The documents' tables"),
+        Paragraph(_READING),
+        *section(speed),
         Paragraph(_speedup_text(material)),
-        *plot("speedup", "Speedup by workers", "Hollow: more busy workers than cores."),
-        Heading(2, "Convergence"),
-        convergence,
+        *section(convergence),
         Paragraph(
-            "Held means five evaluations in a row. The first two rows are preset `d4`, whose value head is linear. "
-            "The best rows have 4 environments and were tuned on other seeds. The faithful one is the document's "
-            "design, and keeps every setting that it gives."
+            "A return counts as reached once five evaluations in a row have it. Parallel and distributed runs are "
+            "bitwise identical."
         ),
         *plot("learning-over-steps", "Return over steps", "Interquartile means with 95 % bands."),
-        Heading(2, "Communication overhead"),
-        communication,
+        *section(scaling),
+        *plot("speedup", "Speedup by workers", "Hollow: more busy workers than cores."),
+        *section(communication),
         Paragraph(
-            "The design sends pickled data through Ray, and ours raw buffers through MPI. Waiting for the slowest "
-            "worker is not counted here; the document does not say if it is there, or with how many workers."
+            "The report names no number of workers, and its figures imply 8. Only shares are judged, because "
+            "milliseconds on other hardware do not compare. Waiting for the slowest worker is not counted."
         ),
         *plot("communication", "Communication by workers", "Transfer time, without waiting."),
+        *section(reinforce),
         Heading(2, "Claims"),
         Paragraph(f"† depends on the machine.{amended * marks}{frozen}"),
         *claims,

@@ -43,7 +43,7 @@ def run_page(material: Material) -> list[Block]:
         Paragraph(
             "A figure is **matched** when our 95 % interval lies within 10 % of it. When the interval lies wholly "
             "outside, it is **exceeded** on the better side and **not reached** on the worse. Timings get these "
-            "verdicts only from the document's own design at native cost. "
+            "verdicts only from the document's own design. "
             "They depend on the machine. Rows with more busy workers than cores are oversubscribed and get no "
             "verdict on speed, except in claim D3.c8."
         ),

@@ -9,7 +9,7 @@ from experiments.criteria.definitions import Experiment
 from experiments.planning.study import Study
 from plots.amendments import Amendments
 from plots.evidence import Judged
-from plots.material import Material
+from plots.material import Material, what_would_settle
 from plots.pages.overview import earlier_release
 from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table
 from plots.render.formats import NOTHING
@@ -51,12 +51,13 @@ def claim_section(material: Material, amendments: Amendments, claim: Judged) -> 
     decided = f" Decided by: {claim.decided_by}." if claim.decided_by not in ("", experiment.decides) else ""
     machine = " It depends on the machine." if experiment.depends_on_machine else ""
     machine += " Its criterion was frozen before these seeds were first run." * (claim.id in material.tested)
+    note, settle = material.documents.claims[claim.id].get("note", ""), what_would_settle(claim)
     rows = tuple(Row((e.where, e.what, e.measured, e.bounds, str(e.n), e.verdict), e.n > 0) for e in claim.evidence)
     columns = ("where", "quantity", "measured", "95 % interval", "n", "verdict")
     return [
         Heading(3, claim.id),
-        Paragraph(f"{material.documents.names.get(document, document)}: {literal(claim.text)}"),
-        Paragraph(f"Verdict: **{claim.verdict}**.{decided}{machine}"),
+        Paragraph(f"{material.documents.names.get(document, document)}: {literal(claim.text)} {literal(note)}".strip()),
+        Paragraph(f"Verdict: **{claim.verdict}**{settle and '; '}{settle}.{decided}{machine}"),
         _criterion(experiment),
         *([Table(claim.id, "Evidence", columns, rows, frozenset({2, 3, 4}))] if rows else []),
         *_amendment_tables(claim.id, amendments),

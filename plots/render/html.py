@@ -112,7 +112,7 @@ def _table(table: Table, anchors: frozenset[str]) -> str:
     )
     rows = "\n".join(_row(row, table, anchors) for row in table.rows)
     return (
-        f'<div class="table"><table data-table="{escape(table.id)}"><caption>{_inline(table.title)} ({escape(table.id)})'
+        f'<div class="table"><table data-table="{escape(table.id)}"><caption>{_inline(table.title)}'
         f"</caption>\n<thead><tr>{header}</tr></thead>\n<tbody>\n{rows}\n</tbody></table></div>"
     )
 

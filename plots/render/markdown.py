@@ -37,7 +37,7 @@ def _cell(content: str | Verdict) -> str:
 
 def _table(table: Table) -> str:
     rule = ["---:" if i in table.numeric else "---" for i in range(len(table.columns))]
-    lines = [f"**{_inline(table.title)}** ({table.id})", "", f"| {' | '.join(map(_cell, table.columns))} |", f"| {' | '.join(rule)} |"]
+    lines = [f"**{_inline(table.title)}** <!-- {table.id} -->", "", f"| {' | '.join(map(_cell, table.columns))} |", f"| {' | '.join(rule)} |"]
     for row in table.rows:
         cells = [_cell(cell) for cell in row.cells]
         if row.strong:

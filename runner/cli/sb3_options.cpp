@@ -303,11 +303,12 @@ void add_sb3_options(CLI::App& command, Sb3Options& options) {
   add_value(command, "--use-rms-prop", options.use_rms_prop, "true|false", "false means --optimiser adam (a2c)");
   std::vector<std::string> names;
   for (const CLI::Option* option : command.get_options()) names.push_back(option->get_name());
-  // Help leaves out the keywords that are only there to be named in a warning.
+  command.option_defaults()->group("Of Stable-Baselines3, and left out with a warning unless they have this value");
   for (const Sb3Keyword& keyword : sb3_keywords()) {
     const std::string name = option_name(keyword.name);
     if (!keyword.only || command.get_option_no_throw(known_spelling(name, names)) != nullptr) continue;
-    add_value(command, name, options.unsupported[keyword.name], "VALUE", "")->group("");
+    add_value(command, name, options.unsupported[keyword.name], "VALUE",
+              keyword.only->empty() ? "None" : keyword.only->front());
   }
 }
 

@@ -12,7 +12,7 @@ namespace prl {
 void validate_environment(const RunConfiguration& c) {
   const EnvironmentInfo info = environment_of(c).info();
   if (c.collect == CollectMode::kGpu) {
-    require(info.built_in,
+    require(info.built_in && info.name != "CartPole-v0",
             fmt::format("--collect gpu compiles the environment into a CUDA kernel, and {} runs only on a CPU: "
                         "give --collect serial, threads, processes or mpi",
                         c.environment));

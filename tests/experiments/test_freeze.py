@@ -1,5 +1,6 @@
 """Which claims count as tested under a frozen criterion, and the seeds that test them."""
 
+import shutil
 from dataclasses import replace
 from pathlib import Path
 
@@ -32,6 +33,18 @@ def test_only_unchanged_criteria_on_the_frozen_seeds_are_tested(frozen, monkeypa
     entries = [*freeze.amendment_entries(), {"of": ["D0.c1"]}]
     monkeypatch.setattr(freeze, "amendment_entries", lambda: entries)
     assert freeze.tested_claims(EXPERIMENTS, {"seed_offset": 500}, frozen) == CLAIMS - {"D0.c1"}
+
+
+def test_the_digest_covers_the_judging_code_and_the_options_of_the_runs(tmp_path):
+    shutil.copytree(freeze.FOLDER.parent / "plots", tmp_path / "plots")
+    study = next(study for study in load_studies() if study.name == "gossip")
+    before, code = freeze.digests(EXPERIMENTS, [study], tmp_path), tmp_path / "plots/studies/gossip/__init__.py"
+    code.write_text(code.read_text() + "# a comment\n")
+    assert freeze.digests(EXPERIMENTS, [study], tmp_path) == before
+    cells = (replace(study.cells[0], options=(("steps", "1"),)), *study.cells[1:])
+    assert freeze.digests(EXPERIMENTS, [replace(study, cells=cells)], tmp_path) != before
+    code.write_text(code.read_text().replace("judge_below(", "judge_above("))
+    assert freeze.digests(EXPERIMENTS, [study], tmp_path) != before
 
 
 def test_a_changed_criterion_is_not_frozen_on_seeds_that_were_seen(frozen):

@@ -106,7 +106,7 @@ def test_a_step_cost_is_filled_in_by_what_was_measured(example: Study) -> None:
     for workers, named, cost in (("4", "wait:{learning}", "wait:800us"), ("4", "busy:{document}", "busy:3800us"), ("1", "none", "none")):
         options = (("step-cost", named), ("workers", workers))
         assert replace(cell, options=options).arguments({}, 1, costs)[2] == cost
-    with pytest.raises(ValueError, match="expected one of document, learning"):
+    with pytest.raises(ValueError, match="expected one of document"):
         replace(cell, options=(("step-cost", "wait:{other}"),)).arguments({}, 1, costs)
 
 

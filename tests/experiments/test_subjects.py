@@ -123,7 +123,12 @@ def test_without_a_namespace_of_its_own_ray_still_connects_only_to_loopback(tmp_
     pytest.importorskip("ray")
     (tmp_path / "unshare").symlink_to(shutil.which("false"))
     trace = ["strace", "-f", "--seccomp-bpf", "-e", "trace=connect", "-o", tmp_path / "trace"]
-    modes = {"ray": "--workers 2", "serial": "--envs 2", "processes": "--workers 2"}
+    modes = {
+        "ray": "--workers 2 --weights put",
+        "ray-vector": "--workers 2",
+        "serial": "--envs 2",
+        "processes": "--workers 2",
+    }
     words = []
     for mode, options in modes.items():
         words += f"--then --collect {mode} {options} --steps 800 --steps-per-round 400 --epochs 1".split()
@@ -137,9 +142,9 @@ def test_without_a_namespace_of_its_own_ray_still_connects_only_to_loopback(tmp_
     assert found and all(ipaddress.ip_address(four or six).is_loopback for four, six in found)
     assert "htons(53)" not in calls  # no name is looked up, whichever address the resolver has
 
-    ray, serial, processes = (json.loads((tmp_path / mode).read_text()) for mode in modes)
+    ray, vector, serial, processes = (json.loads((tmp_path / mode).read_text()) for mode in modes)
     assert ray["counts"] == serial["counts"] == {"rounds": 2, "environment_steps": 800}
-    assert serial["final_evaluation"] == processes["final_evaluation"]
+    assert serial["final_evaluation"] == processes["final_evaluation"] == vector["final_evaluation"]
     assert serial["seconds"]["collect"] > 800 * 100e-6
     transfers = [ray["communication"][purpose]["transfer_seconds"] for purpose in ("weights", "trajectories")]
     assert min(transfers) > 0 and sum(transfers) < ray["seconds"]["collect"]

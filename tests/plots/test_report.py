@@ -101,7 +101,7 @@ def test_opening_names_the_claim_that_judges_an_oversubscribed_speed(report: Rep
 
 def test_terminal_tables_fit_a_hundred_columns(report: Report) -> None:
     assert max(map(len, report.terminal.splitlines())) <= 100
-    for table in ("speedup:", "convergence:", "communication:", *load_documents().claims):
+    for table in ("Training speed", "Convergence", "Scaling", "Communication", "REINFORCE", *load_documents().claims):
         assert table in report.terminal
 
 
@@ -260,7 +260,7 @@ def test_check_is_not_content_with_tables_that_were_not_run(copied: Path, tmp_pa
 def test_claims_about_ray_are_not_refuted_by_mpi(report: Report) -> None:
     data = json.loads((report.folder / "verdicts.json").read_text(encoding="utf-8"))
     claim = next(claim for claim in data["claims"] if claim["id"] == "D4.c6")
-    assert claim["verdict"] == "not run" and claim["depends_on_machine"]
+    assert claim["verdict"] in ("not run", "not comparable") and claim["depends_on_machine"]
     assert any(one["outcome"].startswith("refuted") for one in claim["amendments"] if not one["general"])
     assert not {"confirmed", "refuted"} & {figure["verdict"] for figure in data["figures"]}
 

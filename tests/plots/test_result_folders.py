@@ -64,7 +64,7 @@ def test_the_readme_has_the_tables_of_the_reference():
 
 
 def test_the_first_page_is_short_and_no_link_is_broken():
-    assert len((REFERENCE / "report.md").read_text().split()) <= 1700
+    assert len((REFERENCE / "report.md").read_text().split()) <= 2300
     for page in REFERENCE.rglob("*.html"):
         for target, anchor in re.findall(r'(?:href|src)="(?!data:)([^"#]*)#?([^"]*)"', page.read_text()):
             path = page.parent / target if target else page

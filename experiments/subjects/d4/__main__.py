@@ -2,6 +2,7 @@
 
 --collect serial                 single process; with --envs 4, the loop of the document's parallel listing
 --collect processes --workers 4  parallel: one process for each environment, behind Gymnasium's AsyncVectorEnv
+--collect ray-vector --workers 4 parallel, with the document's RayVecEnv: one remote call for each step
 --collect ray --workers 4        distributed: Ray actors with a copy of the policy each
 """
 
@@ -26,6 +27,8 @@ def _check(parser: argparse.ArgumentParser, options: argparse.Namespace) -> None
         parser.error(f"each worker has one environment: omit --envs, or give {options.workers}")
     if options.steps_per_round % options.envs:
         parser.error(f"--steps-per-round {options.steps_per_round} is no multiple of {options.envs} environments")
+    if options.weights == "put" and options.collect != "ray":
+        parser.error("--weights put needs actors that hold the policy: give --collect ray")
     if not 0 <= options.value_coefficient < float("inf"):
         parser.error(f"--value-coefficient {options.value_coefficient} must be finite and at least 0")
 
@@ -38,7 +41,7 @@ def _train(options: argparse.Namespace) -> Document:
 
 
 def main() -> None:
-    parser = subject_parser("experiments.subjects.d4", __doc__, ("serial", "processes", "ray"))
+    parser = subject_parser("experiments.subjects.d4", __doc__, ("serial", "processes", "ray", "ray-vector"))
     parser.add_argument("--envs", type=at_least(1), help="default: one for each worker")
     parser.add_argument("--steps", type=at_least(1), default=8192)
     parser.add_argument("--steps-per-round", type=at_least(2), default=2048)
@@ -53,13 +56,16 @@ def main() -> None:
     parser.add_argument("--minibatch", type=at_least(3), default=64)
     parser.add_argument("--normalise-observations", type=_boolean, default=False)
     parser.add_argument("--normalise-rewards", type=_boolean, default=False)
+    parser.add_argument(
+        "--weights", choices=("each", "put"), default="each", help="send them to each actor, or ray.put"
+    )
     runs = parse_runs(parser)
     for options in runs:
         _check(parser, options)
-    if any(options.collect == "ray" for options in runs):
+    if any(options.collect.startswith("ray") for options in runs):
         confine()
     # Ray and its actors stay once they are started. In this order, none is idle beside a run.
-    runs.sort(key=lambda options: (options.collect == "ray", options.workers))
+    runs.sort(key=lambda options: (options.collect.startswith("ray"), options.workers))
     write_records(parser, runs, _train, lambda options: _check(parser, options))
 
 

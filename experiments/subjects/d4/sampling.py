@@ -1,7 +1,8 @@
 """The PPO report's ways to sample a round.
 
 Single process and parallel: the main process chooses the actions for a vector environment, whose environments are in
-that process or in one process each. Distributed: each Ray actor gets the weights and samples its share of the steps.
+that process, in one process each, or in one Ray actor each.
+Distributed: each Ray actor gets the weights and samples its share of the steps.
 """
 
 from __future__ import annotations
@@ -28,11 +29,14 @@ _FIELDS = ("observations", "actions", "log_probs", "values", "rewards", "success
 _PROCESSES: dict[int, int] = {}  # of the actors, by their index
 
 
+def _vector(environments: int, processes: bool = False) -> Any:
+    makers: list[Any] = [lambda: Blocking(gymnasium.make(ENVIRONMENT))] * environments
+    return (AsyncVectorEnv if processes else SyncVectorEnv)(makers, autoreset_mode=AutoresetMode.SAME_STEP)
+
+
 class VectorSampler:
-    def __init__(self, environments: int, seed: int, processes: bool = False):
-        makers: list[Any] = [lambda: Blocking(gymnasium.make(ENVIRONMENT))] * environments
-        vector = AsyncVectorEnv if processes else SyncVectorEnv
-        self._batch = vector(makers, autoreset_mode=AutoresetMode.SAME_STEP)
+    def __init__(self, environments: int, seed: int, processes: bool = False, on_ray: bool = False):
+        self._batch = RayVecEnv(environments) if on_ray else _vector(environments, processes)
         self._observations: Any = self._batch.reset(seed=seed)[0]
 
     @torch.no_grad()
@@ -64,6 +68,13 @@ class RolloutActor:
         self._model, self._sampler = ActorCritic(settings), VectorSampler(1, seed)
         return os.getpid()
 
+    def host_environment(self) -> int:
+        self._environment = _vector(1)
+        return os.getpid()
+
+    def call_environment(self, method: str, *arguments: Any, **keywords: Any) -> Any:
+        return getattr(self._environment, method)(*arguments, **keywords)
+
     def set_weights(self, weights: dict[str, torch.Tensor]) -> None:
         self._model.load_state_dict(weights)
 
@@ -82,20 +93,52 @@ def _actor(index: int) -> Any:
     return ray.remote(num_cpus=0)(RolloutActor).remote()
 
 
-class RaySampler:
-    def __init__(self, workers: int, seed: int, settings: OpenSettings):
+def _only(workers: int) -> list[Any]:
+    """The further actors of an earlier run would take CPU time even when idle."""
+    for index, process in _PROCESSES.items():
+        os.kill(process, signal.SIGCONT if index < workers else signal.SIGSTOP)
+    return [_actor(index) for index in range(workers)]
+
+
+class RayVecEnv:
+    """The document's class of this name: each environment is an actor, and each of its steps a remote call."""
+
+    def __init__(self, environments: int):
         import ray
 
-        self._get, self._actors = ray.get, [_actor(index) for index in range(workers)]
-        # The further actors of an earlier run would take CPU time even when idle.
-        for index, process in _PROCESSES.items():
-            os.kill(process, signal.SIGCONT if index < workers else signal.SIGSTOP)
+        self.num_envs, self._get, self._actors = environments, ray.get, _only(environments)
+        _PROCESSES.update(enumerate(ray.get([actor.host_environment.remote() for actor in self._actors])))
+
+    def set_attr(self, name: str, value: Any) -> None:
+        self._get([actor.call_environment.remote("set_attr", name, value) for actor in self._actors])
+
+    def reset(self, seed: int) -> tuple[Any, None]:
+        calls = [actor.call_environment.remote("reset", seed=seed + i) for i, actor in enumerate(self._actors)]
+        return np.concatenate([observation for observation, _ in self._get(calls)]), None
+
+    def step(self, actions: Any) -> tuple[Any, ...]:
+        calls = [actor.call_environment.remote("step", actions[i : i + 1]) for i, actor in enumerate(self._actors)]
+        *arrays, infos = zip(*self._get(calls), strict=True)
+        return *map(np.concatenate, arrays), {"final_obs": [info.get("final_obs", [None])[0] for info in infos]}
+
+    def close(self, terminate: bool) -> None:
+        """The actors stay for the next run."""
+
+
+class RaySampler:
+    """With `put` the weights are serialised once, into Ray's object store, and not once for each actor."""
+
+    def __init__(self, workers: int, seed: int, settings: OpenSettings, put: bool = False):
+        import ray
+
+        self._get, self._actors = ray.get, _only(workers)
+        self._share: Any = ray.put if put else lambda weights: weights
         begun = [actor.begin.remote(settings, seed + index) for index, actor in enumerate(self._actors)]
         _PROCESSES.update(enumerate(ray.get(begun)))
 
     def sample(self, model: ActorCritic, steps: int, step_seconds: float) -> tuple[Rollout, Transfers]:
         """Weights count until every actor has loaded them, and trajectories from when the last one is complete."""
-        begin, weights = time.monotonic(), model.state_dict()
+        begin, weights = time.monotonic(), self._share(model.state_dict())
         self._get([actor.set_weights.remote(weights) for actor in self._actors])
         synchronised = time.monotonic()
         parts = self._get([actor.sample.remote(steps // len(self._actors), step_seconds) for actor in self._actors])

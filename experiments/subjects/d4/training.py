@@ -28,8 +28,10 @@ def train(options: argparse.Namespace) -> Document:
     settings = OpenSettings(**{field.name: getattr(options, field.name) for field in fields(OpenSettings)})
     learner, seed = Learner(settings), _SEED_SPACING * options.seed
     if options.collect == "ray":
-        return _rounds(options, learner, RaySampler(options.workers, seed, settings))
-    with closing(VectorSampler(options.envs, seed, processes=options.collect == "processes")) as sampler:
+        return _rounds(options, learner, RaySampler(options.workers, seed, settings, options.weights == "put"))
+    with closing(
+        VectorSampler(options.envs, seed, options.collect == "processes", options.collect == "ray-vector")
+    ) as sampler:
         return _rounds(options, learner, sampler)
 
 

@@ -14,7 +14,7 @@ from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.records import RecordSet
 from plots.render.blocks import Block, Figure, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, interval, number, size
-from plots.rules import Rules, judge_reached, steps_per_second
+from plots.rules import Rules, seeds_evidence, steps_per_second
 from plots.studies import Stated
 from plots.studies.gossip.figures import bytes_figure, mixing_figure, seconds_figure
 from plots.studies.gossip.mixing import mixing_table
@@ -81,6 +81,11 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         ),
         stated(table),
         traffic_table(claim, rules),
+        Paragraph(
+            "Workers that average parameters each **clip the gradient** of their own 20 steps, where all-reduce clips the mean "
+            "of all 80. The rows without clipping show how much of the differences that explains. The row that never "
+            "synchronises is also evaluated as the average of its four copies, which start from the same parameters."
+        ),
         passage_table("gossip.target", "Time until 475 is held", rules, claim.parameters["rows"], target),
         Paragraph(
             "Per meeting of P workers with S bytes of parameters, the server moves 2 S (P - 1) bytes, S (P - 1) of them its "
@@ -107,8 +112,8 @@ def _reached(rules: Rules, claim: Experiment, cell: str, label: str) -> tuple[Ve
     if why := rules.why_not([cell]):
         return why, no_evidence(label, what, why)
     passage = rules.passage(cell, claim.parameters["threshold_return"])
-    verdict = judge_reached(passage.reached, passage.n, claim.parameters["seeds_at_least"])
-    return verdict, Evidence(label, what, f"{passage.reached}/{passage.n}", NOTHING, passage.n, verdict)
+    evidence = seeds_evidence(label, what, passage.reached, passage.n, claim.parameters)
+    return evidence.verdict, evidence
 
 
 def _ratio_of_means(ours: np.ndarray, theirs: np.ndarray) -> np.ndarray:

@@ -52,9 +52,9 @@ class _Judge:
         if verdict is not _BESIDE:
             self.verdicts.append(verdict)
 
-    def ratio(self, numerator: str, denominator: str, quantity: Callable[[Record], float]) -> Estimate:
+    def ratio(self, numerator: str, denominator: str, quantity: Callable[[Record], float], among: int = 1) -> Estimate:
         """Of medians over seeds: a seed that never got there counts as more than all others."""
-        return bootstrap([self.tabular.values(cell, quantity) for cell in (numerator, denominator)], ratio_of_medians, positive=True)
+        return bootstrap([self.tabular.values(cell, quantity) for cell in (numerator, denominator)], ratio_of_medians, 0.025 / among, positive=True)
 
     def judged(self, documents: Documents) -> Judged:
         return conclude(self._experiment, documents, all_of(self.verdicts), self.evidence)
@@ -105,11 +105,13 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, tabular: Ta
             verdict = (tabular.why_not([other, base]) or judge_above(rate, line)) if decides else _BESIDE
             judge.add("updates/s", what, rate, verdict)
         counts = decides or (any_setting and other in judge.parameters["fair"])
-        swing, slower = tabular.unpaired(other, base, oscillation), judge.ratio(other, base, lambda r: transitions_to(r, part))
+        among = 1 + len(judge.parameters["fair"]) if counts and judge.parameters["corrected"] else 1
+        swing = tabular.unpaired(other, base, oscillation, among)
+        slower = judge.ratio(other, base, lambda r: transitions_to(r, part), among)
         for (effect, verdicts), estimate in zip(effects.items(), (swing, slower), strict=True):
             verdict = any_of([_above(estimate, line)]) if any_setting else _above(estimate, line)
             verdicts += [verdict] if counts else []
-            judge.evidence.append(evidence_of(effect, what, estimate, verdict if counts else _BESIDE))
+            judge.evidence.append(evidence_of(effect, what + f", interval of {100 - 5 / among:g} %" * (among > 1), estimate, verdict if counts else _BESIDE))
         judge.add("error at the end", what, tabular.unpaired(other, base, relative_error), _BESIDE)
     judge.verdicts += map(any_of if any_setting else all_of, effects.values())
     return judge.judged(documents)

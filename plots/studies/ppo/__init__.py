@@ -15,6 +15,7 @@ from plots.studies.ppo.claims import judge_claims
 from plots.studies.ppo.communication_tables import communication_tables
 from plots.studies.ppo.convergence_tables import convergence_tables
 from plots.studies.ppo.programs import curves_table, programs_table
+from plots.studies.ppo.side_by_side import bounds_table
 from plots.studies.ppo.speed_tables import speed_tables
 
 
@@ -29,6 +30,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         Heading(3, "The document's own programs"),
         stated(programs),
         programs_table(programs, records),
+        bounds_table(programs, documents, records),
         curves_table(programs, records),
         Heading(3, "Training speed"),
         stated(speed),

@@ -70,6 +70,8 @@ def judge_c2(experiment: Experiment, documents: Documents, records: RecordSet) -
     evidence = []
     for timing in (Timing(records, regime) for regime in REGIMES):
         at_8, at_16, serial = parameters["at_8"], parameters["at_16"], parameters["serial"]
+        if not timing.exists(at_8) and timing.regime not in parameters["decides"]:
+            continue
         speedup, change = timing.rate_ratio(at_8, serial), _efficiency_change(timing, at_8, at_16)
         missing = _missing(timing, [at_8, at_16, serial])
         if speedup is None or change is None:
@@ -79,8 +81,8 @@ def judge_c2(experiment: Experiment, documents: Documents, records: RecordSet) -
         line = parameters["speedup_at_8"] * (1 - parameters["tolerance"])
         parts = [missing or judge_above(speedup, line), missing or judge_below(change, 1.0)]
         where = REGIME_NAMES[timing.regime]
-        evidence.append(evidence_of(where, f"speedup at 8 workers (threshold {number(line, 2)})", speedup, parts[0]))
-        evidence.append(evidence_of(where, "efficiency at 16 / at 8 workers (threshold 1)", change, parts[1]))
+        evidence.append(evidence_of(where, f"speedup of 8 {mode_name(at_8)} (threshold {number(line, 2)})", speedup, parts[0]))
+        evidence.append(evidence_of(where, f"efficiency of 16 / of 8 {mode_name(at_8)} (threshold 1)", change, parts[1]))
         by_regime[timing.regime] = by_parts(parts)
     return _overall(experiment, documents, by_regime, evidence)
 
@@ -96,6 +98,8 @@ def _reached(learning: Learning, cell: str, threshold: float) -> str:
 
 def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
     parameters, learning = experiment.parameters, Learning(records)
+    if not records.cell(parameters["single"]):
+        parameters = parameters | parameters["earlier_records"]
     single, threshold = parameters["single"], parameters["threshold_return"]
     verdicts: dict[str, Verdict] = {}
     evidence = []
@@ -228,9 +232,7 @@ def _with_ours(experiment: Experiment, documents: Documents, records: RecordSet)
     if beside and not has_design(records):
         return replace(ours, verdict=WITHOUT_DESIGN, evidence=beside)
     claim = judge(experiment, documents, records)
-    emulated = not claim.verdict.reason and not claim.decided_by.startswith(REGIME_NAMES["as_is"])
-    verdict = replace(claim.verdict, reason="emulated") if emulated else claim.verdict
-    return replace(claim, verdict=verdict, evidence=claim.evidence + beside)
+    return replace(claim, evidence=claim.evidence + beside)
 
 
 def judge_claims(experiments: dict[str, Experiment], documents: Documents, records: RecordSet) -> list[Judged]:

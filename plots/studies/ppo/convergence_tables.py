@@ -18,6 +18,14 @@ from plots.timing import Timing, rate, round_seconds
 from plots.verdicts import NO_FIGURE, Kind, Verdict, judge_figure, not_run
 
 
+def measured_rows(experiment: Experiment, records: RecordSet) -> list[dict[str, Any]]:
+    """The experiment's rows. Records of a release without a row's configuration show the one that stood for it then."""
+    rows = experiment.parameters["rows"]
+    earlier = {row["earlier_cell"] for row in rows if "earlier_cell" in row and not records.cell(row["cell"])}
+    rows = [row for row in rows if row["cell"] not in earlier]
+    return [{**row, "cell": row["earlier_cell"]} if row.get("earlier_cell") in earlier else row for row in rows]
+
+
 def _figures(documents: Documents, row: dict[str, Any]) -> tuple[float, float]:
     if "document" not in row:
         return math.nan, math.nan
@@ -66,7 +74,7 @@ class Runs:
 
 def distinct_runs(experiment: Experiment, documents: Documents, learning: Learning) -> list[Runs]:
     by_cell: dict[str, list[dict[str, Any]]] = {}
-    for row in experiment.parameters["rows"]:
+    for row in measured_rows(experiment, learning.records):
         by_cell.setdefault(row["cell"], []).append(row)
     found = []
     for cell, rows in by_cell.items():
@@ -83,12 +91,13 @@ def distinct_runs(experiment: Experiment, documents: Documents, learning: Learni
 
 def _steps_row(experiment: Experiment, learning: Learning, runs: Runs) -> Row:
     if not learning.seeds(runs.cell):
-        return Row((runs.label, runs.steps, NOTHING, NOTHING, NOTHING, runs.verdicts[0]), measured=False)
+        return Row((runs.label, runs.steps, NOTHING, NOTHING, NOTHING, NOTHING, runs.verdicts[0]), measured=False)
     crossing = learning.crossing(runs.cell, experiment.parameters["threshold_return"], HELD)
     cells = (
         censored(crossing.steps.value, crossing.budget),
         censored_interval(crossing.steps, crossing.budget),
         f"{crossing.reached}/{crossing.steps.n}",
+        censored(learning.crossing(runs.cell, experiment.parameters["threshold_return"], 1).steps.value, crossing.budget),
     )
     return Row((runs.label, runs.steps, *cells, runs.verdicts[0]), strong="document" in runs.first)
 
@@ -147,7 +156,7 @@ def direct_table(records: RecordSet) -> Table | None:
 
 def convergence_tables(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Table]:
     learning = Learning(records)
-    definitions = experiment.parameters["rows"]
+    definitions = measured_rows(experiment, records)
     threshold = number(experiment.parameters["threshold_return"])
     title = documents.tables[experiment.id]["title"]
     distinct = distinct_runs(experiment, documents, learning)
@@ -158,9 +167,9 @@ def convergence_tables(experiment: Experiment, documents: Documents, records: Re
         Table(
             experiment.id,
             f"{title}: steps until {threshold} is held, median over seeds",
-            ("configuration", "doc. steps", "steps", "95 % interval", "held", "verdict"),
+            ("configuration", "doc. steps", "steps", "95 % interval", "held", "first touch", "verdict"),
             steps,
-            frozenset(range(1, 5)),
+            frozenset(range(1, 6)),
         ),
         Table(
             experiment.id,

@@ -15,9 +15,12 @@ from plots.learning import Curve, Learning
 from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
+from plots.studies.ppo.convergence_tables import measured_rows
 from plots.timing import Timing, rate
 
 _CURVES = (
+    ("learning.document-n1", "preset d4-faithful, 1 environment", BLACK),
+    ("learning.document-n4", "preset d4-faithful, 4 environments", GREY),
     ("learning.d4-n1", "preset d4, 1 environment", BLUE),
     ("learning.d4-n4", "preset d4, 4 environments", ORANGE),
     ("learning.d4-n16", "preset d4, 16 environments", VERMILION),
@@ -81,7 +84,7 @@ def curves_over_steps(experiment: Experiment, records: RecordSet, documents: Doc
 
 def curves_over_seconds(experiment: Experiment, records: RecordSet) -> Figure | None:
     learning = Learning(records)
-    rows = [row for row in experiment.parameters["rows"] if "document" in row and not row.get("best_case")]
+    rows = [row for row in measured_rows(experiment, records) if "document" in row and not row.get("best_case")]
     regimes = ("as_is", "wait")
     if not any(learning.seeds(row["cell"]) for row in rows):
         return None

@@ -15,6 +15,7 @@ from plots.verdicts import NO_FIGURE, not_judged
 from prl.statistics import bootstrap, mean
 
 _MODES = {"torch-single": "single process", "torch-parallel": "vector processes", "torch-ray": "Ray actors"}
+_MODES |= {"torch-ray-vector": "RayVecEnv", "torch-ray-put": "Ray actors, `ray.put`"}
 
 
 def mode_name(cell: str) -> str:

@@ -1,6 +1,6 @@
 """The document's speedups and communication beside its design run here and ours.
 
-Only its design at native cost, with a core for each worker, is like for like. Nothing else gets a verdict.
+Only its design gets a verdict: its speedups at native cost, with a core for each worker, and its shares of a round.
 """
 
 from __future__ import annotations
@@ -13,13 +13,13 @@ from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
 from plots import hosts
 from plots.records import Record, RecordSet
-from plots.render.blocks import Row
-from plots.render.formats import interval, number, percent, percent_interval
+from plots.render.blocks import Row, Table
+from plots.render.formats import NOTHING, interval, number, percent, percent_interval
 from plots.studies.ppo.communication_tables import TOTAL, document_rows
 from plots.studies.ppo.speed_tables import amdahl_bound
-from plots.subjects import summary_row
+from plots.subjects import summary_row, with_interval
 from plots.timing import Timing, per_round, round_seconds
-from plots.verdicts import Kind, Verdict, judge_figure, not_judged, not_run
+from plots.verdicts import Kind, Verdict, emulated, judge_figure, not_judged, not_run
 from prl.statistics import Estimate
 
 
@@ -36,6 +36,7 @@ class Comparison:
     ours: Estimate | None
     link: Estimate | None
     verdict: Verdict
+    put: Estimate | None = None  # the design, with its weights sent through Ray's object store
 
 
 # Of the records of the first two releases.
@@ -44,7 +45,7 @@ WITHOUT_DESIGN = Verdict(Kind.NOT_COMPARABLE, "MPI replaces Ray")
 
 def has_design(records: RecordSet) -> bool:
     """Whether the release that made the records could run the document's own programs."""
-    return records.cell("as_is.torch-single") is not None
+    return any(".torch-" in name for name in records.plan["cells"])
 
 
 def _regime(records: RecordSet, workers: int) -> str:
@@ -114,17 +115,64 @@ def transfers(experiment: Experiment, documents: Documents, records: RecordSet, 
             verdict = WITHOUT_DESIGN
         elif design is None:
             verdict = not_run(timing.why_missing(f"torch-ray-{workers}"))
-        elif timing.regime != "as_is":
-            verdict = not_judged("emulated")
+        elif not as_share:
+            verdict = Verdict(Kind.NOT_COMPARABLE, "other hardware")
         else:
             verdict = judge_figure(design, figure, experiment.parameters["tolerance"], higher_is_better=False)
-        found.append(Comparison("D4.communication", name, workers, timing.regime, figure, design, ours, link, verdict))
+            verdict = verdict if timing.regime == "as_is" else emulated(verdict)
+        put = _transfer(timing, f"torch-ray-put-{workers}", partial(_transfer_seconds, purposes=purposes), as_share)
+        found.append(
+            Comparison("D4.communication", name, workers, timing.regime, figure, design, ours, link, verdict, put)
+        )
     return found
 
 
 def is_projected(comparison: Comparison) -> bool:
     """Whether its figure for the link is."""
     return comparison.table == "D4.communication" and comparison.label != TOTAL
+
+
+def bounds_table(experiment: Experiment, documents: Documents, records: RecordSet) -> Table:
+    """What the first page leaves out: the limits by Amdahl's law, and prl over a slow link."""
+    rows = [
+        Row(
+            (
+                f"speedup, {one.label}, {one.workers} workers",
+                REGIME_NAMES[one.regime],
+                number(one.document, 2),
+                *_sides(one),
+                one.verdict,
+            ),
+            bool(one.ours),
+        )
+        for one in speedups(experiment, documents, records)
+    ]
+    for one in transfers(experiment, documents, records, as_share=False):
+        label = f"ms of {one.label}, {one.workers} workers" + ", projected for the link" * is_projected(one)
+        rows.append(
+            Row((label, REGIME_NAMES[one.regime], f"{one.document:.1f}", *_sides(one), one.verdict), bool(one.ours))
+        )
+    columns = (
+        "figure",
+        "steps",
+        "reported",
+        "PyTorch and Ray",
+        "prl",
+        "prl over 1 Gb/s",
+        "verdict, or Amdahl bounds of both",
+    )
+    return Table(
+        "D4.bounds",
+        "The document's figures with bounds and a slow link",
+        columns,
+        tuple(rows),
+        frozenset(range(2, 6)),
+        frozenset(range(3, 6)),
+    )
+
+
+def _sides(one: Comparison) -> list[str]:
+    return [with_interval(side) if side else NOTHING for side in (one.design, one.ours, one.link)]
 
 
 def judged_figures(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Row]:

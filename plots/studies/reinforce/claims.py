@@ -12,7 +12,7 @@ from experiments.criteria.documents import Documents
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.records import Record, RecordSet
 from plots.rules import final_return
-from plots.studies.reinforce.runs import Reinforce, Trainings, training_returns
+from plots.studies.reinforce.runs import Reinforce, Trainings, time_limit, training_returns
 from plots.studies.reinforce.tables import short_of, trainings, why_not_judged
 from plots.verdicts import Kind, Verdict, by_parts, decide, judge_above, judge_below, judge_between, not_judged, not_run
 from prl.statistics import bootstrap, mean
@@ -94,30 +94,38 @@ def _ratio(ours: NDArray[np.float64], theirs: NDArray[np.float64]) -> NDArray[np
     return mean(ours) / mean(theirs)
 
 
+def _returns_at(groups: list[list[Record]], level: float) -> tuple[str, list[list[float]]]:
+    """In the first epoch in which all runs together reach `level`, or else in the last."""
+    curves = [np.array([training_returns(record) for record in group]) for group in groups]
+    reached = np.flatnonzero(np.concatenate(curves).mean(0) >= level)
+    epoch = int(reached[0]) if reached.size else curves[0].shape[1] - 1
+    return f"return in epoch {epoch + 1}", [curve[:, epoch].tolist() for curve in curves]
+
+
 def judge_d0_c7(experiment: Experiment, table: Experiment, documents: Documents, records: RecordSet) -> Judged:
+    """The first pair that the records' release had decides."""
     parameters, reinforce = experiment.parameters, Reinforce(records)
-    few, last = parameters["few"], parameters["last_share"]
-    verdicts, evidence = [], [bits_evidence(records)]
-    for cell in (parameters["many"], *parameters["beside"]):
-        missing = [name for name in (cell, few) if not reinforce.runs(name)]
-        where = f"{cell.rpartition('-n')[2]} environments"
-        if missing:
-            verdict = not_run(reinforce.why_missing(missing[0]))
-            evidence.append(evidence_of(where, "final return and spread against 1 environment", None, verdict))
-            verdicts += [verdict] if cell == parameters["many"] else []
+    pairs = [pair for pair in parameters["pairs"] if reinforce.exists(pair[0])] or parameters["pairs"]
+    verdicts, places, evidence = [], [], [bits_evidence(records)]
+    for pair in pairs:
+        limit = time_limit(pair[0])
+        places.append(where := f"{pair[0].rpartition('-n')[2]} environments, episodes of at most {limit} steps")
+        if missing := [name for name in pair if not reinforce.runs(name)]:
+            verdicts.append(not_run(reinforce.why_missing(missing[0])))
+            evidence.append(no_evidence(where, "return and spread against 1 environment", verdicts[-1]))
             continue
-        short = short_of(reinforce, cell, documents)
-        finals = [reinforce.values(name, final_return) for name in (cell, few)]
-        spreads = [reinforce.values(name, lambda record: spread(record, last)) for name in (cell, few)]
-        gain, ratio = bootstrap(finals, _difference), bootstrap(spreads, _ratio, positive=True)
+        what, returns = "final return", [reinforce.values(name, final_return) for name in pair]
+        if share := parameters["at_share_of_limit"]:
+            what, returns = _returns_at([list(reinforce.runs(name).values()) for name in pair], share * limit)
+        spreads = [reinforce.values(name, lambda record: spread(record, parameters["last_share"])) for name in pair]
+        gain, ratio = bootstrap(returns, _difference), bootstrap(spreads, _ratio, positive=True)
+        short = short_of(reinforce, pair[0], documents)
         parts = [short or judge_above(gain, parameters["line"]), short or judge_below(ratio, parameters["ratio_line"])]
-        decides = cell == parameters["many"]
-        verdicts += parts if decides else []
-        shown = parts if decides else [_BESIDE, _BESIDE]
-        evidence.append(evidence_of(where, "final return, less that of 1 environment", gain, shown[0]))
+        verdicts.append(by_parts(parts))
+        shown = parts if pair is pairs[0] else [_BESIDE, _BESIDE]
+        evidence.append(evidence_of(where, f"{what}, less that of 1 environment", gain, shown[0]))
         evidence.append(evidence_of(where, "spread over the last epochs / that of 1 environment", ratio, shown[1]))
-    where = f"{parameters['many'].rpartition('-n')[2]} environments"
-    return conclude(experiment, documents, by_parts(verdicts), evidence, where)
+    return conclude(experiment, documents, verdicts[0], evidence, places[0])
 
 
 _JUDGES = {"D0.c1": judge_d0_c1, "D0.c2": judge_d0_c2, "D0.c7": judge_d0_c7}

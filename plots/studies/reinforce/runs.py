@@ -19,6 +19,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from experiments.criteria.definitions import Experiment
 from plots.records import Record, RecordSet
 from prl.statistics import Estimate, bootstrap, mean
 
@@ -75,6 +76,10 @@ def compose(record: Record, held_out: int) -> Composition:
     return Composition(float(composed.sum()), factor, float(composed[held_out - 1] / seconds[held_out - 1]))
 
 
+def time_limit(cell: str) -> int:
+    return 200 if "capped" in cell else 500
+
+
 class Reinforce:
     """The cells of REINFORCE in a set of records; names without 'reinforce.'."""
 
@@ -111,6 +116,11 @@ class Reinforce:
 
     def oversubscribed(self, cell: str) -> bool:
         return any(record["oversubscribed"] for record in self.runs(cell).values())
+
+    def curve(self, table: Experiment) -> tuple[str, int]:
+        """The cell whose returns are held against the document's, and its time limit. Earlier releases had only that of 500."""
+        cell = table.parameters["capped_curve" if self.exists(table.parameters["capped_curve"]) else "curve"]
+        return cell, time_limit(cell)
 
     def epochs(self, cell: str) -> int:
         return min(len(record["curve"]) for record in self.runs(cell).values())

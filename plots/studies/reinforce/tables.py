@@ -153,8 +153,8 @@ def last_return(record: Record) -> float:
 
 
 def return_rows(experiment: Experiment, documents: Documents, records: RecordSet) -> list[ReturnRow]:
-    reinforce, cell = Reinforce(records), experiment.parameters["curve"]
-    rows = []
+    reinforce, rows = Reinforce(records), []
+    cell, limit = reinforce.curve(experiment)
     for row in experiment.parameters["rows"]:
         if "document" not in row:
             continue
@@ -165,6 +165,8 @@ def return_rows(experiment: Experiment, documents: Documents, records: RecordSet
         value = reinforce.estimate(cell, last_return)
         episodes = sum(record["curve"][-1]["training_episodes"] for record in reinforce.runs(cell).values())
         verdict = short_of(reinforce, cell, documents) or judge_figure(value, figure, experiment.parameters["tolerance"])
+        if verdict.kind is Kind.EXCEEDED and limit > 200:
+            verdict = Verdict(Kind.NOT_COMPARABLE, "longer episodes")
         rows.append(ReturnRow(row["label"], figure, value, episodes, verdict))
     return rows
 

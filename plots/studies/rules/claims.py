@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import math
+from dataclasses import replace
+from typing import Any
 
 import numpy as np
 
@@ -19,6 +21,7 @@ from plots.rules import (
     mean_over_run,
     paired_difference,
     seconds_taken,
+    seeds_evidence,
     steps_per_second,
 )
 from plots.verdicts import Verdict, all_of, judge_above, not_judged, not_run
@@ -36,11 +39,18 @@ def _difference(rules: Rules, pairs: list[tuple[str, str]], quantity: Quantity) 
     return bootstrap([samples], paired_difference)
 
 
+def _held(rules: Rules, row: dict[str, str], parameters: dict[str, Any]) -> Evidence:
+    if why := rules.why_not([row["cell"]]):
+        return no_evidence(row["label"], "seeds that hold 475", why)
+    passage = rules.passage(row["cell"], parameters["threshold_return"])
+    return seeds_evidence(row["label"], "seeds that hold 475", passage.reached, passage.n, parameters)
+
+
 def judge_d3_c4(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     parameters = experiment.parameters
     pairs = {lag: (f"{parameters['corrected']}-{lag}", f"{parameters['uncorrected']}-{lag}") for lag in parameters["lags"]}
     deciding = [pairs[lag] for lag in parameters["decides"]]
-    where = experiment.decides
+    where = "all lags above 0 together"
     what = "return over the run, with ratios less without"
     why = rules.why_not([cell for pair in deciding for cell in pair])
     difference = None if why else _difference(rules, deciding, mean_over_run)
@@ -50,6 +60,10 @@ def judge_d3_c4(experiment: Experiment, documents: Documents, rules: Rules) -> J
     else:
         verdict = judge_above(difference, parameters["line"])
         evidence = [evidence_of(where, what, difference, verdict)]
+    if parameters["rate_line"]:
+        held = [_held(rules, row, parameters) for row in parameters["measured"]]
+        verdict = all_of(one.verdict for one in held)
+        evidence = [*held, replace(evidence[0], verdict=_BESIDE) if difference else evidence[0]]
     for lag, pair in pairs.items():
         at = f"lag {lag}"
         if why := rules.why_not(list(pair)):
@@ -138,9 +152,9 @@ def judge_d1_c4(experiment: Experiment, documents: Documents, rules: Rules) -> J
                 evidence.append(no_evidence(row["label"], what, verdict))
             else:
                 reached = sum(math.isfinite(value) for value in steps)
-                verdict = judge_reached(reached, len(steps), parameters["seeds_at_least"])
-                shown = verdict if cell == parameters["decides"] else _BESIDE
-                evidence.append(_reached(row["label"], what, reached, len(steps), shown))
+                one = seeds_evidence(row["label"], what, reached, len(steps), parameters)
+                verdict = one.verdict
+                evidence.append(one if cell == parameters["decides"] else replace(one, verdict=_BESIDE))
             passage = rules.passage(cell, parameters["threshold_return"])
             evidence.append(_reached(row["label"], "seeds that hold 475", passage.reached, passage.n, _BESIDE))
         decided = verdict if cell == parameters["decides"] else decided

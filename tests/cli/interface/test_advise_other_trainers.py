@@ -27,6 +27,7 @@ def pasted(folder, code):
 def test_blocking_steps_get_subprocesses_and_code_that_runs(tmp_path, monkeypatch, capsys, trainer):
     # One pass is enough, and the budget then never ends on a busy machine.
     monkeypatch.setattr(other_trainers, "_KEPT_AFTER_PASS", (1,))
+    monkeypatch.setattr(other_trainers, "_MOST_FRESH_PAIRS", 1)
     monkeypatch.setenv("PRL_PROGRAM", str(PRL))
     options = f"--env {ENVIRONMENTS}:sleeper --n_envs 8 --n_steps 8 --n_epochs 1 --steps 128 --budget 60s --json"
     assert command.main(["--for", trainer, *options.split(), "--python", sys.executable]) == 0

@@ -57,20 +57,26 @@ def test_a_portable_build_starts_the_program_of_the_processor() -> None:
     assert json.loads(listed)["build"]["instruction_set"] == expected
 
 
-def test_a_portable_build_compiles_again_all_that_depends_on_the_level() -> None:
+def test_a_portable_build_compiles_again_all_that_depends_on_the_level(tmp_path: Path) -> None:
     """Any other file is compiled once, for plain x86-64: it would round twice, or take a register for narrower than it is."""
     if not has_level("x86-64-v3") or (PRL.parent / "lib" / "x86-64-v3").exists():
         pytest.skip("only a native build shows which files fuse a multiply-add")
     hot = set((PRL.parent / "hot_sources.txt").read_text().split("\n"))
     dependent = set()
+    (tmp_path / "script").write_text("SECTIONS { .text : { *(.text .text.*) } }")
+    # One call for all objects, since each reads the whole log of the build.
+    listed = subprocess.check_output(["ninja", "-t", "deps"], cwd=PRL.parent, text=True)
+    with_lanes = {entry.partition(":")[0] for entry in listed.split("\n\n") if "lanes.hpp" in entry}
     for unit in json.loads((PRL.parent / "compile_commands.json").read_text()):
         made = re.search(r" -o ((core|envs|device|algorithms|parallel|runner)/\S+\.c(pp|xx)\.o) ", unit["command"])
         if made and "prl_torch_library" not in made[1] and (PRL.parent / made[1]).exists():
             if unit["file"] in hot:
                 dependent.add(unit["file"])
                 continue
-            code = subprocess.check_output(["objdump", "-d", "--no-show-raw-insn", made[1]], cwd=PRL.parent)
-            headers = subprocess.check_output(["ninja", "-t", "deps", made[1]], cwd=PRL.parent)
-            if re.search(rb"\bvfn?m(add|sub)", code) or b"lanes.hpp" in headers:
+            # Linking joins the object's thousands of sections, over which objdump would take quadratic time.
+            link = ["ld", "-r", "--force-group-allocation", "-T", tmp_path / "script", "-o", tmp_path / "linked"]
+            subprocess.run([*link, made[1]], cwd=PRL.parent, check=True)
+            code = subprocess.check_output(["objdump", "-d", "--no-show-raw-insn", tmp_path / "linked"])
+            if re.search(rb"\tvfn?m(add|sub)", code) or made[1] in with_lanes:
                 dependent.add(unit["file"])
     assert {Path(name) for name in dependent} == {Path(name) for name in hot if name}

@@ -75,6 +75,8 @@ def test_every_setting_of_the_file_reaches_the_run(tmp_path: Path) -> None:
     assert outcome.status == 0, outcome.errors
     configuration = read_json(tmp_path / "record.json")["configuration"]
     assert configuration["hyperparameters"] == {
+        "policy_hidden": [],
+        "value_hidden": [],
         "learning_rate": 0.00025,
         "anneal_learning_rate": False,
         "gamma": 0.97,
@@ -109,7 +111,7 @@ def test_every_setting_of_the_file_reaches_the_run(tmp_path: Path) -> None:
 
 
 # Each setting has a value of its own, which is not its default.
-NETWORK = {
+NETWORK = {"policy_hidden": [3], "value_hidden": [5, 2], 
     "hidden": [24, 12],
     "activation": "relu",
     "trunk": "separate",
@@ -144,6 +146,7 @@ OF_RULES: dict[str, dict[str, Any]] = {
         "normalise_advantages": True,
     },
     "dqn": {
+        "anneal_learning_rate": True,
         "learning_rate": 0.00025,
         "gamma": 0.9375,
         "n_step": 2,

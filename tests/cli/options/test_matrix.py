@@ -76,7 +76,9 @@ def test_a_preset_is_what_the_list_says(tmp_path: Path, preset: dict[str, Any]) 
     assert run([*arguments, "--record", "record.json"], tmp_path).status == 0
     configuration = json.loads((tmp_path / "record.json").read_text())["configuration"]
     settings = {**configuration["hyperparameters"], "steps_per_round": configuration["steps_per_round"]}
-    assert settings == preset["settings"]
+    # Stable-Baselines3's epsilon falls over a tenth of the run, and the list has it for a run of the default length.
+    scaled = {"epsilon_steps": 1} if preset["algorithm"] == "dqn" and preset["name"].startswith("sb3") else {}
+    assert settings == preset["settings"] | scaled
 
 
 def test_presets_of_the_documents_are_what_these_state() -> None:

@@ -81,6 +81,13 @@ def test_an_annealed_rate_is_halved_in_the_second_of_two_rounds(tmp_path, option
     )
 
 
+def test_a_keyword_without_a_setting_is_named_unless_it_has_the_value_that_prl_has(tmp_path):
+    (tmp_path / "c.toml").write_text("stats_window_size = 7\nverbose = 0")
+    warnings = profile(tmp_path, "--config c.toml --clip_range_vf 0.5 --target_kl 0.1 --use_expln False")["warnings"]
+    assert sorted(warning.split()[0] for warning in warnings) == ["clip_range_vf", "stats_window_size", "target_kl"]
+    expect_usage_error(run(["train", "--n_critics", "3"], tmp_path), "--n-critics")
+
+
 def test_python_takes_their_values(monkeypatch, capsys):
     monkeypatch.setenv("PRL_PROGRAM", str(PRL))
     theirs = {"policy_kwargs": {"net_arch": [16], "dropout": 0.5}, "learning_rate": lambda left: 0.5 * left}

@@ -115,7 +115,7 @@ def test_disagreement_is_of_the_evaluations_before_the_last() -> None:
     assert disagreement_over_run(learning_record("gossip", 9.0)) == pytest.approx(sum(1 / at for at in range(1, 10)))
 
 
-def records_of(ring_apart: float, server_reaches: int = 5) -> RecordSet:
+def records_of(ring_apart: float, server_reaches: int = 10) -> RecordSet:
     agreements = {cell.name: dict(cell.options).get("agreement", "") for cell in STUDY.cells}
     runs: dict[str, dict[int, Any]] = {}
     for name, agreement in agreements.items():
@@ -125,16 +125,16 @@ def records_of(ring_apart: float, server_reaches: int = 5) -> RecordSet:
         apart = 10.0 if name.endswith("apart") else ring_apart
         runs[name] = {
             seed: learning_record(agreement, apart, reaches=agreement != "server" or seed <= server_reaches)
-            for seed in range(1, 6)
+            for seed in range(1, 11)
         }
     plan = {**STUDY.plan(Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())), "machine": synthetic.MACHINE}
     return RecordSet(plan=plan, calibration={}, runs=runs, missing={}, optimum=None)
 
 
 @pytest.mark.parametrize(("ring_apart", "server_reaches", "kind"), [
-    (0.5, 5, Kind.CONFIRMED),
-    (5.0, 5, Kind.REFUTED),
-    (0.5, 4, Kind.INCONCLUSIVE),
+    (0.5, 9, Kind.CONFIRMED),
+    (5.0, 10, Kind.REFUTED),
+    (0.5, 7, Kind.INCONCLUSIVE),
     (0.5, 0, Kind.REFUTED),
 ])
 def test_both_architectures_have_to_learn_and_copies_to_stay_together(

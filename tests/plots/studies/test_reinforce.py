@@ -147,7 +147,7 @@ def test_experiments_name_cells_that_exist() -> None:
     c1, c2, c7 = (experiments[f"D0.c{number}"].parameters for number in (1, 2, 7))
     assert {f"as_is-{c1['serial']}", f"as_is-{c1['parallel']}"} <= names
     assert {f"as_is-{half[key]}" for half in c2["halves"] for key in half if key != "what"} <= names
-    assert {c7["few"], c7["many"], *c7["beside"], TABLE.parameters["curve"]} <= names
+    assert {*sum(c7["pairs"], []), TABLE.parameters["curve"], TABLE.parameters["capped_curve"]} <= names
 
 
 def test_calibrated_cost_makes_the_serial_training_last_the_documents_minutes() -> None:
@@ -219,10 +219,12 @@ def test_what_would_refute_does(runs: Runs) -> None:
     ("gain", "spread", "kind"), [(20.0, 0.3, Kind.CONFIRMED), (0.0, 0.3, Kind.MIXED), (20.0, 3.0, Kind.MIXED), (0.0, 3.0, Kind.REFUTED)]
 )
 def test_number_of_environments_decides_by_return_and_spread(runs: Runs, gain: float, spread: float, kind: Kind) -> None:
-    for cell, more, factor in (("learning-n1", 0.0, 1.0), ("learning-n64", gain, spread)):
+    for cell, more, factor in (("learning-capped-n1", 0.0, 1.0), ("learning-capped-n4", gain, spread)):
         for seed, run in runs[f"reinforce.{cell}"].items():
-            curve = [{**point, "training_return": 450 + factor * ((i * 7 + seed) % 11)} for i, point in enumerate(run["curve"])]
-            final = {**run["final_evaluation"], "mean": 450.0 + more + 0.5 * seed}
+            curve = [{**point, "training_return": 170 + more + 0.1 * seed + factor * (i % 11 - 5) * (i > 100)} for i, point in enumerate(run["curve"])]
+            # Both end at the limit, where no gain could show.
+            curve[50]["training_return"] += 25
+            final = {**run["final_evaluation"], "mean": 200.0}
             runs[f"reinforce.{cell}"][seed] = {**run, "curve": curve, "final_evaluation": final}
     assert judged(runs)["D0.c7"].verdict.kind is kind
 

@@ -49,8 +49,12 @@ def record_set(runs: Runs) -> RecordSet:
     return RecordSet(plan=DEFAULT.plan(BUILD), calibration={}, runs=runs, missing=missing, optimum=None)
 
 
-def judged(runs: Runs) -> dict[str, Judged]:
-    claims = judge_rule_claims(load_experiments(), load_documents(), record_set(runs))
+def judged(runs: Runs, rate_line: float = 0.0) -> dict[str, Judged]:
+    """Five seeds are too few for a share's interval, so by default all or none of them decide, and V-trace's gain."""
+    experiments = load_experiments()
+    for name in ("D1.c4", "D3.c4"):
+        experiments[name].parameters["rate_line"] = rate_line
+    claims = judge_rule_claims(experiments, load_documents(), record_set(runs))
     return {claim.id: claim for claim in claims}
 
 
@@ -173,6 +177,12 @@ def test_verdicts_on_a_known_machine(runs: Runs) -> None:
     # (500 - 250) of the evaluations from 20,000 steps on, which are 16 of 25.
     assert float(claims["D3.c4"].evidence[0].measured) == pytest.approx(250 * 16 / 25, rel=0.02)
     assert [float(e.measured) for e in claims["D3.c5"].evidence[:3]] == pytest.approx([2.0, 4.0, 8.0], rel=0.05)
+
+
+def test_more_seeds_settle_a_share_of_seeds(runs: Runs) -> None:
+    assert {judged(runs, 0.5)[name].verdict.kind for name in ("D1.c4", "D3.c4")} == {Kind.INCONCLUSIVE}
+    twice = {name: own | {seed + 100: run for seed, run in own.items()} for name, own in runs.items()}
+    assert [judged(twice, 0.5)[name].verdict.kind for name in ("D1.c4", "D3.c4")] == [Kind.REFUTED, Kind.CONFIRMED]
 
 
 def test_a_correction_that_changes_nothing_is_inconclusive(runs: Runs) -> None:

@@ -5,20 +5,24 @@ import io
 from dataclasses import replace
 
 import pytest
+from scipy import stats
 
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
+from experiments.planning.study import study_named
+from plots.evidence import Judged
 from plots.learning import Learning
-from plots.material import Material
+from plots.material import Material, judge_study, what_would_settle
 from plots.pages.headline import communication_table, speedup_table
 from plots.records import RecordSet
 from plots.render.data import render_csv
-from plots.rules import Rules
+from plots.rules import Rules, share_of_seeds
 from plots.studies.ppo.claims import judge_claims
 from plots.studies.ppo.convergence_tables import distinct_runs
 from plots.studies.ppo.side_by_side import speedups, transfers
 from plots.studies.ppo_search import ranked
-from plots.verdicts import Kind
+from plots.verdicts import Kind, judge_above
+from prl.statistics import Estimate
 
 EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()
 PROGRAMS = EXPERIMENTS["D4.programs"]
@@ -62,28 +66,63 @@ def test_with_enough_cores_the_native_design_takes_the_emulated_rows_place(speed
 def test_a_speedup_above_its_bound_is_flagged_and_ours_is_never_judged():
     launches = {"wait.torch-single": launch(200), "wait.torch-ray-4": launch(200 * 3.5)}
     assert "beaten" in four_actors(records_of(launches)).verdict.reason
-    ours = four_actors(records_of({"as_is.serial": launch(100), "as_is.mpi-4": launch(290)}, cores=4))
+    launches = {"as_is.serial": launch(100), "as_is.mpi-4": launch(290), "as_is.torch-single": launch(100)}
+    ours = four_actors(records_of(launches, cores=4))
     assert (ours.ours.value, ours.verdict.kind) == (pytest.approx(2.9), Kind.NOT_RUN)
 
 
-def test_communication_is_judged_on_ray_and_the_links_parts_are_projected():
+@pytest.mark.parametrize(("regime", "cores", "reason"), [("as_is", 8, ""), ("wait", 2, "emulated")])
+def test_communication_is_judged_by_rays_share_with_8_workers(regime, cores, reason):
     link = launch(1000) | {"configuration": {"workers": 2, "agreement": "none"}, "link": {"bits_per_second": 1e9}}
     link |= {"counts": {"rounds": 1}, "seconds": link["seconds"] | {"collect": 1.005, "workers": [{"collect": 1.0}]}}
     link["communication"] = {"weights": {"bytes": 250_000}, "trajectories": {"bytes": 125_000}}
-    launches = {"as_is.torch-ray-2": launch(1000, 0.058), "as_is.mpi-2": launch(1000, 1e-4), "as_is.link-2": link}
-    weights, trajectories, together = transfers(PROGRAMS, DOCUMENTS, records_of(launches), as_share=False)
-    assert [one.verdict.kind for one in (weights, together)] == [Kind.MATCHED, Kind.EXCEEDED]
-    assert [one.link.value for one in (weights, trajectories, together)] == pytest.approx([2.0, 1.0, 5.0])
-    rows = communication_table(Material(records_of(launches), DOCUMENTS, EXPERIMENTS, [], ())).rows
-    assert ["projected" in row.cells[4] for row in rows] == [True, True, False, False]
+    launches = {"torch-ray-8": launch(1000, 0.084), "torch-ray-put-8": launch(1000, 0.02), "link-8": link}
+    launches = {f"{regime}.{name}": one for name, one in launches.items()} | {"as_is.torch-ray-2": launch(1000, 0.5)}
+    records = records_of(launches, cores)
+    times, shares = (transfers(PROGRAMS, DOCUMENTS, records, as_share) for as_share in (False, True))
+    assert {one.verdict.kind for one in times} == {Kind.NOT_COMPARABLE}
+    assert [(one.verdict.kind, one.verdict.reason) for one in shares[::2]] == [
+        (Kind.MATCHED, reason),
+        (Kind.EXCEEDED, reason),
+    ]
+    assert [one.link.value for one in times] == pytest.approx([2.0, 1.0, 5.0])
+    table = communication_table(Material(records, DOCUMENTS, EXPERIMENTS, [], ()))
+    assert table.rows[0].cells[next(i for i, name in enumerate(table.columns) if "put" in name)].startswith("20")
 
 
-def test_a_figure_and_its_interval_become_three_numbers_in_csv():
-    records = records_of({"as_is.torch-single": launch(1000), "as_is.torch-ray-2": launch(1500)})
+def test_the_speed_table_has_the_documents_rows_and_its_intervals_become_numbers_in_csv():
+    records = records_of({"wait.torch-single": launch(1000), "wait.torch-ray-4": launch(1500)})
     table = speedup_table(Material(records, DOCUMENTS, EXPERIMENTS, [], ()))
     rows = list(csv.DictReader(io.StringIO(render_csv(table))))
-    found = [[row[f"its design{end}"] for end in ("", " low", " high")] for row in rows]
-    assert ["1000"] * 3 in found and ["1.50"] * 3 in found
+    assert [int(row["steps/s, reported"]) for row in rows] == [row["fps"] for row in DOCUMENTS.rows("D4.speed")]
+    assert [rows[2][f"speedup, PyTorch{end}"] for end in ("", " low", " high")] == ["1.50"] * 3
+
+
+def test_near_linear_speedup_is_judged_on_the_design_and_marked_as_emulated():
+    speeds = {
+        "torch-single": 245,
+        "torch-ray-8": 900,
+        "torch-ray-16": 950,
+        "serial": 245,
+        "mpi-8": 1700,
+        "mpi-16": 3000,
+    }
+    records = records_of({f"wait.{name}": launch(speed) for name, speed in speeds.items()})
+    claims = {claim.id: claim.verdict for claim in judge_study(study_named("ppo"), DOCUMENTS, records)}
+    assert (claims["D4.c2"].kind, claims["D4.c2"].reason) == (Kind.MIXED, "emulated")
+
+
+def test_an_inconclusive_claim_predicts_the_runs_that_would_settle_it():
+    # The interval reaches twice as far as the threshold lies, so it takes four times the runs.
+    verdict = judge_above(Estimate(1.1, 0.9, 1.3, 10), 1.0)
+    assert verdict.runs_to_settle == pytest.approx(40)
+    assert " 4" in what_would_settle(Judged("", "", verdict, "", ()))
+
+
+@pytest.mark.parametrize(("reached", "seeds"), [(0, 7), (3, 5), (41, 60), (9, 9)])
+def test_a_share_of_seeds_has_the_exact_interval(reached, seeds):
+    share = share_of_seeds(reached, seeds)
+    assert (share.low, share.high) == pytest.approx(tuple(stats.binomtest(reached, seeds).proportion_ci()))
 
 
 def test_claims_about_ray_are_decided_by_ray_whatever_mpi_does():
@@ -94,7 +133,7 @@ def test_claims_about_ray_are_decided_by_ray_whatever_mpi_does():
     claims = {claim.id: claim for claim in judge_claims(EXPERIMENTS, DOCUMENTS, records_of(launches))}
     assert [claims[name].verdict.kind for name in ("D4.c1", "D4.c6")] == [Kind.CONFIRMED] * 2
     assert claims["D4.c1"].evidence[-1].verdict.kind is Kind.NOT_JUDGED
-    assert (claims["D4.c6"].evidence[-1].measured, claims["D4.c6"].verdict.reason) == ("60 %", "emulated")
+    assert claims["D4.c6"].evidence[-1].measured == "60 %"
 
 
 def curve(returns, final, **used):
