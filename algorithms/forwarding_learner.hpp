@@ -21,6 +21,7 @@ class ForwardingLearner : public Learner {
   void compute_gradient_part(int update, int shard, int part) override {
     learner_->compute_gradient_part(update, shard, part);
   }
+  bool finishes_updates_late() const override { return learner_->finishes_updates_late(); }
   std::span<float> gradient(int shard) override { return learner_->gradient(shard); }
   void apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) override {
     learner_->apply_gradient(range, gradient, gradient_square_sum);

@@ -22,11 +22,13 @@ from benchmarks.programs import BenchmarkError
 from prl.machine_load import LoadWatch
 from benchmarks.targets import (
     agreement,
+    bridge,
     busy,
     communication,
     end_to_end,
     free_running,
     pipelined,
+    second_core,
     speed,
     split_gradients,
     stepping,
@@ -57,6 +59,8 @@ GROUPS: dict[str, ModuleType] = {
     "speed": speed,
     "stepping": stepping,
     "time_to_learn": time_to_learn,
+    "bridge": bridge,
+    "second_core": second_core,
 }
 
 

@@ -117,6 +117,10 @@ class Learner {
   // compute_gradient() of one part. All parts, in whatever threads, write what compute_gradient() does, bit by bit.
   virtual void compute_gradient_part(int update, int shard, int /*part*/) { compute_gradient(update, shard); }
 
+  // Whether the next update's gradients and updates_due() are the same before and after finish_update(). It may then be
+  // called as late as before the next apply_gradient().
+  virtual bool finishes_updates_late() const { return false; }
+
   // The gradient of one local shard, 0 <= shard < plan.count, parameter_count floats.
   virtual std::span<float> gradient(int shard) = 0;
 

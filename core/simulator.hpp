@@ -9,7 +9,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <exception>
+#include <memory>
 #include <stdexcept>
+
+#include "core/acting_policy.hpp"
 
 namespace prl {
 
@@ -20,6 +23,11 @@ enum class SimulatorCommand : std::uint8_t {
   kStep = 2,      // step; if the episode ends, start the next one without a new seed
   kLastStep = 3,  // the same, and the episode is truncated
 };
+
+// The command for a step after `elapsed` steps of an episode. A time limit of 0 is none.
+inline SimulatorCommand step_command(std::int64_t elapsed, int time_limit) {
+  return elapsed + 1 == time_limit ? SimulatorCommand::kLastStep : SimulatorCommand::kStep;
+}
 
 // The arrays of a batch, one row an environment. They live as long as the simulator.
 struct SimulatorArrays {
@@ -54,6 +62,17 @@ class EnvironmentStopped : public std::exception {
   const char* what() const noexcept override { return "the run was stopped"; }
 };
 
+// What a simulator in another process must know to choose an actor's actions there.
+struct InsideActing {
+  const NetworkLayout* layout = nullptr;
+  const ExplorationSetting* exploration = nullptr;
+  std::uint64_t seed = 0;
+  int first = 0;       // the number of its first environment in the run
+  int steps = 0;       // of every rollout
+  int time_limit = 0;  // that the caller imposes, or 0
+  const std::atomic<bool>* const* stop = nullptr;
+};
+
 class Simulator {
  public:
   virtual ~Simulator() = default;
@@ -64,6 +83,10 @@ class Simulator {
   // Carries out every environment's command. Does not allocate. Throws EnvironmentError or EnvironmentStopped, after which
   // the simulator can only be destroyed.
   virtual void run(const std::atomic<bool>& stop) = 0;
+
+  // May replace `policy` by one with the same results that saves round trips. From then on every step must be of all
+  // environments, with that policy's actions. Call it once, before the first step. Throws as run() does.
+  virtual void act_inside(std::unique_ptr<ActingPolicy>& /*policy*/, const InsideActing& /*how*/) {}
 
   // The state of environment i, random numbers included, for simulators that declare its size.
   virtual void save(int /*i*/, std::byte* /*to*/) const {

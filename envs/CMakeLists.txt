@@ -30,6 +30,7 @@ endif()
 include(Mujoco)
 add_library(prl_simulators STATIC
   external/child_process.cpp
+  external/interpreter_policy.cpp
   external/python_backend.cpp
   external/python_host.cpp
   external/python_request.cpp
@@ -59,6 +60,27 @@ else()
 endif()
 prl_compile_together(prl_simulators)
 prl_hot_sources(prl_simulators runtime/simulator_entry.cpp runtime/simulator_workers.cpp ${hot_mujoco})
+
+# Inference for the interpreters of Python environments, at each level. A sanitizer's runtime cannot be loaded that late.
+# The C++ library is linked in where possible, since the interpreter may bring an older one.
+include(CheckLinkerFlag)
+check_linker_flag(CXX -static-libstdc++ PRL_HAS_STATIC_LIBSTDCXX)
+foreach(level IN ITEMS "" ${prl_levels})
+  if(PRL_SANITIZE)
+    break()
+  endif()
+  add_library(prl_acting${level} MODULE external/acting_library.cpp)
+  if(level)
+    target_link_libraries(prl_acting${level} PRIVATE prl_core_${level})
+  endif()
+  target_link_libraries(prl_acting${level} PRIVATE prl_core)
+  target_link_options(prl_acting${level} PRIVATE
+    LINKER:--exclude-libs,ALL,--gc-sections,--no-undefined,-Bsymbolic $<$<BOOL:${PRL_HAS_STATIC_LIBSTDCXX}>:-static-libstdc++>)
+  set_target_properties(prl_acting${level} PROPERTIES
+    OUTPUT_NAME prl_acting LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/${level} CXX_VISIBILITY_PRESET hidden)
+  add_dependencies(prl_simulators prl_acting${level})
+  install(TARGETS prl_acting${level} LIBRARY DESTINATION lib/${level})
+endforeach()
 
 # The environment host, where core/process/installed_file.hpp looks for it.
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/lib)

@@ -90,7 +90,8 @@ add_test(NAME gpu_kernels_on_the_host COMMAND gpu_kernels host)
 # The hot kernels for this machine and for each level of x86-64, as a portable build has them. The level is linked behind
 # prl_settings, since of two -march the last one counts.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
-  set(prl_kernel_sources core/learner.cpp core/numerics/matrix_product.cpp core/policies/network_layout.cpp core/policies/output_head.cpp
+  set(prl_kernel_sources core/learner.cpp core/numerics/matrix_product.cpp core/numerics/sparse_product.cpp
+    core/policies/network_layout.cpp core/policies/output_head.cpp
     core/policies/policy_kernel.cpp core/process/torch_symbol.cpp core/process/installed_file.cpp core/numerics/transpose.cpp algorithms/optimisers/adam.cpp algorithms/networks/flat_network.cpp
     algorithms/networks/dense_passes.cpp algorithms/networks/lstm_passes.cpp core/policies/lstm.cpp core/policies/image_encoder.cpp
     parallel/transport/codec/half_codec.cpp)

@@ -44,6 +44,7 @@ class PpoLearner final : public Learner {
   int gradient_parts() const override;
   int part_of_parameter(std::size_t parameter) const override;
   void compute_gradient_part(int update, int shard, int part) override;
+  bool finishes_updates_late() const override { return true; }
   std::span<float> gradient(int shard) override { return storage_.gradients[static_cast<std::size_t>(shard)]; }
   void apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) override;
   void finish_update() override { adam_.finish_update(); }

@@ -3,7 +3,7 @@
 Chosen by `python -m benchmarks.regress.power`. Left out for what they would cost or
 scatter: replays beyond the caches, autograd (LibTorch's speed, not ours), more workers than two, streams between
 threads (the cores' distance decides), single table updates (where their memory lies decides), and rounds that wait. There
-is one row of MPI, since a launch takes a second.
+are two rows of MPI, a message and a whole round, since a launch takes a second.
 """
 
 from __future__ import annotations
@@ -35,6 +35,7 @@ QUICK_SET = (
     "a2c/round/processes/workers:2",
     "collection/weights/unchanged/processes/workers:2",
     "transport/round_trip/mpi/bytes:65536/ranks:2",
+    "ppo/round/mpi/workers:2",
     "simulator/step/gym:CartPole-v1/environments:8/workers:1/sync:1",
     "image/gradient/batch:32",
 )

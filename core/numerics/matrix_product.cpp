@@ -5,6 +5,7 @@
 #include <bit>
 
 #include "core/numerics/lanes.hpp"
+#include "core/numerics/sparse_product.hpp"
 
 namespace prl {
 namespace {
@@ -163,10 +164,12 @@ void multiply_streamed(const MatrixProduct& p) {
 void multiply(const MatrixProduct& product) {
   constexpr int kFewRows = 3 * kTileRows;  // for which copying would not pay
   constexpr std::ptrdiff_t kCachedFloats = 1 << 18;
+  constexpr std::ptrdiff_t kNearFloats = 1 << 12;  // of a B that stays in the first-level cache as it lies
+  if (multiply_sparse(product)) return;
   if (product.rows < kFewRows && product.depth * product.b_stride > kCachedFloats &&
       product.columns > kLaneCount * 16) {
     multiply_streamed(product);
-  } else if (product.rows < kFewRows || product.depth == 0) {
+  } else if (product.rows < kFewRows || product.depth * product.b_stride <= kNearFloats) {
     multiply_all_rows(product, product.adds);
   } else {
     multiply_packed(product);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <utility>
 
 #include "core/actor.hpp"
 #include "core/actor_setting.hpp"
@@ -46,6 +47,10 @@ class BasicRolloutActor final : public Actor {
 
   bool collect(const float* parameters, const SegmentView& out, const std::atomic<bool>& stop) override {
     const int steps = out.layout().steps;
+    if constexpr (requires { &Source::Environments::act_inside; }) {
+      // An early cut must be able to end the rollout after any step.
+      if (!std::exchange(began_, true) && cut_ == nullptr) environments_.act_inside(recorder_.policy(), setting_, steps);
+    }
     int t = 0;
     for (bool last = false; !last; ++t) {
       if (stop.load(std::memory_order_relaxed)) return false;
@@ -108,6 +113,7 @@ class BasicRolloutActor final : public Actor {
   AlignedBuffer<float> observations_;
   CostPayer cost_;
   const EarlyCut* cut_ = nullptr;  // none: rounds are whole
+  bool began_ = false;
 };
 
 // Steps environments for a learner that chooses the actions.

@@ -44,6 +44,8 @@ class RolloutRecorder {
   void restore_states(const EnvironmentStates& kept);
   // Steps of the run so far.
   std::uint64_t step() const { return step_; }
+  // It may be replaced by one with the same results.
+  std::unique_ptr<ActingPolicy>& policy() { return policy_; }
 
  private:
   void write_bootstrap(const float* parameters, const std::uint8_t* ends, const float* final_observations,

@@ -79,7 +79,7 @@ void SimulatorVectorEnv::observe(float* rows) const {
 
 SimulatorCommand SimulatorVectorEnv::next_command(const Episodes& episodes) const {
   if (setting_.episodes > 0 && episodes.finished == setting_.episodes) return SimulatorCommand::kIdle;
-  return episodes.elapsed + 1 == setting_.time_limit ? SimulatorCommand::kLastStep : SimulatorCommand::kStep;
+  return step_command(episodes.elapsed, setting_.time_limit);
 }
 
 void SimulatorVectorEnv::step(const float* actions) {
@@ -101,6 +101,11 @@ void SimulatorVectorEnv::step(const float* actions) {
     episodes = {0, episodes.finished + 1};
     ++finished_;
   }
+}
+
+void SimulatorVectorEnv::act_inside(std::unique_ptr<ActingPolicy>& policy, const ActorSetting& actor, int steps) {
+  simulator_->act_inside(
+      policy, {&actor.layout, &actor.exploration, actor.seed, first_, steps, setting_.time_limit, setting_.stop});
 }
 
 int SimulatorVectorEnv::own_state_bytes(int observation_size) {

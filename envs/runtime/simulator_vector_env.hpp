@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include "core/actor_setting.hpp"
 #include "core/numerics/random.hpp"
 #include "core/simulator.hpp"
 #include "envs/runtime/scale_watch.hpp"
@@ -47,6 +48,9 @@ class SimulatorVectorEnv {
   int finished() const { return finished_; }
   // Whether the imposed time limit has ended an episode.
   bool reached_time_limit() const { return reached_time_limit_; }
+
+  // Simulator::act_inside(), for rollouts of that many steps.
+  void act_inside(std::unique_ptr<ActingPolicy>& policy, const ActorSetting& actor, int steps);
 
   // keep() writes this many bytes, the episode's length and the observation, and then the simulator's own state.
   static int own_state_bytes(int observation_size);

@@ -20,6 +20,14 @@ int checked(int threads, int shards, int parts) {
                               std::to_string(shards * parts) + " threads, a multiple of the parts, or more shards");
 }
 
+void add_range(std::vector<ParameterRange>& ranges, ParameterRange range) {
+  if (!ranges.empty() && ranges.back().end == range.begin) {
+    ranges.back().end = range.end;
+  } else {
+    ranges.push_back(range);
+  }
+}
+
 }  // namespace
 
 int threads_of_a_part(int threads, int parts) { return threads / std::gcd(threads, parts); }
@@ -29,6 +37,7 @@ ThreadUpdate::ThreadUpdate(Learner& learner, int shards, int threads)
       shards_(shards),
       threads_(checked(threads, shards, learner.gradient_parts())),
       rows_(threads_of_a_part(threads, learner.gradient_parts())),
+      one_barrier_(threads > 1 && rows_ == 1 && learner.finishes_updates_late()),
       sum_(shards == 1 ? 0 : learner.parameters().size()),
       shares_(static_cast<std::size_t>(threads)),
       all_gradients_(static_cast<std::size_t>(shards)),
@@ -87,18 +96,17 @@ void ThreadUpdate::divide_blocks() {
     for (std::size_t k = 0; k < own.size(); ++k) {
       const auto row = static_cast<int>(k * static_cast<std::size_t>(rows_) / own.size());
       const bool joint = std::binary_search(joint_blocks_.begin(), joint_blocks_.end(), own[k]);
-      give_block(shares_[static_cast<std::size_t>(column * rows_ + row)], own[k], joint);
+      Share& share = shares_[static_cast<std::size_t>(column * rows_ + row)];
+      if (!joint) share.blocks.push_back(own[k]);
+      if (!one_barrier_) add_range(share.ranges, blocks_[own[k]]);
     }
   }
-}
-
-void ThreadUpdate::give_block(Share& share, std::size_t block, bool joint) {
-  if (!joint) share.blocks.push_back(block);
-  const ParameterRange range = blocks_[block];
-  if (!share.ranges.empty() && share.ranges.back().end == range.begin) {
-    share.ranges.back().end = range.end;
-  } else {
-    share.ranges.push_back(range);
+  for (std::size_t i = 0; one_barrier_ && i < count; ++i) {
+    add_range(shares_[static_cast<std::size_t>(column_of(i))].ranges, {i, i + 1});
+  }
+  // Neighbours would otherwise reach the lines in which their parts meet at the same moment, and pass them back and forth.
+  for (std::size_t thread = 1; one_barrier_ && thread < shares_.size(); thread += 2) {
+    std::ranges::reverse(shares_[thread].ranges);
   }
 }
 
@@ -115,6 +123,7 @@ void ThreadUpdate::run() {
   turns_.start();
   run_updates(0);
   turns_.await_followers(waiter_);
+  if (one_barrier_ && learner_.updates_due() > 0) finish_update();
   if (!error_) return;
   failed_.store(false);
   leave_ = false;
@@ -143,11 +152,14 @@ void ThreadUpdate::run_updates(int thread) {
       const TraceSpan span(Activity::kLearn);
       for (const std::size_t block : share.blocks) sum_block(block, share.gradients);
     });
-    barrier_.arrive_and_wait(waiter_, [this] { guard([this] { finish_sums(); }); });
+    barrier_.arrive_and_wait(waiter_, [&] {
+      guard([this] { finish_sums(); });
+      if (one_barrier_ && update > 0) finish_update();
+    });
     guard([&] {
       for (const ParameterRange range : share.ranges) learner_.apply_gradient(range, gradient_, gradient_square_sum_);
     });
-    barrier_.arrive_and_wait(waiter_, [this] { finish_update(); });
+    if (!one_barrier_) barrier_.arrive_and_wait(waiter_, [this] { finish_update(); });
   }
 }
 
@@ -188,7 +200,7 @@ void ThreadUpdate::finish_sums() {
 
 void ThreadUpdate::finish_update() {
   guard([this] { learner_.finish_update(); });
-  leave_ = failed_.load();
+  if (failed_.load()) leave_ = true;
 }
 
 }  // namespace prl

@@ -6,6 +6,10 @@
 // steps what it has computed and will read again: then no gradients and no parameters cross between cores but the few of
 // blocks in which two parts meet. Threads of one column exchange gradients and parameters, so there is a barrier more.
 //
+// An update ends with a barrier, at which finish_update() is called. Where each thread has whole parts and the learner
+// finishes_updates_late(), that barrier is left out: a thread steps exactly its parts' parameters and goes on to their next
+// gradient. The threads then meet once an update, for the norm.
+//
 //   T threads, P parts:   gcd(T, P) columns of T / gcd(T, P) rows, at most one row a shard
 //
 // Sums are over shards in order and the norm is over blocks in order (square_sum()), so the parameters' bits depend on the
@@ -59,7 +63,6 @@ class ThreadUpdate {
   };
 
   void divide_blocks();
-  void give_block(Share& share, std::size_t block, bool joint);
   void serve(int thread);
   void run_updates(int thread);
   void compute_gradients(int update, const Share& share);
@@ -75,6 +78,7 @@ class ThreadUpdate {
   int shards_;
   int threads_;
   int rows_;  // threads that share a part
+  bool one_barrier_;
   AlignedBuffer<float> sum_;
   std::vector<ParameterRange> blocks_;       // of all shards' ranges, in order
   std::vector<double> block_square_sums_;    // by block

@@ -54,15 +54,19 @@ inline void spin_pause() {
 template <typename Condition>
 bool spin_until(const Condition& condition, double seconds) {
   constexpr int kLooksPerOffer = 64;
+  // An offer takes a microsecond, which would double the usual wait between two learners.
+  constexpr int kLooksBeforeFirstOffer = 512;
   if (condition()) return true;
   if (seconds <= 0.0) return false;
   const double deadline = monotonic_seconds() + seconds;
+  int looks = kLooksBeforeFirstOffer;
   do {
-    for (int look = 0; look < kLooksPerOffer; ++look) {
+    for (; looks > 0; --looks) {
       spin_pause();
       if (condition()) return true;
     }
     sched_yield();
+    looks = kLooksPerOffer;
   } while (monotonic_seconds() < deadline);
   return false;
 }

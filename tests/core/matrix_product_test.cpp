@@ -93,6 +93,29 @@ TEST_CASE("Many rows take copies of B's panels, and more terms than a panel has 
   }
 }
 
+TEST_CASE("Leaving out the zeros behind a ReLU changes no element, also of a product in parts") {
+  const bool transposed = GENERATE(false, true);
+  const int length = GENERATE(1, 33, 64, 150);
+  const int rows = transposed ? 64 : length;
+  const int depth = transposed ? length : 64;
+  const auto floats = static_cast<std::size_t>(64 * length);
+  std::vector<float> a = random_floats(floats, 1);
+  for (float& value : a) value = value > 0.3F ? value : 0.0F;
+  const std::vector<float> b = random_floats(static_cast<std::size_t>(64 * depth), 2);
+  const std::vector<float> bias = random_floats(64, 3);
+  std::vector<float> c(static_cast<std::size_t>(64 * rows));
+  MatrixProduct product{rows, 64, depth, a.data(), transposed ? 1 : 64, transposed ? 64 : 1, b.data(), 64, bias.data(), c.data(), 64};
+  prl::multiply(product);
+  for (int i = 0; i < 64 * rows; ++i) REQUIRE(product.c[i] == chain(product, i / 64, i % 64));
+  const std::vector<float> first = c;
+  product.adds = true;
+  prl::multiply(product);
+  for (int i = 0; i < 64 * rows; ++i) {
+    product.bias = first.data() + i / 64 * 64;
+    REQUIRE(product.c[i] == chain(product, i / 64, i % 64));
+  }
+}
+
 TEST_CASE("Operands need no alignment") {
   for (std::size_t offset = 1; offset < 16; ++offset) {
     for (const Shape& shape : {Shape{1, 17, 3}, Shape{6, 40, 5}, Shape{9, 33, 16}, Shape{16, 256, 7}}) {

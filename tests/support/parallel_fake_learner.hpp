@@ -45,10 +45,11 @@ class FakeLearner final : public Learner {
     const auto parts = static_cast<std::size_t>(parts_);
     return static_cast<int>(i < stacks ? i * parts / stacks : (i - stacks) * parts / heads);
   }
-  void compute_gradient_part(int /*update*/, int shard, int part) override {
+  void compute_gradient_part(int update, int shard, int part) override {
+    const int number = late_ ? finished_ / updates_ * updates_ + update : finished_;
     const std::span<float> gradient = gradients_[static_cast<std::size_t>(shard)];
     for (std::size_t i = 0; i < gradient.size(); ++i) {
-      if (part_of_parameter(i) == part) gradient[i] = fake_gradient(parameters_[i], finished_, plan_.first + shard, i);
+      if (part_of_parameter(i) == part) gradient[i] = fake_gradient(parameters_[i], number, plan_.first + shard, i);
     }
   }
   std::span<float> gradient(int shard) override { return gradients_[static_cast<std::size_t>(shard)]; }
@@ -63,6 +64,8 @@ class FakeLearner final : public Learner {
 
   void fail_at(int update) { fails_at_ = update; }
   void divide_into(int parts) { parts_ = parts; }
+  void finish_late(bool late) { late_ = late; }
+  bool finishes_updates_late() const override { return late_; }
   int finished_updates() const { return finished_; }
   const std::vector<long>& passed_to() const { return passed_to_; }
 
@@ -75,6 +78,7 @@ class FakeLearner final : public Learner {
   std::vector<long> passed_to_;
   int fails_at_ = -1;
   int parts_ = 1;
+  bool late_ = false;
 };
 
 // A member's parameters after `updates` updates with one shard a member.

@@ -5,7 +5,8 @@
 
 A worker's time is linear in its environments, through the measured times of one and of all. The slowest of W lies
 sqrt(2 ln W) deviations above their mean. Synchronous rounds take collect + learn, and others the longer of the two.
-The constants are orders of magnitude from `make limits`. The model only chooses what is raced.
+Hand-overs and shared memory are priced by the time that a cache line takes between this machine's cores. The other
+constants are orders of magnitude from `make limits`. The model only chooses what is raced.
 """
 
 from __future__ import annotations
@@ -21,8 +22,9 @@ from prl.records import Record, read_json
 
 ERRORS = Path(__file__).with_name("prediction_errors.json")
 _SERIAL_SHARE = 0.1  # f
-_MEMORY_BYTES_PER_SECOND = 5e9
-_HAND_OVER_SECONDS = {"serial": 1e-6, "threads": 1e-6, "processes": 1.5e-6, "mpi": 4e-6}
+_LINES_OF_A_HAND_OVER = 4  # that cross one after the other
+_BYTES_AT_ONCE = 8 * 64  # a core fetches about eight lines at a time
+_SOFTWARE_SECONDS = {"serial": 0.6e-6, "threads": 0.6e-6, "processes": 1.1e-6, "mpi": 3.6e-6}
 _WAKING_SECONDS = 20e-6
 _NETWORK_SECONDS = 50e-6
 _SWITCHING_SHARE = 0.05  # of the CPU time of workers that share cores
@@ -35,10 +37,11 @@ class Machine:
     bytes_per_second: float = 1.25e9  # between hosts
 
 
-def _hand_over(place: str, participants: int, machine: Machine) -> float:
+def _hand_over(workload: Workload, place: str, participants: int, machine: Machine) -> float:
     crowding = participants / (machine.cores * machine.hosts)
     waking = _WAKING_SECONDS * crowding if crowding > 1 else 0.0
-    return _HAND_OVER_SECONDS[place] + waking + (_NETWORK_SECONDS if machine.hosts > 1 else 0.0)
+    lines = _LINES_OF_A_HAND_OVER * workload.cache_line_seconds
+    return _SOFTWARE_SECONDS[place] + lines + waking + (_NETWORK_SECONDS if machine.hosts > 1 else 0.0)
 
 
 def _collect(workload: Workload, one: Candidate, machine: Machine) -> tuple[float, float]:
@@ -64,9 +67,9 @@ def _learn(workload: Workload, one: Candidate, machine: Machine) -> float:
     where = machine if split else Machine(machine.cores)
     cores = min(learners, where.cores * where.hosts)
     seconds = workload.learn_seconds * (_SERIAL_SHARE + (1 - _SERIAL_SHARE) / cores)
-    each = 3 * _hand_over(one.place if split else "threads", learners, where)
+    each = (2 if one.by_network else 3) * _hand_over(workload, one.place if split else "threads", learners, where)
     if not one.by_network:
-        each += 2 * size * (learners - 1) / cores / _MEMORY_BYTES_PER_SECOND
+        each += 2 * size * (learners - 1) / cores / _BYTES_AT_ONCE * workload.cache_line_seconds
     each += 2 * size * learners / where.hosts * (1 - 1 / where.hosts) / where.bytes_per_second
     return float(seconds + workload.updates * each)
 
@@ -78,10 +81,11 @@ def round_seconds(workload: Workload, one: Candidate, machine: Machine) -> float
     if one.workers > machine.cores * machine.hosts:
         collect *= 1 + _SWITCHING_SHARE * busy / (collect * machine.cores * machine.hosts)
     if one.workers > 1:
-        collect += 2 * _hand_over(one.place, one.workers, machine)
+        collect += 2 * _hand_over(workload, one.place, one.workers, machine)
     if one.place == "mpi" and one.form != ALL_REDUCE:
         moved = one.workers * workload.profile["weight_bytes"] + workload.profile["rollout_bytes"]
-        collect += moved / _MEMORY_BYTES_PER_SECOND + moved * (1 - 1 / machine.hosts) / machine.bytes_per_second
+        collect += moved / _BYTES_AT_ONCE * workload.cache_line_seconds
+        collect += moved * (1 - 1 / machine.hosts) / machine.bytes_per_second
     if one.exact:
         return collect + learn
     return max(collect, learn, (busy + learn) / (machine.cores * machine.hosts))

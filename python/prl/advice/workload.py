@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import math
+import statistics
 import sys
 from dataclasses import dataclass, replace
 
+from prl import core_distance
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.errors import Error
 from prl.records import Record
@@ -31,6 +33,7 @@ class Workload:
     start_up_seconds: float = 0.0  # of a launch, warm-up included
     steady: str = ""  # options with which the first counted round is like any later one
     shortened_to: int | None = None  # steps of the round that the seconds are scaled from; 0: only single steps
+    cache_line_seconds: float = 100e-9  # from one core to another; the default is of cores that share a cache
 
     @property
     def seconds(self) -> float:
@@ -73,6 +76,11 @@ def _workload(record: Record, profile: Record, start_up: float, steady: str) -> 
         start_up,
         steady,
     )
+
+
+def _with_measured_cores(workload: Workload, problem: Problem) -> Workload:
+    trips = core_distance.measure(problem.program.with_name(core_distance.PROGRAM)).round_trip_seconds
+    return replace(workload, cache_line_seconds=statistics.median(trips) / 2) if trips else workload
 
 
 def _step_seconds(profile: Record) -> float:
@@ -149,4 +157,4 @@ def measure(problem: Problem, budget: Budget, profile: Record | None = None) -> 
         rounds = min(4000, round(4 * launch_seconds(budget) / record["curve"][-1]["seconds"]))
     if rounds > record["counts"]["rounds"]:
         record = problem.launch(f"{steady} --rounds {rounds}", budget.left())
-    return _workload(record, profile, start_up, steady)
+    return _with_measured_cores(_workload(record, profile, start_up, steady), problem)

@@ -14,6 +14,7 @@ from numpy.typing import NDArray
 from prl.env_host.errors import ContractError
 
 Reader = Callable[[NDArray[np.float32]], Any]
+_MOST_CHOICES = 4096
 
 
 def _parts(space: Any) -> list[Any]:
@@ -103,6 +104,14 @@ def _box_reader(boxes: Sequence[Any], rescale: bool) -> Reader:
 def _by_parts(space: Any, readers: Sequence[Reader]) -> Reader:
     cuts = np.cumsum([action_size(part) for part in _parts(space)])[:-1]
     return lambda rows: [read(own) for read, own in zip(readers, np.split(rows, cuts, 1), strict=True)]
+
+
+def choices_of(action_spaces: Sequence[Any]) -> dict[float, Any]:
+    """Of equal Discrete spaces, the member for each of the policy's floats. Empty for any others."""
+    first = action_spaces[0]
+    if type(first) is not spaces.Discrete or first.n > _MOST_CHOICES or any(one != first for one in action_spaces):
+        return {}
+    return {float(index): first.dtype.type(first.start + index) for index in range(first.n)}
 
 
 def batch_reader_of(space: Any, count: int, rescale: bool = False) -> Reader:

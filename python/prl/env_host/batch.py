@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import functools
 import operator
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from gymnasium.spaces import Box
+
 from prl.env_host import inspection
-from prl.env_host.actions import action_size, head_of, reader_of
+from prl.env_host.actions import action_size, choices_of, head_of, reader_of
 from prl.env_host.description import Description
 from prl.env_host.errors import ContractError
 from prl.env_host.fields import Fields
@@ -18,7 +20,7 @@ from prl.env_host.infos import number_of
 from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
 from prl.env_host.observations import Writer
 from prl.env_host.setting import Setting
-from prl.env_host.shared_batch import IDLE, LAST_STEP, RESET, TERMINATED, TRUNCATED, SharedBatch
+from prl.env_host.shared_batch import LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, SharedBatch
 from prl.env_host.world import World, scalar_reward
 
 LARGEST_SIZE, LARGEST_INT = inspection.LARGEST_SIZE, inspection.LARGEST_INT
@@ -64,6 +66,7 @@ class Batch:
         # A world rescales the actions of its agents itself.
         own = setting.rescale and not isinstance(first, World)
         self._read_actions = reader_of([each.action_space for each in environments], own)
+        self._choices = choices_of([each.action_space for each in environments])
         self._writers: list[Writer] = []
 
     @property
@@ -82,59 +85,77 @@ class Batch:
         size = action_size(self._environments[0].action_space)
         shared = SharedBatch(descriptor, len(self._environments), self._found.row_size, size, len(self._info_keys))
         self._writers = [fields.writer(row) for fields, row in zip(self._fields, shared.observations, strict=True)]
+        space, size = self._environments[0].observation_space, self._found.fields.size
+        plain = type(space) is Box and space.shape == (size,) and space.dtype == "float32"
+        self._rows: list[Any] = [row[:size].data if plain else None for row in shared.observations]
         self._mask_rows = list(shared.observations[:, self._found.fields.size :])
         return shared
 
-    def run(self, shared: SharedBatch) -> None:
-        actions = self._read_actions(shared.actions)
-        progress, rewards, ends = shared.progress, shared.rewards, shared.ends
-        masked = self._found.masks is not None
-        watched = self._late_mask.left > 0
-        for i, command in enumerate(shared.commands):
-            if command == IDLE:
-                continue
-            progress[0] += 1
-            if command == RESET:
-                # Many simulators take no larger seed than a C int.
-                self._seed(i, shared.seeds[i] & LARGEST_INT)
-                continue
-            result = self._step(i, actions[i])
-            try:
-                observation, reward, terminated, truncated, info = result
-            except (TypeError, ValueError):
-                raise _step_error(result) from None
-            self._writers[i](observation)
-            try:
-                rewards[i] = reward
-            except TypeError:
-                rewards[i] = scalar_reward(reward)
-            try:
-                end = (TERMINATED if terminated else 0) | (TRUNCATED if truncated or command == LAST_STEP else 0)
-            except ValueError:
-                raise ContractError("step() returned an array as terminated or truncated, not a bool") from None
-            ends[i] = end
-            if masked:
-                self._write_mask(i, observation, info, end)
-            elif watched:
-                self._late_mask.after_step(info)
-            if end:
-                shared.final_observations[i] = shared.observations[i]
-                if self._info_keys:
-                    shared.infos[i] = [number_of(info, key) for key in self._info_keys]
-                progress[0] += 1
-                self._begin(i, self._seeded[i].reset())
-        self._steps += 1
-        if self._steps == self._late_use.next_look and all(map(operator.is_, self._seeded, self._environments)):
-            self._late_use.look()
+    def run(self, shared: SharedBatch, again: Callable[[], int] = bool) -> None:
+        """Carries out the commands, and then those that again() gives for as long as it is true.
 
-    def _step(self, i: int, action: Any) -> Any:
-        try:
-            return self._seeded[i].step(action)
-        except ValueError as error:
-            # A wrapper trips over four values before they get here.
-            if "expected 5, got 4" in str(error):
-                raise ValueError(f"{error}; if step() returns 4 values, {OLD_API}") from error
-            raise
+        A cheap environment's step is only a few hundred bytecodes, so the usual step avoids calls and lookups.
+        """
+        progress, commands, rewards, ends = shared.progress, shared.commands, shared.rewards, shared.ends
+        seeded, rows, writers, choices = self._seeded, self._rows, self._writers, self._choices
+        chosen, members = shared.actions.reshape(-1).data, range(len(seeded))
+        while True:
+            attentive = self._found.masks is not None or self._late_mask.left > 0
+            actions = None if choices else self._read_actions(shared.actions)
+            for i in members:
+                progress[0] = i + 1
+                if (command := commands[i]) < STEP:
+                    if command == RESET:
+                        # Many simulators take no larger seed than a C int.
+                        self._seed(i, shared.seeds[i] & LARGEST_INT)
+                    continue
+                try:
+                    result = seeded[i].step(choices[chosen[i]] if actions is None else actions[i])
+                except ValueError as error:
+                    # A wrapper trips over four values before they get here.
+                    if "expected 5, got 4" in str(error):
+                        raise ValueError(f"{error}; if step() returns 4 values, {OLD_API}") from error
+                    raise
+                try:
+                    observation, reward, terminated, truncated, info = result
+                except (TypeError, ValueError):
+                    raise _step_error(result) from None
+                if (row := rows[i]) is None:
+                    writers[i](observation)
+                else:
+                    try:
+                        row[:] = observation  # takes only float32 of the row's own shape
+                    except (TypeError, ValueError, NotImplementedError):
+                        rows[i] = None
+                        writers[i](observation)
+                try:
+                    rewards[i] = reward
+                except TypeError:
+                    rewards[i] = scalar_reward(reward)
+                try:
+                    end = (TERMINATED if terminated else 0) | (TRUNCATED if truncated or command == LAST_STEP else 0)
+                except ValueError:
+                    raise ContractError("step() returned an array as terminated or truncated, not a bool") from None
+                ends[i] = end
+                if end or attentive:
+                    self._after_step(shared, i, observation, info, end)
+            self._steps += 1
+            if self._steps == self._late_use.next_look and all(map(operator.is_, seeded, self._environments)):
+                self._late_use.look()
+            if not again():
+                return
+
+    def _after_step(self, shared: SharedBatch, i: int, observation: Any, info: Any, end: int) -> None:
+        if self._found.masks is not None:
+            self._write_mask(i, observation, info, end)
+        elif self._late_mask.left:
+            self._late_mask.after_step(info)
+        if end:
+            shared.final_observations[i] = shared.observations[i]
+            if self._info_keys:
+                shared.infos[i] = [number_of(info, key) for key in self._info_keys]
+            shared.progress[0] = len(self._seeded) + i + 1
+            self._begin(i, self._seeded[i].reset())
 
     def _seed(self, i: int, seed: int) -> None:
         environment = self._environments[i]

@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from prl.env_host import caller, warn
+from prl.env_host.acting import load_policy
 from prl.env_host.errors import ContractError, explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
 from prl.env_host.setting import split_words
@@ -34,16 +35,16 @@ def answer(text: str) -> None:
             data = data[os.write(ANSWERS, data) :]
 
 
-def await_request(last_answer: bytes) -> bool:
-    """False once prl has closed the connection."""
+def await_request(last_answer: bytes) -> bytes:
+    """Empty once prl has closed the connection."""
     while warn.unsent:
         kind, text = warn.unsent.pop()
         answer(f"W{chr(ord('0') + kind)}{text}")
     try:
         os.write(ANSWERS, last_answer)
-        return bool(os.read(REQUESTS, 1))
+        return os.read(REQUESTS, 1)
     except ConnectionError:
-        return False
+        return b""
 
 
 def prepare_process() -> None:
@@ -103,9 +104,19 @@ def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     if not await_request(b""):
         return
     shared = batch.map(MEMORY)
-    batch.run(shared)
-    while await_request(b"\0"):
-        batch.run(shared)
+    run: Any = batch.run  # games have images, so their policy is never loaded
+    advance, last_answer = None, b"\0"
+    run(shared)
+    while request := await_request(last_answer):
+        last_answer = b"\0"
+        if request == b"l":
+            advance = load_policy(MEMORY)
+            last_answer = b"\0" if advance else b"N\0"
+        elif request == b"a" and advance:
+            advance()
+            run(shared, advance)
+        else:
+            run(shared)
 
 
 def main(words: Sequence[str]) -> None:

@@ -1,4 +1,4 @@
-"""The arrays that prl and the host share: SimulatorArrays (core/simulator.hpp), laid out by python_backend.cpp."""
+"""The arrays that prl and the host share: SimulatorArrays (core/simulator.hpp), laid out by shared_batch.hpp."""
 
 from __future__ import annotations
 

@@ -41,6 +41,7 @@ UNSEEDED = (
     "an EnvPool takes its seeds when it is made, so all workers and evaluations repeat the same episodes: "
     "give the factory a parameter `seed`, pass it on to EnvPool, and omit --env-arg seed"
 )
+_BOOL = np.dtype(bool)
 _FINAL_KEYS = ("final_obs", "final_observation", "terminal_observation")
 _MODES = {"auto": None, "next-step": "NextStep", "same-step": "SameStep"}
 # The attribute by which a member's wrapper is known, also in another process.
@@ -48,7 +49,8 @@ _STATISTICS = {"NormalizeObservation": "obs_rms", "NormalizeReward": "return_rms
 
 
 def _bytes_of(flags: Any) -> int:
-    return int.from_bytes(np.asarray(flags, bool).tobytes(), "little")
+    plain = type(flags) is np.ndarray and flags.dtype is _BOOL
+    return int.from_bytes((flags if plain else np.asarray(flags, bool)).tobytes(), "little")
 
 
 def _rows_writer(part: Part, rows: NDArray[np.float32]) -> Writer:
@@ -63,9 +65,10 @@ def _rows_writer(part: Part, rows: NDArray[np.float32]) -> Writer:
 
         return write_each
     target = part.image.view(own) if part.image else own.reshape(len(own), *part.space.shape)
+    shape = target.shape
 
     def write(values: Any) -> None:
-        if np.shape(values) != target.shape:
+        if getattr(values, "shape", None) != shape and np.shape(values) != shape:
             raise ContractError(f"{name} has shape {np.shape(values)}, but a batch of its space has {target.shape}")
         target[...] = values
 
@@ -158,13 +161,17 @@ class VectorBatch:
         self._resetting = 0
         return shared
 
-    def run(self, shared: SharedBatch) -> None:
-        shared.progress[0] += 1
-        commands = shared.commands.tobytes()
-        if RESET in commands:
-            self._reset(shared, [seed & LARGEST_INT for seed in shared.seeds])
-        elif any(commands):
-            self._step(shared, commands.count(STEP) == len(commands))
+    def run(self, shared: SharedBatch, again: Callable[[], int] = bool) -> None:
+        """As Batch.run()."""
+        while True:
+            shared.progress[0] += 1
+            commands = shared.commands.tobytes()
+            if RESET in commands:
+                self._reset(shared, [seed & LARGEST_INT for seed in shared.seeds])
+            elif any(commands):
+                self._step(shared, commands.count(STEP) == len(commands))
+            if not again():
+                return
 
     def _reset(self, shared: SharedBatch, seeds: list[int]) -> None:
         if self._remake:
@@ -180,7 +187,7 @@ class VectorBatch:
 
     def _observe(self, shared: SharedBatch, observations: Any, info: Any, ended: Sequence[int]) -> None:
         for path, write in self._writers:
-            write(required_entry(observations, path))
+            write(required_entry(observations, path) if path else observations)
         if masks := self._found.masks:
             each = self._masks(observations, info)
             for i, row in enumerate(shared.observations):

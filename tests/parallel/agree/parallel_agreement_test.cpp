@@ -203,18 +203,20 @@ TEST_CASE("statistics add up in member order, by memory and by messages") {
 }
 
 TEST_CASE("threads of one learner end with the serial parameters, however many they are and whatever they divide") {
+  const bool late = GENERATE(false, true);
   for (const std::size_t count : {std::size_t{7}, std::size_t{5003}}) {
     for (int shards = 1; shards <= 4; ++shards) {
       for (int parts = 1; parts <= 3; ++parts) {
         for (int threads = 1; threads <= shards * parts; ++threads) {
           if (threads_of_a_part(threads, parts) > shards) continue;
-          CAPTURE(count, shards, parts, threads);
+          CAPTURE(count, shards, parts, threads, late);
           std::vector<float> parameters(count);
           set_parameters(parameters, 0);
           std::vector<std::vector<float>> storage(static_cast<std::size_t>(shards), std::vector<float>(count));
           std::vector<std::span<float>> gradients(storage.begin(), storage.end());
           FakeLearner learner({shards, 0, shards}, kUpdates, parameters, gradients);
           learner.divide_into(parts);
+          learner.finish_late(late);
           ThreadUpdate updates(learner, shards, threads);
           updates.run();
           CHECK(learner.finished_updates() == kUpdates);
