@@ -13,7 +13,12 @@ from prl.errors import Error
 from prl.launcher import stop_by_signals
 from prl.program import become, program
 
-_MODULES = {"advise": "prl.advice.command", "plot": "prl.plot", "export": "prl.export"}
+_MODULES = {
+    "advise": "prl.advice.command",
+    "diagnose": "prl.diagnosis.command",
+    "plot": "prl.plot",
+    "export": "prl.export",
+}
 _PACKAGE = Path(__file__).resolve().parent
 # The checkout, or its image in a wheel.
 _SUITE = _PACKAGE / "_native" / "lib" if (_PACKAGE / "_native").is_dir() else _PACKAGE.parents[1]

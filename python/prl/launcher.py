@@ -57,9 +57,13 @@ def _stop(_number: int, _frame: FrameType | None) -> None:
 
 
 class Child:
-    """One running program. Its standard error is kept; its standard output is dropped."""
+    """One running program. Its standard error is kept; its standard output is dropped.
 
-    def __init__(self, command: Sequence[str], timeout_seconds: float):
+    Without `interrupt` it is killed at once, so that none of its own handlers run.
+    """
+
+    def __init__(self, command: Sequence[str], timeout_seconds: float, interrupt: bool = True):
+        self._interrupt = interrupt
         self._errors: IO[bytes] = tempfile.TemporaryFile()
         self._started = time.monotonic()
         self._timeout_seconds = timeout_seconds
@@ -89,6 +93,10 @@ class Child:
     @property
     def seconds(self) -> float:
         return time.monotonic() - self._started
+
+    @property
+    def session(self) -> int:
+        return self._process.pid
 
     @property
     def alive(self) -> bool:
@@ -127,7 +135,7 @@ class Child:
     def end(self) -> None:
         """Interrupts the program, then kills what is left of its session."""
         session = self._process.pid
-        if self._process.poll() is None:
+        if self._interrupt and self._process.poll() is None:
             self._signal([session], signal.SIGINT)
             self.signal_all(signal.SIGCONT)  # it may have been stopped between its turns
             with suppress(subprocess.TimeoutExpired):
@@ -141,12 +149,15 @@ class Child:
             with suppress(ProcessLookupError):
                 os.kill(process, number)
 
+    def errors(self) -> str:
+        self._errors.seek(0)
+        return self._errors.read().decode(errors="replace")
+
     def reason(self) -> str:
         """Why it failed, in one line: its own words where it left some."""
         if self.timed_out:
             return f"took longer than {self._timeout_seconds:.0f} s and was ended"
-        self._errors.seek(0)
-        lines = [line.strip() for line in self._errors.read().decode(errors="replace").splitlines() if line.strip()]
+        lines = [line.strip() for line in self.errors().splitlines() if line.strip()]
         own = [line for line in lines if line.startswith("prl:") and not line.startswith("prl: warning:")]
         said = (own or lines[-1:] or ["it said nothing"])[0]
         status = self._process.returncode

@@ -28,6 +28,17 @@ _ACTIVITIES = {
     "evaluate": "#009e73",
     "wait": "#eceff2",
 }
+# Those of prl diagnose.
+_PHASES = {
+    "steps": "#56b4e9",
+    "resets": "#0072b2",
+    "rendering": "#f0e442",
+    "vector": "#000000",
+    "inference": "#009e73",
+    "learning": "#e69f00",
+    "logging": "#d55e00",
+    "rest": "#cc79a7",
+}
 _MOST_POINTS = 200
 # Start and length of each span in milliseconds, by thread and activity.
 Timeline = dict[str, dict[str, list[tuple[float, float]]]]
@@ -68,8 +79,9 @@ def _draw_curves(axes: Axes, records: Mapping[Path, Record], axis: str) -> None:
 
 def _timeline(path: Path, trace: Record) -> Timeline:
     names: dict[tuple[int, int], str] = {}
-    timeline: Timeline = defaultdict(lambda: {activity: [] for activity in _ACTIVITIES})
     try:
+        known = _PHASES if any(event["name"] in _PHASES for event in trace["traceEvents"]) else _ACTIVITIES
+        timeline: Timeline = defaultdict(lambda: {activity: [] for activity in known})
         for event in trace["traceEvents"]:
             track = event["pid"], event["tid"]
             if event["ph"] == "M":
@@ -85,7 +97,7 @@ def _draw_timeline(axes: Axes, path: Path, timeline: Timeline, until: float | No
     for row, activities in enumerate(timeline.values()):
         for activity, spans in activities.items():
             shown = [span for span in spans if until is None or span[0] < 1e3 * until]
-            axes.broken_barh(shown, (row - 0.35, 0.7), color=_ACTIVITIES[activity], linewidth=0)
+            axes.broken_barh(shown, (row - 0.35, 0.7), color=(_ACTIVITIES | _PHASES)[activity], linewidth=0)
     axes.set_yticks(range(len(timeline)), list(timeline))
     axes.invert_yaxis()
     axes.set_xlim(0, until and 1e3 * until)
@@ -119,8 +131,9 @@ def main(words: list[str]) -> int:
         for axes, (path, timeline) in zip(panels, timelines.items(), strict=True):
             _draw_timeline(axes, path, timeline, options.until)
         if traces:
-            keys = [Patch(color=colour, label=name) for name, colour in _ACTIVITIES.items()]
-            figure.legend(handles=keys, loc="outside lower center", ncols=len(keys), frameon=False)
+            used = {name for timeline in timelines.values() for track in timeline.values() for name in track}
+            keys = [Patch(color=colour, label=name) for name, colour in (_ACTIVITIES | _PHASES).items() if name in used]
+            figure.legend(handles=keys, loc="outside lower center", ncols=max(1, min(8, len(keys))), frameon=False)
         content = io.BytesIO()
         figure.savefig(content, format=form, dpi=120)
     write_output(options.output, content.getvalue())

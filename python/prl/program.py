@@ -13,7 +13,7 @@ from typing import NoReturn
 from prl.errors import Error
 
 _PACKAGE = Path(__file__).resolve().parent
-_PYTHON_COMMANDS = ("advise", "plot", "export", "reproduce", "report")
+_PYTHON_COMMANDS = ("advise", "diagnose", "plot", "export", "reproduce", "report")
 _DEBIAN_PACKAGES = {
     "libmpi": "openmpi-bin",
     "libtbb": "libtbb-dev",

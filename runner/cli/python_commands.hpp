@@ -12,8 +12,9 @@ struct PythonCommand {
   const char* description;
 };
 
-inline constexpr std::array<PythonCommand, 5> kPythonCommands = {{
+inline constexpr std::array<PythonCommand, 6> kPythonCommands = {{
     {"advise", "Find the fastest parallel mode for your problem on this machine."},
+    {"diagnose", "Find out why your own training script is slow."},
     {"plot", "Draw learning curves of records, or the timeline of a trace."},
     {"export", "Write a saved policy as safetensors."},
     {"reproduce", "Run the studies and write the report."},

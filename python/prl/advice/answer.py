@@ -13,14 +13,14 @@ from prl.records import Record
 Section = tuple[str, list[str]]  # a sentence, and the lines below it
 
 
-def _time(seconds: float) -> str:
+def duration(seconds: float) -> str:
     units = (1.0, "s"), (1e3, "ms"), (1e6, "us")
     factor, unit = next((pair for pair in units if seconds * pair[0] >= 1), (1e9, "ns"))
     value = seconds * factor
     return f"{value:.0f} {unit}" if value >= 10 else f"{value:.1f} {unit}"
 
 
-def _ratio(estimate: Record) -> str:
+def ratio_text(estimate: Record) -> str:
     bounds = "" if estimate["low"] is None else f" [{estimate['low']:.2f}, {estimate['high']:.2f}]"
     caveat = f" ({estimate['caveat']})" if bounds and estimate.get("caveat") else ""
     return f"{estimate['value']:.2f}{bounds}{caveat}"
@@ -32,25 +32,25 @@ def _spread(times: Record | None) -> str:
         return "not seen"
     if not times["median"]:
         return "too short to time"
-    return f"{_time(times['median'])} (99th percentile {_time(times['p99'])})"
+    return f"{duration(times['median'])} (99th percentile {duration(times['p99'])})"
 
 
 def _bottleneck(found: Record) -> Section:
     work = found["workload"]
     profile, collect, learn = work["profile"], work["collect_seconds"], work["learn_seconds"]
     step, reset = _spread(profile["step_seconds"]), _spread(profile["reset_seconds"])
-    update = f", {_time(learn / work['updates'])} an update" if work["updates"] else ""
+    update = f", {duration(learn / work['updates'])} an update" if work["updates"] else ""
     whole, short = collect + learn, work.get("shortened_to")
-    length = f"A serial round of {work['steps']:,.0f} steps takes {_time(whole)}."
+    length = f"A serial round of {work['steps']:,.0f} steps takes {duration(whole)}."
     shares = f"collection {collect / whole:.0%}, learning {learn / whole:.0%}{update}"
     if short is not None:
         source = f"a round of {short:,} steps" if short else "single steps"
-        length = f"Scaled from {source}, a serial round of {work['steps']:,.0f} steps would take {_time(whole)}."
+        length = f"Scaled from {source}, a serial round of {work['steps']:,.0f} steps would take {duration(whole)}."
         shares = shares if work["updates"] else "learning was not timed"
     return f"Bottleneck: {found['bottleneck']}. {length}", [
         shares,
         f"step {step}, {profile['cpu_share']:.0%} on the CPU",
-        f"reset {reset}, inference {_time(profile['inference_seconds']['median'])}",
+        f"reset {reset}, inference {duration(profile['inference_seconds']['median'])}",
         f"weights {profile['weight_bytes'] / 1e3:,.1f} kB, rollouts {profile['rollout_bytes'] / 1e3:,.1f} kB a round",
     ]
 
@@ -109,7 +109,7 @@ def _advice(found: Record) -> Section:
     if best["mode"] == "serial":
         title = "Serial is the fastest of the modes that were timed." if others else "Only the serial mode can run."
     else:
-        title = f"Fastest with the serial run's batches: {best['mode']}, {_ratio(best['speedup'])} times serial"
+        title = f"Fastest with the serial run's batches: {best['mode']}, {ratio_text(best['speedup'])} times serial"
         title += f" in {best['speedup']['launches']} pairs."
         if (best["speedup"]["low"] or 0) <= 1:
             lines.append("These launches do not prove it faster than serial.")
@@ -132,10 +132,10 @@ def _doubts(found: Record) -> list[Section]:
 def _to_target(result: Record | None) -> str:
     if not result or not result["seeds"]:
         return "untested for learning"
-    median = f", median {_time(result['median_seconds'])}" if result["median_seconds"] is not None else ""
+    median = f", median {duration(result['median_seconds'])}" if result["median_seconds"] is not None else ""
     cut = f", {result['cut']} cut short" if result["cut"] else ""
     if result.get("cut_after_seconds"):
-        cut += f" after {_time(result['cut_after_seconds'])}"
+        cut += f" after {duration(result['cut_after_seconds'])}"
     return (
         f"held in {result['held']} of {result['seeds']} seed{'s' * (result['seeds'] > 1)}{median}{cut}"
         + f"; {result['failure']}" * bool(result["failure"])
@@ -183,7 +183,7 @@ def _on_fresh_seeds(fresh: Record, title: str) -> Section:
     if sooner:
         seeds = f"{sooner['launches']} fresh seed{'s' * (sooner['launches'] > 1)}"
         bound = "at least " * bool(fresh["own"]["cut"] and not winner["cut"])
-        lines = [f"On {seeds} it was {bound}{_ratio(sooner)} times as soon as your batches, with start-up."]
+        lines = [f"On {seeds} it was {bound}{ratio_text(sooner)} times as soon as your batches, with start-up."]
         lines += [f"that setting: {_to_target(winner)}", f"your batches: {_to_target(fresh['own'])}"]
     if fresh["outcome"] == Side.ABOVE.value:
         return title, [f"{winner['mode']}. This changes learning.", winner["command"], *lines]
@@ -251,7 +251,7 @@ def _for_trainer(found: Record) -> list[Section]:
     made: list[Section] = [(f"As you would run it, with {versions}: {usual['mode']}.", _setup(usual))] if usual else []
     for row in [own, best] if own and own != best else [best]:
         title = "Fastest with your batches" if row == own else "Fastest with more environments, which changes learning"
-        gain = f", {_ratio(row['speedup'])} times as fast" if row["speedup"] and row != usual else ""
+        gain = f", {ratio_text(row['speedup'])} times as fast" if row["speedup"] and row != usual else ""
         made.append((f"{title}: {row['mode']}{gain}.", _setup(row) + [row["code"]] * (row == best)))
     if found["left_out"]:
         made.append((f"These settings cannot be expressed, and are left out: {', '.join(found['left_out'])}.", []))
@@ -268,8 +268,12 @@ def _for_trainer(found: Record) -> list[Section]:
     return made
 
 
+class Code(str):
+    """A line that is shown as it is, for pasting."""
+
+
 def is_code(line: str) -> bool:
-    return line.startswith(("prl ", "import "))
+    return isinstance(line, Code) or line.startswith(("prl ", "import "))
 
 
 def heading(found: Record) -> str:
@@ -308,6 +312,10 @@ def _wrapped(line: str, indent: str) -> str:
     return textwrap.fill(line, width, initial_indent=indent, subsequent_indent=indent * 2, break_on_hyphens=False)
 
 
+def text_of(title: str, parts: list[Section]) -> str:
+    paragraphs = ([_wrapped(sentence, ""), *(_wrapped(line, "  ") for line in lines)] for sentence, lines in parts)
+    return "\n\n".join([title, *map("\n".join, paragraphs)])
+
+
 def text(found: Record) -> str:
-    paragraphs = ([_wrapped(title, ""), *(_wrapped(line, "  ") for line in lines)] for title, lines in sections(found))
-    return "\n\n".join([heading(found), *map("\n".join, paragraphs)])
+    return text_of(heading(found), sections(found))

@@ -32,9 +32,9 @@ _BYTES = {
 }
 
 
-class _Parser(argparse.ArgumentParser):
+class Parser(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
-        raise Error(f"{message}; see prl advise --help")
+        raise Error(f"{message}; see {self.prog} --help")
 
 
 def _amount(option: str, amount: str, units: Mapping[str, float], example: str) -> float:
@@ -44,8 +44,12 @@ def _amount(option: str, amount: str, units: Mapping[str, float], example: str) 
     return float(match[1]) * units[match[2]]
 
 
+def seconds_of(option: str, amount: str) -> float:
+    return _amount(option, amount, _SECONDS, "90s or 5m")
+
+
 def _parser() -> argparse.ArgumentParser:
-    parser = _Parser("prl advise", description=__doc__, epilog=_EXAMPLES, allow_abbrev=False)
+    parser = Parser("prl advise", description=__doc__, epilog=_EXAMPLES, allow_abbrev=False)
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     add = parser.add_argument
     add("--budget", default="2m", metavar="TIME", help="the longest it may take, like 90s or 5m [2m]")
@@ -87,7 +91,7 @@ def main(words: list[str]) -> int:
         from prl.zoo import expanded
 
         problem = expanded(problem)
-    seconds = _amount("--budget", options.budget, _SECONDS, "90s or 5m")
+    seconds = seconds_of("--budget", options.budget)
     link = None if options.bandwidth is None else _amount("--bandwidth", options.bandwidth, _BYTES, "100mbit or 10gbit")
     machine = options.cores, options.hosts, link
     question = Question(Problem(program(), tuple(problem)), seconds, options.target_return, workers, *machine)

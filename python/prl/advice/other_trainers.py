@@ -16,15 +16,14 @@ from prl.advice.interpreter import Interpreter
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.advice.question import Question, estimate, named
 from prl.advice.race import Race
+from prl.advice.trials import Trials
 from prl.advice.workload import Workload
 from prl.env_host import pickled
 from prl.errors import Error
-from prl.measuring.series import Series
-from prl.modes import FEWEST_LAUNCHES, times_as_fast
+from prl.modes import FEWEST_LAUNCHES
 from prl.options import given, without
 from prl.program import interpreter
 from prl.records import Record
-from prl.statistics import Estimate
 from prl.trainers import snippets
 from prl.trainers.snippets import Setup
 
@@ -37,7 +36,7 @@ _MOST_FRESH_PAIRS = 6
 
 
 @dataclass
-class Subject:
+class Subject(Trials):
     """The other trainer on the problem, and what each pass measured."""
 
     trainer: str
@@ -106,41 +105,14 @@ class Subject:
         """False if the budget ended it."""
         steady = {"learning_starts": "0"} if "learning_starts" in self.configuration["hyperparameters"] else {}
 
-        def take(one: Setup, _: int) -> Record | None:
+        def trial(one: Setup) -> Record:
             timed = self._shortened(one) if shorten else one
             result = self._run(self.code(timed, **steady), seconds)
             if "failure" in result:
-                self.failures[one] = result["failure"]
-                return None
+                return result
             return {**result, "steps_per_second": result["rounds"] * timed.steps / result["seconds"]}
 
-        series = Series(take, by_pass=self.trials, failed=set(self.failures), passes=self.passes)
-        self.passes += 1
-        try:
-            series.run_pass(setups)
-        except OutOfTime:
-            return False
-        return True
-
-    def speeds(self, one: Setup, other: Setup, first: int = 0) -> list[float]:
-        """In the passes that both were in, from pass `first` on."""
-        both = [trial for index, trial in self.trials[one].items() if index >= first and index in self.trials[other]]
-        return [trial["steps_per_second"] for trial in both]
-
-    def speedup(self, one: Setup, usual: Setup) -> Estimate | None:
-        """From the fresh pairs where there are enough, or else with an interval that holds for all set-ups at once."""
-        for first in (self.first_fresh_pass, 0):
-            speeds = self.speeds(one, usual, first) if usual in self.trials else []
-            if len(speeds) >= (FEWEST_LAUNCHES if first else 1):
-                return times_as_fast(speeds, self.speeds(usual, one, first), 1 if first else len(self.trials))
-        return None
-
-    def ranked(self, setups: Sequence[Setup]) -> list[Setup]:
-        """As with prl's workers, twice the environments or threads must gain 2 %."""
-        timed = [one for one in setups if one in self.trials and one not in self.failures]
-        return sorted(
-            timed, key=lambda one: -statistics.median(self.speeds(one, one)) / (one.environments * one.threads) ** 0.03
-        )
+        return self.take_pass(setups, trial)
 
 
 def _race(subject: Subject, usual: Setup) -> tuple[list[Setup], list[Setup]]:

@@ -9,7 +9,7 @@ from itertools import cycle
 import matplotlib
 from matplotlib.figure import Figure
 
-from prl.advice.answer import heading, is_code, sections
+from prl.advice.answer import Section, heading, is_code, sections
 from prl.plot import COLOURS, STYLE
 from prl.records import Record
 
@@ -18,6 +18,12 @@ _STYLE = (
     "h1{font-size:1.4rem}h2{font-size:1rem;margin:1.5rem 0 .3rem}p{margin:.2rem 0}svg{width:100%;height:auto}"
     "pre{background:#f3f5f7;padding:.6rem;white-space:pre-wrap}"
 )
+
+
+def svg_of(figure: Figure) -> str:
+    content = io.StringIO()
+    figure.savefig(content, format="svg", metadata={"Date": None})
+    return "<svg" + content.getvalue().partition("<svg")[2]
 
 
 def _scaling_curve(found: Record) -> str:
@@ -39,20 +45,23 @@ def _scaling_curve(found: Record) -> str:
         axes.set_xticks(workers, [str(count) for count in workers])
         axes.set(xlabel="rollout workers", ylabel="speedup over the serial run", ylim=(0, None))
         figure.legend(frameon=False, loc="outside lower left", fontsize="small")
-        content = io.StringIO()
-        figure.savefig(content, format="svg", metadata={"Date": None})
-    return "<svg" + content.getvalue().partition("<svg")[2]
+        return svg_of(figure)
 
 
-def page(found: Record) -> str:
-    title = escape(heading(found))
+def page_of(title: str, own: list[Section], figures: dict[str, str]) -> str:
+    """`figures` are SVG, by their headings."""
+    title = escape(title)
     parts = [
         '<!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">',
         f"<title>{title}</title><style>{_STYLE}</style><h1>{title}</h1>",
     ]
-    for sentence, lines in sections(found):
+    for sentence, lines in own:
         parts.append(f"<h2>{escape(sentence)}</h2>")
         parts += [("<pre>{}</pre>" if is_code(line) else "<p>{}</p>").format(escape(line)) for line in lines]
-    if "this_machine" in found:
-        parts += ["<h2>Scaling of the modes with the serial run's batches</h2>", _scaling_curve(found)]
+    parts += [f"<h2>{escape(caption)}</h2>{figure}" for caption, figure in figures.items()]
     return "\n".join([*parts, "</html>"])
+
+
+def page(found: Record) -> str:
+    caption = "Scaling of the modes with the serial run's batches"
+    return page_of(heading(found), sections(found), {caption: _scaling_curve(found)} if "this_machine" in found else {})

@@ -36,8 +36,10 @@ def _memory_is_short() -> bool:
 class WarmProgram(ExitStack):
     """The program takes its jobs from turns.py. It starts with the first one, and again after it has ended."""
 
-    def __init__(self) -> None:
+    def __init__(self, interrupt: bool = True, folder: Path | None = None) -> None:
         super().__init__()
+        self._interrupt = interrupt  # as Child's
+        self._parent = folder  # of the pipes' folder
         self._child: Child | None = None
         self._idle = False
         self._turns: Counter[Hashable] = Counter()
@@ -45,12 +47,12 @@ class WarmProgram(ExitStack):
     def _start(self, command: Sequence[str]) -> Child:
         self.close()
         self._turns.clear()
-        folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
+        folder = Path(self.enter_context(tempfile.TemporaryDirectory(dir=self._parent)))
         for name in ("jobs", "answers"):
             os.mkfifo(folder / name)
         self._jobs = self.enter_context((folder / "jobs").open("r+b", buffering=0))
         self._answers = self.enter_context((folder / "answers").open("r+b", buffering=0))
-        child = self.enter_context(Child(["env", f"{FOLDER_VARIABLE}={folder}", *command], 0.0))
+        child = self.enter_context(Child(["env", f"{FOLDER_VARIABLE}={folder}", *command], 0.0, self._interrupt))
         self.callback(self._let_end, child)
         return child
 

@@ -1,0 +1,1 @@
+"""How good `prl diagnose` is, on scripts whose faults are known."""

@@ -1,0 +1,202 @@
+"""Times the remedies in the user's script: the vector class, the threads, the device, and more environments.
+
+Each set-up is a warm launch of the script. All take the same steps in a turn, so they train equally far.
+"""
+
+from __future__ import annotations
+
+import math
+import shlex
+import statistics
+from collections import defaultdict
+from contextlib import ExitStack
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from prl.advice.problem import Budget, OutOfTime
+from prl.advice.question import estimate
+from prl.advice.trials import Trials
+from prl.diagnosis import edits
+from prl.diagnosis.causes import parallel_bound
+from prl.diagnosis.script import Script, scratch_folder
+from prl.diagnosis.system import usable_cores
+from prl.launcher import BenchmarkError
+from prl.measuring.decisions import PRECISION
+from prl.measuring.warm import TurnTimedOut, WarmProgram
+from prl.modes import FEWEST_LAUNCHES
+from prl.records import Record
+from prl.trainers.snippets import Setup
+from prl.watching.remedies import VECTORS
+
+TURN_SECONDS = 1.0
+MOST_FRESH_PAIRS = 12
+_CHOOSING_PASSES, _CHOOSING_SHARE, _EXACT_SHARE = 3, 0.35, 0.8
+_POOLS = ("OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS", "MKL_NUM_THREADS")
+_HANG = 20  # times the expected seconds of a turn
+_MORE_ENVIRONMENTS = 4
+
+
+@dataclass(frozen=True)
+class ScriptSetup(Setup):
+    """The batches are the script's. Unless `limited`, so are its threads."""
+
+    limited: bool = False
+    device: str = ""
+
+
+def _variables(one: ScriptSetup) -> dict[str, str]:
+    pools = dict.fromkeys(_POOLS, str(one.threads)) if one.limited else {}
+    return pools | ({"CUDA_VISIBLE_DEVICES": ""} if one.device == "cpu" else {})
+
+
+class ScriptRace(Trials):
+    def __init__(self, script: Script, run: Record, start_up: float, budget: Budget, folder: Path, stack: ExitStack):
+        super().__init__()
+        self._script, self._run, self._budget, self._folder = script, run, budget, folder
+        self._programs: dict[Setup, WarmProgram] = defaultdict(lambda: stack.enter_context(WarmProgram(False, folder)))
+        self._vector, self._network = run["environment"], run["network"]
+        threads = self._network.get("torch_threads", 1)
+        self.usual = ScriptSetup(self._vector["count"], 0, 0, self._vector["subprocesses"], threads)
+        self._iteration_seconds = run["seconds"] / run["iterations"] if run["iterations"] else 0.0
+        self._turn_steps = math.ceil(TURN_SECONDS * run["steps"] / run["seconds"])
+        self._patience = 3 * start_up + _HANG * max(TURN_SECONDS, self._iteration_seconds)
+        self.can_swap = bool(self._vector["made_at"]) and any(self._vector["class"] in one for one in VECTORS.values())
+
+    def setups(self) -> list[ScriptSetup]:
+        usual, cores = self.usual, max(1, math.floor(usable_cores()))
+        classes = [usual.subprocesses]
+        if self.can_swap and (
+            usual.subprocesses or parallel_bound(self._run, cores, usual.environments) > 1 + PRECISION
+        ):
+            classes.append(not usual.subprocesses)
+        more = {min(4, cores), cores} - {1, usual.threads} if self._network.get("parameters") else set()
+        made = [
+            replace(usual, subprocesses=subprocesses, threads=threads, limited=limited)
+            for subprocesses in classes
+            for threads, limited in [(usual.threads, False), (1, True), *((count, True) for count in sorted(more))]
+        ]
+        if self._network.get("device") == "cuda":
+            made += [replace(one, device="cpu") for one in made if one.limited and one.threads == 1]
+        elif self._network.get("has_cuda") and "VecEnv" in self._vector["class"]:
+            made.append(replace(usual, device="cuda"))
+        return made
+
+    def _trial(self, one: Any, share: float) -> Record:
+        vector = (one.subprocesses, one.environments) != (self.usual.subprocesses, self.usual.environments)
+        command = self._script.command(
+            self._folder,
+            _variables(one),
+            counted=self._run["training_at"],
+            whole_iterations=bool(self._iteration_seconds),
+            # The first of long iterations is like the others, and would cost too much to leave out.
+            warm_up=self._iteration_seconds < TURN_SECONDS,
+            vector_at=self._vector["made_at"] * vector,
+            subprocesses=one.subprocesses,
+            factor=one.environments // self.usual.environments,
+            threads=one.threads * one.limited,
+            device=one.device,
+        )
+        left = self._budget.left(share)
+        try:
+            if left > 0:
+                answer = self._programs[one].turn(command, self._turn_steps, min(left, self._patience))
+                return {"steps_per_second": answer["steps"] / answer["seconds"]}
+        except BenchmarkError as error:
+            if not isinstance(error, TurnTimedOut) or left > self._patience:
+                return {"failure": str(error)}
+        raise OutOfTime
+
+    def run_pass(self, setups: list[Any], share: float) -> bool:
+        self._budget.say(f"pass {self.passes + 1}: timing {len(setups)} set-ups of the script")
+        return self.take_pass(setups, lambda one: self._trial(one, share)) and not self.failures.keys() >= set(setups)
+
+    def keep_only(self, setups: list[Any]) -> None:
+        for one in self._programs.keys() - set(setups):
+            self._programs.pop(one).close()
+
+    def changes(self, one: Any) -> Record:
+        made = (
+            [edits.vector_edit(self._vector, one.subprocesses)] if one.subprocesses != self.usual.subprocesses else []
+        )
+        if one.limited and (place := self._network.get("threads_set_at")) and one.threads != self.usual.threads:
+            made.append(edits.threads_edit(place, one.threads))
+        words = [f"pass device={one.device!r} to the model"] * (one.device == "cuda")
+        if one.environments != self.usual.environments:
+            words.append(f"make {one.environments} environments in place of {self.usual.environments}")
+        place = self._vector["made_at"]
+        made += [{"place": place, "in_words": text, "old": None, "new": None, "import": ""} for text in words]
+        assigned = [f"{name}={value}" for name, value in _variables(one).items()]
+        command = " ".join([*assigned, shlex.join([self._script.python, *self._script.words])]) if assigned else None
+        return {"edits": made, "variables": _variables(one), "command": command}
+
+    def row(self, one: Any, baseline: Setup) -> Record:
+        gain = self.speedup(one, baseline) if one != baseline else None
+        return {
+            "mode": self.label(one),
+            "steps_per_second": statistics.median(self.speeds(one, one)),
+            "passes": len(self.trials[one]),
+            "speedup": gain and estimate(gain),
+            **self.changes(one),
+        }
+
+    def label(self, one: Any) -> str:
+        names = next((names for names in VECTORS.values() if self._vector["class"] in names), None)
+        vector = names[one.subprocesses] if names else self._vector["class"]
+        threads = f"{one.threads} thread{'s' * (one.threads > 1)}" if one.limited else "the script's threads"
+        return ", ".join(filter(None, [vector and f"{vector} of {one.environments}", threads, one.device]))
+
+
+def _choose(race: ScriptRace, budget: Budget) -> Any:
+    """The fastest in the first passes. A further change must gain 5 %, so that nobody edits a line for noise."""
+    running: list[Any] = race.setups()
+
+    def score(one: Any) -> float:
+        changes = one.limited + bool(one.device) + (one.subprocesses != race.usual.subprocesses)
+        gain = race.speedup(one, race.usual)
+        return float(gain.value / (1 + PRECISION) ** changes) if gain else 0.0
+
+    for index in range(_CHOOSING_PASSES):
+        if (index and budget.left(_CHOOSING_SHARE) < 0) or not race.run_pass(running, _EXACT_SHARE):
+            break
+        leaders = sorted(race.ranked(running), key=score, reverse=True)
+        running = list(dict.fromkeys([race.usual, *leaders[:3]]))
+        race.keep_only(running)
+    return max((one for one in race.ranked(running) if one != race.usual), key=score, default=None)
+
+
+def _fresh_pairs(race: ScriptRace, one: Setup, baseline: Setup, share: float, most: int) -> None:
+    race.keep_only([one, baseline])
+    race.first_fresh_pass = race.passes
+    for _ in range(most):
+        if not race.run_pass([baseline, one], share) or race.failures.keys() & {one, baseline}:
+            return
+
+
+def _is_faster(row: Record | None) -> bool:
+    return bool(row and row["speedup"] and (row["speedup"]["low"] or 0) > 1)
+
+
+def race(script: Script, run: Record, start_up: float, seconds: float) -> Record:
+    budget, best, more = Budget(seconds), None, None
+    with scratch_folder() as folder, ExitStack() as stack:
+        own = ScriptRace(script, run, start_up, budget, folder, stack)
+        if (winner := _choose(own, budget)) is not None:
+            _fresh_pairs(own, winner, own.usual, _EXACT_SHARE if own.can_swap else 1.0, MOST_FRESH_PAIRS)
+        timed = own.ranked(list(own.trials)) if own.usual in own.trials else []
+        rows = {one: own.row(one, own.usual) for one in timed}
+        best = rows.get(winner)
+        if own.can_swap and own.usual.environments > 1 and timed:
+            base = winner if _is_faster(best) else own.usual
+            larger = replace(base, environments=_MORE_ENVIRONMENTS * base.environments)
+            _fresh_pairs(own, larger, base, 1.0, 2 * FEWEST_LAUNCHES)
+            more = own.row(larger, base) if own.ranked([larger]) else None
+    return {
+        "advised": best if _is_faster(best) else None,
+        "closest": best,
+        "more_environments": more if _is_faster(more) else None,
+        "measured": list(rows.values()),
+        "not_run": {own.label(one): why for one, why in own.failures.items()},
+        "budget_too_small": not own.failures and (best is None or best["passes"] < FEWEST_LAUNCHES),
+        "seconds": budget.used(),
+    }

@@ -1,0 +1,102 @@
+"""What the kernel knows of a running script: its threads, its memory, and a CPU quota."""
+
+from __future__ import annotations
+
+import math
+import os
+import re
+import time
+from contextlib import suppress
+from itertools import pairwise
+from pathlib import Path
+
+from prl.launcher import processes_of_session
+from prl.machine_load import parse_stat
+from prl.records import Record
+
+_BUSY_SHARE = 0.01  # of the time, for a thread to count
+
+
+def _text(path: Path) -> str:
+    with suppress(OSError):
+        return path.read_text(encoding="utf-8", errors="replace")
+    return ""
+
+
+def cpu_quota(membership: str | None = None, root: Path = Path("/sys/fs/cgroup")) -> tuple[float, Path | None]:
+    """The cores that the tightest control group allows, and its folder. `membership` is as in /proc/self/cgroup."""
+    quotas: list[tuple[float, Path | None]] = [(math.inf, None)]
+    for line in (membership or _text(Path("/proc/self/cgroup"))).splitlines():
+        _, controllers, path = line.split(":", 2)
+        if controllers and "cpu" not in controllers.split(","):
+            continue
+        for group in (Path(path), *Path(path).parents):
+            folder = Path(root, "cpu" if controllers else "", *group.parts[1:])
+            names = ("cpu.cfs_quota_us", "cpu.cfs_period_us") if controllers else ("cpu.max",)
+            words = " ".join(_text(folder / name) for name in names).split()
+            if len(words) == 2 and all(word.isdigit() for word in words):
+                quotas.append((int(words[0]) / int(words[1]), folder))
+    return min(quotas, key=lambda one: one[0])
+
+
+def usable_cores() -> float:
+    return min(len(os.sched_getaffinity(0)), cpu_quota()[0])
+
+
+def _periods() -> list[int]:
+    """All of the quota's so far, and those in which it stopped the group."""
+    _, folder = cpu_quota()
+    counts = dict(line.split() for line in _text(folder / "cpu.stat").splitlines()) if folder else {}
+    return [int(counts.get(name, 0)) for name in ("nr_periods", "nr_throttled")]
+
+
+class SystemWatch:
+    """From its making to the last look()."""
+
+    def __init__(self, session: int) -> None:
+        self._session, self._memory = session, list[tuple[float, int]]()
+        self._threads: dict[tuple[int, int], tuple[float, float]] = {}  # seconds on a core, and waiting for one
+        self.look()
+        self._first = (dict(self._threads), self._periods, self._busy)
+
+    def look(self) -> None:
+        pages = 0
+        for process in processes_of_session(self._session):
+            pages += int((_text(Path(f"/proc/{process}/statm")) or "0 0").split()[1])
+            with suppress(OSError):
+                for thread in os.listdir(f"/proc/{process}/task"):
+                    if words := _text(Path(f"/proc/{process}/task/{thread}/schedstat")).split():
+                        self._threads[process, int(thread)] = (int(words[0]) / 1e9, int(words[1]) / 1e9)
+        if pages or not self._memory:
+            self._memory.append((time.monotonic(), pages * os.sysconf("SC_PAGE_SIZE")))
+            self._periods, self._busy = _periods(), parse_stat(_text(Path("/proc/stat")))
+
+    def _growth(self) -> float:
+        """Bytes a second, in the slower of the last two thirds. Memory that is taken once does not count."""
+        points = [self._memory[(len(self._memory) - 1) * third // 3] for third in (1, 2, 3)]
+        pairs = pairwise(points)
+        return min((b - a) / (end - begin) if end > begin else 0.0 for (begin, a), (end, b) in pairs)
+
+    def document(self) -> Record:
+        before, periods, (busy, _, cores) = self._first
+        seconds = max(1e-3, self._memory[-1][0] - self._memory[0][0])
+        used = {
+            key: [(now - then) / seconds for now, then in zip(own, before.get(key, (0.0, 0.0)), strict=True)]
+            for key, own in self._threads.items()
+        }
+        working = {key: own for key, own in used.items() if own[0] > _BUSY_SHARE}
+        own_cores, quota = sum(own[0] for own in used.values()), cpu_quota()[0]
+        available = re.search(r"MemAvailable: *(\d+)", _text(Path("/proc/meminfo")))
+        return {
+            "cores": len(os.sched_getaffinity(0)),
+            "cores_used": own_cores,
+            "other_processes": max(0.0, (self._busy[0] - busy) / seconds - own_cores) / cores,
+            "quota_cores": quota if math.isfinite(quota) else None,
+            "throttled_share": (self._periods[1] - periods[1]) / max(1, self._periods[0] - periods[0]),
+            "busy_processes": len({process for process, _ in working}),
+            "busy_threads": len(working),
+            "pool_threads_waiting": sum(own[1] for (process, thread), own in working.items() if thread != process),
+            "memory_bytes": self._memory[-1][1],
+            "memory_growth_bytes_per_second": self._growth(),
+            "available_bytes": 1024 * int(available[1]) if available else None,
+        }

@@ -1,0 +1,92 @@
+"""Which classes and functions of which libraries are hooked, and for what phase."""
+
+from __future__ import annotations
+
+import atexit
+import os
+import sys
+from functools import partial
+from threading import get_ident
+from typing import Any
+
+from prl.watching import remedies, trackers
+from prl.watching.clock import CLOCK, INFERENCE, LEARNING, LOGGING, REST, timed
+from prl.watching.environments import hook_environment, hook_vector
+from prl.watching.journal import JOURNAL
+from prl.watching.patching import Function, each_subclass, on_import, replace, replace_on_import
+from prl.watching.setting import VARIABLE, setting
+
+_SUMMARIES = ("add_scalar", "add_scalars", "add_histogram", "add_image", "add_video", "add_figure", "flush")
+_LOGGING = {
+    "stable_baselines3.common.logger:Logger": ("dump",),
+    "stable_baselines3.common.base_class:BaseAlgorithm": ("save",),
+    "torch": ("save",),
+    "torch.utils.tensorboard.writer:SummaryWriter": _SUMMARIES,
+    "tensorboardX.writer:SummaryWriter": _SUMMARIES,
+    "matplotlib.figure:Figure": ("savefig",),
+}
+
+
+def _network_call(original: Function) -> Function:
+    def call(*arguments: Any, **keywords: Any) -> Any:
+        if CLOCK.phase == REST and get_ident() == CLOCK.thread:
+            CLOCK.switch(INFERENCE)
+        return original(*arguments, **keywords)
+
+    return call
+
+
+def _note_network(optimiser: Any) -> None:
+    tensors = [tensor for group in optimiser.param_groups for tensor in group["params"]]
+    facts = JOURNAL.facts
+    facts["parameters"] = facts.get("parameters", 0) + sum(tensor.numel() for tensor in tensors)
+    facts["convolutions"] = facts.get("convolutions") or any(tensor.dim() > 2 for tensor in tensors)
+    facts["device"] = "cuda" if facts.get("device") == "cuda" else tensors[0].device.type
+    facts["has_cuda"] = sys.modules["torch"].cuda.device_count() > 0
+
+
+_known_optimisers: set[int] = set()
+
+
+def _optimiser_step(original: Function) -> Function:
+    def step(self: Any, *arguments: Any, **keywords: Any) -> Any:
+        result = original(self, *arguments, **keywords)
+        if id(self) not in _known_optimisers:
+            _known_optimisers.add(id(self))
+            _note_network(self)
+        if CLOCK.phase in (INFERENCE, REST) and get_ident() == CLOCK.thread:
+            CLOCK.end_update()
+        return result
+
+    return step
+
+
+def _start_process() -> None:
+    CLOCK.start(setting().trace)
+    JOURNAL.start()
+
+
+def install() -> None:
+    if VARIABLE not in os.environ:
+        return
+    _start_process()
+    os.register_at_fork(after_in_child=_start_process)
+    # Python drops its handlers as it ends, and the timer's signal would then kill it.
+    atexit.register(lambda: JOURNAL.lines.stop())
+    subclasses: dict[str, Function] = {
+        "gymnasium.core:Env": hook_environment,
+        "gym.core:Env": hook_environment,
+        "gymnasium.vector.vector_env:VectorEnv": hook_vector,
+        "gym.vector.vector_env:VectorEnv": hook_vector,
+        "stable_baselines3.common.vec_env.base_vec_env:VecEnv": hook_vector,
+        "stable_baselines3.common.base_class:BaseAlgorithm": lambda kind: replace(kind, "train", timed(LEARNING)),
+        "torch.optim.optimizer:Optimizer": lambda kind: replace(kind, "step", _optimiser_step),
+    }
+    for path, visit in subclasses.items():
+        on_import(path, partial(each_subclass, visit=visit))
+    replace_on_import("torch.nn.modules.module:Module", "__call__", _network_call)
+    for path, names in _LOGGING.items():
+        for name in names:
+            replace_on_import(path, name, timed(LOGGING))
+    trackers.switch_off(setting().folder)
+    remedies.install()

@@ -1,0 +1,32 @@
+"""What `prl diagnose` tells the hooks, through a variable that all the script's processes inherit."""
+
+from __future__ import annotations
+
+import functools
+import json
+import os
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+VARIABLE = "PRL_WATCH"
+
+
+@dataclass(frozen=True)
+class Setting:
+    folder: str  # for what the hooks write
+    cores: float
+    trace: bool = False
+    # The rest is of a race.
+    counted: Sequence[str] = ()  # the lines whose steps are training
+    whole_iterations: bool = False
+    warm_up: bool = False
+    vector_at: str = ""  # the line whose vector environment is made another way
+    subprocesses: bool = False
+    factor: int = 1  # on the number of its environments
+    threads: int = 0  # of torch; 0 for the script's own
+    device: str = ""
+
+
+@functools.cache
+def setting() -> Setting:
+    return Setting(**json.loads(os.environ[VARIABLE]))
