@@ -56,7 +56,7 @@ PLANTS = {
     ),
     "bridge": Plant(
         "envs/external/python_host.cpp",
-        "void PythonHost::run(std::uint64_t& progress, const std::atomic<bool>& stop) {\n",
+        "std::string PythonHost::ask(char request, std::uint64_t& progress, const std::atomic<bool>& stop) {\n",
         "",
         "simulator_stepping",
         "simulator/step/gym:CartPole-v1/environments:8/workers:1/sync:1",
