@@ -258,13 +258,13 @@ class Translation {
   }
 
   template <typename Value>
-  void set(const char* source, const std::string& own, std::optional<Value>& target, Value value) {
+  void set(const char* source, const std::string& own, std::optional<Value>& target, const Value& value) {
     if (target && *target != value) warnings_.push_back(fmt::format("{} {} overrides {}", own, *target, source));
     if (!target) target = value;
   }
 
   template <typename Value>
-  void set(const char* source, const char* setting, Value value) {
+  void set(const char* source, const char* setting, const Value& value) {
     RuleSetting rule = preset_.setting;
     NetworkSpec network;
     const auto named = [setting](const SettingField& field) { return field.name == setting; };
