@@ -133,7 +133,7 @@ def main(words: list[str]) -> int:
         if traces:
             used = {name for timeline in timelines.values() for track in timeline.values() for name in track}
             keys = [Patch(color=colour, label=name) for name, colour in (_ACTIVITIES | _PHASES).items() if name in used]
-            figure.legend(handles=keys, loc="outside lower center", ncols=max(1, min(8, len(keys))), frameon=False)
+            figure.legend(handles=keys, loc="outside lower center", ncols=max(1, min(5, len(keys))), frameon=False)
         content = io.BytesIO()
         figure.savefig(content, format=form, dpi=120)
     write_output(options.output, content.getvalue())

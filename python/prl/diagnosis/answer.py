@@ -49,7 +49,7 @@ def _evidence(found: Record) -> Section:
     lines.append(f"The script kept {system['cores_used']:.1f} of {system['cores']} cores busy.")
     if (bound := found["parallel_bound"]) and bound > 1 + PRECISION:
         lines.append(
-            f"With a process for each environment and messages that cost nothing, it is predicted to be at most "
+            f"With a process for each environment, no waiting and free messages, it is predicted to be at most "
             f"{bound:.2f} times as fast."
         )
     iterations = f"{run['iterations']:,} whole iteration{'s' * (run['iterations'] > 1)}, " * bool(run["iterations"])

@@ -142,7 +142,8 @@ def _of_the_phases(run: Record) -> Iterator[Cause]:
     yield _removable(
         "resets",
         resets,
-        f"Resets are slow: they take {percent(resets)} of the time.",
+        f"Resets are slow: they take {percent(resets)} of the time"
+        + (", with the other workers' waiting for them." if run["waiting_for_resets"] else "."),
         "Move what does not change between episodes, such as loading a scene, from reset() to the constructor.",
     )
     # An environment may draw its window without a call of render().

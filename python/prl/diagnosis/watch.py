@@ -38,7 +38,7 @@ class Watched:
     def trace(self) -> Record:
         """In the format of `prl train --trace`."""
         start, events = self.training[0]["time"], list[Record]()
-        for process, journal in self.journals.items():
+        for process, journal in sorted(self.journals.items()):
             where = {"pid": process, "tid": process}
             title = f"{'worker' if journal[0]['worker'] else 'script'}, process {process}"
             events.append({"name": "thread_name", "ph": "M", **where, "args": {"name": title}})
