@@ -4,7 +4,7 @@ include_guard(GLOBAL)
 set(PRL_CUDA AUTO CACHE STRING "GPU kernels: AUTO (where there is a device and nvcc works), ON, or OFF")
 set_property(CACHE PRL_CUDA PROPERTY STRINGS AUTO ON OFF)
 set(PRL_CUDA_ARCHITECTURES "" CACHE STRING
-    "Compute capabilities to build kernels for, e.g. 80;90; all: 80, 90 and the newest that nvcc knows; empty: a form of 80 \
+    "Compute capabilities to build kernels for, e.g. 80;90; all: 75, 80, 90 and the newest that nvcc knows; empty: a form of 75 \
 that the driver compiles for the device it finds")
 
 set(prl_cuda_version "")
@@ -34,7 +34,7 @@ if(prl_cuda_version)
     string(REGEX MATCHALL "[0-9]+" known "${known}")
     list(SORT known COMPARE NATURAL)
     list(POP_BACK known newest)
-    set(prl_cuda_targets 80 90 ${newest})
+    set(prl_cuda_targets 75 80 90 ${newest})
   endif()
   if(prl_cuda_targets)
     # Machine code of each, and of the oldest the form that a driver compiles for devices in between.
@@ -45,8 +45,8 @@ if(prl_cuda_version)
     list(PREPEND prl_cuda_code ${oldest})
   else()
     # Machine code takes minutes a device, and most builds never meet one.
-    set(prl_cuda_target_names "80 and later")
-    set(prl_cuda_code 80-virtual)
+    set(prl_cuda_target_names "75 and later")
+    set(prl_cuda_code 75-virtual)
   endif()
   # Contraction off as on the host (CompileSettings.cmake), division and square root rounded correctly, no flush to
   # zero, which are nvcc's defaults: a kernel has the bits of the host's code.

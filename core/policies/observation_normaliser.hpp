@@ -12,6 +12,7 @@
 #include <cstddef>
 
 #include "core/numerics/aligned_buffer.hpp"
+#include "core/numerics/host_device.hpp"
 #include "core/policies/network_layout.hpp"
 
 namespace prl {
@@ -19,7 +20,14 @@ namespace prl {
 inline constexpr float kNormalisedBound = 10.0F;
 
 // Averaging the parameters of several learners may round a variance of 0 to just below it.
-inline float inverse_deviation(float variance) { return 1.0F / std::sqrt(std::max(variance, 0.0F) + 1e-8F); }
+PRL_HOST_DEVICE inline float inverse_deviation(float variance) {
+  return 1.0F / std::sqrt(std::max(variance, 0.0F) + 1e-8F);
+}
+
+PRL_HOST_DEVICE inline float normalised_input(float x, float mean, float scale) {
+  const float bound = kNormalisedBound;  // a kernel cannot take the constant's address
+  return std::min(std::max((x - mean) * scale, -bound), bound);
+}
 
 class ObservationNormaliser {
  public:
@@ -43,9 +51,7 @@ class ObservationNormaliser {
     for (std::size_t row = 0; row < area(rows, 1); ++row) {
       const float* from = observations + row * stride_ + copied;
       float* to = std::copy_n(from - copied, copied, rows_.data() + row * size_);
-      for (std::size_t k = 0; k < size; ++k) {
-        to[k] = std::min(std::max((from[k] - means[k]) * scales_[k], -kNormalisedBound), kNormalisedBound);
-      }
+      for (std::size_t k = 0; k < size; ++k) to[k] = normalised_input(from[k], means[k], scales_[k]);
     }
     return rows_.data();
   }

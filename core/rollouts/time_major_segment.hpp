@@ -45,8 +45,8 @@ inline std::size_t segment_bytes(const TimeMajorSegment& segment) {
   return segment.rows() * (static_cast<std::size_t>(floats) * sizeof(float) + 1);
 }
 
-// Copies a segment into the blocks of a round, environment by environment: to.count() of them, whose layout has neither
-// kept states nor action values, and cut observations only if the segment has.
+// Copies a segment into the blocks of a round, environment by environment: to.count() of them, whose layout has no
+// action values, and cut observations only if the segment has.
 inline void copy_to_blocks(const TimeMajorSegment& from, const SegmentView& to) {
   const auto observation_size = static_cast<std::size_t>(from.observation_size);
   const auto action_size = static_cast<std::size_t>(from.action_size);

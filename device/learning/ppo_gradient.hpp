@@ -43,8 +43,9 @@ struct PpoGradient {
   static constexpr std::size_t kWidth = kRolloutWidth;
 
   struct Own {
-    bool active = false;
-    std::size_t row = 0;
+    static constexpr std::uint32_t kNoRow = ~0U;
+    // One word: a second one would be spilled, at 128 registers.
+    std::uint32_t row = kNoRow;
     DenseTile tile;  // not initialised: sums begin with biases
   };
 
@@ -59,18 +60,18 @@ struct PpoGradient {
   std::int32_t blocks = 1;
   float* partial_gradients = nullptr;  // [blocks][parameter_count], written
 
-  // Where in a block's shared memory, in floats: observations [size][row]; activations [unit][row], a layer after the other,
-  // which each layer's delta replaces; one layer's weights and biases, going backward transposed and with biases of 0;
-  // derivatives by the heads' outputs, the value's last, and by the log standard deviations, [output][row]. Two hidden
-  // layers then fit into the 99 KiB of consumer GPUs.
-  PRL_HOST_DEVICE std::size_t observations_at() const { return 0; }
-  PRL_HOST_DEVICE std::size_t activations_at(std::int32_t layer) const {
-    return observations_at() + (E::kObservationSize + static_cast<std::size_t>(layer) * kWidth) * kRows;
-  }
-  PRL_HOST_DEVICE std::size_t delta_at() const { return activations_at(network.layers - 1); }
-  PRL_HOST_DEVICE std::size_t transposed_at() const { return delta_at() + kWidth * kRows; }
-  PRL_HOST_DEVICE std::size_t outputs_at() const { return transposed_at() + (kWidth + 1) * kWidth; }
-  std::size_t shared_bytes() const { return (outputs_at() + (2 * kHeadSize + 1) * kRows) * sizeof(float); }
+  // Where in a block's shared memory, in floats: observations [size][row]; one layer's activations [unit][row], which its
+  // delta replaces; derivatives by the heads' outputs, the value's last, and by the log standard deviations, [output][row].
+  static constexpr std::size_t kLayerAt = E::kObservationSize * kRows;
+  static constexpr std::size_t kOutputsAt = kLayerAt + kWidth * kRows;
+  static constexpr std::size_t kSharedBytes = (kOutputsAt + (2 * kHeadSize + 1) * kRows) * sizeof(float);
+  static_assert(kSharedBytes <= kResidentBlockBytes);
+  std::size_t shared_bytes() const { return kSharedBytes; }
+
+  // In its scratch memory: a layer's weights transposed, and biases of 0; then the activations of all layers but the last,
+  // which the backward pass needs again.
+  static constexpr std::size_t kSavedAt = (kWidth + 1) * kWidth;
+  static constexpr std::size_t kScratchFloats = kSavedAt + (kRolloutMostLayers - 1) * kWidth * kRows;
 
   template <typename Block>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void run(Block& block) const {
@@ -105,31 +106,25 @@ struct PpoGradient {
   }
 
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void begin(const ThreadIndex& index) const {
+    PRL_DEVICE_ROLLED
     for (std::size_t p = static_cast<std::size_t>(index.thread); p < network.parameter_count; p += kRows) {
       partial(index)[p] = 0.0F;
     }
   }
 
-  PRL_HOST_DEVICE DenseLayer staged(std::int32_t inputs) const {
-    return {inputs, kRolloutWidth, transposed_at(), transposed_at() + kWidth * kWidth};
-  }
-
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE void stage(const DenseLayer& layer, const ThreadIndex& index, float* shared) const {
-    const auto thread = static_cast<std::size_t>(index.thread);
-    for (std::size_t e = thread; e < static_cast<std::size_t>(layer.inputs) * kWidth; e += kRows) {
-      shared[transposed_at() + e] = parameters[layer.weight_offset + e];
-    }
-    if (thread < kWidth) shared[staged(layer.inputs).bias_offset + thread] = parameters[layer.bias_offset + thread];
+  template <typename Block>
+  PRL_HOST_DEVICE static float* saved_of(Block& block, std::int32_t l) {
+    return block.scratch() + kSavedAt + static_cast<std::size_t>(l) * kWidth * kRows;
   }
 
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void load(const ThreadIndex& index, std::int32_t tile, Own& own,
                                               float* shared) const {
     const std::size_t position = static_cast<std::size_t>(tile) * kRows + static_cast<std::size_t>(index.thread);
-    own.active = position < minibatch.rows;
-    if (own.active) own.row = minibatch.order.row(minibatch.begin + static_cast<std::uint32_t>(position));
-    float* observations = shared + observations_at() + index.thread;
+    const bool active = position < minibatch.rows;
+    own.row = active ? minibatch.order.row(minibatch.begin + static_cast<std::uint32_t>(position)) : Own::kNoRow;
+    float* observations = shared + index.thread;
     for (std::size_t k = 0; k < E::kObservationSize; ++k) {
-      observations[k * kRows] = own.active ? segment.observations[own.row * E::kObservationSize + k] : 0.0F;
+      observations[k * kRows] = active ? segment.observations[std::size_t{own.row} * E::kObservationSize + k] : 0.0F;
     }
   }
 
@@ -137,17 +132,19 @@ struct PpoGradient {
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void forward(Block& block, std::int32_t stack) const {
     PRL_DEVICE_ROLLED
     for (std::int32_t l = 0; l < network.layers; ++l) {
-      block.phase([&](const ThreadIndex& index, Own&) { stage(layer_of(stack, l), index, shared_of(block)); });
       block.phase([&](const ThreadIndex& index, Own& own) {
-        multiply_tile(staged(layer_of(stack, l).inputs), shared_of(block), inputs_of(l, shared_of(block)), index.thread,
+        if (l > 0) save_layer(index.thread, shared_of(block) + kLayerAt, saved_of(block, l - 1));
+        multiply_tile(layer_of(stack, l), parameters, shared_of(block) + (l == 0 ? 0 : kLayerAt), index.thread,
                       own.tile);
-        store_tile(network.activation, index.thread, own.tile, shared_of(block) + activations_at(l));
+      });
+      block.phase([&](const ThreadIndex& index, Own& own) {
+        store_tile(network.activation, index.thread, own.tile, shared_of(block) + kLayerAt);
       });
     }
   }
 
-  PRL_HOST_DEVICE const float* inputs_of(std::int32_t l, const float* shared) const {
-    return shared + (l == 0 ? observations_at() : activations_at(l - 1));
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE static void save_layer(std::int32_t thread, const float* layer, float* to) {
+    for (std::int32_t at = thread; at < kRolloutWidth * kRolloutThreads; at += kRolloutThreads) to[at] = layer[at];
   }
 
   // Of the thread's own row: the heads' outputs, and the loss's derivatives by them.
@@ -156,10 +153,10 @@ struct PpoGradient {
     std::array<float, kHeadSize> d_head{};
     std::array<float, kHeadSize> d_log_std{};
     float d_value = 0.0F;
-    const float* hidden = shared + activations_at(network.layers - 1) + index.thread;
-    if (has_policy(stack) && own.active) derive_policy(hidden, own.row, d_head, d_log_std);
-    if (has_value(stack) && own.active) d_value = derive_value(hidden, own.row);
-    float* outputs = shared + outputs_at() + index.thread;
+    const float* hidden = shared + kLayerAt + index.thread;
+    if (has_policy(stack) && own.row != Own::kNoRow) derive_policy(hidden, own.row, d_head, d_log_std);
+    if (has_value(stack) && own.row != Own::kNoRow) d_value = derive_value(hidden, own.row);
+    float* outputs = shared + kOutputsAt + index.thread;
     for (std::size_t j = 0; j < kHeadSize; ++j) {
       outputs[j * kRows] = d_head[j];
       outputs[(kHeadSize + 1 + j) * kRows] = d_log_std[j];
@@ -169,8 +166,9 @@ struct PpoGradient {
 
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void derive_last_layer(std::int32_t stack, const ThreadIndex& index,
                                                            float* shared) const {
-    const float* outputs = shared + outputs_at() + index.thread;
-    float* delta = shared + delta_at() + index.thread;
+    const float* outputs = shared + kOutputsAt + index.thread;
+    float* delta = shared + kLayerAt + index.thread;
+    PRL_DEVICE_ROLLED
     for (std::size_t k = 0; k < kWidth; ++k) {
       float sum = 0.0F;
       for (std::size_t j = 0; has_policy(stack) && j < kHeadSize; ++j) {
@@ -220,8 +218,8 @@ struct PpoGradient {
 
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void add_head_gradients(std::int32_t stack, const ThreadIndex& index,
                                                             const float* shared) const {
-    const float* hidden = shared + activations_at(network.layers - 1);
-    const float* outputs = shared + outputs_at();
+    const float* hidden = shared + kLayerAt;
+    const float* outputs = shared + kOutputsAt;
     if (has_policy(stack)) {
       add_layer_gradient(index.thread, network.policy_head, hidden, outputs, partial(index));
       if constexpr (!E::kDiscrete) {
@@ -239,29 +237,25 @@ struct PpoGradient {
     PRL_DEVICE_ROLLED
     for (std::int32_t l = network.layers - 1; l >= 0; --l) {
       const DenseLayer& layer = layer_of(stack, l);
+      float* delta = shared_of(block) + kLayerAt;
       block.phase([&](const ThreadIndex& index, Own&) {
-        const float* delta = shared_of(block) + activations_at(l);
-        if (l == 0) {
-          add_layer_gradient(index.thread, layer, shared_of(block) + observations_at(), delta, partial(index));
-          return;
-        }
-        add_square_gradient(index.thread, layer, shared_of(block) + activations_at(l - 1), delta, partial(index));
-        transpose_weights(index.thread, layer, parameters, shared_of(block) + transposed_at());
-        if (index.thread < kRolloutWidth) (shared_of(block) + staged(kRolloutWidth).bias_offset)[index.thread] = 0.0F;
+        if (l == 0) return add_layer_gradient(index.thread, layer, shared_of(block), delta, partial(index));
+        add_square_gradient(index.thread, layer, saved_of(block, l - 1), delta, partial(index));
+        transpose_weights(index.thread, layer, parameters, block.scratch());
+        if (index.thread < kRolloutWidth) (block.scratch() + kWidth * kWidth)[index.thread] = 0.0F;
       });
       if (l == 0) break;
       block.phase([&](const ThreadIndex& index, Own& own) {
-        multiply_tile(staged(kRolloutWidth), shared_of(block), shared_of(block) + activations_at(l), index.thread,
+        multiply_tile({kRolloutWidth, kRolloutWidth, 0, kWidth * kWidth}, block.scratch(), delta, index.thread,
                       own.tile);
-        store_delta(l - 1, index, own, shared_of(block));
       });
+      block.phase([&](const ThreadIndex& index, Own& own) { store_delta(saved_of(block, l - 1), index, own, delta); });
     }
   }
 
-  // The tile of delta W^T, times the slope of the layer below, in the place of that layer's activations.
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE void store_delta(std::int32_t below, const ThreadIndex& index, const Own& own,
-                                                     float* shared) const {
-    float* delta = shared + activations_at(below);
+  // The tile of delta W^T, times the slope of the layer below, whose activations are `below`.
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE void store_delta(const float* below, const ThreadIndex& index, const Own& own,
+                                                     float* delta) const {
     PRL_DEVICE_UNROLL
     for (std::int32_t i = 0; i < kTileEdge; ++i) {
       PRL_DEVICE_UNROLL
@@ -270,7 +264,7 @@ struct PpoGradient {
         const std::int32_t unit = tile_column(index.thread, j / 4) + j % 4;
         const std::size_t at = static_cast<std::size_t>(unit) * kRows + static_cast<std::size_t>(row);
         const float sum = own.tile[static_cast<std::size_t>(i)][static_cast<std::size_t>(j)];
-        delta[at] = sum * activation_slope(delta[at]);
+        delta[at] = sum * activation_slope(below[at]);
       }
     }
   }

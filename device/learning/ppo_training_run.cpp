@@ -12,6 +12,7 @@ void check_training(const PpoTrainingSetting& setting, const NetworkLayout& layo
   if (rollout_network(layout).width != kRolloutWidth) {
     throw std::invalid_argument("GPU training knows hidden layers of 64 units: give two of them, or learn on the CPU");
   }
+  if (layout.buffers.size() > 0) throw std::invalid_argument("GPU training does not normalise: learn on the CPU");
   if (setting.environments < 1 || setting.steps < 1 || setting.epochs < 1 || setting.minibatch < 1) {
     throw std::invalid_argument("environments, steps, epochs and minibatch must be at least 1");
   }

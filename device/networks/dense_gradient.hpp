@@ -1,5 +1,5 @@
 // What a tile of 128 rows adds to the gradient of a dense layer, by the threads of a block, inputs x and derivatives d by the
-// outputs in shared memory, [unit][row]:
+// outputs, [unit][row]:
 //
 //   dW[k][j] += sum over rows of x[k][row] d[j][row],   db[j] += sum over rows of d[j][row]
 //
@@ -90,6 +90,7 @@ PRL_HOST_DEVICE PRL_DEVICE_INLINE void add_square_gradient(std::int32_t thread, 
 PRL_HOST_DEVICE PRL_DEVICE_INLINE void transpose_weights(std::int32_t thread, const DenseLayer& layer,
                                                          const float* parameters, float* to) {
   constexpr std::size_t kWidth = kRolloutWidth;
+  PRL_DEVICE_ROLLED
   for (auto e = static_cast<std::size_t>(thread); e < kWidth * kWidth; e += kGradientRows) {
     to[e] = parameters[layer.weight_offset + e % kWidth * kWidth + e / kWidth];
   }

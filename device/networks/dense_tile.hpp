@@ -3,7 +3,7 @@
 //   y[j][row] = b[j] + sum over k of x[k][row] W[k][j],   k ascending, one fused multiply-add a term,
 //
 // which is core/numerics/matrix_product.hpp's chain, so outputs have the bits of the processor's policy. Each of 128 threads
-// computes 8 rows by 8 outputs in registers: 64 multiply-adds for 16 words of shared memory, read as four quads. Its
+// computes 8 rows by 8 outputs in registers: 64 multiply-adds for 16 words, read as four quads. Its
 // rows and columns are two runs of four, 64 rows and 32 columns apart, so that the threads of a warp read neighbouring
 // quads, which no two banks of the memory collide in.
 #pragma once
@@ -16,6 +16,7 @@
 #include "core/numerics/host_device.hpp"
 #include "core/numerics/loop_hints.hpp"
 #include "core/policies/network_layout.hpp"
+#include "device/platform/device_limits.hpp"
 #include "device/rollouts/rollout_network.hpp"
 
 namespace prl {
@@ -43,6 +44,7 @@ PRL_HOST_DEVICE inline void load_quad(const float* from, float* to) {
   to[2] = quad.z;
   to[3] = quad.w;
 #else
+  require_quad_alignment(from);
   for (int n = 0; n < 4; ++n) to[n] = from[n];
 #endif
 }
@@ -50,6 +52,7 @@ PRL_HOST_DEVICE inline void store_quad(float a, float b, float c, float d, float
 #if defined(__CUDA_ARCH__)
   *reinterpret_cast<float4*>(to) = make_float4(a, b, c, d);
 #else
+  require_quad_alignment(to);
   to[0] = a;
   to[1] = b;
   to[2] = c;

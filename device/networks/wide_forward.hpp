@@ -35,6 +35,7 @@
 #include "core/numerics/loop_hints.hpp"
 #include "device/networks/warp_tile.hpp"
 #include "device/networks/wide_weights.hpp"
+#include "device/platform/device_limits.hpp"
 #include "device/platform/half_pair.hpp"
 #include "device/platform/thread_index.hpp"
 #include "device/rollouts/rollout_network.hpp"
@@ -79,9 +80,6 @@ struct WideForward {
     return parameters + network.log_std_offset;
   }
 
-  template <typename Block>
-  PRL_HOST_DEVICE void begin(Block&) const {}
-
   // From own.observation to own.head and own.value, those that the pass has.
   template <typename Block>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void apply(Block& block, std::int32_t pass) const {
@@ -89,7 +87,8 @@ struct WideForward {
     auto* heads = reinterpret_cast<float*>(activations + kActivationWords);
     const std::size_t stack = network.stack_of(pass);
     block.phase([&](const ThreadIndex& index, auto& own) {
-      if (index.thread < kEnvironments) store_observation(own.observation, activations + index.thread * kRowWords);
+      if (index.thread >= kEnvironments) return;
+      store_observation(network.inputs(parameters, own.observation), activations + index.thread * kRowWords);
     });
     PRL_DEVICE_ROLLED
     for (std::int32_t l = 0; l < network.layers; ++l) {
@@ -136,6 +135,7 @@ struct WideForward {
     left = {words.x, words.y};
     right = {words.z, words.w};
 #else
+    require_quad_alignment(from);
     left = {from[0], from[1]};
     right = {from[2], from[3]};
 #endif
@@ -221,7 +221,8 @@ struct WideForward {
         own.forward.tile[0][0][static_cast<std::size_t>(i) + 2] = bias;
       }
     });
-    PRL_DEVICE_UNROLL
+    // Unrolled, it would load so many weights ahead that registers are spilled.
+    PRL_DEVICE_ROLLED
     for (std::int32_t step = 0; step < kWideWidth / kWarpTileDepth; ++step) {
       warp.each([&](std::int32_t lane, auto& own) {
         load_piece(matrix, step, 0, lane, own.forward.weights[0], own.forward.weights[1]);

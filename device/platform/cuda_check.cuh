@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "device/platform/cuda_device.hpp"
+#include "device/platform/device_limits.hpp"
 
 namespace prl {
 
@@ -24,8 +25,7 @@ void ask_for_shared_memory(Kernel* kernel, std::size_t bytes) {
       cudaFuncSetAttribute(kernel, cudaFuncAttributeMaxDynamicSharedMemorySize, static_cast<int>(bytes));
   if (status == cudaErrorInvalidValue) {
     (void)cudaGetLastError();  // or the next launch reports it
-    throw SharedMemoryError("this GPU has less than " + std::to_string(bytes >> 10) +
-                            " KiB of shared memory for a block: take fewer hidden layers, or learn on the processor");
+    refuse_shared_memory(bytes);
   }
   check_cuda(status, "asking for shared memory");
 }

@@ -47,6 +47,7 @@ CudaDeviceAnswer find_cuda_device() {
   device.driver = version_name(driver);
   device.capability = std::to_string(properties.major) + "." + std::to_string(properties.minor);
   device.multiprocessors = properties.multiProcessorCount;
+  device.multiprocessor_shared_bytes = properties.sharedMemPerMultiprocessor;
   cudaFuncAttributes attributes{};
   // The first call that needs the device itself, which others may hold or have filled.
   if (const cudaError_t status = cudaFuncGetAttributes(&attributes, probe); status != cudaSuccess) {

@@ -26,6 +26,7 @@ struct CudaDevice {
   int multiprocessors = 0;
   std::size_t memory_bytes = 0;
   std::size_t free_bytes = 0;
+  std::size_t multiprocessor_shared_bytes = 0;
 };
 
 // The device that kernels run on, the first one visible, or one line why there is none.

@@ -1,6 +1,7 @@
 // The device's form of device/platform/host_place.hpp: launches in order on the default stream, timed by its events.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -18,9 +19,10 @@ __global__ void __launch_bounds__(kCudaPlaceThreads) threads_kernel(const __grid
 }
 
 template <typename Body>
-__global__ void __launch_bounds__(kCudaPlaceThreads) blocks_kernel(const __grid_constant__ Body body) {
+__global__ void __launch_bounds__(kCudaPlaceThreads, kResidentBlocks)
+    blocks_kernel(const __grid_constant__ Body body, float* scratch) {
   extern __shared__ __align__(16) unsigned char shared[];
-  CudaBlock<typename Body::Own> block(shared);
+  CudaBlock<typename Body::Own> block(shared, scratch + blockIdx.x * scratch_floats<Body>());
   body.run(block);
 }
 
@@ -48,11 +50,12 @@ class CudaPlace {
   CudaPlace() {
     const CudaDeviceAnswer answer = find_cuda_device();
     if (!answer.device) throw DeviceError(answer.reason);
-    multiprocessors_ = answer.device->multiprocessors;
+    const auto fitting = static_cast<std::int32_t>(answer.device->multiprocessor_shared_bytes / kResidentBlockBytes);
+    most_blocks_ = answer.device->multiprocessors * std::clamp(fitting, 1, kResidentBlocks);
   }
 
-  // As many as run at the same time where a block takes all of a multiprocessor's shared memory.
-  std::int32_t most_blocks() const { return multiprocessors_; }
+  // As many as run at the same time on this device.
+  std::int32_t most_blocks() const { return most_blocks_; }
 
   template <typename Body>
   void for_threads(std::int64_t count, const Body& body) const {
@@ -62,14 +65,17 @@ class CudaPlace {
   template <typename Body>
   void for_blocks(std::int32_t blocks, std::size_t shared_bytes, const Body& body) const {
     ask_for_shared_memory(blocks_kernel<Body>, shared_bytes);
-    blocks_kernel<<<blocks, kCudaPlaceThreads, shared_bytes>>>(body);
+    const std::size_t floats = static_cast<std::size_t>(blocks) * scratch_floats<Body>();
+    if (scratch_.size() < floats) scratch_ = DeviceBuffer<float>(floats);
+    blocks_kernel<<<blocks, kCudaPlaceThreads, shared_bytes>>>(body, scratch_.data());
   }
 
   void start() const { timer_.start(); }
   double stop() const { return timer_.stop(); }
 
  private:
-  std::int32_t multiprocessors_ = 1;
+  std::int32_t most_blocks_ = 1;
+  mutable DeviceBuffer<float> scratch_;  // launches are in order, so all use the same
   DeviceTimer timer_;
 };
 

@@ -6,8 +6,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <vector>
 
+#include "device/platform/device_limits.hpp"
 #include "device/platform/host_warp.hpp"
 #include "device/platform/thread_index.hpp"
 
@@ -17,18 +19,29 @@ namespace prl {
 template <typename Own>
 class HostBlock {
  public:
-  HostBlock(std::int32_t block, std::int32_t threads, std::size_t shared_bytes, ThreadOrder order)
-      : block_(block), order_(order), own_(static_cast<std::size_t>(threads)), shared_(shared_bytes) {}
+  // Memory starts as NaNs or, backwards, as large numbers, so a read of what was never written changes the result.
+  // Throws SharedMemoryError where some supported device has less.
+  HostBlock(std::int32_t block, std::int32_t threads, std::size_t shared_bytes, ThreadOrder order,
+            std::size_t scratch_floats = 0)
+      : block_(block),
+        order_(order),
+        own_(static_cast<std::size_t>(threads)),
+        shared_(shared_bytes, order == ThreadOrder::kForwards ? std::byte{0xFF} : std::byte{0x4B}),
+        scratch_(scratch_floats, order == ThreadOrder::kForwards ? std::numeric_limits<float>::quiet_NaN() : 1e7F) {
+    if (shared_bytes > kLeastSharedBytes) refuse_shared_memory(shared_bytes);
+  }
 
   // Memory that all threads of the block see, from a multiple of 16 bytes on.
   void* shared() { return shared_.data(); }
+  // The same in global memory, for what does not fit there.
+  float* scratch() { return scratch_.data(); }
 
   // work(ThreadIndex, Own&) by every thread.
   template <typename Work>
   void phase(const Work& work) {
     const auto threads = static_cast<std::int32_t>(own_.size());
     for (std::int32_t n = 0; n < threads; ++n) {
-      const std::int32_t thread = order_ == ThreadOrder::kForwards ? n : threads - 1 - n;
+      const std::int32_t thread = in_order(order_, n, threads);
       work(ThreadIndex{block_, thread, threads}, own_[static_cast<std::size_t>(thread)]);
     }
   }
@@ -38,7 +51,7 @@ class HostBlock {
   void warp_phase(const Work& work) {
     const auto warps = static_cast<std::int32_t>(own_.size()) / kWarpLanes;
     for (std::int32_t n = 0; n < warps; ++n) {
-      const std::int32_t number = order_ == ThreadOrder::kForwards ? n : warps - 1 - n;
+      const std::int32_t number = in_order(order_, n, warps);
       HostWarp<Own> warp(number, own_.data() + number * kWarpLanes, order_);
       work(warp);
     }
@@ -57,6 +70,7 @@ class HostBlock {
   ThreadOrder order_;
   std::vector<Own> own_;
   std::vector<std::byte> shared_;
+  std::vector<float> scratch_;
 };
 
 }  // namespace prl

@@ -34,14 +34,15 @@ class HostPlace {
   // body(ThreadIndex) for at least `count` threads.
   template <typename Body>
   void for_threads(std::int64_t count, const Body& body) const {
-    for_each_thread(covering_blocks(count, kThreads), kThreads, body);
+    for_each_thread(covering_blocks(count, kThreads), kThreads, body, order_);
   }
 
   // body.run(block) for every block of 128 threads.
   template <typename Body>
   void for_blocks(std::int32_t blocks, std::size_t shared_bytes, const Body& body) const {
     for (std::int32_t b = 0; b < blocks; ++b) {
-      HostBlock<typename Body::Own> block(b, kThreads, shared_bytes, order_);
+      HostBlock<typename Body::Own> block(in_order(order_, b, blocks), kThreads, shared_bytes, order_,
+                                          scratch_floats<Body>());
       body.run(block);
     }
   }

@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "device/networks/warp_tile.hpp"
+#include "device/platform/device_limits.hpp"
 #include "device/platform/thread_index.hpp"
 
 namespace prl {
@@ -24,7 +25,7 @@ class HostWarp {
   template <typename Work>
   void each(const Work& work) {
     for (std::int32_t n = 0; n < kWarpLanes; ++n) {
-      const std::int32_t lane = order_ == ThreadOrder::kForwards ? n : kWarpLanes - 1 - n;
+      const std::int32_t lane = in_order(order_, n, kWarpLanes);
       work(lane, lanes_[lane]);
     }
   }
@@ -36,6 +37,7 @@ class HostWarp {
   void load_matrices(const Row& row, const Into& into) {
     std::array<const HalfPair*, kWarpLanes> rows;
     each([&](std::int32_t lane, Own& own) { rows[static_cast<std::size_t>(lane)] = row(lane, own); });
+    for (const HalfPair* start : rows) require_quad_alignment(start);
     each([&](std::int32_t lane, Own& own) {
       for (std::size_t matrix = 0; matrix < 4; ++matrix) {
         into(own)[matrix] = rows[matrix * 8 + static_cast<std::size_t>(lane / 4)][lane % 4];

@@ -2,6 +2,7 @@
 // the host runs it too, with the grid's and the block's indices as loop variables.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "core/numerics/host_device.hpp"
@@ -21,14 +22,32 @@ constexpr std::int32_t covering_blocks(std::int64_t count, std::int32_t block_th
   return static_cast<std::int32_t>((count + block_threads - 1) / block_threads);
 }
 
+// Floats of global memory that each block of a kernel has for itself: Body::kScratchFloats, if there is one.
+template <typename Body>
+PRL_HOST_DEVICE constexpr std::size_t scratch_floats() {
+  if constexpr (requires { Body::kScratchFloats; }) {
+    return Body::kScratchFloats;
+  } else {
+    return 0;
+  }
+}
+
 // In which order the host runs threads that a device runs at the same time.
 enum class ThreadOrder { kForwards, kBackwards };
 
+// Which of `count` blocks, warps or threads has the n-th turn.
+constexpr std::int32_t in_order(ThreadOrder order, std::int32_t n, std::int32_t count) {
+  return order == ThreadOrder::kForwards ? n : count - 1 - n;
+}
+
 // A launch on the host: body(ThreadIndex) for every thread, one after the other. Of bodies without barriers.
 template <typename Body>
-void for_each_thread(std::int32_t blocks, std::int32_t block_threads, const Body& body) {
-  for (std::int32_t block = 0; block < blocks; ++block) {
-    for (std::int32_t thread = 0; thread < block_threads; ++thread) body(ThreadIndex{block, thread, block_threads});
+void for_each_thread(std::int32_t blocks, std::int32_t block_threads, const Body& body,
+                     ThreadOrder order = ThreadOrder::kForwards) {
+  for (std::int32_t b = 0; b < blocks; ++b) {
+    for (std::int32_t t = 0; t < block_threads; ++t) {
+      body(ThreadIndex{in_order(order, b, blocks), in_order(order, t, block_threads), block_threads});
+    }
   }
 }
 

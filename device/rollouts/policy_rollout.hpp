@@ -47,7 +47,6 @@ struct PolicyRollout {
   template <typename Block>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void collect(Block& block) const {
     block.phase([&](const ThreadIndex& index, Own& own) { load(index, own); });
-    forward.begin(block);
     PRL_DEVICE_ROLLED
     for (std::int32_t t = 0; t < out.steps; ++t) {
       PRL_DEVICE_ROLLED

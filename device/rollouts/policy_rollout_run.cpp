@@ -52,8 +52,13 @@ class HostRun final : public PolicyRolloutRun {
     rollout_.forward.network = rollout_network(layout);
     rollout_.forward.parameters = parameters_.data();
     rollout_.out = segment_.view();
-    for_each_thread(blocks(), Forward::kEnvironments,
-                    [&](const ThreadIndex& index) { begin_episode(index, rollout_.environments, 0); });
+    rollout_.first_step = setting.resumed != nullptr ? setting.resumed->steps : 0;
+    for_each_environment(
+        [&](const ThreadIndex& index) { begin_episode(index, rollout_.environments, rollout_.first_step); });
+    if (setting.resumed == nullptr) return;
+    const KeptEnvironments kept = KeptEnvironments::from(*setting.resumed);
+    std::ranges::copy(kept.states, states_.begin());
+    std::ranges::copy(kept.elapsed, elapsed_.begin());
   }
 
   bool on_device() const override { return false; }
@@ -80,6 +85,8 @@ class HostRun final : public PolicyRolloutRun {
   }
 
   const TimeMajorSegment& segment() override { return segment_.view(); }
+
+  KeptEnvironments environments() const override { return {states_, elapsed_}; }
 
   EndedEpisodes ended_episodes() override {
     episodes_.take(HostPlace(order_), segment_.view());
@@ -131,7 +138,7 @@ class HostRun final : public PolicyRolloutRun {
     const StepwiseRollout<E, Forward> stepwise{rollout_, between.view()};
     for (std::int32_t t = 0; t < rollout_.out.steps; ++t) {
       for_each_block([&](auto& block) { stepwise.networks(block); });
-      for_each_thread(blocks(), Forward::kEnvironments, [&](const ThreadIndex& index) {
+      for_each_environment([&](const ThreadIndex& index) {
         Own own;
         stepwise.step(index, t, own);
       });
@@ -142,14 +149,14 @@ class HostRun final : public PolicyRolloutRun {
   template <typename Body>
   void for_each_block(const Body& body) const {
     for (std::int32_t b = 0; b < blocks(); ++b) {
-      HostBlock<Own> block(b, Forward::kThreads, rollout_.forward.shared_bytes(), order_);
+      HostBlock<Own> block(in_order(order_, b, blocks()), Forward::kThreads, rollout_.forward.shared_bytes(), order_);
       body(block);
     }
   }
 
   template <typename Body>
   void for_each_environment(const Body& body) const {
-    for_each_thread(blocks(), Forward::kEnvironments, body);
+    for_each_thread(blocks(), Forward::kEnvironments, body, order_);
   }
 
   template <typename Write>

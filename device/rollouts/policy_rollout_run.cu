@@ -22,8 +22,8 @@ namespace prl {
 namespace {
 
 template <Environment E>
-__global__ void __launch_bounds__(kRolloutThreads) begin_kernel(EnvironmentArrays<E> environments) {
-  begin_episode(this_thread(), environments, 0);
+__global__ void __launch_bounds__(kRolloutThreads) begin_kernel(EnvironmentArrays<E> environments, std::uint64_t step) {
+  begin_episode(this_thread(), environments, step);
 }
 
 template <Environment E, typename Forward>
@@ -116,9 +116,14 @@ class DeviceRun final : public PolicyRolloutRun {
     ask_for_shared_memory(rollout_kernel<E, Forward>, rollout_.forward.shared_bytes());
     ask_for_shared_memory(networks_kernel<E, Forward>, rollout_.forward.shared_bytes());
     ask_for_shared_memory(finish_kernel<E, Forward>, rollout_.forward.shared_bytes());
+    rollout_.first_step = setting.resumed != nullptr ? setting.resumed->steps : 0;
     timer_.start();
-    begin_kernel<E><<<covering_blocks(setting.environments, kRolloutThreads), kRolloutThreads>>>(rollout_.environments);
+    begin_kernel<E><<<row_blocks(), kRolloutThreads>>>(rollout_.environments, rollout_.first_step);
     (void)timer_.stop();
+    if (setting.resumed == nullptr || setting.resumed->bytes_each == 0) return;
+    const KeptEnvironments kept = KeptEnvironments::from(*setting.resumed);
+    states_.copy_from(kept.states.data());
+    elapsed_.copy_from(kept.elapsed.data());
   }
 
   bool on_device() const override { return true; }
@@ -153,6 +158,13 @@ class DeviceRun final : public PolicyRolloutRun {
     floats_.copy_to(on_host_->floats().data());
     ends_.copy_to(on_host_->ends().data());
     return on_host_->view();
+  }
+
+  KeptEnvironments environments() const override {
+    KeptEnvironments kept{std::vector<float>(states_.size()), std::vector<std::int32_t>(elapsed_.size())};
+    states_.copy_to(kept.states.data());
+    elapsed_.copy_to(kept.elapsed.data());
+    return kept;
   }
 
   EndedEpisodes ended_episodes() override {

@@ -11,6 +11,7 @@
 #include "core/policies/network_layout.hpp"
 #include "core/rollouts/resident_rollouts.hpp"
 #include "device/platform/thread_index.hpp"
+#include "device/rollouts/kept_environments.hpp"
 #include "device/stepping/episode_tally.hpp"
 
 namespace prl {
@@ -27,6 +28,7 @@ struct PolicyRolloutSetting {
   bool cut_observations = false;  // whether segments keep what bootstrap values belong to
   RolloutLaunches launches = RolloutLaunches::kWholeSegment;
   std::optional<double> solved_return = std::nullopt;  // what ended_episodes() looks for
+  const EnvironmentStates* resumed = nullptr;          // where the environments start; read by the constructor alone
 };
 
 // Of the last segment, [T][N] each; targets are the returns of generalised advantages, or V-trace's v_t.
@@ -51,6 +53,9 @@ class PolicyRolloutRun : public ResidentRollouts {
   // The last segment, on the host; valid until the next one.
   virtual const TimeMajorSegment& segment() = 0;
 
+  // Where the environments stand after the last segment.
+  virtual KeptEnvironments environments() const { return {}; }
+
   // The training episodes that ended in the last segment. To be asked once after every segment, from the first on.
   virtual EndedEpisodes ended_episodes() = 0;
 
@@ -62,7 +67,7 @@ class PolicyRolloutRun : public ResidentRollouts {
 // The same for a run whose hidden layers have `width` units.
 std::string_view rollout_arithmetic(int width);
 
-// From new episodes of all environments on. Throw std::invalid_argument for an unknown environment, a network that no
+// From new episodes, or `resumed`, on. Throw std::invalid_argument for an unknown environment, a network that no
 // kernel knows, or less than one environment or step; DeviceError where there is no device or it has too little memory.
 std::unique_ptr<PolicyRolloutRun> policy_rollouts_on_device(const PolicyRolloutSetting& setting,
                                                             const NetworkLayout& layout);

@@ -30,6 +30,10 @@ RolloutNetwork rollout_network(const NetworkLayout& layout) {
   network.value_head = layout.value_head;
   network.log_std_offset = layout.log_std_offset;
   network.parameter_count = layout.parameter_count;
+  if (layout.spec.normalise_observations) {
+    network.means_offset = layout.buffers.means_offset();
+    network.variances_offset = layout.buffers.variances_offset();
+  }
   return network;
 }
 

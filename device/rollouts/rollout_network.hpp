@@ -7,7 +7,9 @@
 #include <cstdint>
 
 #include "core/numerics/host_device.hpp"
+#include "core/numerics/loop_hints.hpp"
 #include "core/policies/network_layout.hpp"
+#include "core/policies/observation_normaliser.hpp"
 
 namespace prl {
 
@@ -30,6 +32,21 @@ struct RolloutNetwork {
   DenseLayer value_head;
   std::size_t log_std_offset = 0;
   std::size_t parameter_count = 0;
+  std::size_t means_offset = 0;  // 0: observations are not normalised
+  std::size_t variances_offset = 0;
+
+  // What the first layer gets of an observation.
+  template <std::size_t kSize>
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE std::array<float, kSize> inputs(const float* parameters,
+                                                                    std::array<float, kSize> observation) const {
+    if (means_offset == 0) return observation;
+    PRL_DEVICE_UNROLL
+    for (std::size_t k = 0; k < kSize; ++k) {
+      observation[k] = normalised_input(observation[k], parameters[means_offset + k],
+                                        inverse_deviation(parameters[variances_offset + k]));
+    }
+    return observation;
+  }
 
   PRL_HOST_DEVICE std::size_t stack_count() const { return shared_trunk ? 1 : 2; }
   PRL_HOST_DEVICE std::size_t stack_of(std::int32_t pass) const { return pass == kPolicyPass || shared_trunk ? 0 : 1; }

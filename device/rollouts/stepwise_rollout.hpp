@@ -35,7 +35,6 @@ struct StepwiseRollout {
   template <typename Block>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void networks(Block& block) const {
     block.phase([&](const ThreadIndex& index, Own& own) { rollout.load(index, own); });
-    rollout.forward.begin(block);
     PRL_DEVICE_ROLLED
     for (std::int32_t pass = kPolicyPass; pass <= kValuePass; ++pass) {
       if (pass == kValuePass && rollout.forward.network.shared_trunk) continue;
@@ -73,10 +72,7 @@ struct StepwiseRollout {
       own.ends = between.ends[at(0, index)];
       own.cut = between.cut[at(0, index)] != 0;
     });
-    if (block.any([](const Own& own) { return own.cut; })) {
-      rollout.forward.begin(block);
-      rollout.forward.apply(block, kNextValuePass);
-    }
+    if (block.any([](const Own& own) { return own.cut; })) rollout.forward.apply(block, kNextValuePass);
     block.phase([&](const ThreadIndex& index, Own& own) {
       rollout.finish(index, t, own);
       rollout.store(index, own);

@@ -116,7 +116,8 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
   if (std::none_of(typed.begin(), typed.end(), describes_the_run)) {
     for (const char* key : kMode) take(mode, key, option_of(key), options);
   }
-  if (options.contains("--device")) take(mode, "gpu_kernels", "--gpu-kernels", options);
+  const bool collects_on_gpu = options.contains("--collect") && options.at("--collect") == "gpu";
+  if (options.contains("--device") || collects_on_gpu) take(mode, "gpu_kernels", "--gpu-kernels", options);
   if (typed.contains("--checkpoint")) take(mode, "checkpoint_every", "--checkpoint-every", options);
   take(settings, "/steps", "--steps", options);
   if (typed.contains("--rounds")) options.erase("--steps");

@@ -16,8 +16,6 @@ void validate_environment(const RunConfiguration& c) {
             fmt::format("--collect gpu compiles the environment into a CUDA kernel, and {} runs only on a CPU: "
                         "give --collect serial, threads, processes or mpi",
                         c.environment));
-    require(!c.network.normalise_observations && !c.network.normalise_rewards,
-            "--collect gpu does not normalise: give --normalise-observations false --normalise-rewards false");
   }
   const std::string_view why_not = descriptor_of(c.rule).capabilities.why_not_reset_steps;
   require(

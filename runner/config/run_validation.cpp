@@ -83,8 +83,6 @@ void validate_gpu(const RunConfiguration& c) {
           "--gpu-learner says who learns from what --collect gpu collects: give both or none");
   if (c.collect != CollectMode::kGpu) return;
   require(!costs_something(c), "--collect gpu cannot add a cost to steps: omit --step-cost and --reset-cost");
-  require(c.checkpoint.file.empty() && c.checkpoint.resume.empty(),
-          "--collect gpu does not support checkpoints: omit --checkpoint and --resume");
   if (c.gpu_learner == GpuLearner::kInPlace) {
     const std::string reason = why_not_resident(c);
     require(reason.empty(), "--gpu-learner in-place: " + reason + ", or give --gpu-learner processor");

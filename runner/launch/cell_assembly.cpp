@@ -138,7 +138,8 @@ std::unique_ptr<PolicyRolloutRun> make_rollouts(const CellParts& parts) {
                                      c.steps_per_environment(),
                                      parts.plan.layout.cut_rows > 0,
                                      RolloutLaunches::kWholeSegment,
-                                     c.solved_return};
+                                     c.solved_return,
+                                     states_before(c).get()};
   return c.gpu_kernels == GpuKernels::kDevice ? policy_rollouts_on_device(setting, parts.layout)
                                               : policy_rollouts_on_host(setting, parts.layout);
 }

@@ -18,13 +18,15 @@ bool GpuCollector::collect(const std::atomic<bool>& stop) {
   kernel_seconds_ = rollouts_->collect(parameters_.data());
   const double collected = monotonic_seconds();
   const TimeMajorSegment& rows = rollouts_->segment();
+  const std::size_t state_bytes = area(segment_.count(), segment_.layout().state_bytes);
+  if (state_bytes > 0) rollouts_->environments().write_to(segment_);
   const double copied = monotonic_seconds();
   copy_to_blocks(rows, segment_);
   collecting_seconds_ = monotonic_seconds() - begin;
   if (rollouts_->on_device()) {
     ledger_.add_message(Purpose::kWeights, parameters_.size() * sizeof(float));
     ledger_.add_transfer(Purpose::kWeights, collected - begin - kernel_seconds_);
-    ledger_.add_message(Purpose::kTrajectories, segment_bytes(rows));
+    ledger_.add_message(Purpose::kTrajectories, segment_bytes(rows) + state_bytes);
     ledger_.add_transfer(Purpose::kTrajectories, copied - collected);
   }
   return true;

@@ -5,7 +5,8 @@
 // What is counted, for P parameters and a round of N environments and T steps, where the kernel is on the device:
 //   weights        4 P                                                           a message to it
 //   trajectories   N T (4 (observation size + action size + 4) + 1)              a message from it
-//                  and 4 N T observation size more where cut observations are kept (V-trace)
+//                  and 4 N T observation size more where cut observations are kept (V-trace),
+//                  and the environments' states where checkpoints are made
 // Their seconds are those of the copies; putting the rows into blocks, environment by environment, is part of neither.
 #pragma once
 

@@ -15,6 +15,12 @@ std::string why_not_resident(const RunConfiguration& c) {
     return "one learner takes whole minibatches: omit --shards and --learner-threads";
   }
   if (!c.checkpoint.learner_from.empty()) return "it has no state that another run could give: omit --learner-from";
+  if (!c.checkpoint.file.empty() || !c.checkpoint.resume.empty()) {
+    return "its optimiser's state stays on the device: omit --checkpoint and --resume";
+  }
+  if (c.network.normalise_observations || c.network.normalise_rewards) {
+    return "it does not normalise: give --normalise-observations false --normalise-rewards false";
+  }
   return "";
 }
 

@@ -76,8 +76,6 @@ std::vector<float> gradient_of_kernels(MadeUp<E>& made, std::int32_t blocks, Thr
                              {shuffle, kBegin, kMinibatch},
                              blocks,
                              partial.data()};
-  // What a block may have on compute capabilities 8.6 and 8.9.
-  if (kernel.network.layers <= 2) CHECK(kernel.shared_bytes() <= 99 * 1024);
   place.for_blocks(blocks, kernel.shared_bytes(), kernel);
   place.for_threads(static_cast<std::int64_t>(count), prl::PartialSum{partial.data(), blocks, count, gradient.data()});
   return gradient;

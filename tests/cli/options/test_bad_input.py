@@ -22,7 +22,7 @@ REFUSED = [
     ("--collect gpu --workers 2", "--collect gpu has one worker, not 2"),
     ("--collect gpu --hidden 32", "give --hidden 64,64"),
     ("--collect gpu --hidden 64,64 --step-cost wait:1ms", "--step-cost and --reset-cost"),
-    ("--collect gpu --hidden 64,64 --checkpoint c --checkpoint-every 1", "omit --checkpoint and --resume"),
+    ("--collect gpu --hidden 64,64 --gpu-learner in-place --checkpoint c --checkpoint-every 1", "omit --checkpoint"),
     ("--collect threads --gpu-kernels host", "--gpu-kernels says where the kernels of --collect gpu run"),
     ("--collect threads --gpu-learner processor", "--gpu-learner says who learns from what --collect gpu collects"),
     ("--collect gpu --hidden 64,64 --gpu-learner in-place --lag 1", "--schedule, --lag and --publish-weights"),
