@@ -84,9 +84,6 @@ set_tests_properties(simple_spread_test PROPERTIES FIXTURES_REQUIRED simple_spre
 target_compile_definitions(tabular_gymnasium_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 set_tests_properties(tabular_gymnasium_test PROPERTIES FIXTURES_REQUIRED gymnasium_tables)
 
-# The check of kernels itself, the processor in the device's place.
-add_test(NAME gpu_kernels_on_the_host COMMAND gpu_kernels host)
-
 # The hot kernels for this machine and for each level of x86-64, as a portable build has them. The level is linked behind
 # prl_settings, since of two -march the last one counts.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")

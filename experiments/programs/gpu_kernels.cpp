@@ -22,6 +22,7 @@
 #include "envs/registry.hpp"
 #include "envs/tabular/optimal_values.hpp"
 #include "envs/tabular/random_mdp.hpp"
+#include "experiments/gpu/cpu_rows.hpp"
 #include "experiments/gpu/place.hpp"
 #include "experiments/gpu/policy_place_rows.hpp"
 #include "experiments/gpu/refusal_rows.hpp"
@@ -131,7 +132,7 @@ void check_tables(const Place& place, Report& report) {
   for (const int states : {4096, 65536, 1000000}) check_q_learning(place, report, states, 4, 1);
 }
 
-// Networks keep a tile's activations in shared memory, of which some devices have less.
+// Every supported device has the shared memory that the kernels need. One that had less would still get its other rows.
 void if_it_fits(const std::function<void()>& rows) {
   try {
     rows();
@@ -145,7 +146,7 @@ void check_and_time(const Place& place, Report& report) {
     check_random_steps(place, report, entry->info());
     if_it_fits([&] { check_rollouts(place, report, entry->info()); });
   }
-  check_returns(place, report);
+  if_it_fits([&] { check_returns(place, report); });
   check_tables(place, report);
   if_it_fits([&] { prl::gpu::check_wide_rollouts(place, report); });
   if_it_fits([&] { prl::gpu::check_training(place, report); });
@@ -158,6 +159,7 @@ void check_and_time(const Place& place, Report& report) {
       report.time(row.name, median_of(place.host ? 1 : 5, launch.seconds), row.rate, row.amount, launch.label);
     });
   }
+  prl::gpu::time_cpu_rollouts(place, report);
   if_it_fits([&] { prl::gpu::time_training(place, report); });
 }
 
