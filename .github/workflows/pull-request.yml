@@ -145,3 +145,25 @@ jobs:
       - name: Test against current dependencies
         shell: bash -el {0}
         run: make test
+
+  # Real Arm cores reorder memory accesses, which no emulation on x86 shows.
+  arm:
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+
+      - uses: actions/cache@v4
+        with:
+          path: .cache/ccache
+          key: arm-ccache-${{ github.sha }}
+          restore-keys: arm-ccache-
+
+      - name: Allow the network namespaces that keep Ray on loopback
+        run: |
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+          tools/system_packages.sh build/setup.log isolation
+
+      - run: make test

@@ -13,6 +13,8 @@
 #include <immintrin.h>
 #elif defined(__AVX2__) && defined(__FMA__)
 #include <immintrin.h>
+#elif defined(__aarch64__)
+#include <arm_neon.h>
 #endif
 
 namespace prl {
@@ -60,6 +62,26 @@ struct Lanes {
   }
 };
 inline Lanes multiply_add(Lanes a, Lanes b, Lanes c) { return {_mm256_fmadd_ps(a.value, b.value, c.value)}; }
+
+#elif defined(__aarch64__)
+
+inline constexpr int kLaneCount = 4;
+inline constexpr int kRegisterCount = 32;
+
+struct Lanes {
+  float32x4_t value;
+  static Lanes broadcast(float x) { return {vdupq_n_f32(x)}; }
+  static Lanes load(const float* p) { return {vld1q_f32(p)}; }
+  static Lanes load_partial(const float* p, int count) {
+    return {float32x4_t{count > 0 ? p[0] : 0.0F, count > 1 ? p[1] : 0.0F, count > 2 ? p[2] : 0.0F,
+                        count > 3 ? p[3] : 0.0F}};
+  }
+  void store(float* p) const { vst1q_f32(p, value); }
+  void store_partial(float* p, int count) const {
+    for (int i = 0; i < count; ++i) p[i] = value[i];
+  }
+};
+inline Lanes multiply_add(Lanes a, Lanes b, Lanes c) { return {vfmaq_f32(c.value, a.value, b.value)}; }
 
 #else
 
@@ -189,6 +211,9 @@ inline WordLanes::Vector multiply_low_halves(WordLanes::Vector a, WordLanes::Vec
 #elif defined(__AVX2__) && defined(__FMA__)
   return reinterpret_cast<WordLanes::Vector>(
       _mm256_mul_epu32(reinterpret_cast<__m256i>(a), reinterpret_cast<__m256i>(b)));
+#elif defined(__aarch64__)
+  // NEON has no product of 64-bit lanes, so the plain form would be scalar.
+  return vmull_u32(vmovn_u64(a), vmovn_u64(b));
 #else
   return (a & 0xFFFFFFFFu) * (b & 0xFFFFFFFFu);
 #endif

@@ -83,7 +83,7 @@ bool RemoteCollector::step(int t, const std::atomic<bool>& stop) {
 
 std::vector<WorkerSeconds> RemoteCollector::worker_seconds() const {
   std::vector<WorkerSeconds> seconds = {{collecting_seconds_}};
-  seconds.insert(seconds.end(), link_->worker_seconds().begin(), link_->worker_seconds().end());
+  for (const WorkerSeconds& worker : link_->worker_seconds()) seconds.push_back(worker);
   return seconds;
 }
 

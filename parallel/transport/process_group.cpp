@@ -4,6 +4,9 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#if __has_include(<sys/single_threaded.h>)
+#include <sys/single_threaded.h>
+#endif
 
 #include <cerrno>
 #include <chrono>
@@ -37,7 +40,19 @@ constexpr int kOwnThreads = 2;  // the sanitizer has one of its own
 constexpr int kOwnThreads = 1;
 #endif
 
-std::ptrdiff_t count_threads() { return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {}); }
+std::ptrdiff_t listed_threads() {
+  std::error_code ignored;
+  return std::distance(std::filesystem::directory_iterator("/proc/self/task", ignored), {});
+}
+
+// Threads that are there although the C library has started none belong to an emulator, which forks safely.
+#if __has_include(<sys/single_threaded.h>)
+const std::ptrdiff_t kEmulatorThreads = __libc_single_threaded != 0 ? listed_threads() - 1 : 0;
+#else
+const std::ptrdiff_t kEmulatorThreads = 0;
+#endif
+
+std::ptrdiff_t count_threads() { return listed_threads() - kEmulatorThreads; }
 
 void require_single_thread() {
   // A thread that was joined a moment ago may still be listed, on a busy machine for longer.

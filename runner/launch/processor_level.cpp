@@ -42,6 +42,8 @@ std::string instruction_set_of_build() {
   return "AVX2";
 #elif defined(__x86_64__)
   return "SSE2";
+#elif defined(__aarch64__)
+  return "NEON";
 #else
   return "portable";
 #endif

@@ -138,7 +138,7 @@ TEST_CASE("The gradient equals central differences of the network in double prec
   }
 }
 
-TEST_CASE("Outputs and gradient equal those of LibTorch's autograd") {
+TEST_CASE("Outputs and gradient equal those of LibTorch's autograd", "[libtorch]") {
   for (const NetworkSpec& spec : prl::test::network_cases()) {
     for (const int rows : {1, 7, 64}) {
       CAPTURE(prl::test::describe(spec), rows);
@@ -170,7 +170,7 @@ TEST_CASE("Forward bits are those of the acting kernel") {
   }
 }
 
-TEST_CASE("A backward pass writes every weight and bias and leaves the log standard deviations alone") {
+TEST_CASE("A backward pass writes every weight and bias and leaves the log standard deviations alone", "[libtorch]") {
   for (const NetworkSpec& spec : prl::test::network_cases()) {
     const Problem problem(spec, 7);
     prl::FlatNetwork flat(problem.layout, 64);

@@ -177,7 +177,7 @@ TEMPLATE_TEST_CASE("In a round's first update the ratio is exactly 1 and advanta
   }
 }
 
-TEST_CASE("A gradient in parts has the bits of the whole, and a part writes its own parameters alone") {
+TEST_CASE("A gradient in parts has the bits of the whole, and a part writes its own parameters alone", "[libtorch]") {
   constexpr float kRubbish = 1000.0F;
   for (const bool shared_trunk : {false, true}) {
     for (const prl::Backpropagation how : {prl::Backpropagation::kFlat, prl::Backpropagation::kAutograd}) {
@@ -248,7 +248,7 @@ TEST_CASE("The learning rate is annealed to zero over the rounds") {
   CHECK(annealed.parameter_copy() != before);
 }
 
-TEST_CASE("LibTorch's autograd as backpropagation gives the same gradients") {
+TEST_CASE("LibTorch's autograd as backpropagation gives the same gradients", "[libtorch]") {
   LearnerCase c = small_case<Pendulum<float>>();
   OwnedLearner flat(c, {4, 0, 4});
   c.setting.backpropagation = prl::Backpropagation::kAutograd;

@@ -37,7 +37,7 @@ def record_of(folder, *words):
     outcome = run([*map(str, words), "--record", "new.json"], folder)
     assert outcome.status == 0, outcome.errors
     record = read_json(folder / "new.json")
-    if not record["provenance"]["instruction_set"].startswith(("AVX2", "AVX-512")):
+    if not record["provenance"]["instruction_set"].startswith(("AVX2", "AVX-512", "NEON")):
         pytest.skip("the files were written with fused multiply-add, and results without it differ by rounding")
     return record
 

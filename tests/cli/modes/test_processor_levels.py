@@ -46,7 +46,7 @@ def test_without_vector_instructions_results_differ_by_rounding() -> None:
 
 def has_level(level: str) -> bool:
     program = PRL.parent / "tests" / f"kernel_results_{level}"
-    return subprocess.run([program], stdout=subprocess.DEVNULL, check=False).returncode != NO_SUCH_LEVEL
+    return program.is_file() and subprocess.run([program], stdout=subprocess.DEVNULL, check=False).returncode != NO_SUCH_LEVEL
 
 
 def test_a_portable_build_starts_the_program_of_the_processor() -> None:
