@@ -57,7 +57,8 @@ def load_task(options: argparse.Namespace) -> Task:
             raise ValueError(f"study {study.name} has no plots/studies/{study.name}.py, which makes its section: write it first")
     only = chosen_names(getattr(options, "only", ""), studies)
     build = describe_build(options.prl)
-    output = options.output or ROOT / "results" / profile.name
+    assumed = f"-as-{build.usable_cores}-cores" * ("real_cores" in build.machine)
+    output = options.output or ROOT / "results" / (profile.name + assumed)
     return Task(profile, build, (), output, build.program.with_name(optimum.PROGRAM), studies=studies, only=only)
 
 

@@ -23,12 +23,13 @@ from plots.pages.overview import TITLE, claim_tables, overview_blocks
 from plots.pages.released import *  # noqa: F403
 from plots.pages.run import run_page
 from plots.pages.study import commands_table, study_page
-from plots.render.blocks import Block, Details, Figure, Table
+from plots.render.blocks import Block, Details, Figure, Paragraph, Table
 from plots.render.data import render_csv
 from plots.render.html import render_html
 from plots.render.markdown import FIGURE_FOLDER, render_markdown
 from plots.render.terminal import render_table
 from plots.verdict_data import verdict_data
+from prl.records import void_timings
 
 ROOT = Path(__file__).resolve().parent.parent
 
@@ -64,18 +65,25 @@ def write_report(records: Path, output: Path, with_claims: bool = True) -> str:
     """Writes the report of the records in `records` into `output`; returns its tables for a terminal."""
     material = gather(records)
     amendments = amendments_of(material)
-    files, figures = _files("run", TITLE, run_page(material)), {}
+    void = void_timings(material.records.plan["machine"])
+    warning = [Paragraph(f"**{void}**")] if void else []
+
+    def page(name: str, title: str, blocks: list[Block]) -> dict[str, str | bytes]:
+        return _files(name, title, [*blocks[:1], *warning, *blocks[1:]])
+
+    files, figures = page("run", TITLE, run_page(material)), {}
     for study in material.studies:
         blocks = study_page(material, amendments, study)
         figures |= {block.name: block for block in blocks if isinstance(block, Figure)}
-        files |= _files(f"studies/{study.name}", study.title, blocks)
+        files |= page(f"studies/{study.name}", study.title, blocks)
         files[f"tables/{study.name}/commands.csv"] = render_csv(commands_table(material, study))
-    files |= _files("report", TITLE, overview_blocks(material, amendments, figures))
+    files |= page("report", TITLE, overview_blocks(material, amendments, figures))
     for name, content in files.items():
         (output / name).parent.mkdir(parents=True, exist_ok=True)
         write_whole(output / name, content)
     write_json(output / "verdicts.json", verdict_data(material, amendments))
-    return f"{terminal_text(material, with_claims)}\n\nreport: {output}/report.html, {output}/report.md"
+    parts = terminal_text(material, with_claims), void, f"report: {output}/report.html, {output}/report.md"
+    return "\n\n".join(filter(None, parts))
 
 
 def main(arguments: list[str] | None = None) -> int:

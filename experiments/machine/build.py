@@ -35,6 +35,11 @@ class Build:
     def physical_cores(self) -> int:
         return int(self.machine.get("physical_cores", self.usable_cores))
 
+    @property
+    def real_cores(self) -> int:
+        """The usable ones, also where PRL_ASSUME_CORES names others."""
+        return int(self.machine.get("real_cores", self.usable_cores))
+
     def hardware(self) -> dict[str, Any]:
         """What tells machines apart whose speeds are compared. Hosts of different processors may all call them 'AMD EPYC'."""
         return {

@@ -6,6 +6,10 @@ import shutil
 from collections.abc import Mapping
 from importlib.util import find_spec
 
+from experiments.machine.build import Build
+
+# Each imports PyTorch. Sixteen of them took 4.8 GB, with the driver and Ray's own processes.
+_ACTOR_BYTES = 0.27e9
 _MUJOCO_TASKS = ("HalfCheetah", "Hopper", "Walker2d", "Ant-", "InvertedPendulum")
 _BOX2D_TASKS = ("LunarLander", "BipedalWalker")
 
@@ -14,8 +18,12 @@ def _needs(package: str, extra: str) -> str:
     return f"it needs {package}: install prl with the extra [{extra}]"
 
 
-def missing_torch(*_: object) -> str:
+def missing_torch(build: Build | None = None, options: Mapping[str, str] | None = None) -> str:
     """For the `unavailable` of a study's PyTorch programs."""
+    if build and options and options.get("collect") == "ray":
+        needed = _ACTOR_BYTES * (int(options.get("workers", 1)) + 2)
+        if needed > (there := build.machine.get("memory_bytes", needed)):
+            return f"its Ray actors need about {needed / 1e9:.1f} GB of memory, and this machine has {there / 1e9:.1f}"
     return "" if find_spec("torch") else _needs("torch", "torch")
 
 

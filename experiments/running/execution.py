@@ -116,7 +116,7 @@ class Execution:
             if stage.shared_launch:
                 self._run_in_one_launch([run for run in batches[index] if not self._dropped(run, progress)], progress)
             else:
-                self._run_side_by_side(batches[index], stage.slots, progress)
+                self._run_side_by_side(batches[index], min(stage.slots, self.build.real_cores), progress)
             return True
 
         return Series(take, {stage.title: len(batches)})

@@ -43,3 +43,13 @@ def held_from(record: Record, threshold: float, in_a_row: int, axis: str) -> flo
         if all(point["evaluation_return"] >= threshold for point in points[first : first + in_a_row]):
             return float(points[first][axis])
     return math.inf
+
+
+def void_timings(machine: Record) -> str:
+    """Why the timings of a record's machine mean nothing; empty if they do."""
+    if "real_cores" not in machine:
+        return ""
+    return (
+        f"All timings here are void, and so is every verdict on speed. PRL_ASSUME_CORES made the run plan for "
+        f"{machine['usable_cores']} cores, but it had {machine['real_cores']}."
+    )

@@ -27,6 +27,7 @@
 #include "runner/cli/spelling.hpp"
 #include "runner/config/environment_options.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/io/machine.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/launch/interrupt.hpp"
 #include "runner/launch/mpi_launch.hpp"
@@ -232,6 +233,7 @@ void flush_output() {
 
 int run_program(int argc, char** argv) {
   try {
+    assumed_cores();  // a wrong value must not show only once the record is written
     const int status = run({argv + 1, argv + argc});
     flush_output();
     return status;

@@ -22,7 +22,11 @@ struct Machine {
   std::string instruction_set;  // widest one that this build uses
   int physical_cores = 1;       // among the usable ones
   int cores_of_process = 1;     // physical; fewer where a launcher has bound this rank
+  int real_cores = 0;           // the usable ones, where PRL_ASSUME_CORES has set the counts above; otherwise 0
 };
+
+// The cores that PRL_ASSUME_CORES names, for trying plans and reports of a larger machine; otherwise 0. Throws UsageError.
+int assumed_cores();
 
 Machine describe_machine();
 

@@ -159,8 +159,10 @@ Json build_json() {
 Json machine_json(const Machine& machine) {
   Json caches;
   for (const CacheSize& cache : machine.caches) caches[cache.name + "_bytes"] = cache.bytes;
-  return {{"cpu", machine.cpu}, {"usable_cores", machine.usable_cores}, {"physical_cores", machine.physical_cores},
-          {"caches", caches},   {"memory_bytes", machine.memory_bytes}, {"kernel", machine.kernel}};
+  Json json = {{"cpu", machine.cpu}, {"usable_cores", machine.usable_cores}, {"physical_cores", machine.physical_cores},
+               {"caches", caches},   {"memory_bytes", machine.memory_bytes}, {"kernel", machine.kernel}};
+  if (machine.real_cores > 0) json["real_cores"] = machine.real_cores;
+  return json;
 }
 
 Json settings_json(RuleSetting rule, NetworkSpec network) {

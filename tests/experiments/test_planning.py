@@ -68,3 +68,9 @@ def test_a_mistake_in_a_study_names_the_file_and_the_cause(tmp_path, right, wron
     with pytest.raises(ValueError, match=r"mine\.toml") as error:
         load_study(tmp_path / "mine.toml")
     assert named in str(error.value)
+
+
+def test_ray_rows_that_cannot_fit_the_memory_are_not_run():
+    machine = {**synthetic.MACHINE, "usable_cores": 16, "physical_cores": 16, "memory_bytes": 4e9}
+    reasons = study_named("ppo").reasons(Build(Path("prl"), synthetic.BUILD, machine, ()))
+    assert "memory" in reasons["as_is.torch-ray-16"] and "memory" not in reasons.get("as_is.torch-ray-8", "")

@@ -122,3 +122,15 @@ def test_speedups_that_moved_lie_outside_the_other_runs_interval(reference):
         outside, widths = difference.repeatability(reference, other).rows
         assert [float(cell.split()[0]) for cell in outside.cells[1:]] == pytest.approx([100 * expected] * 2, abs=0.5)
         assert share > 0 and widths.cells[1] == widths.cells[2]
+
+
+def test_every_page_of_a_run_with_assumed_cores_says_that_its_timings_are_void(tmp_path, monkeypatch):
+    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+    material = gather(RELEASED)
+    material.records.plan["machine"]["real_cores"] = 1
+    monkeypatch.setattr("plots.report.gather", lambda _: replace(material, studies=material.studies[:1]))
+    monkeypatch.setattr("plots.report.overview_blocks", lambda *_: [])
+    monkeypatch.setattr("plots.report.verdict_data", lambda *_: {})
+    monkeypatch.setattr("plots.report.amendments_of", lambda _: {})
+    assert "void" in write_report(RELEASED, tmp_path, with_claims=False)
+    assert all("void" in page.read_text() for page in [*tmp_path.rglob("*.md"), tmp_path / "report.html"])

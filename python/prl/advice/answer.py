@@ -118,6 +118,8 @@ def _advice(found: Record) -> Section:
 
 def _doubts(found: Record) -> list[Section]:
     made: list[Section] = []
+    if void := found.get("workload", {}).get("void_timings"):
+        made.append((void, []))
     if (load := found.get("machine_load")) and load["busy"]:
         share = load["other_processes"]
         made.append(

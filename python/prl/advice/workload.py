@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from prl import core_distance
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.errors import Error
-from prl.records import Record
+from prl.records import Record, void_timings
 
 # Two whole serial rounds may take this part of the budget. Slower steps are timed in shortened rounds.
 SERIAL_SHARE = 0.3
@@ -34,6 +34,7 @@ class Workload:
     steady: str = ""  # options with which the first counted round is like any later one
     shortened_to: int | None = None  # steps of the round that the seconds are scaled from; 0: only single steps
     cache_line_seconds: float = 100e-9  # from one core to another; the default is of cores that share a cache
+    void_timings: str = ""  # why they are, if they are
 
     @property
     def seconds(self) -> float:
@@ -75,6 +76,7 @@ def _workload(record: Record, profile: Record, start_up: float, steady: str) -> 
         profile,
         start_up,
         steady,
+        void_timings=void_timings(record["machine"]),
     )
 
 

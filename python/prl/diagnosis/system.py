@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 import os
-import re
 import time
 from contextlib import suppress
 from itertools import pairwise
@@ -12,6 +11,7 @@ from pathlib import Path
 
 from prl.launcher import processes_of_session
 from prl.machine_load import parse_stat
+from prl.memory import available_bytes
 from prl.records import Record
 
 _BUSY_SHARE = 0.01  # of the time, for a thread to count
@@ -86,7 +86,7 @@ class SystemWatch:
         }
         working = {key: own for key, own in used.items() if own[0] > _BUSY_SHARE}
         own_cores, quota = sum(own[0] for own in used.values()), cpu_quota()[0]
-        available = re.search(r"MemAvailable: *(\d+)", _text(Path("/proc/meminfo")))
+        available = available_bytes()
         return {
             "cores": len(os.sched_getaffinity(0)),
             "cores_used": own_cores,
@@ -98,5 +98,5 @@ class SystemWatch:
             "pool_threads_waiting": sum(own[1] for (process, thread), own in working.items() if thread != process),
             "memory_bytes": self._memory[-1][1],
             "memory_growth_bytes_per_second": self._growth(),
-            "available_bytes": 1024 * int(available[1]) if available else None,
+            "available_bytes": available if math.isfinite(available) else None,
         }

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import select
 import signal
 import tempfile
@@ -16,6 +15,7 @@ from typing import Any
 
 from prl.launcher import BenchmarkError, Child
 from prl.measuring.turns import FOLDER_VARIABLE
+from prl.memory import available_bytes
 
 # A launch has its own luck, such as where its memory lies, so no subject gets all its samples from one.
 TURNS_OF_A_LAUNCH = 6
@@ -29,8 +29,7 @@ class TurnTimedOut(BenchmarkError):
 
 
 def _memory_is_short() -> bool:
-    found = re.search(r"MemAvailable: *(\d+)", Path("/proc/meminfo").read_text(encoding="ascii"))
-    return found is not None and int(found[1]) < _SPARE_KILOBYTES
+    return available_bytes() < 1024 * _SPARE_KILOBYTES
 
 
 class WarmProgram(ExitStack):

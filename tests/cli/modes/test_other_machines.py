@@ -10,6 +10,7 @@ import subprocess
 
 import pytest
 from program import LONG_WAIT, PRL, ROOT, SMALL, Program, open_mpi_version, read_json, run, train
+from record_schema import faults_of
 
 MPI = ["--collect", "mpi", "--workers", "2", "--rounds", "1"]
 
@@ -162,3 +163,13 @@ def test_no_gpu_is_asked_for_before_workers_are_forked(tmp_path):
     # It gets as far as the first tensor on the device, which is not there.
     assert "forked" not in outcome.errors and "finds no GPU" not in outcome.errors
     assert outcome.status == 0 or "cuda" in outcome.errors.lower()
+
+
+def test_an_assumed_number_of_cores_is_recorded_beside_the_real_one(tmp_path):
+    real = train(tmp_path, "--rounds 1")["machine"]
+    record = train(tmp_path, "--collect threads --workers 8 --rounds 1", environment={"PRL_ASSUME_CORES": "64"})
+    assert "real_cores" not in real and not record["oversubscribed"] and faults_of(record, "train") == []
+    assert (record["machine"]["physical_cores"], record["machine"]["real_cores"]) == (64, real["usable_cores"])
+    for wrong in ("0", "8x", "-4", "99999999999"):
+        outcome = run(["train", "--rounds", "1"], tmp_path, environment={"PRL_ASSUME_CORES": wrong})
+        assert outcome.status == 2 and "PRL_ASSUME_CORES" in outcome.errors

@@ -38,3 +38,25 @@ TEST_CASE("workers share a core only when there are more of them than cores") {
   CHECK(holds(topology.share(mask_of({0, 4, 5}), 1, 2), {5}));
   CHECK(holds(prl::Topology("core:3 pu:2").share(mask_of({0, 1, 2, 3, 4, 5}), 0, 2), {0, 1}));
 }
+
+TEST_CASE("on two sockets with hyperthreads, every worker gets whole cores of one socket") {
+  // 64 cores, of which CPUs n and n + 64 are one; the first 32 are on the first socket.
+  const prl::Topology topology("package:2 core:32 pu:2(indexes=2*64:1*2)");
+  cpu_set_t all{};
+  for (int cpu = 0; cpu < 128; ++cpu) CPU_SET(cpu, &all);
+  REQUIRE(topology.physical_cores(all) == 64);
+  for (const int workers : {2, 4, 6, 16, 64}) {
+    std::multiset<int> given;
+    for (int worker = 0; worker < workers; ++worker) {
+      const cpu_set_t share = topology.share(all, worker, workers);
+      for (int core = 0; core < 64; ++core) {
+        if (!CPU_ISSET(core, &share)) continue;
+        given.insert(core);
+        CHECK(CPU_ISSET(core + 64, &share));
+        CHECK(core / 32 == 2 * worker / workers);
+      }
+    }
+    CHECK(given.size() == 64);
+    CHECK(std::set(given.begin(), given.end()).size() == 64);
+  }
+}
