@@ -31,7 +31,7 @@ struct Decisions {
   float* chosen_values = nullptr;  // Q(s, a) of the action taken; null if not wanted
 };
 
-// No call allocates, but LibTorch does for images. `parameters` are flat, as the NetworkLayout says.
+// No call allocates, except with --device cuda. `parameters` are flat, as the NetworkLayout says.
 class ActingPolicy {
  public:
   virtual ~ActingPolicy() = default;

@@ -1,8 +1,8 @@
-// PPO from the suite's parts, top-down: first serially, then with rollout threads. docs/architecture.md walks through it.
+// PPO from the suite's parts, top-down: serially, then with rollout processes and threads. docs/architecture.md walks through it.
 //
 //   build/ppo_from_parts
 //
-// Both runs end with the parameters of
+// All three runs end with the parameters of
 //
 //   prl train --env CartPole-v1 --preset fast --rounds 10
 #include <fmt/format.h>
@@ -10,10 +10,8 @@
 #include <algorithm>
 #include <atomic>
 #include <exception>
-#include <memory>
 #include <numeric>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "algorithms/networks/initialisation.hpp"
@@ -21,6 +19,9 @@
 #include "algorithms/registry.hpp"
 #include "core/rollouts/episode_returns.hpp"
 #include "envs/registry.hpp"
+#include "parallel/collect/process_collector.hpp"
+#include "parallel/collect/serial_collector.hpp"
+#include "parallel/collect/thread_collector.hpp"
 #include "runner/trainers/training_run.hpp"
 
 namespace {
@@ -39,38 +40,7 @@ prl::RulePreset fast_preset(const prl::EnvironmentEntry& environment) {
   throw std::logic_error("PPO has no preset fast");
 }
 
-// 2. A rollout worker has some of the environments and a policy, and writes its part of the round.
-struct Worker {
-  std::unique_ptr<prl::Actor> actor;
-  prl::SegmentView part;
-
-  void collect(const float* parameters) const {
-    const std::atomic<bool> never_stop{false};
-    actor->collect(parameters, part, never_stop);
-  }
-};
-
-// Random numbers belong to environments, so it does not matter which worker has which.
-std::vector<Worker> make_workers(int count, const prl::ActorFactory& make_actor, const prl::SegmentView& round) {
-  std::vector<Worker> workers;
-  workers.reserve(static_cast<std::size_t>(count));
-  const int each = kEnvironments / count;
-  for (int first = 0; first < kEnvironments; first += each) {
-    workers.push_back({make_actor(first, each), round.part(first, each)});
-  }
-  return workers;
-}
-
-// 3. Collecting is the only step that the two runs do differently. Parts do not overlap, so no lock is needed.
-void collect(const std::vector<Worker>& workers, const float* parameters) {
-  std::vector<std::jthread> others;
-  for (std::size_t w = 1; w < workers.size(); ++w) {
-    others.emplace_back([&worker = workers[w], parameters] { worker.collect(parameters); });
-  }
-  workers.front().collect(parameters);
-}  // The threads are joined here: this is what makes the round synchronous.
-
-// 4. Learning. A data-parallel mode would add up the gradients of several learners between the two halves of an update.
+// 2. Learning. A data-parallel mode would add up the gradients of several learners between the two halves of an update.
 void learn(prl::Learner& learner, const prl::SegmentView& round) {
   learner.ingest(round);  // advantages by GAE, and the order of the minibatches
   for (int update = 0; update < learner.updates_due(); ++update) {
@@ -82,48 +52,54 @@ void learn(prl::Learner& learner, const prl::SegmentView& round) {
   learner.finish_round();  // anneals the learning rate
 }
 
-// 5. A run. Returns the digest of its last parameters.
-std::string train(int worker_count) {
+// 3. A run. Its parallel mode is the collector's type, and nothing else. Returns the digest of the last parameters.
+template <typename Collector>
+std::string train(int workers) {
   const prl::EnvironmentEntry& environment = *prl::find_environment(kEnvironment);
   const prl::RulePreset preset = fast_preset(environment);
+  const prl::NetworkLayout network(preset.network);
   const int steps = preset.steps_per_round / kEnvironments;
 
-  // All weights lie in one flat buffer, which the learner writes and the workers read.
-  const prl::NetworkLayout network(preset.network);
-  prl::AlignedBuffer<float> parameters(network.parameter_count);
+  // 4. The collector gives each worker an actor, which is some of the environments and a policy. Random numbers belong to
+  // environments, so it does not matter which worker has which.
+  const prl::CollectionPlan plan{.workers = workers,
+                                 .environments = kEnvironments,
+                                 .parameter_count = network.parameter_count,
+                                 .layout = {steps, network.spec.observation_size, network.spec.action_size()}};
+  Collector collector(plan, environment.actors({.layout = network, .seed = kSeed, .step_cost = {}}));
+
+  // All weights lie in one flat buffer of the collector's, which the learner writes and the workers read.
+  prl::initialise_parameters(network, kSeed, collector.parameters());
   prl::AlignedBuffer<float> gradient(network.parameter_count);
-  prl::initialise_parameters(network, kSeed, parameters.span());
-
-  // A round's rollouts are one block of bytes an environment.
-  const prl::SegmentLayout rollout{steps, network.spec.step_observation_size(), network.spec.step_action_size()};
-  prl::AlignedBuffer<std::byte> blocks(rollout.block_bytes() * kEnvironments);
-  const prl::SegmentView round(rollout, blocks.data(), 0, kEnvironments);
-
-  const std::vector<Worker> workers =
-      make_workers(worker_count, environment.actors({.layout = network, .seed = kSeed, .step_cost = {}}), round);
   prl::PpoLearner learner(
       network, std::get<prl::PpoSetting>(preset.setting),
       {.shards = {}, .environments = kEnvironments, .steps = steps, .seed = kSeed, .total_rounds = kRounds},
-      {parameters.span(), {gradient.span()}});
+      {collector.parameters(), {gradient.span()}});
 
+  // 5. The rounds. collect() returns when all workers have finished, which makes them synchronous.
+  const std::atomic<bool> never_stop{false};
   prl::EpisodeReturns episodes(kEnvironments);
   for (int number = 1; number <= kRounds; ++number) {
-    collect(workers, parameters.data());
-    learn(learner, round);
-    const std::vector<double>& returns = episodes.finish(round);
+    collector.collect(never_stop);
+    learn(learner, collector.segment());
+    const std::vector<double>& returns = episodes.finish(collector.segment());
     const double sum = std::accumulate(returns.begin(), returns.end(), 0.0);
     fmt::print("  round {:2}: {:3} episodes, mean return {:.1f}\n", number, returns.size(),
                sum / static_cast<double>(std::max<std::size_t>(1, returns.size())));
   }
-  return prl::digest_of(parameters.span());
+  fmt::print("  {} bytes of rollouts came from other workers\n",
+             collector.ledger().of(prl::Purpose::kTrajectories).bytes);
+  return prl::digest_of(collector.parameters());
 }
 
 }  // namespace
 
 int main() {
   try {
-    fmt::print("serial: {}\n", train(1));
-    fmt::print("4 threads: {}\n", train(4));
+    fmt::print("serial: {}\n", train<prl::SerialCollector>(1));
+    // Processes come first, since a program that has started threads cannot fork safely.
+    fmt::print("4 processes: {}\n", train<prl::ProcessCollector>(4));
+    fmt::print("4 threads: {}\n", train<prl::ThreadCollector>(4));
     return 0;
   } catch (const std::exception& error) {
     std::fputs(error.what(), stderr);

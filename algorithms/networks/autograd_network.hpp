@@ -1,5 +1,5 @@
 // The same network by LibTorch's modules' arithmetic and autograd: the readable reference that FlatNetwork's backward
-// pass is checked against, and the baseline that benchmarks compare it with. It is also the only network for images.
+// pass is checked against, and the baseline that benchmarks compare it with.
 //
 // LibTorch's types stay out of this header, so that few files compile them.
 #pragma once

@@ -1,5 +1,5 @@
-// A network with a backward pass, on flat parameters. Two implementations exist: FlatNetwork (own kernels, backward
-// pass written by hand) and AutogradNetwork (LibTorch), which the first is checked against.
+// A network with a backward pass, on flat parameters. FlatNetwork and ImageNetwork have their own kernels and backward
+// passes, which are checked against AutogradNetwork's, from LibTorch. Other implementations wrap one of these.
 #pragma once
 
 #include <span>

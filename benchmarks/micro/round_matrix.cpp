@@ -103,8 +103,8 @@ void register_cell(const TabularCell& cell) {
   options.base.workers = cell.collect == CollectMode::kSerial ? 1 : 2;
   options.steps = kTableSteps;
   const TabularConfiguration c = configure(options);
-  const std::string mode = name_of(cell.collect) + "_" + name_of(cell.experience) +
-                           (cell.agreement == TableAgreement::kNone ? "" : "_" + name_of(cell.agreement));
+  std::string mode = name_of(cell.collect) + "_" + name_of(cell.experience);
+  if (cell.agreement != TableAgreement::kNone) mode.append("_").append(name_of(cell.agreement));
   register_workers(options.algorithm + "/round/" + mode, c.workers,
                    cell.collect == CollectMode::kMpi ? c.workers + c.serving_ranks() : 0, "",
                    [options](benchmark::State& state) { measure_table(state, options); });

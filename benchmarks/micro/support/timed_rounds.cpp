@@ -49,7 +49,7 @@ std::string mode_name(const ParallelMode& mode) {
   if (mode.agreement == Agreement::kAllReduce) {
     name += "_split";
   } else if (mode.agreement != Agreement::kNone) {
-    name += "_" + name_of(mode.agreement);
+    name.append("_").append(name_of(mode.agreement));
   }
   if (mode.schedule == Schedule::kPipelined) name += "_pipelined";
   if (mode.schedule == Schedule::kFreeRunning) name += "_free";
