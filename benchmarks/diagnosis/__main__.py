@@ -12,6 +12,7 @@ from __future__ import annotations
 import argparse
 import json
 import os
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -20,6 +21,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from benchmarks.diagnosis.cases import CURABLE, HEALTHY, PLANTED
+from benchmarks.diagnosis.planted import TIMED
 from prl.advice.answer import ratio_text
 from prl.advice.question import estimate
 from prl.diagnosis.script import Script, scratch_folder
@@ -31,6 +33,7 @@ from prl.records import Record
 
 ROOT = Path(__file__).resolve().parents[2]
 _OVERHEAD_LINE, _TOLERANCE = 1.03, 1.1
+_OVERHEAD_LAUNCHES = 6
 
 
 def _written(source: str, name: str = "train.py") -> str:
@@ -49,21 +52,20 @@ def edited(source: str, edits: Sequence[Record]) -> str:
     return source
 
 
-def _seconds_over(
+def _seconds_of(
     commands: Mapping[str, Sequence[str]], pairs: int, turn_seconds: float, folder: Path | None = None
-) -> Record:
-    """The first command's seconds over the second's, for the same iterations."""
+) -> list[list[float]]:
+    """Each command's seconds for the same iterations, turn by turn."""
     with ExitStack() as stack:
         programs = {name: stack.enter_context(WarmProgram(False, folder)) for name in commands}
 
         def take(name: str, index: int, iterations: int) -> float:
             # All turns are of one launch, since the script's first iterations are slower.
-            return float(programs[name].turn(commands[name], iterations, 120, index))
+            return float(programs[name].turn([*commands[name], TIMED], iterations, 120, index))
 
         first = max(take(name, -1, 2) for name in commands) / 2
         seconds = in_turns(commands, pairs, lambda name, index: take(name, index, max(1, round(turn_seconds / first))))
-    one, other = seconds.values()
-    return estimate(speedup(one, other))
+    return list(seconds.values())
 
 
 def causes() -> Iterator[Record]:
@@ -76,10 +78,14 @@ def causes() -> Iterator[Record]:
 
 def overhead() -> Iterator[Record]:
     for name, source in HEALTHY.items():
-        with scratch_folder() as folder:
-            words = (_written(source),)
-            watched = Script(sys.executable, words, True).command(folder)
-            ratio = _seconds_over({"watched": watched, "alone": [sys.executable, *words]}, 150, 0.1, folder)
+        words, launches = (_written(source),), []
+        # A launch has its own luck, which is as large as what is looked for, so each pair of launches is one sample.
+        for _ in range(_OVERHEAD_LAUNCHES):
+            with scratch_folder() as folder:
+                watched = Script(sys.executable, words, True).command(folder)
+                turns = _seconds_of({"watched": watched, "alone": [sys.executable, *words]}, 20, 0.1, folder)
+            launches.append([statistics.geometric_mean(seconds) for seconds in turns])
+        ratio = estimate(speedup([one for one, _ in launches], [other for _, other in launches]))
         yield {"script": name, "right": ratio["value"] <= _OVERHEAD_LINE, "result": ratio_text(ratio), "ratio": ratio}
 
 
@@ -91,10 +97,8 @@ def remedies() -> Iterator[Record]:
             continue
         variables = [f"{key}={value}" for key, value in advised["variables"].items()]
         changed = ["env", *variables, sys.executable, _written(edited(source, advised["edits"]), "changed.py")]
-        gain, stated = (
-            _seconds_over({"own": [sys.executable, "train.py"], "changed": changed}, 14, 0.4),
-            advised["speedup"],
-        )
+        own, applied = _seconds_of({"own": [sys.executable, "train.py"], "changed": changed}, 14, 0.4)
+        gain, stated = estimate(speedup(own, applied)), advised["speedup"]
         low, high = min(stated["low"], stated["value"] / _TOLERANCE), max(stated["high"], stated["value"] * _TOLERANCE)
         result = f"{advised['mode']}: stated {ratio_text(stated)}, applied {ratio_text(gain)}"
         yield {"script": name, "right": low <= gain["value"] <= high, "result": result, "race": raced, "applied": gain}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import time
 from collections.abc import Callable
 from typing import Any
@@ -11,6 +12,7 @@ import numpy as np
 
 from prl.measuring import turns
 
+TIMED = "--timed"
 _RARE = 0.05
 
 
@@ -45,10 +47,10 @@ class Planted(gymnasium.Wrapper[Any, Any, Any, Any]):
 
 
 class Stopwatch:
-    """Under the measuring engine, a job is a number of iterations, and the answer is their seconds."""
+    """With --timed it takes the measuring engine's jobs, which a race needs for itself. A job is so many iterations."""
 
     def __init__(self) -> None:
-        self._jobs = turns.jobs() if turns.is_warm() else None
+        self._jobs = turns.jobs() if TIMED in sys.argv else None
         self._left, self._begin = 0, 0.0
 
     def end_iteration(self) -> None:

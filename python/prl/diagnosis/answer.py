@@ -24,7 +24,11 @@ def _verdict(found: Record) -> Section:
     lines = [f"Also: {one['verdict']}" for one in named[1:]]
     if (others := found["system"]["other_processes"]) > ALARM:
         lines.append(f"Other processes took {percent(others)} of the machine's cores. Ask again when it is idle.")
-    if not run["iterations"]:
+    if uncounted := found["uncounted_seconds"]:
+        lines.append(f"The last {uncounted:.1f} s passed without a step, perhaps in an update, and are not counted.")
+        if not named:
+            return "Verdict: It is too early to tell, because no iteration was finished.", lines
+    elif not run["iterations"]:
         lines.append("No update of a network was finished. If the script learns later, give a larger --budget.")
     if named:
         return f"Verdict: {named[0]['verdict']}", lines
@@ -99,6 +103,8 @@ def _next_step(found: Record) -> list[Section]:
         made.append((f"Next step: {one['next_step']}", bound))
     if raced:
         return made + _raced(raced)
+    if found["uncounted_seconds"] and not made:
+        return [("Next step: Give a larger --budget, which covers several iterations.", [])]
     trial = "With --race, prl times other vector classes, threads and devices in this script."
     return [(made[0][0], [*made[0][1], trial])] if made else [(f"Next step: None is needed. {trial}", [])]
 

@@ -76,6 +76,12 @@ def _protected(options: argparse.Namespace) -> bool:
 def findings(script: Script, watched: Watched) -> Record:
     run = phases.measured(watched.training)
     count = run["environment"]["count"]
+    # Without a whole iteration, a first update that outlasts the budget would be missing from every share.
+    pending = watched.ended - watched.training[-1]["time"]
+    cut_short = not (run["iterations"] or watched.finished) and pending > max(1.0, causes.ALARM * run["seconds"])
+    named = [
+        one for one in causes.causes(run, watched.system) if not cut_short or one.name in ("quota", "threads", "memory")
+    ]
     return {
         "schema_version": 1,
         "kind": "diagnosis",
@@ -85,8 +91,9 @@ def findings(script: Script, watched: Watched) -> Record:
         "start_up_seconds": watched.start_up_seconds,
         "run": run,
         "system": watched.system,
-        "causes": [asdict(one) for one in causes.causes(run, watched.system)],
-        "parallel_bound": causes.parallel_bound(run, usable_cores(), count) if count > 1 else None,
+        "uncounted_seconds": pending if cut_short else None,
+        "causes": [asdict(one) for one in named],
+        "parallel_bound": causes.parallel_bound(run, usable_cores(), count) if count > 1 and not cut_short else None,
         "race": None,
     }
 

@@ -28,6 +28,7 @@ class Watched:
     system: Record
     start_up_seconds: float
     finished: bool  # by itself
+    ended: float  # by the journals' clock
 
     @property
     def training(self) -> list[Record]:
@@ -78,8 +79,8 @@ def watch(script: Script, seconds: float, most_start_up: float, trace: bool = Fa
                 child.wait(min(left, seconds / 12))
                 system.look()
             _check_end(child, script.overlay)
-            finished = not child.alive
-        watched = Watched(_journals(folder), system.document(), start_up, finished)
+            finished, ended = not child.alive, time.monotonic()
+        watched = Watched(_journals(folder), system.document(), start_up, finished, ended)
     if all(journal[0]["worker"] for journal in watched.journals.values()):
         raise Error(f"the script ended without a step: {_NOTHING_TO_HOOK}", 1)
     if len(watched.training) < 2:

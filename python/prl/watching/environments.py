@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import functools
+import inspect
 import resource
 import sys
 import time
@@ -12,7 +14,7 @@ from prl.watching.clock import BLOCKED, CLOCK, COMPUTING, RENDERING, RESETS, RES
 from prl.watching.journal import JOURNAL
 from prl.watching.patching import Function, replace
 
-_SAMPLE_EVERY_SECONDS = 2e-3
+_SAMPLE_EVERY_SECONDS = 0.01
 _next_sample = [0.0]
 
 
@@ -30,25 +32,34 @@ def _sampled(original: Function, *arguments: Any, **keywords: Any) -> Any:
     return result
 
 
-def _is_due() -> bool:
-    return CLOCK.since > _next_sample[0]
-
-
 def _step(original: Function) -> Function:
-    def step(self: Any, *arguments: Any, **keywords: Any) -> Any:
+    def any_step(self: Any, *arguments: Any, **keywords: Any) -> Any:
         if CLOCK.phase <= RENDERING or get_ident() != CLOCK.thread:
             return original(self, *arguments, **keywords)
         member = CLOCK.switch(STEPS) == VECTOR
         if not member:
             JOURNAL.begin_step(sys._getframe(1), self, False)
         try:
-            if _is_due():
-                return _sampled(original, self, *arguments, **keywords)
-            return original(self, *arguments, **keywords)
+            call = functools.partial(_sampled, original) if CLOCK.since > _next_sample[0] else original
+            return call(self, *arguments, **keywords)
         finally:
             CLOCK.switch(VECTOR if member else REST)
 
-    return step
+    # The same for the usual signature. Python calls it several times faster, and every wrapper has it.
+    def step(self: Any, action: Any) -> Any:
+        if CLOCK.phase <= RENDERING or get_ident() != CLOCK.thread:
+            return original(self, action)
+        member = CLOCK.switch(STEPS) == VECTOR
+        if not member:
+            JOURNAL.begin_step(sys._getframe(1), self, False)
+        try:
+            return _sampled(original, self, action) if CLOCK.since > _next_sample[0] else original(self, action)
+        finally:
+            CLOCK.switch(VECTOR if member else REST)
+
+    code = getattr(original, "__code__", None)
+    usual = code and not original.__defaults__ and inspect.getargs(code) == (["self", "action"], None, None)
+    return step if usual else any_step
 
 
 def _vector_step(original: Function) -> Function:
@@ -89,6 +100,8 @@ def hook_vector(kind: Any) -> None:
 def hook_environment(kind: Any) -> None:
     # Before Gymnasium 1, a vector environment is an Env too.
     if all(base.__name__ != "VectorEnv" for base in kind.__mro__):
-        replace(kind, "step", _step)
+        # These two run inside every step of an environment of gymnasium.make, and are never the outermost.
+        if not (kind.__module__.startswith("gymnasium.") and kind.__name__ in ("Wrapper", "PassiveEnvChecker")):
+            replace(kind, "step", _step)
         replace(kind, "reset", timed(RESETS))
         replace(kind, "render", timed(RENDERING))

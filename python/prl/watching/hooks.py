@@ -28,10 +28,15 @@ _LOGGING = {
 
 
 def _network_call(original: Function) -> Function:
-    def call(*arguments: Any, **keywords: Any) -> Any:
+    # Every layer is called through this. Where torch's own function only forwards the call, the hook takes its place.
+    forwards = original.__name__ == "_wrapped_call_impl"
+
+    def call(module: Any, /, *arguments: Any, **keywords: Any) -> Any:
         if CLOCK.phase == REST and get_ident() == CLOCK.thread:
             CLOCK.switch(INFERENCE)
-        return original(*arguments, **keywords)
+        if forwards and module._compiled_call_impl is None:
+            return module._call_impl(*arguments, **keywords)
+        return original(module, *arguments, **keywords)
 
     return call
 

@@ -19,7 +19,7 @@ from prl.watching.setting import setting
 from prl.watching.workers import Workers, accounts_of
 
 _WORKER_MODULES = ("subproc_vec_env", "async_vector_env")
-_BETWEEN_ITERATIONS, _WITHIN_ITERATIONS = 0.1, 0.5  # least seconds between entries
+_BETWEEN_ITERATIONS, _WITHIN_ITERATIONS = 0.2, 0.5  # least seconds between entries
 _UNEXPLAINED_SHARE = 0.2
 _SYNCHRONISE_EVERY = 8
 

@@ -31,6 +31,30 @@ torch.set_num_threads(1)
 model = PPO("MlpPolicy", make_vec_env("CartPole-v1", 2), n_steps=16, batch_size=32, n_epochs=1)
 model.learn(160, callback=EvalCallback(make_vec_env("CartPole-v1"), n_eval_episodes=20, eval_freq=16))
 """
+# An update returns at once and keeps the device busy for 50 ms, which the next inference then has to wait for.
+MOCK_GPU = """
+import time, types, gymnasium, torch
+busy_until = 0.0
+torch.cuda.synchronize = lambda: time.sleep(max(0.0, busy_until - time.monotonic()))
+class Policy(torch.nn.Module):
+    def forward(self):
+        torch.cuda.synchronize()
+class Optimiser(torch.optim.Optimizer):
+    def __init__(self):
+        weight = types.SimpleNamespace(numel=lambda: 64, dim=lambda: 2, device=types.SimpleNamespace(type="cuda"))
+        self.param_groups = [{"params": [weight]}]
+    def step(self):
+        global busy_until
+        busy_until = time.monotonic() + 0.05
+env, policy, optimiser = gymnasium.make("CartPole-v1"), Policy(), Optimiser()
+while True:
+    env.reset()
+    for _ in range(5):
+        policy()
+        env.step(0)
+    policy()
+    optimiser.step()
+"""
 
 
 @pytest.fixture
@@ -107,6 +131,20 @@ def test_no_handler_runs_no_process_stays_and_an_overlay_takes_the_writes(diagno
     assert Path("model").read_text() == ("trained" if overlay else "untrained")
     assert set(os.listdir()) == {"model", "train.py", *["logs"] * (not overlay)}
     assert eventually(lambda: not processes_with(sleep))
+
+
+def test_a_gpus_time_goes_to_the_phase_that_launched_the_work(diagnose):
+    Path("gpu.py").write_text(MOCK_GPU)
+    found = diagnose("gpu.py")
+    assert found["run"]["phases"]["learning"] > 3 * found["run"]["phases"]["inference"]
+    assert "small network on a GPU" in [cause["name"] for cause in found["causes"]]
+
+
+def test_a_first_update_that_outlasts_the_budget_gives_no_verdict(diagnose):
+    steps = "for _ in range(8):\n    env.reset()\n    env.step(0)\n    time.sleep(0.1)\n"
+    Path("long.py").write_text(f"import time, gymnasium\nenv = gymnasium.make('CartPole-v1')\n{steps}time.sleep(60)")
+    found = diagnose("--budget", "2.5", "long.py")
+    assert found["uncounted_seconds"] > 1 and "--budget" in answer.sections(found)[-1][0]
 
 
 def test_the_script_dies_with_prl(diagnose, tmp_path):
