@@ -8,7 +8,7 @@ from importlib.util import find_spec
 
 from experiments.machine.build import Build
 
-# Each imports PyTorch. Sixteen of them took 4.8 GB, with the driver and Ray's own processes.
+# Each imports PyTorch. Sixteen of them need close to 5 GB, with the driver and Ray's own processes.
 _ACTOR_BYTES = 0.27e9
 _MUJOCO_TASKS = ("HalfCheetah", "Hopper", "Walker2d", "Ant-", "InvertedPendulum")
 _BOX2D_TASKS = ("LunarLander", "BipedalWalker")
