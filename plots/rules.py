@@ -11,6 +11,8 @@ import numpy as np
 from numpy.typing import NDArray
 from scipy import special
 
+from plots.comparing.estimates import Estimates
+from plots.comparing.pairing import ratio_in_pairs
 from plots.evidence import Evidence
 from plots.learning import Curve, held_from, steps_to
 from plots.method import Method
@@ -114,6 +116,7 @@ class Rules:
     def __init__(self, records: RecordSet, family: str = "rules"):
         self._records = records
         self._family = family
+        self.estimates = Estimates(records, f"{family}.")
         self.method: Method = getattr(records, "method", Method())
 
     def steps_to(self, record: Record, threshold: float) -> float:
@@ -154,9 +157,7 @@ class Rules:
 
     def paired(self, numerator: str, denominator: str, quantity: Quantity) -> Estimate | None:
         """Ratio of cells whose launches ran side by side."""
-        ours, theirs = self.runs(numerator), self.runs(denominator)
-        both = sorted(ours.keys() & theirs.keys())
-        return self.method.ratio([quantity(ours[i]) for i in both], [quantity(theirs[i]) for i in both]) if both else None
+        return ratio_in_pairs(self.method, self.runs(numerator), self.runs(denominator), quantity)
 
     def final(self, cell: str) -> Estimate:
         return bootstrap([self.values(cell, final_return)], interquartile_mean)

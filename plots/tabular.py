@@ -7,6 +7,8 @@ from collections.abc import Callable
 import numpy as np
 from numpy.typing import NDArray
 
+from plots.comparing.estimates import Estimates
+from plots.comparing.pairing import ratio_in_pairs
 from plots.records import Record, RecordSet
 from plots.verdicts import OVERSUBSCRIBED, Verdict, not_run
 from prl.statistics import Estimate, bootstrap, mean
@@ -47,6 +49,7 @@ class Tabular:
     def __init__(self, records: RecordSet, family: str = "tabular"):
         self._records = records
         self._family = family
+        self.estimates = Estimates(records, f"{family}.")
 
     @property
     def usable_cores(self) -> int:
@@ -79,11 +82,7 @@ class Tabular:
 
     def paired(self, numerator: str, denominator: str, quantity: Callable[[Record], float]) -> Estimate | None:
         """Ratio of cells whose launches ran side by side."""
-        ours, theirs = self.runs(numerator), self.runs(denominator)
-        both = sorted(ours.keys() & theirs.keys())
-        if not both:
-            return None
-        return self._records.method.ratio([quantity(ours[i]) for i in both], [quantity(theirs[i]) for i in both])
+        return ratio_in_pairs(self.estimates.method, self.runs(numerator), self.runs(denominator), quantity)
 
     def unpaired(self, numerator: str, denominator: str, quantity: Callable[[Record], float], among: int = 1) -> Estimate:
         """Ratio of means over seeds, whose numbers of steps have nothing to do with each other. The intervals of `among` such

@@ -7,6 +7,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from plots.comparing.estimates import Estimates
+from plots.comparing.pairing import pairs_of, ratio_in_pairs
 from plots.records import Record, RecordSet
 from prl.statistics import Estimate
 
@@ -82,6 +84,7 @@ class Timing:
 
     def __init__(self, records: RecordSet, regime: str):
         self._records, self.regime, self.method = records, regime, records.method
+        self.estimates = Estimates(records, f"{regime}.")
 
     def launches(self, cell: str) -> dict[int, Record]:
         return self._records.runs.get(f"{self.regime}.{cell}", {})
@@ -117,13 +120,8 @@ class Timing:
 
     def pairs(self, cell: str, other: str) -> list[tuple[Record, Record]]:
         """Launches of both that ran in the same launch round."""
-        ours, theirs = self.launches(cell), self.launches(other)
-        return [(ours[launch], theirs[launch]) for launch in sorted(ours.keys() & theirs.keys())]
+        return pairs_of(self.launches(cell), self.launches(other))
 
     def rate_ratio(self, cell: str, other: str) -> Estimate | None:
         """Steps per second of `cell` over those of `other`: against the serial cell, the speedup."""
-        ours = [rate(record) for record in self.launches(cell).values()]
-        if len(ours) == 1 and self.launches(other):
-            return self.method.ratio(ours, [rate(record) for record in self.launches(other).values()])
-        pairs = self.pairs(cell, other)
-        return self.method.ratio([rate(a) for a, _ in pairs], [rate(b) for _, b in pairs]) if pairs else None
+        return ratio_in_pairs(self.method, self.launches(cell), self.launches(other), rate)

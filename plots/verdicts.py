@@ -7,12 +7,15 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
+from plots.comparing.measured import FAILED_CHECK, Measured, faults_of
 from prl.measuring.decisions import Side, side_of
 from prl.measuring.estimates import FEWEST
 from prl.statistics import Estimate
 
 REPLICATES_AT_LEAST = FEWEST
 _CLEARLY = 1.05
+# A 95 % interval that is this much wider leaves about the 0.25 % of error that an early look at a timing gets.
+_FIRM = 1.55
 
 
 class Kind(Enum):
@@ -37,6 +40,8 @@ class Verdict:
     words: str = field(default="", compare=False)  # what a table shows in place of the kind
     # Of an inconclusive one: with how many runs the interval would leave the threshold, if its centre stayed.
     runs_to_settle: float = field(default=0.0, compare=False)
+    # The configurations of which further runs might change it (experiments/running/settling.py).
+    open_cells: frozenset[str] = field(default=frozenset(), compare=False)
 
     def __str__(self) -> str:
         return f"{self.kind.value}: {self.reason}" if self.reason else self.kind.value
@@ -59,10 +64,34 @@ def not_judged(reason: str) -> Verdict:
 EMULATED = "emulated"  # the steps that decided had a cost added
 OVERSUBSCRIBED = not_judged("oversubscribed")
 BEATS_BOUND = Verdict(Kind.INCONCLUSIVE, "beats its bound")
+FAILS_CHECK = Verdict(Kind.INCONCLUSIVE, FAILED_CHECK)
 NO_FIGURE = not_judged("–")  # the document has none
 
 
 def _verdict(estimate: Estimate, low: float, high: float, kinds: dict[Side, Kind]) -> Verdict:
+    if faults_of(estimate):
+        return FAILS_CHECK
+    verdict = _by_interval(estimate, low, high, kinds)
+    if not isinstance(estimate, Measured) or _is_firm(estimate, low, high):
+        return verdict
+    return replace(verdict, open_cells=frozenset(estimate.cells))
+
+
+def _is_firm(estimate: Estimate, low: float, high: float) -> bool:
+    """Whether the interval is so clear of the thresholds that another run would hardly give another verdict."""
+    if math.isfinite(estimate.value):
+        below = _FIRM * (estimate.value - estimate.low)
+        above = _FIRM * (estimate.high - estimate.value)
+        estimate = replace(estimate, low=estimate.value - below, high=estimate.value + above)
+    return side_of(estimate, low, high) is not Side.UNDECIDED
+
+
+def resting_on(verdict: Verdict, parts: Iterable[Verdict]) -> Verdict:
+    """The verdict, open to further runs of whatever its parts are open to."""
+    return replace(verdict, open_cells=frozenset(cell for part in parts for cell in part.open_cells))
+
+
+def _by_interval(estimate: Estimate, low: float, high: float, kinds: dict[Side, Kind]) -> Verdict:
     if estimate.n < REPLICATES_AT_LEAST:
         return Verdict(Kind.INCONCLUSIVE, f"n = {estimate.n}")
     if math.isnan(estimate.low) or math.isnan(estimate.high):
@@ -91,8 +120,8 @@ def judge_figure(estimate: Estimate, figure: float, tolerance: float, higher_is_
     """Matched within `tolerance` (relative). Wholly outside it, exceeded on the better side and not reached on the other."""
     verdict = judge_within(estimate, figure, tolerance)
     if verdict.kind is Kind.REFUTED:
-        return Verdict(Kind.EXCEEDED if (estimate.low > figure) == higher_is_better else Kind.NOT_REACHED)
-    return Verdict(Kind.MATCHED) if verdict.kind is Kind.CONFIRMED else verdict
+        return replace(verdict, kind=Kind.EXCEEDED if (estimate.low > figure) == higher_is_better else Kind.NOT_REACHED)
+    return replace(verdict, kind=Kind.MATCHED) if verdict.kind is Kind.CONFIRMED else verdict
 
 
 def judge_between(estimate: Estimate, low: float, high: float) -> Verdict:
@@ -117,6 +146,12 @@ def beats_bound(over_bound: Estimate) -> bool:
 def all_of(verdicts: Iterable[Verdict]) -> Verdict:
     """A claim of several parts: refuted with any part, confirmed with all. What was not judged keeps its reason."""
     parts = list(verdicts)
+    if firmly_refuted := [part for part in parts if part.kind is Kind.REFUTED and not part.open_cells]:
+        return firmly_refuted[0]
+    return resting_on(_worst(parts), parts)
+
+
+def _worst(parts: list[Verdict]) -> Verdict:
     for kind in (Kind.REFUTED, Kind.MIXED, Kind.NOT_RUN, Kind.NOT_JUDGED, Kind.NOT_COMPARABLE):
         for part in parts:
             if part.kind is kind:
@@ -129,16 +164,19 @@ def all_of(verdicts: Iterable[Verdict]) -> Verdict:
 def by_parts(verdicts: Iterable[Verdict]) -> Verdict:
     """A claim that states several things: mixed when one is confirmed and another refuted, otherwise as all_of()."""
     parts = list(verdicts)
-    return Verdict(Kind.MIXED) if {Kind.CONFIRMED, Kind.REFUTED} <= {part.kind for part in parts} else all_of(parts)
+    both = {Kind.CONFIRMED, Kind.REFUTED}
+    if both <= {part.kind for part in parts if not part.open_cells}:
+        return Verdict(Kind.MIXED)
+    return resting_on(Verdict(Kind.MIXED) if both <= {part.kind for part in parts} else _worst(parts), parts)
 
 
 def any_of(verdicts: Iterable[Verdict]) -> Verdict:
     """A claim with 'may': one setting confirms it, and no number of settings refutes it."""
     parts = list(verdicts)
-    if any(part.kind is Kind.CONFIRMED for part in parts):
-        return Verdict(Kind.CONFIRMED)
+    if confirmed := [part for part in parts if part.kind is Kind.CONFIRMED]:
+        return resting_on(Verdict(Kind.CONFIRMED), confirmed if all(part.open_cells for part in confirmed) else [])
     runs = min((part.runs_to_settle for part in parts if part.runs_to_settle), default=0.0)
-    return parts[0] if all(part.kind is Kind.NOT_RUN for part in parts) else Verdict(Kind.INCONCLUSIVE, runs_to_settle=runs)
+    return parts[0] if all(part.kind is Kind.NOT_RUN for part in parts) else resting_on(Verdict(Kind.INCONCLUSIVE, runs_to_settle=runs), parts)
 
 
 def decide(by_regime: dict[str, Verdict], order: Iterable[str]) -> tuple[str, Verdict]:

@@ -14,6 +14,7 @@ from typing import Any
 
 from experiments.machine.build import Build
 from experiments.costs.calibration import StepCosts
+from experiments.planning.comparison import Declaration, load_comparisons
 from experiments.planning.configuration import Amounts, Configuration, fill, named_function
 from experiments.criteria.definitions import Experiment, experiment_of
 from experiments.running.freshness import digest_of_sources
@@ -50,6 +51,7 @@ class Study:
     questions: dict[str, tuple[Comparison, ...]] = field(default_factory=dict)  # by group
     budgets: dict[str, float] = field(default_factory=dict)  # by group: seconds for those, in profile default
     on_request_in: tuple[str, ...] = ()  # profiles that run it only when --only names it
+    comparisons: tuple[Declaration, ...] = ()
 
     def experiment(self, name: str) -> Experiment:
         return next(experiment for experiment in self.experiments if experiment.id == name)
@@ -178,12 +180,13 @@ def load_study(path: Path) -> Study:
     try:
         data = tomllib.loads(path.read_text(encoding="utf-8-sig"))
         function, groups = data.get("amounts", ""), data.get("groups", {})
+        cells = cells_of(path.stem, groups)
         study = Study(
             name=path.stem,
             title=data["title"],
             order=data["order"],
             amounts={n: named_function(function)(load_profile(n)) for n in profile_names()} if function else data["profiles"],
-            cells=cells_of(path.stem, groups),
+            cells=cells,
             experiments=tuple(experiment_of(entry) for entry in data.get("experiment", ())),
             tables=tuple(data.get("tables", ())),
             amounts_function=function,
@@ -191,6 +194,7 @@ def load_study(path: Path) -> Study:
             on_request_in=_listed(data.get("on_request_in", ())),
             questions={name: _comparisons(_prefix(path.stem, name, own), own) for name, own in groups.items()},
             budgets={name: float(own["budget"]) for name, own in groups.items() if "questions" in own},
+            comparisons=load_comparisons(path.stem, data.get("comparison", []), [cell.name for cell in cells]),
         )
         digest_of_sources(ROOT, {pattern for cell in study.cells for pattern in cell.sources})
     except KeyError as error:

@@ -196,8 +196,9 @@ class Execution:
                 self._note(run, reason, child.seconds * run.estimate_seconds / estimate, 1.0, progress)
 
     def _run_alone(self, run: Run, progress: Progress) -> None:
-        """With the machine for itself. Its record keeps how the cores lay before and after it."""
+        """With the machine for itself. Its record keeps its wall time, and how the cores lay before and after it."""
         before, begin, command, reason = self._cores.look(), time.monotonic(), self.command(run), ""
+        seen: dict[str, Any] = {}
 
         def tick() -> None:
             progress.running([f"{run.title} ({time.monotonic() - begin:.0f} s)"])
@@ -210,7 +211,9 @@ class Execution:
         else:
             with Child(command, self._timeout(run)) as child:
                 reason = child.reason() if child.finish(tick) else ""
-        seen = self._cores.document(before, self._cores.look(), 0) if before.round_trip_seconds else None
+                seen["wall_seconds"] = child.seconds
+        if before.round_trip_seconds:
+            seen["cores"] = self._cores.document(before, self._cores.look(), 0)
         self._note(run, reason or self._accept(run, seen), time.monotonic() - begin, 1.0, progress)
 
     @staticmethod
@@ -231,16 +234,16 @@ class Execution:
             self.failures[run.record] = self.failed_cells[run.cell.name] = reason
         progress.finished(run.record, run.title, seconds, share, f"failed: {reason}" if reason else "")
 
-    def _accept(self, run: Run, cores: dict[str, Any] | None) -> str:
-        """Moves the record into place; why it cannot be, otherwise."""
+    def _accept(self, run: Run, seen: dict[str, Any] | None) -> str:
+        """Moves the record into place, with what was `seen` from outside; why it cannot be, otherwise."""
         written = self.running / run.record
         try:
             record = read_measurement(written, run.record_kind)
             check_provenance(written, record, self.build.identity())
         except RecordError as error:
             return str(error)
-        if cores is not None:
-            written.write_text(json.dumps({**record, "cores": cores}, indent=1) + "\n", encoding="utf-8")
+        if seen:
+            written.write_text(json.dumps({**record, **seen}, indent=1) + "\n", encoding="utf-8")
         final = self.records / run.record
         written.replace(final)
         remove_stale(final)

@@ -24,7 +24,7 @@ def value_of(text: str) -> float | None:
 
 def bounds_of(text: str) -> tuple[str, str]:
     """Both ends of '[1, 2] %', each with the unit. Other text comes back as the first."""
-    found = re.fullmatch(r"\[(.+), (.+)\]( %|)(?: \((?:\d+ %|rough)\))?", text)
+    found = re.fullmatch(r"\[(.+), (.+)\]( %|)(?: \([^()]+\))?", text)
     return (found[1] + found[3], found[2] + found[3]) if found else (text, "")
 
 

@@ -4,11 +4,26 @@ from __future__ import annotations
 
 import math
 
+from plots.comparing.measured import faults_of
 from prl.statistics import Estimate
 
 NOTHING = "–"
 SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}
 _PREFIXES = ((1e9, "G"), (1e6, "M"), (1e3, "k"))
+
+
+class Bounds(str):
+    """An interval as text that keeps its estimate, so that no export has to read rounded figures."""
+
+    estimate: Estimate
+
+
+def _bounds(text: str, estimate: Estimate) -> Bounds:
+    if text == NOTHING and faults_of(estimate):
+        text = f"[{NOTHING}, {NOTHING}]{estimate.caveat}"
+    bounds = Bounds(text)
+    bounds.estimate = estimate
+    return bounds
 
 
 def _decimals(value: float, digits: int) -> int:
@@ -37,9 +52,9 @@ def whole(value: float) -> str:
 def interval(estimate: Estimate, digits: int = 3) -> str:
     """With as many decimals as the value has."""
     if math.isnan(estimate.low):
-        return NOTHING
+        return _bounds(NOTHING, estimate)
     decimals = _decimals(estimate.value, digits)
-    return f"[{_fixed(estimate.low, decimals)}, {_fixed(estimate.high, decimals)}]{estimate.caveat}"
+    return _bounds(f"[{_fixed(estimate.low, decimals)}, {_fixed(estimate.high, decimals)}]{estimate.caveat}", estimate)
 
 
 def inline(figure: str, bounds: str) -> str:
@@ -53,7 +68,7 @@ def percent(value: float, digits: int = 2) -> str:
 
 def percent_interval(estimate: Estimate, digits: int = 2) -> str:
     bounds = interval(estimate.scaled(100), digits)
-    return bounds.replace("]", "] %")
+    return _bounds(bounds.replace("]", "] %"), estimate)
 
 
 def milliseconds(seconds: float, digits: int = 3) -> str:
@@ -79,8 +94,8 @@ def censored(value: float, limit: float) -> str:
 
 def censored_interval(estimate: Estimate, limit: float) -> str:
     if math.isnan(estimate.low) or math.isinf(estimate.low):
-        return NOTHING
-    return f"[{censored(estimate.low, limit)}, {censored(estimate.high, limit)}]{estimate.caveat}"
+        return _bounds(NOTHING, estimate)
+    return _bounds(f"[{censored(estimate.low, limit)}, {censored(estimate.high, limit)}]{estimate.caveat}", estimate)
 
 
 def time_text(seconds: float) -> str:

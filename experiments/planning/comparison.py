@@ -1,0 +1,190 @@
+"""What a study compares, as its file declares it: a quantity, its subjects and their baseline.
+
+docs/writing-a-study.md describes the keys of a [[comparison]], and plots/comparing/ makes its estimates.
+"""
+
+from __future__ import annotations
+
+import difflib
+import itertools
+import re
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from experiments.planning.configuration import fill
+
+# The first of each is the default.
+ESTIMATORS_WITHOUT_BASELINE = ("typical", "mean", "median", "interquartile_mean")
+ESTIMATORS_WITH_BASELINE = (
+    "paired_ratio",
+    "of_pairs",
+    "paired_difference",
+    "ratio_of_means",
+    "ratio_of_medians",
+    "difference_of_means",
+    "difference_of_interquartile_means",
+)
+BASES = ("native", "emulated", "projected")
+# What the word "mode" stands for in `differs`.
+MODE_OPTIONS = ("collect", "workers", "inference", "agreement", "learner-threads", "shards")
+
+_NAMES = (str, list, tuple)
+_TYPES: dict[str, tuple[type, ...]] = {
+    "id": (str,),
+    "quantity": (str,),
+    "subjects": _NAMES,
+    "baseline": _NAMES,
+    "differs": _NAMES,
+    "estimator": (str,),
+    "arguments": (dict,),
+    "inverse": (bool,),
+    "bound": (str, int, float),
+    "among": (int,),
+    "fastest": (bool,),
+    "basis": (str,),
+    "prefix": (str,),
+    "for_each": (dict,),
+}
+
+
+@dataclass(frozen=True)
+class Declaration:
+    """`subjects` are patterns of full names of configurations, in which * is any text and {workers} a number."""
+
+    id: str
+    study: str
+    quantity: str
+    subjects: tuple[str, ...]
+    baseline: tuple[str, ...] = ()  # {workers} is the subject's number
+    differs: tuple[str, ...] = ()  # the options in which the two sides may differ
+    estimator: str = "paired_ratio"
+    arguments: dict[str, Any] = field(default_factory=dict)  # of the quantity
+    inverse: bool = False  # baseline over subject, which makes a speedup of a ratio of times
+    bound: str | float = ""
+    among: int = 1  # so many such intervals hold at once
+    fastest: bool = False
+    basis: str = ""  # where the runs' options do not tell it
+
+    def baselines_of(self, subject: str) -> list[str]:
+        """None if it is not one of the subjects, and one empty name if the comparison has no baseline."""
+        for pattern in self.subjects:
+            if found := _match(pattern, subject):
+                baselines = [fill(name, found.groupdict()) for name in self.baseline or ("",)]
+                return [name for name in baselines if name != subject]
+        return []
+
+    def rows(self, cells: Iterable[str]) -> list[tuple[str, str]]:
+        """Each subject among `cells` with each of its baselines, in the order of the declaration."""
+        names = sorted(cells)
+        subjects = dict.fromkeys(name for pattern in self.subjects for name in names if _match(pattern, name))
+        return [(subject, baseline) for subject in subjects for baseline in self.baselines_of(subject)]
+
+
+def _match(pattern: str, name: str) -> re.Match[str] | None:
+    if not name.startswith(pattern.partition("*")[0].partition("{")[0]):
+        return None
+    expression = re.escape(pattern).replace(r"\*", ".*")
+    return re.fullmatch(expression.replace(r"\{workers\}", r"(?P<workers>\d+|\{workers\})", 1), name)
+
+
+def unknown_name(what: str, name: str, known: Iterable[str]) -> ValueError:
+    nearest = difflib.get_close_matches(name, list(known), n=1, cutoff=0)
+    advice = f"; the nearest is '{nearest[0]}'" if nearest else ""
+    return ValueError(f"the {what} '{name}' is unknown{advice}")
+
+
+def _names(entry: Mapping[str, Any], key: str) -> list[str]:
+    value = entry.get(key, ())
+    names = [value] if isinstance(value, str) else list(value)
+    if not all(isinstance(name, str) for name in names):
+        raise ValueError(f"'{key}' must be a name or a list of names")
+    return names
+
+
+def _check_keys(entry: Mapping[str, Any]) -> None:
+    for key, value in entry.items():
+        if key not in _TYPES:
+            raise unknown_name("key", key, _TYPES)
+        if type(value) not in _TYPES[key]:
+            raise ValueError(f"'{key}' cannot be {value!r}")
+    for key in ("id", "quantity", "subjects"):
+        if not entry.get(key):
+            raise ValueError(f"the key '{key}' is missing")
+    for key in ("among", "bound"):
+        if not isinstance(entry.get(key, ""), str) and not entry[key] > 0:
+            raise ValueError(f"'{key}' must be above 0")
+    if entry.get("basis") and entry["basis"] not in BASES:
+        raise unknown_name("basis", entry["basis"], BASES)
+    if not all(isinstance(values, list) and values for values in entry.get("for_each", {}).values()):
+        raise ValueError("each name in 'for_each' needs a list of values")
+
+
+def _estimator(entry: Mapping[str, Any]) -> str:
+    known = ESTIMATORS_WITH_BASELINE if entry.get("baseline") else ESTIMATORS_WITHOUT_BASELINE
+    estimator = str(entry.get("estimator", known[0]))
+    if estimator not in known:
+        having = "with" if entry.get("baseline") else "without"
+        raise ValueError(f"{having} a baseline, the estimator is one of {', '.join(known)}, and not '{estimator}'")
+    if entry.get("fastest") and estimator != "paired_ratio":
+        raise ValueError("'fastest' needs a baseline and the estimator paired_ratio")
+    if not entry.get("baseline") and (entry.get("inverse") or (entry.get("bound") and isinstance(entry["bound"], str))):
+        raise ValueError("'inverse' and a named 'bound' need a baseline")
+    return estimator
+
+
+def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
+    """One for each combination of the entry's `for_each`. Raises ValueError."""
+    _check_keys(entry)
+    differs = _names(entry, "differs")
+    if "mode" in differs:
+        differs.remove("mode")
+        differs += MODE_OPTIONS
+    prefix = entry.get("prefix", f"{study}.")
+    for_each = entry.get("for_each", {})
+    optional = {key: entry[key] for key in ("arguments", "inverse", "bound", "among", "fastest", "basis") if key in entry}
+    declarations = []
+    for combination in itertools.product(*for_each.values()):
+        values = dict(zip(for_each, combination, strict=True))
+        declaration = Declaration(
+            id=f"{study}.{fill(entry['id'], values)}",
+            study=study,
+            quantity=fill(entry["quantity"], values),
+            subjects=tuple(fill(prefix + name, values) for name in _names(entry, "subjects")),
+            baseline=tuple(fill(prefix + name, values) for name in _names(entry, "baseline")),
+            differs=tuple(differs),
+            estimator=_estimator(entry),
+            **optional,
+        )
+        declarations.append(declaration)
+    return declarations
+
+
+def load_comparisons(study: str, entries: Any, cells: list[str]) -> tuple[Declaration, ...]:
+    """Of a study whose configurations are `cells`. Raises ValueError, which names the comparison."""
+    if not isinstance(entries, list):
+        raise ValueError("write each comparison under a heading [[comparison]], with two brackets")
+    declarations: list[Declaration] = []
+    for number, entry in enumerate(entries, 1):
+        try:
+            for declaration in declarations_of(study, entry):
+                _check_names(declaration, declarations, cells)
+                declarations.append(declaration)
+        except ValueError as error:
+            raise ValueError(f"comparison {entry.get('id', number)}: {error}") from error
+    return tuple(declarations)
+
+
+def _check_names(declaration: Declaration, earlier: list[Declaration], cells: list[str]) -> None:
+    if any("*" in name for name in declaration.baseline):
+        raise ValueError("a baseline is named in full, without *")
+    for pattern in (*declaration.subjects, *declaration.baseline):
+        if not any(_match(pattern, cell) or _match(cell, pattern) for cell in cells):
+            raise unknown_name("configuration", pattern, cells)
+    for other in earlier:
+        if other.id != declaration.id:
+            continue
+        if other.fastest or declaration.fastest:
+            raise ValueError("a comparison with 'fastest' needs an id of its own")
+        if twice := set(other.rows(cells)) & set(declaration.rows(cells)):
+            raise ValueError(f"it is declared twice for {min(twice)[0]}")

@@ -1,0 +1,83 @@
+"""The report's checks of its own estimates. Each gives a sentence for every fault that it finds."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from plots.records import Record
+from prl.measuring.estimates import FEWEST
+from prl.statistics import Estimate
+
+# Workers read their clocks a little apart from the learner.
+_WINDOW_TOLERANCE = 1.02
+_WINDOW_TOLERANCE_SECONDS = 1e-3
+# The fields of a record's configuration that describe the problem, with the options that set them.
+_PROBLEM = {"algorithm": "algorithm", "environment": "env", "preset": "preset"}
+_SIZES = {"environments": "envs", "steps_per_round": "steps-per-round"}
+_BUILD = ("source_digest", "flags", "compiler")
+
+
+def bound_faults(estimate: Estimate, bound: Estimate) -> list[str]:
+    """A bound that was itself measured counts with the upper end of its interval."""
+    highest = bound.value if math.isnan(bound.high) else bound.high
+    if estimate.n >= FEWEST and estimate.low > highest:
+        return [f"its interval lies above its physical bound of {bound.value:.3g}"]
+    return []
+
+
+def _phase_over_window(record: Record) -> str:
+    """The name of a phase that took longer than the time from which the run's speed was computed."""
+    steps = record.get("counts", {}).get("environment_steps")
+    seconds = record.get("seconds")
+    if not steps or not record.get("steps_per_second") or not isinstance(seconds, dict):
+        return ""
+    longest = steps / record["steps_per_second"] * _WINDOW_TOLERANCE + _WINDOW_TOLERANCE_SECONDS
+    # Tabular workers have no phases, only a total.
+    workers = [worker for worker in seconds.get("workers", ()) if isinstance(worker, dict)]
+    phases = {
+        "collection": seconds.get("collect", 0.0),
+        "learning": seconds.get("learn", 0.0),
+        "a worker's collection": max((worker.get("collect", 0.0) for worker in workers), default=0),
+    }
+    return next((name for name, spent in phases.items() if spent > longest), "")
+
+
+def window_faults(cell: str, runs: Sequence[Record]) -> list[str]:
+    phases = list(filter(None, map(_phase_over_window, runs)))
+    if not phases:
+        return []
+    return [f"{phases[0]} outlasts the timed window in {len(phases)} of {len(runs)} runs of {cell}"]
+
+
+def _settings(record: Record, differs: set[str]) -> dict[str, Any]:
+    """What the run says that it did, by option. What follows from an option that may differ is left out."""
+    configuration = record.get("configuration", {})
+    settings = {option: configuration.get(key) for key, option in _PROBLEM.items()}
+    if not differs & {*_PROBLEM.values(), "program"}:
+        if "envs" not in differs:
+            settings |= {option: configuration.get(key) for key, option in _SIZES.items()}
+        settings |= {key.replace("_", "-"): value for key, value in configuration.get("hyperparameters", {}).items()}
+    settings["the build"] = [record.get("provenance", {}).get(key) for key in _BUILD]
+    settings["the machine"] = [record.get("machine", {}).get(key) for key in ("cpu", "usable_cores")]
+    return settings
+
+
+def _planned(definition: dict[str, Any]) -> dict[str, Any]:
+    # Plans of the first release have no options for some configurations.
+    return {**dict(definition.get("options", {})), "program": list(definition.get("program", ()))}
+
+
+def difference_faults(
+    definitions: Sequence[dict[str, Any]], pairs: Iterable[tuple[Record, Record]], differs: set[str]
+) -> list[str]:
+    """Compares the two sides' entries in the plan, and what the records of each pair say of themselves."""
+    sides = [(_settings(subject, differs), _settings(baseline, differs)) for subject, baseline in pairs]
+    sides.append((_planned(definitions[0]), _planned(definitions[1])))
+    different: set[str] = set()
+    for subject, baseline in sides:
+        different.update(key for key in subject | baseline if subject.get(key) != baseline.get(key))
+    if undeclared := sorted(different - differs):
+        return [f"its two sides also differ in {', '.join(undeclared)}"]
+    return []

@@ -1,0 +1,171 @@
+"""Turns records into the estimates that the studies declare (experiments/planning/comparison.py), and checks them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
+
+from experiments.planning.comparison import Declaration
+from plots.comparing import checks
+from plots.comparing.declared import declarations
+from plots.comparing.measured import Measured
+from plots.comparing.pairing import Runs, pairs_of, ratio_in_pairs
+from plots.comparing.quantities import Function, bound_of, quantity_of
+from plots.method import Method
+from plots.records import RecordSet
+from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean, median
+
+import numpy as np
+
+TIMING_ESTIMATORS = ("typical", "paired_ratio", "of_pairs")
+_TAIL = 0.025
+_OVER_SEEDS: dict[str, Statistic] = {
+    "mean": mean,
+    "median": median,
+    "interquartile_mean": interquartile_mean,
+    "ratio_of_means": lambda first, second: mean(first) / mean(second),
+    "ratio_of_medians": lambda first, second: median(first) / median(second),
+    "difference_of_means": lambda first, second: mean(first) - mean(second),
+    "difference_of_interquartile_means": lambda first, second: interquartile_mean(first) - interquartile_mean(second),
+}
+_EMULATING_OPTIONS = ("step-cost", "reset-cost", "stand-in", "bandwidth", "delay")
+
+
+def _estimate(declaration: Declaration, method: Method, quantity: Function, sides: list[Runs]) -> Estimate | None:
+    estimator = declaration.estimator
+    tail = _TAIL / declaration.among
+    if estimator == "paired_ratio":
+        return ratio_in_pairs(method, sides[0], sides[1], quantity, declaration.among)
+    if estimator == "of_pairs":
+        values = [quantity(first, second) for first, second in pairs_of(*sides)]
+        return method.estimate(values) if values else None
+    if estimator == "paired_difference":
+        values = [quantity(first) - quantity(second) for first, second in pairs_of(*sides)]
+        return bootstrap([values], mean, tail) if values else None
+    groups = [[quantity(run) for run in runs.values()] for runs in sides]
+    if estimator == "typical":
+        return method.estimate(groups[0])
+    # Seeds that miss a target are infinite, and the ratio of two such medians is not a number.
+    with np.errstate(divide="ignore", invalid="ignore"):
+        return bootstrap(groups, _OVER_SEEDS[estimator], tail, positive=estimator.startswith(("ratio", "median")))
+
+
+class Estimates:
+    """The estimates of a set of records. Names of configurations are given without `prefix`."""
+
+    def __init__(self, records: RecordSet, prefix: str = ""):
+        self.records = records
+        self.prefix = prefix
+        # Programs may pass any object with `runs` for the records.
+        self.method: Method = getattr(records, "method", Method())
+        self._plan: dict[str, Any] = getattr(records, "plan", {})
+
+    def declared(self, comparison: str) -> list[Declaration]:
+        """Raises ValueError if no study declares it."""
+        found = [declaration for declaration in declarations(self._plan) if declaration.id == comparison]
+        if not found:
+            raise ValueError(f"no study declares the comparison {comparison}")
+        return found
+
+    def of(self, comparison: str, subject: str, baseline: str = "", **arguments: Any) -> Measured | None:
+        """None where runs are missing, or the subject is the baseline itself.
+
+        `baseline` chooses among several declared ones. An earlier criterion may also name configurations or `arguments`
+        that are not declared. Such an estimate has no id, since it is not exported.
+        """
+        subject = self.prefix + subject
+        baseline = baseline and self.prefix + baseline
+        candidates = self.declared(comparison)
+        rows = [(entry, name) for entry in candidates for name in entry.baselines_of(subject) if baseline in ("", name)]
+        if subject == baseline or subject not in self.records.runs:
+            return None
+        if len(rows) > 1:
+            raise ValueError(f"the comparison {comparison} has several baselines for {subject}: name one")
+        declaration, baseline = rows[0] if rows else (candidates[0], baseline)
+        if declaration.baseline and not baseline:
+            if any(subject in entry.baseline for entry in candidates):
+                return None
+            raise ValueError(f"the comparison {comparison} declares no baseline for {subject}")
+        asked = replace(declaration, arguments=declaration.arguments | arguments)
+        measured = self.measure(asked, subject, baseline)
+        if measured is None or (rows and asked == declaration):
+            return measured
+        return replace(measured, id="")
+
+    def rows(self, declaration: Declaration) -> list[Measured]:
+        """All of its estimates that have runs."""
+        found = (self.measure(declaration, *row) for row in declaration.rows(self.records.runs))
+        return [measured for measured in found if measured]
+
+    def measure(self, declaration: Declaration, subject: str, baseline: str, after: int = 0) -> Measured | None:
+        """Of configurations that are named in full, from their replicates beyond `after`."""
+        cells = [subject, baseline] if baseline else [subject]
+        sides: list[Runs] = []
+        for cell in cells:
+            runs = self.records.runs.get(cell, {})
+            sides.append({number: run for number, run in runs.items() if not after or number > after})
+        if not all(sides):
+            return None
+        quantity = quantity_of(declaration, self.method)
+        estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides)
+        if estimate is None:
+            return None
+        measured = self._traced(estimate, cells, declaration.estimator in TIMING_ESTIMATORS)
+        faults = list(measured.faults)
+        if bound := self._bound(declaration, sides):
+            faults += checks.bound_faults(estimate, bound)
+        if baseline:
+            definitions = [self._definition(cell) for cell in cells]
+            faults += checks.difference_faults(definitions, pairs_of(*sides), set(declaration.differs))
+        return replace(
+            measured,
+            id=f"{declaration.id}:{'/'.join(cell.removeprefix(f'{declaration.study}.') for cell in cells)}",
+            comparison=declaration.id,
+            quantity=declaration.quantity.rpartition(":")[2],
+            estimator=declaration.estimator,
+            subject=subject,
+            baseline=baseline,
+            basis=declaration.basis or measured.basis,
+            bound=bound.value if bound else None,
+            faults=tuple(faults),
+        )
+
+    def derived(self, name: str, estimate: Estimate, cells: Sequence[str], timed: bool = False) -> Measured:
+        """For a claim's evidence that no declaration can express, such as a slope over several configurations."""
+        measured = self._traced(estimate, [self.prefix + cell for cell in cells], timed)
+        return replace(measured, id=f"{name}:{'/'.join(cells)}", comparison=name, estimator="derived")
+
+    def _definition(self, cell: str) -> dict[str, Any]:
+        return dict(self._plan.get("cells", {}).get(cell, {}))
+
+    def _bound(self, declaration: Declaration, sides: list[Runs]) -> Estimate | None:
+        bound = bound_of(declaration)
+        try:
+            bounds = [bound(*pair) for pair in pairs_of(sides[0], sides[-1])] if bound else []
+        except KeyError:
+            # Records of other programs need not say what a bound follows from.
+            return None
+        return self.method.estimate(bounds) if bounds else None
+
+    def _emulated(self, cell: str) -> bool:
+        definition = self._definition(cell)
+        options = dict(definition.get("options", {}))
+        if any(options.get(key, "none") not in ("none", "0") for key in _EMULATING_OPTIONS):
+            return True
+        return definition.get("regime") in ("busy", "wait")
+
+    def _traced(self, estimate: Estimate, cells: list[str], timed: bool) -> Measured:
+        runs = {cell: list(self.records.runs.get(cell, {}).values()) for cell in cells}
+        faults = [fault for cell in cells for fault in checks.window_faults(cell, runs[cell])] if timed else []
+        return Measured(
+            estimate.value,
+            estimate.low,
+            estimate.high,
+            estimate.n,
+            estimate.confidence,
+            cells=tuple(cells),
+            basis="emulated" if any(map(self._emulated, cells)) else "native",
+            oversubscribed=any(run.get("oversubscribed") for cell in cells for run in runs[cell]),
+            faults=tuple(faults),
+        )

@@ -1,0 +1,39 @@
+"""An estimate that knows where it comes from."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from prl.statistics import Estimate
+
+FAILED_CHECK = "failed check"
+
+
+@dataclass(frozen=True)
+class Measured(Estimate):
+    """A row of estimates.json."""
+
+    id: str = ""
+    comparison: str = ""
+    quantity: str = ""
+    estimator: str = ""
+    subject: str = ""
+    baseline: str = ""
+    cells: tuple[str, ...] = ()  # all configurations whose records went into it
+    basis: str = "native"  # or emulated, or projected
+    oversubscribed: bool = False
+    bound: float | None = None
+    faults: tuple[str, ...] = ()  # the checks that it fails; with any, it decides nothing
+
+    def scaled(self, factor: float) -> Measured:
+        plain = super().scaled(factor)
+        bound = None if self.bound is None else self.bound * factor
+        return replace(self, value=plain.value, low=plain.low, high=plain.high, bound=bound)
+
+    @property
+    def caveat(self) -> str:
+        return f" ({FAILED_CHECK})" if self.faults else super().caveat
+
+
+def faults_of(estimate: Estimate) -> tuple[str, ...]:
+    return estimate.faults if isinstance(estimate, Measured) else ()
