@@ -8,7 +8,7 @@ from typing import Any
 
 from plots.learning import HELD, Learning
 from plots.material import Material
-from plots.render.blocks import Row, Table
+from plots.render.blocks import Block, Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, inline, interval, number, percent, whole
 from plots.studies.ppo.convergence_tables import judge_row, measured_rows
 from plots.studies.ppo.side_by_side import WITHOUT_DESIGN, has_design, transfers
@@ -32,6 +32,7 @@ class Answered:
     table: Table
     # The verdict on each reported figure, by its quantity and its row.
     figures: dict[tuple[str, str], Verdict] = field(default_factory=dict)
+    notes: tuple[Block, ...] = ()  # shown after the table
 
 
 def brief(verdict: Verdict) -> Verdict:
