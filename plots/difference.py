@@ -14,26 +14,31 @@ import math
 import re
 import sys
 from collections import Counter
+from collections.abc import Iterable
 from pathlib import Path
 from statistics import median
 from typing import Any
 
+from plots.comparing.estimates import TIMING_ESTIMATORS
+from plots.comparing.export import numbers_of
+from plots.comparing.measured import Measured
 from plots.material import Material, gather
 from plots.precision import native_speedups
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, percent
+from plots.render.formats import NOTHING, number, percent
 from plots.render.terminal import render_table
 from plots.render.text import literal, plain
-from plots.studies.ppo.side_by_side import speedups
 from plots.verdict_data import verdict_data
-from plots.what_pays import workloads
 from prl.measuring.estimates import half_width
+from prl.statistics import Estimate
 
 Entry = dict[str, Any]
 _TOLERANCE = 0.1
 
 
 def figures_differ(a: Entry, b: Entry) -> bool:
+    if a.get("faults") != b.get("faults"):
+        return True
     if a["low"] is not None and b["low"] is not None:
         # An upper end beyond the step budget is not known.
         ends = [math.inf if one["high"] is None else one["high"] for one in (a, b)]
@@ -52,7 +57,28 @@ def _figures(data: Entry) -> dict[tuple[str, int], Entry]:
             key = claim["id"] + one["where"] + re.sub(r"[-\d.,]+", "", one["what"])
             seen[key] += 1
             found[key, seen[key]] = {**claim, **one, "what": f"{one['where']}: {one['what']}"}
-    return {key: one for key, one in found.items() if one["n"]}
+    estimates = {(entry["estimate"], 0): entry for entry in data.get("estimates", ())}
+    others = {key: entry for key, entry in found.items() if entry["n"] and (entry.get("estimate"), 0) not in estimates}
+    return estimates | others
+
+
+def _entry(estimate: Measured) -> Entry:
+    """In the form of a figure of verdicts.json."""
+    comparison, _, row = estimate.id.partition(":")
+    return {
+        "estimate": estimate.id,
+        "id": literal(comparison),
+        "what": literal(row.replace("/", " / ")),
+        "shown": number(estimate.value) + (estimate.caveat if estimate.faults else ""),
+        "depends_on_machine": estimate.estimator in TIMING_ESTIMATORS or "second" in estimate.quantity,
+        "faults": bool(estimate.faults),
+        **numbers_of(estimate),
+    }
+
+
+def compared_data(material: Material) -> Entry:
+    """What differences() takes: the verdicts, and every estimate."""
+    return {**verdict_data(material, {}), "estimates": list(map(_entry, material.estimates))}
 
 
 def _table(name: str, pairs: list[tuple[Entry, Entry]], field: str) -> Table:
@@ -75,17 +101,7 @@ def differences(a: Entry, b: Entry) -> list[Table]:
     ]
 
 
-def _median_half_width(material: Material) -> str:
-    """Of the first page's speedups without an injected cost."""
-    records = material.records
-    native = (
-        shown
-        for stated, shown in workloads(records)
-        if records.plan["cells"].get(stated["base"], {}).get("regime") == "as_is"
-    )
-    ratios = [gain for shown in native for gain in shown.values()]
-    for row in speedups(material.experiments["D4.programs"], material.documents, records):
-        ratios += [gain for gain in (row.design, row.ours, row.link) if gain and row.regime == "as_is"]
+def _median_half_width(ratios: Iterable[Estimate]) -> str:
     widths = [width for width in map(half_width, ratios) if not math.isnan(width)]
     return f"{percent(median(widths))} of {len(widths)}" if widths else NOTHING
 
@@ -99,7 +115,7 @@ def repeatability(a: Material, b: Material) -> Table:
     shares = [f"{percent(count / len(pairs))} of {len(pairs)}" if pairs else NOTHING for count in outside]
     rows = (
         Row(("native speedups outside the other run's interval", *shares)),
-        Row(("median half-width of the first page's native speedups", *map(_median_half_width, (a, b)))),
+        Row(("median half-width of all native speedups", *(_median_half_width(side.values()) for side in (first, second)))),
     )
     title = "by chance alone, up to 17 % lie outside the interval of an equally precise run"
     return Table("repeatability", title, ("figure", "A", "B"), rows, frozenset({1, 2}))
@@ -118,7 +134,7 @@ def main(arguments: list[str] | None = None) -> int:
     folders = parser.parse_args(arguments).folders
     try:
         materials = [gather(records_in(folder)) for folder in folders]
-        a, b = (verdict_data(material, {}) for material in materials)
+        a, b = map(compared_data, materials)
     except (ValueError, OSError) as error:
         print(f"plots.difference: {error}", file=sys.stderr)
         return 2

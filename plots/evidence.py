@@ -36,6 +36,7 @@ class Judged:
     verdict: Verdict
     decided_by: str
     evidence: tuple[Evidence, ...]
+    note: str = ""  # a sentence that qualifies the verdict, and stands beside it
 
 
 def evidence_of(where: str, what: str, estimate: Estimate | None, verdict: Verdict) -> Evidence:

@@ -11,6 +11,8 @@ from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents, load_documents
 from experiments.freeze import tested_claims
 from experiments.planning.study import Study, load_studies
+from plots.comparing.export import declared_estimates
+from plots.comparing.measured import FAILED_CHECK, Measured
 from plots.evidence import Judged
 from plots.records import RecordSet, load_records
 from plots.render.text import literal
@@ -36,6 +38,17 @@ class Material:
         run = {claim.id for claim in self.claims if claim.verdict.kind is not Kind.NOT_RUN}
         return run & tested_claims(self.experiments, self.records.profile)
 
+    @cached_property
+    def estimates(self) -> list[Measured]:
+        """The declared ones, and those that the claims derive from several configurations."""
+        by_id = {estimate.id: estimate for estimate in declared_estimates(self.records)}
+        for claim in self.claims:
+            for evidence in claim.evidence:
+                estimate = getattr(evidence.bounds, "estimate", None)
+                if isinstance(estimate, Measured) and estimate.id:
+                    by_id.setdefault(estimate.id, estimate)
+        return list(by_id.values())
+
     def study_of(self, experiment: str) -> Study:
         return next(study for study in self.studies if experiment in study.by_id)
 
@@ -46,7 +59,9 @@ def fair_verdict(claim: Judged, experiment: Experiment) -> Judged:
     if why and kind is not Kind.NOT_RUN:
         verdict = Verdict(Kind.NOT_COMPARABLE, why)
     elif experiment.parameters.get("stricter_than_claim"):
-        verdict = Verdict(Kind.INCONCLUSIVE, _STRICTER) if kind is Kind.REFUTED else claim.verdict
+        verdict = claim.verdict
+        if kind is Kind.REFUTED:
+            verdict = Verdict(Kind.INCONCLUSIVE, _STRICTER, open_cells=verdict.open_cells)
     else:
         return claim
     outcomes = {Kind.CONFIRMED: not_judged("criterion met"), Kind.REFUTED: not_judged("criterion missed")}
@@ -67,6 +82,8 @@ def what_would_settle(claim: Judged) -> str:
     """Empty unless it is inconclusive."""
     if claim.verdict.kind is not Kind.INCONCLUSIVE:
         return ""
+    if FAILED_CHECK in claim.verdict.reason:
+        return "only a sound measurement could settle it"
     runs = claim.verdict.runs_to_settle or max((one.verdict.runs_to_settle for one in claim.evidence), default=0.0)
     if runs > _MOST_RUNS:
         return f"the figure is so near its threshold that over {_MOST_RUNS:,} runs would be needed"

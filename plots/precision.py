@@ -2,70 +2,77 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from dataclasses import replace
 
+from plots.comparing.declared import declarations
+from plots.comparing.estimates import Estimates
+from plots.comparing.measured import Measured
 from plots.records import RecordSet
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, interval, number, percent
-from plots.timing import rate
-from prl.core_distance import placements
-from prl.measuring.control import control_text
-from prl.measuring.estimates import FEWEST, speedup
-from prl.measuring.placement import by_placement
+from prl.core_distance import PLACEMENTS, placements
+from prl.measuring.control import describe_control
+from prl.measuring.estimates import FEWEST
 from prl.statistics import Estimate
 
-_BASELINES = ("serial", "torch-single")
+_CONTROL = "workers.control"
 _FEWEST_FOR_PLACEMENTS = 13
 
 
-def _speeds(records: RecordSet, cell: str) -> list[float]:
-    return [rate(record) for record in records.runs.get(cell, {}).values()]
-
-
 def control_sentence(records: RecordSet) -> str:
-    if "workers.control-first" not in records.runs:
-        return "These records have no control, which would show how large a difference the machine can resolve."
-    return control_text(*(_speeds(records, f"workers.control-{name}") for name in ("first", "again")))
+    if ratio := Estimates(records).of(_CONTROL, "workers.control-again"):
+        return describe_control(ratio)
+    return "These records have no control, which would show how large a difference the machine can resolve."
 
 
-def _native_pairs(records: RecordSet) -> Iterator[tuple[str, str]]:
-    """Each timed cell without an injected cost and with a core for each worker, and the serial cell of its group."""
-    cells = {
-        name: cell
-        for name, cell in records.plan["cells"].items()
-        if cell.get("timed") and cell.get("regime") == "as_is" and len(records.runs.get(name, ())) >= FEWEST
-    }
-    for name, cell in cells.items():
-        first = next(iter(records.runs[name].values()))
-        if name.endswith(_BASELINES) or "steps_per_second" not in first or first.get("oversubscribed"):
+def _native_speedups(records: RecordSet) -> list[Measured]:
+    """The declared ratios of speeds over a single worker that have no injected cost and a core for each worker."""
+    estimates = Estimates(records)
+    found: dict[str, Measured] = {}
+    for declaration in declarations(records.plan):
+        is_speedup = declaration.estimator == "paired_ratio" and declaration.quantity.endswith("_per_second")
+        if not is_speedup or declaration.id == _CONTROL:
             continue
-        group = [
-            other for other, own in cells.items() if (own["study"], own["group"]) == (cell["study"], cell["group"])
-        ]
-        for serial in group:
-            ending = next((ending for ending in _BASELINES if serial.endswith(ending)), None)
-            if ending and name.startswith(serial.removesuffix(ending)) and "stand-in" not in cell["options"]:
-                yield name, serial
+        for row in estimates.rows(declaration):
+            over_serial = (records.cell(row.baseline) or {}).get("workers") == 1
+            if over_serial and row.basis == "native" and row.n >= FEWEST and not row.oversubscribed and not row.faults:
+                found.setdefault(row.subject, row)
+    return list(found.values())
 
 
 def native_speedups(records: RecordSet) -> dict[str, Estimate]:
-    return {cell: speedup(_speeds(records, cell), _speeds(records, serial)) for cell, serial in _native_pairs(records)}
+    """By subject."""
+    return {row.subject: row for row in _native_speedups(records)}
 
 
-def placement_table(records: RecordSet) -> Table:
+def by_placements(records: RecordSet, measured: Measured) -> dict[str, tuple[float, Estimate]]:
+    """By the placement of the subject's cores, its share of the pairs and their ratio. Empty if they did not move."""
     looks = {
         (cell, replicate): record["cores"]
         for cell, runs in records.runs.items()
         for replicate, record in runs.items()
         if "speed_together" in record.get("cores", ())
     }
-    placed, rows = dict(zip(looks, placements(list(looks.values())), strict=True)), []
-    for cell, serial in _native_pairs(records):
-        if len(records.runs[cell]) >= _FEWEST_FOR_PLACEMENTS:
-            own = [placed.get((cell, replicate), "") for replicate in records.runs[cell]]
-            for name, (share, gain) in by_placement(_speeds(records, cell), _speeds(records, serial), own).items():
+    placed = dict(zip(looks, placements(list(looks.values())), strict=True))
+    found: dict[str, tuple[float, Estimate]] = {}
+    for placement in PLACEMENTS:
+        runs = {}
+        for cell in (measured.subject, measured.baseline):
+            numbered = records.runs[cell].items()
+            runs[cell] = {at: run for at, run in numbered if placed.get((measured.subject, at)) == placement}
+        estimates = Estimates(replace(records, runs=runs))
+        if ratio := estimates.of(measured.comparison, measured.subject, measured.baseline):
+            found[placement] = (ratio.n / measured.n, replace(ratio, id=f"{measured.id}@{placement}"))
+    return found if len(found) > 1 else {}
+
+
+def placement_table(records: RecordSet) -> Table:
+    rows = []
+    for row in _native_speedups(records):
+        if row.n >= _FEWEST_FOR_PLACEMENTS:
+            for name, (share, gain) in by_placements(records, row).items():
                 bounds = interval(gain) if gain.n >= FEWEST else NOTHING
-                rows.append(Row((f"`{cell}`", name, percent(share), number(gain.value), bounds, str(gain.n))))
+                rows.append(Row((f"`{row.subject}`", name, percent(share), number(gain.value), bounds, str(gain.n))))
     columns = ("configuration", "cores", "share of the time", "speedup", "95 % interval", "pairs")
     title = "Speedup over the serial run, by the placement of the cores"
     return Table("placements", title, columns, tuple(rows), frozenset(range(2, 6)))

@@ -9,6 +9,7 @@ The same records give the same bytes. Exit status: 0; 2 for missing, torn or for
 from __future__ import annotations
 
 import argparse
+import json
 import re
 import sys
 from collections import Counter
@@ -18,6 +19,7 @@ from pathlib import Path
 
 from experiments.running.freshness import write_json, write_whole
 from plots.amendments import amendments_of
+from plots.comparing.export import estimates_document
 from plots.material import Material, gather
 from plots.pages.headline import answered_tables
 from plots.pages.overview import TITLE, claim_tables, overview_blocks
@@ -96,9 +98,15 @@ def write_report(records: Path, output: Path, with_claims: bool = True) -> str:
     for name, content in files.items():
         (output / name).parent.mkdir(parents=True, exist_ok=True)
         write_whole(output / name, content)
+    write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
     write_json(output / "verdicts.json", verdict_data(material, amendments))
     parts = terminal_text(material, with_claims), void, f"report: {output}/report.html, {output}/report.md"
     return "\n\n".join(filter(None, parts))
+
+
+def open_claims(records: Path) -> dict[str, list[str]]:
+    """By claim with a close verdict, the configurations of which further runs might change it."""
+    return {claim.id: sorted(claim.verdict.open_cells) for claim in gather(records).claims if claim.verdict.open_cells}
 
 
 def main(arguments: list[str] | None = None) -> int:
@@ -107,9 +115,13 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument("--records", type=Path, help="folder of records (default: results/PROFILE/records)")
     parser.add_argument("--output", type=Path, help="folder of the report (default: results/PROFILE)")
     parser.add_argument("--tables-only", action="store_true", help="print the documents' tables without the claims")
+    parser.add_argument("--open-claims", action="store_true", help="only print, as JSON, the configurations behind close verdicts")
     options = parser.parse_args(arguments)
     folder = ROOT / "results" / options.profile
     try:
+        if options.open_claims:
+            print(json.dumps(open_claims(options.records or folder / "records")))
+            return 0
         print(write_report(options.records or folder / "records", options.output or folder, not options.tables_only))
     except ValueError as error:
         print(f"plots.report: {error}", file=sys.stderr)

@@ -7,8 +7,10 @@ from typing import Any
 
 from experiments.running.freshness import SCHEMA_VERSION
 from plots.amendments import Amendments
+from plots.comparing.export import numbers_of
 from plots.material import Material
 from plots.render.data import bounds_of, value_of
+from plots.render.formats import Bounds
 from plots.render.text import plain
 from plots.summary import summary_table
 from plots.verdicts import Verdict
@@ -19,8 +21,13 @@ def _verdict(verdict: Verdict) -> dict[str, str]:
 
 
 def _measured(text: str, bounds: str, n: int) -> dict[str, Any]:
+    if isinstance(bounds, Bounds):
+        name = getattr(bounds.estimate, "id", "") or None
+        return {"shown": text, "n": n, "estimate": name, **numbers_of(bounds.estimate)}
+    # Counts have no estimate, and neither has the evidence of a study that writes its own intervals.
     low, high = map(value_of, bounds_of(bounds))
-    return {"shown": text, "value": value_of(text), "low": low, "high": high, "n": n}
+    numbers = {"value": value_of(text), "low": low, "high": high, "censored": [], "confidence": None}
+    return {"shown": text, "n": n, "estimate": None, **numbers}
 
 
 def verdict_data(material: Material, amendments: Amendments) -> dict[str, Any]:
@@ -36,8 +43,9 @@ def verdict_data(material: Material, amendments: Amendments) -> dict[str, Any]:
 
     figures = []
     for row in summary_table(material.experiments, material.documents, material.records).rows:
-        (table, what, document, text, bounds, n, _, where), verdict = map(str, row.cells), row.cells[-2]
-        assert isinstance(verdict, Verdict)
+        table, what, document, text, _, n, _, where = map(str, row.cells)
+        bounds, _, verdict = row.cells[4:7]
+        assert isinstance(bounds, str) and isinstance(verdict, Verdict)
         own = {"what": what, "document": value_of(document), "where": where, **_measured(text, bounds, int(n))}
         figures.append({**about(table), **own, **_verdict(verdict)})
         # Returns follow from the seeds alone, also in a table that has timings.
@@ -53,7 +61,8 @@ def verdict_data(material: Material, amendments: Amendments) -> dict[str, Any]:
             }
             for one in claim.evidence
         ]
-        claims.append({**about(claim.id), "text": claim.text, **_verdict(claim.verdict), "evidence": evidence})
+        said = {"text": claim.text, "note": plain(claim.note)}
+        claims.append({**about(claim.id), **said, **_verdict(claim.verdict), "evidence": evidence})
     plan = material.records.plan
     header = {"schema_version": SCHEMA_VERSION, "kind": "verdicts", "machine": plan["machine"], "build": plan["build"]}
     return {**header, "profile": plan["profile"]["name"], "figures": figures, "claims": claims}

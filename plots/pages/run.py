@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from plots import settings
 from plots.material import Material
+from plots.pages.checks import failed_check_blocks
 from plots.precision import precision_blocks
 from plots.render.blocks import Block, Bullets, Heading, Paragraph
 from plots.render.text import Link, literal
@@ -16,6 +17,7 @@ def closing_blocks(material: Material) -> list[Block]:
     failures = tuple(literal(f"{run}: {why}") for run, why in sorted(by_run.items()))
     failed: list[Block] = [Heading(2, "Runs that failed"), Bullets(failures)] if failures else []
     files = (
+        "`estimates.json` has every estimate unrounded, with its baseline and the outcome of its checks.",
         "`verdicts.json` has every verdict with its evidence and amendments.",
         "`tables/` has every table as CSV, and each study's commands.",
         "`make plots RESULTS=FOLDER` rebuilds all pages from `FOLDER/records`, byte for byte.",
@@ -48,6 +50,7 @@ def run_page(material: Material) -> list[Block]:
             "verdict on speed, except in claim D3.c8."
         ),
         summary_table(material.experiments, documents, material.records),
+        *failed_check_blocks(material.estimates),
         *precision_blocks(material.records),
         *closing_blocks(material),
     ]

@@ -10,6 +10,7 @@ from experiments.planning.study import Study
 from plots.amendments import Amendments
 from plots.evidence import Judged
 from plots.material import Material, what_would_settle
+from plots.pages.checks import failed_check_blocks
 from plots.pages.overview import earlier_release
 from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table
 from plots.render.formats import NOTHING
@@ -58,6 +59,7 @@ def claim_section(material: Material, amendments: Amendments, claim: Judged) -> 
         Heading(3, claim.id),
         Paragraph(f"{material.documents.names.get(document, document)}: {literal(claim.text)} {literal(note)}".strip()),
         Paragraph(f"Verdict: **{claim.verdict}**{settle and '; '}{settle}.{decided}{machine}"),
+        *([Paragraph(claim.note)] if claim.note else []),
         _criterion(experiment),
         *([Table(claim.id, "Evidence", columns, rows, frozenset({2, 3, 4}))] if rows else []),
         *_amendment_tables(claim.id, amendments),
@@ -102,5 +104,6 @@ def study_page(material: Material, amendments: Amendments, study: Study) -> list
         *(replace(block, level=max(2, block.level - 1)) if isinstance(block, Heading) else block for block in section),
         *([Heading(2, "Claims")] if claims else []),
         *(block for claim in claims for block in claim_section(material, amendments, claim)),
+        *failed_check_blocks(row for row in material.estimates if row.id.startswith(f"{study.name}.")),
         *_commands(material, study),
     ]

@@ -1,0 +1,38 @@
+"""What the report's checks of its own estimates found (plots/comparing/checks.py)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from plots.comparing.export import declared_estimates
+from plots.comparing.measured import FAILED_CHECK, Measured
+from plots.records import RecordSet
+from plots.render.blocks import Block, Heading, Paragraph, Row, Table
+from plots.render.formats import number
+from plots.render.text import literal
+
+
+def checks_sentence(records: RecordSet, estimates: list[Measured] | None = None) -> str:
+    if estimates is None:
+        estimates = declared_estimates(records)
+    failed = sum(bool(estimate.faults) for estimate in estimates)
+    checked = f"The report checked its {len(estimates):,} estimates for impossible timings and unfair comparisons"
+    if not failed:
+        return f"{checked}, and none failed."
+    return f"{checked}, and **{failed} failed**. Such a figure is marked '{FAILED_CHECK}' and decides nothing."
+
+
+def failed_check_blocks(estimates: Iterable[Measured]) -> list[Block]:
+    """None if all pass."""
+    rows = tuple(
+        Row((literal(estimate.id), number(estimate.value), literal("; ".join(estimate.faults))))
+        for estimate in estimates
+        if estimate.faults
+    )
+    if not rows:
+        return []
+    return [
+        Heading(2, "Failed checks"),
+        Paragraph("These estimates decide nothing, because something is wrong with their measurement."),
+        Table("failed_checks", "Estimates that fail a check", ("estimate", "figure", "fault"), rows, frozenset({1})),
+    ]
