@@ -9,15 +9,13 @@ from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
-from scipy import special
 
-from plots.comparing.estimates import Estimates
+from plots.comparing.estimates import Estimates, share_of_seeds
 from plots.comparing.pairing import ratio_in_pairs
-from plots.evidence import Evidence
+from plots.evidence import Evidence, no_evidence, share_evidence
 from plots.learning import Curve, held_from, steps_to
 from plots.method import Method
 from plots.records import Record, RecordSet
-from plots.render.formats import percent, percent_interval
 from plots.verdicts import Kind, Verdict, judge_above, not_run
 from prl.statistics import Estimate, bootstrap, interquartile_mean, mean, median
 
@@ -58,6 +56,12 @@ def first_episode_steps(record: Record, above: float) -> float:
     if first is None or first["return"] != above:
         return math.nan
     return math.inf if first["steps"] is None else float(first["steps"])
+
+
+def has_episode_above(record: Record, above: float) -> float:
+    """1 or 0; nan where the record does not say."""
+    steps = first_episode_steps(record, above)
+    return steps if math.isnan(steps) else float(math.isfinite(steps))
 
 
 def best_training_return(record: Record) -> float:
@@ -176,6 +180,14 @@ class Rules:
             held=sum(final_return(run) >= threshold for run in runs),
         )
 
+    def held_evidence(self, where: str, cell: str, parameters: dict[str, Any]) -> Evidence:
+        """The share of seeds that hold `threshold_return`, which the study declares as its comparison `held`."""
+        target = parameters["threshold_return"]
+        what = f"seeds that hold {target:g}"
+        if why := self.why_not([cell]):
+            return no_evidence(where, what, why)
+        return judged_share(where, what, self.estimates.of(f"{self._family}.held", cell, target=target), parameters)
+
     def staleness(self, cell: str) -> Staleness:
         segments: dict[int, int] = {}
         for record in self.seeds(cell):
@@ -215,18 +227,19 @@ def judge_reached(reached: int, seeds: int, seeds_at_least: int) -> Verdict:
     return Verdict(Kind.INCONCLUSIVE, f"{reached}/{seeds} seeds")
 
 
-def share_of_seeds(reached: int, seeds: int) -> Estimate:
-    """With Clopper and Pearson's exact interval."""
-    low = special.betaincinv(reached, seeds - reached + 1, 0.025) if reached else 0.0
-    high = special.betaincinv(reached + 1, seeds - reached, 0.975) if reached < seeds else 1.0
-    return Estimate(reached / seeds, float(low), float(high), seeds)
+def judged_share(where: str, what: str, share: Estimate, parameters: dict[str, Any]) -> Evidence:
+    """Judges a share of seeds against `rate_line`. Where that is 0, as in an earlier criterion, all or none decide."""
+    reached = round(share.value * share.n)
+    if parameters["rate_line"]:
+        verdict = judge_above(share, parameters["rate_line"])
+    else:
+        verdict = judge_reached(reached, share.n, parameters["seeds_at_least"])
+    return share_evidence(where, f"{what} ({reached}/{share.n})", share, verdict)
 
 
 def seeds_evidence(where: str, what: str, reached: int, seeds: int, parameters: dict[str, Any]) -> Evidence:
-    """Judged by the share of seeds against `rate_line`. Where that is 0, as in an earlier criterion, all or none decide."""
-    share, line = share_of_seeds(reached, seeds), parameters["rate_line"]
-    verdict = judge_above(share, line) if line else judge_reached(reached, seeds, parameters["seeds_at_least"])
-    return Evidence(where, f"{what} ({reached}/{seeds})", percent(share.value), percent_interval(share), seeds, verdict)
+    """As judged_share(), from counts."""
+    return judged_share(where, what, share_of_seeds(reached, seeds), parameters)
 
 
 def paired_difference(samples: NDArray[np.float64]) -> NDArray[np.float64]:

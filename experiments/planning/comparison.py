@@ -15,7 +15,7 @@ from typing import Any
 from experiments.planning.configuration import fill
 
 # The first of each is the default.
-ESTIMATORS_WITHOUT_BASELINE = ("typical", "mean", "median", "interquartile_mean")
+ESTIMATORS_WITHOUT_BASELINE = ("typical", "mean", "median", "interquartile_mean", "share")
 ESTIMATORS_WITH_BASELINE = (
     "paired_ratio",
     "of_pairs",

@@ -17,6 +17,7 @@ from plots.records import RecordSet
 from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean, median
 
 import numpy as np
+from scipy import special
 
 TIMING_ESTIMATORS = ("typical", "paired_ratio", "of_pairs")
 _TAIL = 0.025
@@ -32,6 +33,13 @@ _OVER_SEEDS: dict[str, Statistic] = {
 _EMULATING_OPTIONS = ("step-cost", "reset-cost", "stand-in", "bandwidth", "delay")
 
 
+def share_of_seeds(reached: int, seeds: int) -> Estimate:
+    """With Clopper and Pearson's exact interval."""
+    low = special.betaincinv(reached, seeds - reached + 1, _TAIL) if reached else 0.0
+    high = special.betaincinv(reached + 1, seeds - reached, 1 - _TAIL) if reached < seeds else 1.0
+    return Estimate(reached / seeds, float(low), float(high), seeds)
+
+
 def _estimate(declaration: Declaration, method: Method, quantity: Function, sides: list[Runs]) -> Estimate | None:
     estimator = declaration.estimator
     tail = _TAIL / declaration.among
@@ -44,6 +52,10 @@ def _estimate(declaration: Declaration, method: Method, quantity: Function, side
         values = [quantity(first) - quantity(second) for first, second in pairs_of(*sides)]
         return bootstrap([values], mean, tail) if values else None
     groups = [[quantity(run) for run in runs.values()] for runs in sides]
+    if estimator == "share":
+        # The quantity is 1 or 0, or not a number where a record does not tell.
+        reached = sum(groups[0])
+        return None if np.isnan(reached) else share_of_seeds(int(reached), len(groups[0]))
     if estimator == "typical":
         return method.estimate(groups[0])
     # Seeds that miss a target are infinite, and the ratio of two such medians is not a number.

@@ -7,6 +7,7 @@ named as `module:function`.
 from __future__ import annotations
 
 import inspect
+import math
 from collections.abc import Callable, Mapping
 from functools import partial
 from operator import itemgetter
@@ -31,6 +32,10 @@ def _steps_to_target(record: Record, target: float, in_a_row: int) -> float:
 def _restricted_steps_to_target(record: Record, target: float, in_a_row: int) -> float:
     """A seed that misses the target counts with all its steps, so that a mean exists."""
     return min(_steps_to_target(record, target, in_a_row), float(record["counts"]["environment_steps"]))
+
+
+def _holds_target(record: Record, target: float, in_a_row: int) -> float:
+    return float(math.isfinite(_steps_to_target(record, target, in_a_row)))
 
 
 def _seconds_to_target(record: Record, target: float, in_a_row: int) -> float:
@@ -71,6 +76,7 @@ _QUANTITIES: dict[str, Function] = {
     "final_return": _final_return,
     "steps_to_target": _steps_to_target,
     "restricted_steps_to_target": _restricted_steps_to_target,
+    "holds_target": _holds_target,
     "seconds_to_target": _seconds_to_target,
 }
 _BOUNDS: dict[str, Function] = {"workers": _worker_bound, "amdahl": _amdahl_bound}
