@@ -40,6 +40,11 @@ def seconds_taken(record: Record) -> float:
     return float(record["curve"][-1]["seconds"])
 
 
+def restricted_seconds_to_target(record: Record, target: float, in_a_row: int) -> float:
+    """A seed that misses the target counts with its whole run."""
+    return min(seconds_to(record, target, in_a_row), seconds_taken(record))
+
+
 def final_return(record: Record) -> float:
     return float(record["final_evaluation"]["mean"])
 

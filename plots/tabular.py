@@ -18,6 +18,20 @@ def updates_per_second(record: Record) -> float:
     return float(record["updates_per_second"])
 
 
+def absolute_error(record: Record) -> float:
+    return float(record["error"])
+
+
+def subset_bias(record: Record) -> float:
+    """How far the solution of the subsets' equation lies from Q*, as a share of the largest value."""
+    return float(record["optimum"]["own_bias"]) / float(record["optimum"]["largest_value"])
+
+
+def subset_error(record: Record) -> float:
+    """How far the run ended from the solution of the subsets' equation, as a share of the largest value."""
+    return float(record["own_error"]) / float(record["optimum"]["largest_value"])
+
+
 def relative_error(record: Record) -> float:
     return float(record["error"]) / float(record["optimum"]["largest_value"])
 

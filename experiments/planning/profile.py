@@ -85,4 +85,4 @@ def tabular_amounts(profile: Profile) -> dict[str, int]:
 
 
 def rules_amounts(profile: Profile) -> dict[str, int]:
-    return {"deciding_seeds": profile.rules.get("seeds", 0), **profile.rules}
+    return dict.fromkeys(("deciding_seeds", "slow_seeds"), profile.rules.get("seeds", 0)) | profile.rules
