@@ -12,7 +12,7 @@ from benchmarks.targets.rows import OUTPUT, Row, Sample, Samples, phase_seconds,
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from plots.render.formats import whole
-from prl.measuring.estimates import speedup
+from prl.measuring.estimates import fastest_over_fastest
 
 TITLE = "end to end, one core"
 LINE = 5.0
@@ -45,15 +45,12 @@ def _rate(sample: Sample) -> float:
 def judge(samples: Samples, _: Setting) -> list[Target]:
     rates = {name: [_rate(sample) for sample in taken] for name, taken in samples.items()}
     means = {name: sum(values) / len(values) for name, values in rates.items()}
-    better = max((f"sb3-{n}" for n in _ENVIRONMENTS), key=lambda name: means[name])
-    version = samples[better][0]["versions"]["stable-baselines3"]
+    peers = {n: rates[f"sb3-{n}"] for n in _ENVIRONMENTS}
+    version = samples[f"sb3-{_ENVIRONMENTS[0]}"][0]["versions"]["stable-baselines3"]
     said = f"Stable-Baselines3 {version}: " + ", ".join(f"{whole(means[f'sb3-{n}'])} steps/s (N={n})" for n in _ENVIRONMENTS)
-    return [
-        Target(
-            f"end to end, N={n}: times the better peer",
-            speedup(rates[f"prl-{n}"], rates[better]),
-            LINE,
-            remark=f"{whole(means[f'prl-{n}'])} steps/s; {said}",
-        )
-        for n in _ENVIRONMENTS
-    ]
+    targets = []
+    for n in _ENVIRONMENTS:
+        *_chosen, gain = fastest_over_fastest({n: rates[f"prl-{n}"]}, peers)
+        remark = f"{whole(means[f'prl-{n}'])} steps/s; {said}"
+        targets.append(Target(f"end to end, N={n}: times the better peer", gain, LINE, remark=remark))
+    return targets

@@ -197,6 +197,16 @@ def test_the_better_peer_is_the_line() -> None:
     assert value_of(four) == pytest.approx(10.0)
 
 
+def test_the_better_peer_is_chosen_by_other_passes_than_those_that_judge() -> None:
+    def peer(seconds: float) -> Sample:
+        return {"versions": {"stable-baselines3": "2"}, "steps_per_round": 2048, "round_seconds": [seconds]}
+
+    ours = [run(0.1, 0.1, steps_per_round=2048)] * 12
+    lucky_at_first = [peer(0.5)] * 6 + [peer(2.0)] * 6
+    samples = {"sb3-1": lucky_at_first, "sb3-4": [peer(2.0)] * 12, "prl-1": ours, "prl-4": ours}
+    assert [value_of(target) for target in end_to_end.judge(samples, SETTING)] == pytest.approx([10.0, 10.0])
+
+
 def test_a_speed_is_a_share_of_the_limit_of_its_own_pass() -> None:
     def of_pass(rate: float) -> list[Sample]:
         limit = {"name": "limit/multiply_add/real_time/threads:1", "real_time": 1.0, "time_unit": "us", "flop/s": rate}
