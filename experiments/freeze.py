@@ -3,8 +3,8 @@
     python -m experiments.freeze
 
 First give profiles default and full a `seed_offset` beyond all seeds used so far, then commit frozen.json before the
-run. A claim counts as tested while its parameters, its amendments, the options of its study's runs and the
-code that judges it stay as frozen, in records with those seeds.
+run. A claim counts as tested while its parameters, its amendments, its study's comparisons and options, and the
+meaning of the code that judges it stay as frozen, in records with those seeds that are not stale.
 """
 
 from __future__ import annotations
@@ -15,34 +15,32 @@ import json
 import sys
 import tomllib
 from collections.abc import Sequence
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
 import prl
 from experiments.criteria.definitions import FOLDER, Experiment, load_experiments
 from experiments.criteria.documents import load_documents
+from experiments.criteria.judging_code import JudgingCode, named_functions
 from experiments.planning.profile import load_profile
 from experiments.planning.study import Study, load_studies
 from experiments.running.freshness import write_json
 
 FILE = FOLDER / "frozen.json"
-_JUDGING = ("verdicts", "material", "method", "learning", "timing", "rules", "tabular", "hosts", "exchanges")
-_ESTIMATING = ("statistics.py", "measuring/estimates.py", "measuring/decisions.py")
+# It reads the records and the studies, calls each study's `judge`, and may overrule its verdicts.
+_JUDGES_ALL = "plots.material.gather"
 
 
 def amendment_entries() -> list[dict[str, Any]]:
     return list(tomllib.loads((FOLDER / "amendments.toml").read_text(encoding="utf-8"))["amendment"])
 
 
-def _code_digest(study: Study, root: Path) -> str:
-    """Of the code that judges a study's claims, without comment lines and blank ones."""
-    own = [*root.glob(f"plots/studies/{study.name}.py"), *root.glob(f"plots/studies/{study.name}/*.py")]
-    files = [root / f"plots/{name}.py" for name in _JUDGING] + sorted(
-        path for path in own if "figures" not in path.name
-    )
-    files += [Path(prl.__file__).parent / name for name in _ESTIMATING]
-    lines = (line for path in files for line in path.read_text(encoding="utf-8").splitlines())
-    return hashlib.sha256("\n".join(line for line in lines if line.strip()[:1] not in ("", "#")).encode()).hexdigest()
+def _judging(study: Study, code: JudgingCode) -> list[Any]:
+    """The study's comparisons, and the code that makes verdicts of its records."""
+    comparisons = [asdict(comparison) for comparison in study.comparisons]
+    declared = json.dumps([comparisons, [experiment.parameters for experiment in study.experiments]])
+    return [comparisons, code.digest([_JUDGES_ALL, f"plots.studies.{study.name}.judge", *named_functions(declared)])]
 
 
 def _runs(study: Study) -> list[Any]:
@@ -59,9 +57,11 @@ def digests(
 ) -> dict[str, str]:
     """By claim. Other parameters, amendments, options of its study's runs or judging code give another digest."""
     entries, found = amendment_entries(), {}
+    claims = load_documents().claims
+    code = JudgingCode([root, FOLDER.parent, Path(prl.__file__).parents[1]])
     for study in studies or load_studies():
-        names = load_documents().claims.keys() & experiments.keys() & study.by_id.keys()
-        common = [_code_digest(study, root), _runs(study)] if names else []
+        names = claims.keys() & experiments.keys() & study.by_id.keys()
+        common = [_judging(study, code), _runs(study)] if names else []
         for name in names:
             amendments = sum(name in entry.get("of", [name]) for entry in entries)
             criterion = json.dumps([experiments[name].parameters, amendments, common], sort_keys=True)

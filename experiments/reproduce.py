@@ -26,8 +26,9 @@ from experiments.running import optimum
 from experiments.machine.build import BuildError, describe_build
 from experiments.criteria.documents import load_documents
 from experiments.planning.estimate import slowness, wall_seconds
+from experiments.running.earlier_plan import EarlierPlan
 from experiments.running.execution import Execution, budget_key
-from experiments.running.freshness import RecordError, read_json, read_measurement, read_run_record, write_json
+from experiments.running.freshness import RecordError, is_fresh, read_json, read_measurement, read_run_record, write_json
 from experiments.planning.runs import Run, Stage, plan_document
 from experiments.planning.profile import load_profile, profile_names
 from experiments.running.progress import Progress, clock
@@ -162,7 +163,8 @@ def estimates(task: Task, stages: list[Stage], due: set[str], slower: float = 1.
 def execute(task: Task, show_headline: Callable[[Task], None] | None = None) -> dict[str, str]:
     """Runs all that is due and writes plan.json. Returns the failures. `show_headline` is called between two stages, where it
     disturbs no timing."""
-    execution = Execution(task.build, task.records)
+    earlier = EarlierPlan(task.records)
+    execution = Execution(task.build, task.records, kept=earlier.records)
     execution.prepare()
     optimum.remove_if_torn(task.optimum_record())
     costs = calibrate(task, execution)
@@ -175,10 +177,11 @@ def execute(task: Task, show_headline: Callable[[Task], None] | None = None) -> 
         document = plan_document(task.profile, task.build, [], list(map(execution.with_further_runs, stages)), execution.failures)
         document["optimum"] = task.optimum_record().name
         document["reinforce"] = costs.reinforce
+        document["calibration"] = read_json(task.records / calibration.FILE_NAME, "calibration")
         for study in task.all_studies:
             for part, entries in study.plan(task.build).items():
                 document[part].update(entries)
-        write_json(task.records / "plan.json", document)
+        earlier.replace_by(document)
 
     write_plan()
     headline = {study.name for study in task.all_studies if study.headline}
@@ -209,6 +212,14 @@ def execute(task: Task, show_headline: Callable[[Task], None] | None = None) -> 
     return execution.failures
 
 
+def _is_up_to_date(task: Task, run: Run) -> bool:
+    """Unlike Execution.due, it leaves a damaged record where it is."""
+    try:
+        return is_fresh(task.records / run.record, task.build.identity(), run.record_kind)
+    except RecordError:
+        return False
+
+
 def dry_run(task: Task) -> None:
     execution = Execution(task.build, task.records)
     path = task.records / calibration.FILE_NAME
@@ -222,7 +233,7 @@ def dry_run(task: Task) -> None:
         costs = replace(costs, reinforce=task.reinforce_calibration(run))
     stages = task.stages(costs)
     chosen = [run for stage in stages for run in stage.runs if task.chosen(stage)]
-    due = {run.record for run in chosen if not (task.records / run.record).is_file()}
+    due = {run.record for run in chosen if not _is_up_to_date(task, run)}
     describe_plan(task, stages, due, Progress(estimates(task, stages, due, slowness(costs))))
     for stage in stages:
         for run in stage.runs:

@@ -25,6 +25,13 @@ def _extract(archive: Path, scratch: Path) -> None:
         raise RecordError(f"{archive} is damaged or no tar archive") from error
 
 
+def records_in(folder: Path) -> Path:
+    """A result folder's records, or the folder itself if it is one of records."""
+    if (folder / "plan.json").is_file():
+        return folder
+    return folder / "records" if any((folder / name).exists() for name in ("records", "records.tar.xz")) else folder
+
+
 @contextmanager
 def unpacked(folder: Path) -> Iterator[Path]:
     """The folder itself, or a temporary one with its files and those of its archives. Raises RecordError."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 from typing import Any
@@ -11,10 +11,11 @@ from typing import Any
 from experiments.costs import calibration
 from experiments.machine import gpu
 from experiments.running.freshness import RecordError, read_json, read_measurement
-from plots.archive import unpacked
+from plots.archive import records_in, unpacked
 from plots.method import Method
 
 Record = dict[str, Any]
+_PPO_FAMILIES = ("as_is", "busy", "wait", "bits", "learning")
 
 
 @dataclass(frozen=True)
@@ -26,6 +27,7 @@ class RecordSet:
     optimum: dict[str, Any] | None
     gpu_kernels: dict[str, Any] | None = None  # what experiments/gpu.sh has left
     method: Method = Method()
+    stale: dict[str, str] = field(default_factory=dict)  # by cell whose records are an earlier plan's: the reason
 
     @property
     def profile(self) -> dict[str, Any]:
@@ -40,9 +42,63 @@ class RecordSet:
         cells: dict[str, dict[str, Any]] = self.plan["cells"]
         return cells.get(name)
 
+    def study_of(self, cell: str) -> str:
+        """Plans of the first release name no studies."""
+        family = cell.partition(".")[0]
+        return str((self.cell(cell) or {}).get("study", "ppo" if family in _PPO_FAMILIES else family))
+
+    def without_stale(self) -> RecordSet:
+        runs = {cell: of_cell for cell, of_cell in self.runs.items() if cell not in self.stale}
+        return replace(self, runs=runs, missing=self.missing | self.stale, stale={})
+
+    def as_measured(self, study: str) -> RecordSet:
+        """With the machine that measured the study, if all its records are stale and come from another one."""
+        machines = [_origin(self.plan, [cell])["machine"] for cell in self.stale if self.study_of(cell) == study]
+        if not machines or machines[0] == self.plan["machine"]:
+            return self
+        if any(cell not in self.stale and self.study_of(cell) == study for cell in self.runs):
+            return self
+        return replace(self, plan={**self.plan, "machine": machines[0]})
+
     @cached_property
     def any_record(self) -> Record | None:
         return next((record for runs in self.runs.values() for record in runs.values()), None)
+
+
+def _origin(plan: dict[str, Any], cells: list[str]) -> dict[str, Any]:
+    """The build, machine, profile and calibrations of the first of these cells that is stale, or else the plan's."""
+    return next((origin for cell in cells for origin in plan.get("stale", ()) if cell in origin["cells"]), plan)
+
+
+def _machine_text(machine: dict[str, Any]) -> str:
+    assumed = " (an assumed number, so their timings are void)" if "real_cores" in machine else ""
+    return f"{machine['usable_cores']} cores of {machine['cpu']}{assumed}"
+
+
+def _stale_reasons(plan: dict[str, Any]) -> dict[str, str]:
+    reasons = {}
+    for origin in plan.get("stale", ()):
+        reason = f"measured at commit {origin['build'].get('commit', 'unknown')}"
+        if origin["profile"]["name"] != plan["profile"]["name"]:
+            reason += f" with profile {origin['profile']['name']}"
+        machine = origin["machine"]
+        if any(machine.get(key) != plan["machine"].get(key) for key in ("cpu", "caches", "usable_cores", "real_cores")):
+            reason += f" on another machine, with {_machine_text(machine)}"
+        reasons |= dict.fromkeys(origin["cells"], reason)
+    return reasons
+
+
+def _with_stale_calibrations(plan: dict[str, Any]) -> dict[str, Any]:
+    """The pages describe each calibration beside the serial run with blocking steps, so it must be that run's."""
+    if not plan.get("stale"):
+        return plan
+    learning = [cell for cell in plan["cells"] if cell.startswith("reinforce.learning")]
+    return {
+        **plan,
+        "calibration": _origin(plan, ["wait.serial"])["calibration"],
+        "reinforce": _origin(plan, ["reinforce.wait-serial"])["reinforce"],
+        "profile": {**plan["profile"], "reinforce": _origin(plan, learning)["profile"].get("reinforce", {})},
+    }
 
 
 def _failed_cells(plan: dict[str, Any], runs: dict[str, dict[int, Record]]) -> dict[str, str]:
@@ -76,14 +132,14 @@ def _read_optimum(folder: Path, plan: dict[str, Any]) -> dict[str, Any] | None:
 
 def load_records(folder: Path) -> RecordSet:
     """Reads what the plan names and nothing else. Raises RecordError for a torn or foreign file, by name."""
-    with unpacked(folder) as files:
+    with unpacked(records_in(folder)) as files:
         return _load_folder(files)
 
 
 def _load_folder(folder: Path) -> RecordSet:
     if not (folder / "plan.json").is_file():
         raise RecordError(f"{folder}/plan.json is missing: no records there; run `make reproduce` first")
-    plan = read_json(folder / "plan.json", "plan")
+    plan = _with_stale_calibrations(read_json(folder / "plan.json", "plan"))
     runs: dict[str, dict[int, Record]] = {}
     for run in plan["runs"]:
         path = folder / run["record"]
@@ -91,11 +147,13 @@ def _load_folder(folder: Path) -> RecordSet:
             runs.setdefault(run["cell"], {})[run["replicate"]] = read_measurement(path, run.get("kind", "train"))
     failed = _failed_cells(plan, runs)
     whole = {cell: of_cell for cell, of_cell in runs.items() if cell not in failed}
+    latest_calibration = read_json(folder / calibration.FILE_NAME, "calibration")
     return RecordSet(
         plan=plan,
-        calibration=read_json(folder / calibration.FILE_NAME, "calibration"),
+        calibration=plan.get("calibration") or latest_calibration,
         runs=whole,
         missing=_missing_reasons(plan, set(whole), failed),
         optimum=_read_optimum(folder, plan),
         gpu_kernels=gpu.read_kernels(folder),
+        stale={cell: reason for cell, reason in _stale_reasons(plan).items() if cell in whole},
     )

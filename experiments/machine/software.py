@@ -18,6 +18,10 @@ def _needs(package: str, extra: str) -> str:
     return f"it needs {package}: install prl with the extra [{extra}]"
 
 
+def is_mujoco_task(environment: str) -> bool:
+    return environment.startswith(_MUJOCO_TASKS)
+
+
 def missing_torch(build: Build | None = None, options: Mapping[str, str] | None = None) -> str:
     """For the `unavailable` of a study's PyTorch programs."""
     if build and options and options.get("collect") == "ray":
@@ -31,7 +35,7 @@ def missing_software(options: Mapping[str, str]) -> str:
     """What to install before a run with these options of `prl train`; empty if nothing."""
     environment = options.get("env", "").removeprefix("gym:")
     needs = {
-        ("mujoco", "mujoco"): environment.startswith(_MUJOCO_TASKS),
+        ("mujoco", "mujoco"): is_mujoco_task(environment),
         ("Box2D", "box2d"): environment.startswith(_BOX2D_TASKS),
         ("ale_py", "atari"): environment.startswith("ALE/"),
         ("torch", "torch"): options.get("backpropagation") == "autograd" or environment.startswith("ALE/"),

@@ -1,8 +1,8 @@
 """Which record belongs to which run, and whether it may be kept.
 
 A record's file name is readable and ends in a hash of everything that decides its content: arguments, compiled
-sources, flags, compiler, libraries, instruction set, processor and its caches. A changed one gives another name, so the
-old record is not found and the run is repeated.
+sources, flags, compiler, libraries, instruction set, processor and its caches, and the files and packages that the run
+reads (inputs.py). A changed one gives another name, so the old record is not found and the run is repeated.
 """
 
 from __future__ import annotations
@@ -11,10 +11,11 @@ import hashlib
 import json
 import os
 import re
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from pathlib import Path
 from typing import Any
 
+from experiments.running.field_types import wrong_field
 from prl.row_tables import read_with_tables
 
 SCHEMA_VERSION = 1
@@ -56,6 +57,8 @@ def read_json(path: Path, kind: str) -> dict[str, Any]:
         raise RecordError(f"{path} is a foreign file: expected a JSON record of kind '{kind}'")
     if data.get("schema_version") != SCHEMA_VERSION:
         raise RecordError(f"{path} has schema {data.get('schema_version')!r}, expected {SCHEMA_VERSION}")
+    if fault := wrong_field(data, kind):
+        raise RecordError(f"{path} is damaged ({fault})")
     return data
 
 
@@ -97,12 +100,12 @@ def is_fresh(path: Path, identity: dict[str, Any], kind: str = "train") -> bool:
     return True
 
 
-def remove_stale(path: Path) -> None:
-    """Removes the records that `path`, just written, replaces: same cell and replicate, another hash."""
+def remove_stale(path: Path, kept: Container[str] = ()) -> None:
+    """Removes the records that `path`, just written, replaces: same cell and replicate, another hash, not `kept`."""
     stem = path.name[: -len("-.json") - _HASH_LENGTH]
     pattern = re.compile(rf"{re.escape(stem)}-[0-9a-f]{{{_HASH_LENGTH}}}\.json")
     for other in path.parent.iterdir():
-        if other.name != path.name and pattern.fullmatch(other.name):
+        if other.name != path.name and pattern.fullmatch(other.name) and other.name not in kept:
             other.unlink()
 
 

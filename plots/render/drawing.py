@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from typing import Any
 
 import matplotlib
+import matplotlib.style
 
 matplotlib.use("svg")
 
@@ -42,8 +43,8 @@ _STYLE: dict[str, Any] = {
 
 @contextmanager
 def style(name: str) -> Iterator[None]:
-    """The look of figure `name`; its ids are hashed with the name, so that they repeat."""
-    with plt.rc_context({**_STYLE, "svg.hashsalt": name}):  # type: ignore[dict-item]
+    """The look of figure `name`, whatever a matplotlibrc says; its ids are hashed with the name, so that they repeat."""
+    with matplotlib.style.context(["default", {**_STYLE, "svg.hashsalt": name}]):
         yield
 
 

@@ -11,9 +11,11 @@ from experiments import freeze
 from experiments.costs.calibration import StepCosts
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
+from experiments.criteria.judging_code import JudgingCode
 from experiments.machine.build import Build
+from experiments.planning.comparison import Declaration
 from experiments.planning.profile import load_profile
-from experiments.planning.study import load_studies
+from experiments.planning.study import load_studies, study_named
 
 EXPERIMENTS, CLAIMS = load_experiments(), set(load_documents().claims)
 CHANGED = EXPERIMENTS | {"D4.c1": replace(EXPERIMENTS["D4.c1"], parameters={"line": 1.5})}
@@ -35,16 +37,70 @@ def test_only_unchanged_criteria_on_the_frozen_seeds_are_tested(frozen, monkeypa
     assert freeze.tested_claims(EXPERIMENTS, {"seed_offset": 500}, frozen) == CLAIMS - {"D0.c1"}
 
 
-def test_the_digest_covers_the_judging_code_and_the_options_of_the_runs(tmp_path):
-    shutil.copytree(freeze.FOLDER.parent / "plots", tmp_path / "plots")
-    study = next(study for study in load_studies() if study.name == "gossip")
-    before, code = freeze.digests(EXPERIMENTS, [study], tmp_path), tmp_path / "plots/studies/gossip/__init__.py"
-    code.write_text(code.read_text() + "# a comment\n")
-    assert freeze.digests(EXPERIMENTS, [study], tmp_path) == before
+def test_the_digest_covers_the_options_of_the_runs_and_the_comparisons():
+    study = study_named("gossip")
     cells = (replace(study.cells[0], options=(("steps", "1"),)), *study.cells[1:])
-    assert freeze.digests(EXPERIMENTS, [replace(study, cells=cells)], tmp_path) != before
-    code.write_text(code.read_text().replace("judge_below(", "judge_above("))
-    assert freeze.digests(EXPERIMENTS, [study], tmp_path) != before
+    comparisons = (*study.comparisons, Declaration("gossip.more", "gossip", "final_return", ("gossip.*",)))
+    for changed in (replace(study, cells=cells), replace(study, comparisons=comparisons)):
+        assert freeze.digests(EXPERIMENTS, [changed]) != freeze.digests(EXPERIMENTS, [study])
+
+
+def test_code_that_judges_changes_every_digest_and_its_docstrings_none(tmp_path):
+    shutil.copytree(freeze.FOLDER.parent / "plots", tmp_path / "plots", ignore=shutil.ignore_patterns("__pycache__"))
+    studies = load_studies()
+    before = freeze.digests(EXPERIMENTS, studies, tmp_path)
+    code = tmp_path / "plots/evidence.py"
+    code.write_text(code.read_text().replace('    """', '    """Reworded. '))
+    (tmp_path / "plots/render/formats.py").write_text("")
+    (tmp_path / "plots/pages/overview.py").write_text("")
+    assert freeze.digests(EXPERIMENTS, studies, tmp_path) == before
+    code.write_text(code.read_text().replace("experiment.id, text, verdict", "experiment.id, text, CONFIRMED"))
+    assert not freeze.digests(EXPERIMENTS, studies, tmp_path).items() & before.items()
+
+
+JUDGING = {
+    "__init__": "from .claims import judge",
+    "claims": """
+from toy import limits
+from toy.limits import above as holds
+def judge(value: float) -> str:
+    margin: float = 0.1
+    return f"{holds(value + margin):>{limits.WIDTH}} é", "toy.limits:named"
+def blocks():
+    return "a table"
+""",
+    "limits": """
+WIDTH = 7
+LIMITS = {}
+LIMITS["speed"] = 1.5
+def above(value): return value > LIMITS["speed"]
+def below(value): return value < LIMITS["speed"]
+def named(): return 42
+""",
+}
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "counts"),
+    [
+        ("float", "int", False),
+        ("margin: float", "margin", False),
+        ("-> str:", ':  # why\n    "What."', False),
+        ("a table", "a figure", False),
+        ("value <", "value <=", False),
+        ("value >", "value >=", True),
+        ("import above", "import below", True),
+        ("1.5", "1.4", True),
+        ("7", "8", True),
+        ("42", "43", True),
+    ],
+)
+def test_only_the_meaning_of_what_is_reached_counts(tmp_path, old, new, counts):
+    (tmp_path / "toy").mkdir()
+    for name, text in JUDGING.items():
+        (tmp_path / f"toy/{name}.py").write_text(text.replace(old, new), encoding="utf-8")
+    # The digest is written out because every version of Python must give the same one.
+    assert (JudgingCode([tmp_path]).digest(["toy.judge"])[:12] != "ffdc36285c7c") == counts
 
 
 def test_a_changed_criterion_is_not_frozen_on_seeds_that_were_seen(frozen):

@@ -1,0 +1,168 @@
+"""The types of the fields that the report reads, in each kind of record.
+
+A shape is a tuple of types, a list that holds the shape of all elements, or a dict of shapes by field. The field "*"
+stands for all others, and one that ends in "?" may be null. A field may be absent, as it is in earlier releases.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+from typing import Any
+
+_NUMBER = (int, float)
+_TEXT = (str,)
+_FLAG = (bool,)
+_SETTING = (int, float, str, bool, list)
+_NAMES: dict[tuple[type, ...], str] = {_NUMBER: "a number", _TEXT: "text", _FLAG: "true or false", _SETTING: "a value"}
+_MOST_CHARACTERS = 40
+
+
+def _fields(numbers: str = "", texts: str = "", flags: str = "", **others: Any) -> dict[str, Any]:
+    return {
+        **dict.fromkeys(numbers.split(), _NUMBER),
+        **dict.fromkeys(texts.split(), _TEXT),
+        **dict.fromkeys(flags.split(), _FLAG),
+        **others,
+    }
+
+
+_BUILD = _fields(texts="commit source_digest", libraries={})
+_MACHINE = _fields("usable_cores physical_cores real_cores memory_bytes?", "cpu")
+_LINK = _fields("bits_per_second delay_seconds one_way_seconds")
+_ANY_KIND = _fields(
+    "wall_seconds",
+    provenance=_BUILD,
+    machine=_MACHINE,
+    cores=_fields("repeats", flags="apart sharing", round_trip_seconds={"*": [_NUMBER]}),
+)
+_HYPERPARAMETERS = _fields(
+    "learning_rate gamma gae_lambda clip epochs minibatch episodes batch subsets train_every updates_per_step",
+    hidden=[_NUMBER],
+    value_hidden=[_NUMBER],
+)
+_CONFIGURATION = _fields(
+    "workers agents environments envs steps steps_per_round rounds warmup_rounds seed shards server_shards batch pool "
+    "local_updates agree_every lag queue_depth threads_per_worker learner_threads slow_factor slow_worker? "
+    "solved_return? cut_stragglers? epochs minibatch",
+    "algorithm environment preset collect inference agreement schedule graph codec step_cost reset_cost",
+    hyperparameters=_HYPERPARAMETERS | {"*": _SETTING},
+    evaluation=_fields("every_rounds episodes final_episodes look_every stop_at_error", "action"),
+    cost_rounds=[_NUMBER],
+)
+_PHASES = "total collect learn overlap"
+_EVALUATION = _fields("episodes mean standard_error", "action", returns=[_NUMBER])
+_CURVE_POINT = _fields(
+    "steps seconds round error training_return? training_episodes busiest_worker_steps evaluation_return "
+    "evaluation_standard_error disagreement weights_bytes_of_all_workers"
+)
+_TRAINING = _fields(
+    "steps_per_second updates_per_second serial_steps_per_second error own_error link_sent_bytes",
+    "command parameters_digest values_digest simulator",
+    "oversubscribed interrupted reached",
+    configuration=_CONFIGURATION,
+    counts=_fields("*"),
+    seconds=_fields(f"{_PHASES} look start_up evaluate", rounds=[_fields(_PHASES)], workers=[_fields("collect")]),
+    communication={"*": _fields("bytes messages transfer_seconds waiting_seconds")},
+    curve=[_CURVE_POINT],
+    final_evaluation=_EVALUATION,
+    first_episode_above=_fields("return steps? seconds?"),
+    staleness=[_fields("lag segments")],
+    diagnostics=[{}],
+    divisions=[_fields("round", environments=[_NUMBER])],
+    lag=_fields("mean largest", bins=[_fields("least merges")]),
+    optimum=_fields("residual error_bound sweeps largest_value own_bias"),
+    replay=_fields("added sampled size added_per_second sampled_per_second samples_per_insert?"),
+    faults=_fields("ended replaced segments_begun segments_lost merges_lost"),
+    versions={},
+    warnings=[_TEXT],
+)
+_TRIAL = _fields("trial stage rounds steps steps_before objective?", parameters={})
+_SEARCH = _fields(
+    "steps_per_second",
+    configuration=_fields("workers trials rounds target?", "search place"),
+    counts=_fields("*"),
+    seconds=_fields("total", workers=[_NUMBER]),
+    results=[_TRIAL],
+    models=[_fields("trial stage started reached?")],
+)
+_EXCHANGE = _fields("workers bytes messages busy_cores", "form", seconds=[_NUMBER])
+_MIXING = _fields("members mean_drift", "graph", bytes=[_NUMBER], disagreement=[_NUMBER], messages=[_NUMBER])
+_RETURN = _fields("mean_return low high episodes standard_deviation", without_start_luck=_fields("*"))
+_CALIBRATION = _fields(
+    "rounds steps_per_round target_steps_per_second round_seconds_without_cost step_cost_seconds "
+    "learning_seconds_per_step design_step_cost_seconds"
+)
+_ORIGIN = _fields(
+    build=_BUILD,
+    machine=_MACHINE,
+    profile=_fields("launches learning_steps seed_offset", "name"),
+    calibration=_CALIBRATION,
+    reinforce=_fields("epochs steps seconds_without_cost step_cost_seconds target_seconds", "record"),
+)
+_PLAN = _fields(
+    texts="optimum",
+    cells={"*": _fields("workers environments", "study group regime collect")},
+    runs=[_fields("replicate", "cell record kind command")],
+    unavailable=_fields(texts="*"),
+    failures=_fields(texts="*"),
+    stale=[_ORIGIN | {"cells": [_TEXT]}],
+)
+_SHAPES: dict[str, dict[str, Any]] = {
+    "train": _TRAINING,
+    "subject": _TRAINING,
+    "hosts": _TRAINING | {"link?": _LINK, "measured_link?": _LINK, "cores_of_hosts": [_NUMBER]},
+    "exchanges": {"exchanges": [_EXCHANGE], "link?": _LINK, "measured_link?": _LINK},
+    "tune": _SEARCH | {"best?": _TRIAL, "reached?": _fields("objective trial? stage? steps? seconds?")},
+    "simulation": _fields(
+        "message_seconds",
+        exchange=_fields("collect_seconds learn_seconds parameters shards trajectory_bytes", "form"),
+        network=_fields("bits_per_second hosts one_way_seconds", "transport", "in_turn"),
+        points=[_fields("workers bytes messages seconds in_turn_seconds", "form")],
+    ),
+    "gossip_mixing": _fields("meetings parameters parameter_bytes", runs=[_MIXING]),
+    "evaluate several": _fields("episodes workers", policies=[_EVALUATION], seconds=_fields("evaluating total")),
+    "codec_costs": {"codecs": {"*": {"*": _fields("encode_seconds decode_seconds encoded_bytes")}}},
+    "pendulum_optimum": _fields(
+        "horizon_steps grid actions interpolated_value",
+        greedy_policy=_RETURN,
+        probability_mean_beats=[_fields("episodes threshold probability")],
+        extrapolated=_fields("mean_return error"),
+        grids=[_fields("grid interpolated_value", greedy_policy=_RETURN)],
+    ),
+    "calibration": _CALIBRATION,
+    "plan": _ORIGIN | _PLAN,
+}
+
+
+def _unexpected(value: Any, expected: str) -> str:
+    return f" is {json.dumps(value)[:_MOST_CHARACTERS]}, expected {expected}"
+
+
+def _fault(value: Any, shape: Any) -> str:
+    if type(shape) is tuple:
+        if type(value) not in shape or (type(value) is float and math.isnan(value)):
+            return _unexpected(value, _NAMES[shape])
+    elif type(value) is not type(shape):
+        return _unexpected(value, "a list" if type(shape) is list else "an object")
+    elif type(shape) is list:
+        for index, element in enumerate(value):
+            if fault := _fault(element, shape[0]):
+                return f"[{index}]{fault}"
+    elif shape:
+        others = shape.get("*")
+        for name, member in value.items():
+            expected = shape.get(name, others)
+            # A whole run has millions of numbers, and a call for each would take seconds.
+            if expected is _NUMBER and type(member) in _NUMBER and not math.isnan(member):
+                continue
+            if expected is None and member is not None:
+                expected = shape.get(f"{name}?")
+            if expected is not None and (fault := _fault(member, expected)):
+                return f".{name}{fault}"
+    return ""
+
+
+def wrong_field(record: dict[str, Any], kind: str) -> str:
+    """The first field of a wrong type, with what it is and should be; empty if there is none."""
+    return _fault(record, _ANY_KIND | _SHAPES.get(kind, {})).removeprefix(".")

@@ -1,0 +1,129 @@
+"""What decides a run's result beside its arguments and the build: files, Python code, interpreters and packages."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import re
+import sys
+import tomllib
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from functools import cache
+from itertools import pairwise
+from pathlib import Path
+from typing import Any
+
+from experiments.machine.interpreter import describe_interpreter
+from experiments.machine.software import is_mujoco_task
+from experiments.running.imports import Imports
+from prl.program import interpreter
+
+_ROOT = Path(__file__).resolve().parents[2]
+_OUTPUTS = ("record", "checkpoint", "save-policy", "save-best-policy", "tensorboard", "trace", "output")
+# Gymnasium imports these by the id of an environment, and does not require them.
+_SIMULATORS = ("Box2D", "mujoco", "ale_py")
+
+_Option = tuple[str, str]
+
+
+def _digest(content: bytes) -> str:
+    return hashlib.sha256(content).hexdigest()
+
+
+def _options_in(value: Any, key: str = "") -> Iterator[_Option]:
+    """Every text of a TOML document, with its key as an option's name."""
+    if isinstance(value, str):
+        yield key, value
+    elif isinstance(value, list):
+        for element in value:
+            yield from _options_in(element, key)
+    elif isinstance(value, dict):
+        for name, member in value.items():
+            yield from _options_in(member, key if key == "env-arg" else name.replace("_", "-"))
+
+
+def _named_files(key: str, value: str) -> list[tuple[str, list[_Option]]]:
+    """The digest of each file that an option reads, with the options that it holds."""
+    if key in _OUTPUTS or key == "python":
+        return []
+    # A path is the whole value, follows KEY=, or is an element of a list.
+    words = {value, value.partition("=")[2], *re.split(r"""[=,"']""", value)}
+    files = []
+    for name in sorted(filter(os.path.isfile, map(os.path.expanduser, words))):
+        content = Path(name).read_bytes()
+        options: list[_Option] = []
+        if key == "config" or name.endswith(".toml"):
+            with suppress(ValueError):  # the runner says what is wrong with the file
+                options = list(_options_in(tomllib.loads(content.decode("utf-8-sig"))))
+        files.append((_digest(content), options))
+    return files
+
+
+def _python_code(program: str, places: tuple[str, ...]) -> str:
+    """The digest of an interpreter and all that it imports for these modules or files. It holds no path."""
+    python = describe_interpreter(program)
+    imports = Imports(python, [Path.cwd(), _ROOT, _ROOT / "python"])
+    for place in places:
+        if place.endswith(".py") or os.sep in place:
+            imports.add_script(Path(os.path.expanduser(place)).absolute())
+        elif place:
+            imports.add_module(place)
+    files = [_digest(content) for content in imports.files.values()]
+    return _digest(json.dumps([python.version, python.versions(imports.installed), files], sort_keys=True).encode())
+
+
+def _environment_code(environment: str) -> tuple[str, ...]:
+    """The modules or the file that an environment's host imports; none for a built-in environment."""
+    kind, _, source = environment.partition(":")
+    if kind in ("py", "gym") or environment.startswith("ALE/"):
+        return source.rpartition(":")[0], "gymnasium", *_SIMULATORS
+    return ()
+
+
+def _program_code(program: Sequence[str]) -> tuple[str, ...]:
+    match program:
+        case ["python", "-m", module, *_]:
+            return (f"{module}.__main__",)
+        case ["python", *words]:
+            return tuple(word for word in words if word.endswith(".py"))
+    return ()
+
+
+def _native_mujoco() -> str:
+    """The runner loads the library and the models from these packages, unless variables name others."""
+    versions = describe_interpreter(sys.executable).versions(["mujoco", "gymnasium"])
+    paths = [Path(os.environ.get("PRL_MUJOCO_LIBRARY", ""))]
+    if models := os.environ.get("PRL_MUJOCO_MODELS"):
+        paths += sorted(Path(models).glob("*.xml"))
+    files = [_digest(path.read_bytes()) for path in paths if path.is_file()]
+    return json.dumps([versions.get("mujoco"), versions.get("gymnasium"), files])
+
+
+class Inputs:
+    """Reads everything once, so the runs of a plan agree even if a file is edited while they are measured."""
+
+    def __init__(self) -> None:
+        self._named_files = cache(_named_files)
+        self._python_code = cache(_python_code)
+        self._native_mujoco = cache(_native_mujoco)
+
+    def digest(self, program: Sequence[str], arguments: Sequence[str]) -> str:
+        """Empty for a run that depends on nothing but its arguments and the build."""
+        words = [*program, *arguments]
+        options = [(before.removeprefix("--"), word) for before, word in pairwise(words)]
+        parts = []
+        # The list grows by the options of config files, which come after the command line's and yield to them.
+        for option in options:
+            for digest, further in self._named_files(*option):
+                parts.append(digest)
+                options += [entry for entry in further if entry not in options]
+        chosen = dict(reversed(options))
+        if code := _program_code(program):
+            parts.append(self._python_code(sys.executable, code))
+        if code := _environment_code(chosen.get("env", "")):
+            parts.append(self._python_code(interpreter(chosen.get("python", "")), code))
+        elif is_mujoco_task(chosen.get("env", "")):
+            parts.append(self._native_mujoco())
+        return _digest(" ".join(parts).encode()) if parts else ""

@@ -1,0 +1,40 @@
+"""What the pages and the terminal say of stale records (experiments/running/earlier_plan.py)."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+
+from plots.records import RecordSet
+from plots.render.blocks import Block, Paragraph
+from plots.render.text import literal
+
+
+def _names_by_reason(records: RecordSet, only: str) -> dict[str, list[str]]:
+    """Names as ONLY takes them: a study if all its records are stale for one reason, and else its stale groups."""
+    groups: dict[str, dict[str, set[str]]] = defaultdict(lambda: defaultdict(set))
+    for name in records.runs:
+        study = records.study_of(name)
+        group = (records.cell(name) or {}).get("group")
+        if only in ("", study):
+            groups[study][records.stale.get(name, "")].add(f"{study}.{group}" if group else study)
+    names: dict[str, list[str]] = defaultdict(list)
+    for study, by_reason in sorted(groups.items()):
+        for reason in filter(None, by_reason):
+            names[reason] += [study] if len(by_reason) == 1 else sorted(by_reason[reason])
+    return names
+
+
+def stale_text(records: RecordSet, study: str = "") -> str:
+    """Of one study, or of all. Empty if nothing is stale."""
+    sentences = []
+    for reason, names in _names_by_reason(records, study).items():
+        listed = f"{', '.join(names[:-1])} and {names[-1]}" if len(names) > 1 else names[0]
+        sentences.append(f"The records of {listed} are stale: they were {reason}.")
+    if sentences:
+        sentences.append("The code, the settings or the machine have changed since.")
+    return " ".join(sentences)
+
+
+def stale_blocks(records: RecordSet, study: str = "") -> list[Block]:
+    text = stale_text(records, study)
+    return [Paragraph(literal(text))] if text else []
