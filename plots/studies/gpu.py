@@ -109,12 +109,15 @@ def speed_table(experiment: Experiment, rules: Rules) -> Table:
             if why := rules.why_not([cell]):
                 rows.append(Row((*known, why, *[NOTHING] * (len(columns) - 3)), measured=False))
                 continue
-            speed, ratio = rules.estimate(cell, steps_per_second), rules.paired(cell, base, steps_per_second)
+            speed, ratio = rules.estimate(cell, steps_per_second), rules.estimates.of("gpu.speedup", cell, base)
+            speedup = number(1.0) if cell == base else NOTHING
+            if ratio:
+                speedup = number(ratio.value) + (ratio.caveat if ratio.faults else "")
             shares = [rules.estimate(cell, share).value for share in (kernel_share, copying_share)]
             figures = (
                 number(speed.value),
                 interval(speed),
-                NOTHING if ratio is None else number(ratio.value),
+                speedup,
                 number(rules.estimate(cell, collected_per_second).value),
                 *(NOTHING if math.isnan(share) else percent(share) for share in shares),
                 str(speed.n),
@@ -145,9 +148,9 @@ def judge_gpu(experiment: Experiment, documents: Documents, rules: Rules) -> Jud
     evidence, verdicts = [], []
     for environment in experiment.parameters["environments"]:
         gpu, threads = (f"speed-{environment['name']}-{place}" for place in ("gpu", "threads"))
-        for what, quantity in (("steps/s", steps_per_second), ("steps/s of collecting", collected_per_second)):
+        for what, comparison in (("steps/s", "gpu.speedup"), ("steps/s of collecting", "gpu.collection_speedup")):
             where = f"{environment['label']}, GPU over 2 threads"
-            ratio = rules.paired(gpu, threads, quantity)
+            ratio = rules.estimates.of(comparison, gpu, threads)
             verdict: Verdict = rules.why_not([gpu, threads]) or _MEASURED
             verdicts.append(verdict)
             figures = (NOTHING, NOTHING, 0) if ratio is None else (number(ratio.value), interval(ratio), ratio.n)

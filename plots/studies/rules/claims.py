@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from dataclasses import replace
 from typing import Any
 
@@ -12,38 +11,41 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.records import RecordSet
-from plots.rules import (
-    Quantity,
-    Rules,
-    final_return,
-    first_episode_steps,
-    judge_reached,
-    mean_over_run,
-    paired_difference,
-    seconds_taken,
-    seeds_evidence,
-    steps_per_second,
-)
+from plots.rules import Rules, judged_share, mean_over_run
 from plots.verdicts import Verdict, all_of, judge_above, not_judged, not_run
 from prl.statistics import Estimate, bootstrap, mean
 
 _BESIDE = not_judged("beside it")
 
 
-def _difference(rules: Rules, pairs: list[tuple[str, str]], quantity: Quantity) -> Estimate | None:
-    """Mean over `pairs` of cells of first less second, by seed; None without a seed that all of them have."""
-    seeds = sorted(set.intersection(*(set(rules.runs(cell)) for pair in pairs for cell in pair)))
-    if not seeds:
-        return None
-    samples = [[np.mean([quantity(rules.runs(pair[side])[seed]) for pair in pairs]) for side in (0, 1)] for seed in seeds]
-    return bootstrap([samples], paired_difference)
+def _gain_over_lags(rules: Rules, pairs: list[tuple[str, str]]) -> Estimate | None:
+    """Each seed's gain in the return over the run, averaged over the lags. None without a seed that all lags have."""
+    cells = [cell for pair in pairs for cell in pair]
+    gains = []
+    for seed in sorted(rules.runs(cells[0])):
+        if all(seed in rules.runs(cell) for cell in cells):
+            returns = {cell: mean_over_run(rules.runs(cell)[seed]) for cell in cells}
+            gains.append(np.mean([returns[corrected] - returns[uncorrected] for corrected, uncorrected in pairs]))
+    return rules.estimates.derived("rules.vtrace_gain_over_lags", bootstrap([gains], mean), cells) if gains else None
 
 
-def _held(rules: Rules, row: dict[str, str], parameters: dict[str, Any]) -> Evidence:
-    if why := rules.why_not([row["cell"]]):
-        return no_evidence(row["label"], "seeds that hold 475", why)
-    passage = rules.passage(row["cell"], parameters["threshold_return"])
-    return seeds_evidence(row["label"], "seeds that hold 475", passage.reached, passage.n, parameters)
+def _beside(evidence: Evidence) -> Evidence:
+    """For a row that decides nothing. One without runs keeps its reason."""
+    return replace(evidence, verdict=_BESIDE) if evidence.n else evidence
+
+
+def _held_rows(rules: Rules, parameters: dict[str, Any], deciding: list[str]) -> tuple[list[Verdict], list[Evidence]]:
+    """The verdicts of the deciding rows, and each row's share of seeds that hold the target."""
+    verdicts = []
+    evidence = []
+    for row in parameters["rows"]:
+        held = rules.held_evidence(row["label"], row["cell"], parameters)
+        if row["cell"] in deciding:
+            verdicts.append(held.verdict)
+            evidence.append(held)
+        else:
+            evidence.append(_beside(held))
+    return verdicts, evidence
 
 
 def judge_d3_c4(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
@@ -53,7 +55,7 @@ def judge_d3_c4(experiment: Experiment, documents: Documents, rules: Rules) -> J
     where = "all lags above 0 together"
     what = "return over the run, with ratios less without"
     why = rules.why_not([cell for pair in deciding for cell in pair])
-    difference = None if why else _difference(rules, deciding, mean_over_run)
+    difference = None if why else _gain_over_lags(rules, deciding)
     if difference is None:
         verdict = why or not_judged("no seed in common")
         evidence = [no_evidence(where, what, verdict)]
@@ -61,51 +63,28 @@ def judge_d3_c4(experiment: Experiment, documents: Documents, rules: Rules) -> J
         verdict = judge_above(difference, parameters["line"])
         evidence = [evidence_of(where, what, difference, verdict)]
     if parameters["rate_line"]:
-        held = [_held(rules, row, parameters) for row in parameters["measured"]]
+        held = [rules.held_evidence(row["label"], row["cell"], parameters) for row in parameters["measured"]]
         verdict = all_of(one.verdict for one in held)
-        evidence = [*held, replace(evidence[0], verdict=_BESIDE) if difference else evidence[0]]
+        evidence = [*held, _beside(evidence[0])]
     for lag, pair in pairs.items():
         at = f"lag {lag}"
         if why := rules.why_not(list(pair)):
             evidence.append(no_evidence(at, what, why))
             continue
-        for quantity, name in ((mean_over_run, what), (final_return, "final return, with ratios less without")):
-            if (own := _difference(rules, [pair], quantity)) is not None:
-                evidence.append(evidence_of(at, name, own, _BESIDE))
+        for comparison, name in (("rules.vtrace_gain", what), ("rules.vtrace_final_gain", "final return, with ratios less without")):
+            if gain := rules.estimates.of(comparison, *pair):
+                evidence.append(evidence_of(at, name, gain, _BESIDE))
     return conclude(experiment, documents, verdict, evidence)
-
-
-def _reached(where: str, what: str, reached: int, seeds: int, verdict: Verdict) -> Evidence:
-    return Evidence(where, what, f"{reached}/{seeds}", "–", seeds, verdict)
-
-
-def _ratio_of_seconds(rules: Rules, slower: str, faster: str, threshold: float) -> Estimate:
-    """Mean training seconds to the threshold, the whole run where a seed never gets there."""
-    groups = [[min(rules.seconds_to(run, threshold), seconds_taken(run)) for run in rules.seeds(cell)] for cell in (slower, faster)]
-    return bootstrap(groups, lambda ours, theirs: mean(ours) / mean(theirs), positive=True)
 
 
 def judge_d3_c3(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     parameters = experiment.parameters
-    threshold, verdicts, evidence = parameters["threshold_return"], [], []
-    for row in parameters["rows"]:
-        cell, what = row["cell"], "seeds that hold 475"
-        if why := rules.why_not([cell]):
-            verdict = why
-            evidence.append(no_evidence(row["label"], what, why))
-        else:
-            passage = rules.passage(cell, threshold)
-            verdict = judge_reached(passage.reached, passage.n, parameters["seeds_at_least"])
-            shown = verdict if cell in parameters["decides"] else _BESIDE
-            evidence.append(_reached(row["label"], what, passage.reached, passage.n, shown))
-        if cell in parameters["decides"]:
-            verdicts.append(verdict)
+    verdicts, evidence = _held_rows(rules, parameters, parameters["decides"])
+    what = "seconds to 475, synchronous over asynchronous"
     for pair in parameters["ratios"]:
-        cells, what = (pair["synchronous"], pair["asynchronous"]), "seconds to 475, synchronous over asynchronous"
-        if why := rules.why_not(list(cells)):
-            evidence.append(no_evidence(pair["where"], what, why))
-        else:
-            evidence.append(evidence_of(pair["where"], what, _ratio_of_seconds(rules, *cells, threshold), _BESIDE))
+        cells = [pair["asynchronous"], pair["synchronous"]]
+        ratio = rules.estimates.of("rules.a3c_speedup_to_target", *cells, target=parameters["threshold_return"])
+        evidence.append(evidence_of(pair["where"], what, ratio, rules.why_not(cells) or _BESIDE))
     return conclude(experiment, documents, all_of(verdicts), evidence)
 
 
@@ -116,25 +95,26 @@ def judge_d3_c5(experiment: Experiment, documents: Documents, rules: Rules) -> J
     evidence = []
     for cell, actors in zip(more, parameters["actors"][1:], strict=True):
         where, what = f"{actors} actors", "speedup over one actor, blocking steps"
-        ratio = rules.paired(cell, one, steps_per_second)
+        ratio = rules.estimates.of("rules.actor_speedup", cell, one)
         if ratio is None:
             ratios.append(rules.why_not([cell, one]) or not_judged("no launches to compare"))
             evidence.append(no_evidence(where, what, ratios[-1]))
         else:
             ratios.append(judge_above(ratio, parameters["line"]))
             evidence.append(evidence_of(where, what, ratio, ratios[-1] if cell == more[-1] else _BESIDE))
-    learned: dict[str, Verdict] = {}
-    for row in parameters["rows"]:
-        cell, what = row["cell"], "seeds that hold 475"
-        if why := rules.why_not([cell]):
-            learned[cell] = why
-            evidence.append(no_evidence(row["label"], what, why))
-        else:
-            passage = rules.passage(cell, parameters["threshold_return"])
-            learned[cell] = judge_reached(passage.reached, passage.n, parameters["seeds_at_least"])
-            shown = learned[cell] if cell == parameters["learning"] else _BESIDE
-            evidence.append(_reached(row["label"], what, passage.reached, passage.n, shown))
-    return conclude(experiment, documents, all_of([ratios[-1], learned[parameters["learning"]]]), evidence)
+    learned, held = _held_rows(rules, parameters, [parameters["learning"]])
+    return conclude(experiment, documents, all_of([ratios[-1], *learned]), evidence + held)
+
+
+def _weights_note(rules: Rules, target: float) -> str:
+    """Why the printed program cannot learn, and how far the other two forms get."""
+    if not rules.runs("d1-printed"):
+        return ""
+    sentences = ["As printed, the agents never receive new weights, so their episodes cannot improve."]
+    for cell, form in (("d1-published", "With new weights"), ("d1-repaired", "With exploration, a target network and replay too")):
+        if held := rules.estimates.of("rules.held", cell, target=target):
+            sentences.append(f"{form}, {round(held.value * held.n)} of {held.n} seeds held a return of {target:g}.")
+    return " ".join(sentences)
 
 
 def judge_d1_c4(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
@@ -142,23 +122,20 @@ def judge_d1_c4(experiment: Experiment, documents: Documents, rules: Rules) -> J
     decided, evidence = not_judged("no such row"), []
     for row in parameters["rows"]:
         cell, what = row["cell"], "seeds with an episode above 195"
-        if why := rules.why_not([cell]):
-            verdict = why
-            evidence.append(no_evidence(row["label"], what, why))
+        if share := rules.estimates.of("rules.good_episode", cell, above=parameters["episode_return"]):
+            episodes = judged_share(row["label"], what, share, parameters)
         else:
-            steps = rules.values(cell, lambda record: first_episode_steps(record, parameters["episode_return"]))
-            if any(math.isnan(value) for value in steps):
-                verdict = not_run("the records do not hold single episodes")
-                evidence.append(no_evidence(row["label"], what, verdict))
-            else:
-                reached = sum(math.isfinite(value) for value in steps)
-                one = seeds_evidence(row["label"], what, reached, len(steps), parameters)
-                verdict = one.verdict
-                evidence.append(one if cell == parameters["decides"] else replace(one, verdict=_BESIDE))
-            passage = rules.passage(cell, parameters["threshold_return"])
-            evidence.append(_reached(row["label"], "seeds that hold 475", passage.reached, passage.n, _BESIDE))
-        decided = verdict if cell == parameters["decides"] else decided
-    return conclude(experiment, documents, decided, evidence)
+            why = rules.why_not([cell]) or not_run("the records do not hold single episodes")
+            episodes = no_evidence(row["label"], what, why)
+        if cell == parameters["decides"]:
+            decided = episodes.verdict
+            evidence.append(episodes)
+        else:
+            evidence.append(_beside(episodes))
+        if rules.runs(cell):
+            evidence.append(_beside(rules.held_evidence(row["label"], cell, parameters)))
+    claim = conclude(experiment, documents, decided, evidence)
+    return replace(claim, note=_weights_note(rules, parameters["threshold_return"]))
 
 
 _JUDGES = {

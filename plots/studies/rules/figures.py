@@ -31,7 +31,7 @@ def _seeds_dots(axes: Axes, values: list[float], budget: float, height: float, c
     never = len(values) - len(there)
     if never:
         axes.plot([budget], [height - 0.22], ">", color=colour, markerfacecolor="none", markersize=5)
-        axes.annotate(f"{never} never", (budget, height - 0.22), xytext=(6, 0), textcoords="offset points", va="center",
+        axes.annotate(f"{never} never", (budget, height - 0.22), xytext=(3, -9), textcoords="offset points", ha="right", va="center",
                       fontsize=8, color=_FAINT)  # fmt: skip
 
 

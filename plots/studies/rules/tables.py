@@ -15,7 +15,6 @@ from plots.rules import (
     Rules,
     best_training_return,
     first_episode_steps,
-    judge_reached,
     mean_over_run,
     steps_per_second,
     steps_taken,
@@ -46,8 +45,7 @@ def _learning_row(experiment: Experiment, rules: Rules, row: dict[str, Any]) -> 
     known = (_label(rules, row), _goal(row))
     if why := rules.why_not([row["cell"]]):
         return Row((*known, *[NOTHING] * len(PASSAGE_COLUMNS), why), measured=False)
-    passage = rules.passage(row["cell"], row["threshold_return"])
-    verdict = judge_reached(passage.reached, passage.n, experiment.parameters["seeds_at_least"])
+    verdict = rules.held_evidence(row["label"], row["cell"], experiment.parameters | row).verdict
     return Row((*known, *passage_cells(rules, row["cell"], row["threshold_return"]), verdict))
 
 
@@ -187,8 +185,8 @@ def _actor_rates(experiment: Experiment, records: RecordSet) -> Table:
         if why := rules.why_not([cell]):
             rows.append(Row((str(actors), *[NOTHING] * 8, why), measured=False))
             continue
-        speed, ratio = rules.estimate(cell, steps_per_second), rules.paired(cell, one, steps_per_second)
-        over = (number(ratio.value), interval(ratio)) if ratio is not None and cell != one else (NOTHING, NOTHING)
+        speed, ratio = rules.estimate(cell, steps_per_second), rules.estimates.of("rules.actor_speedup", cell, one)
+        over = (number(ratio.value), interval(ratio)) if ratio else (NOTHING, NOTHING)
         lag = number(rules.staleness(cell).mean)
         rows.append(Row((str(actors), number(speed.value), *over, *_replay_rates(rules, cell), lag, str(speed.n))))
     columns = ("actors", "steps/s", "over one", "95 % interval", *_REPLAY_COLUMNS, "mean lag", "n")

@@ -3,6 +3,7 @@ one (D4.f3)."""
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
@@ -10,11 +11,13 @@ import numpy as np
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
+from plots.comparing.measured import faults_of
+from plots.comparing.pairing import pairs_of
+from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, interval, milliseconds, number
-from plots.rules import Rules, steps_per_second, steps_taken
+from plots.rules import Rules, steps_per_second
 from plots.studies import Stated
 from plots.studies.schedules.figures import phase_seconds, phases_figure, stragglers_figure
 from plots.time_to_target import passage_table
@@ -32,7 +35,7 @@ from plots.verdicts import (
     not_judged,
     not_run,
 )
-from prl.statistics import Estimate, bootstrap, mean
+from prl.statistics import Estimate
 
 _BESIDE = not_judged("beside it")
 
@@ -41,25 +44,40 @@ def longer_phase(record: Record, with_last_round: bool = False) -> float:
     return max(phase_seconds(record, phase, with_last_round) for phase in ("collect", "learn"))
 
 
+def round_seconds(record: Record) -> float:
+    return phase_seconds(record, "total")
+
+
+def overlap_share(record: Record) -> float:
+    """The share of a round in which the workers collect while the learner learns."""
+    return phase_seconds(record, "overlap") / round_seconds(record)
+
+
+def round_over_longer_phase(pipelined: Record, synchronous: Record, with_last_round: bool) -> float:
+    return phase_seconds(pipelined, "total", with_last_round) / longer_phase(synchronous, with_last_round)
+
+
 class Pair:
     """The same cell in lock-step and pipelined, launches side by side."""
 
     def __init__(self, rules: Rules, cells: str, with_last_round: bool = False):
-        self._method, self._last = rules.method, with_last_round
+        self._estimates = rules.estimates
+        self._last = with_last_round
         self.names = [f"{cells}-lock-step", f"{cells}-pipelined"]
         self.why = rules.why_not(self.names)
         self.oversubscribed = any(rules.oversubscribed(name) for name in self.names)
-        lock_step, pipelined = (rules.runs(name) for name in self.names)
-        both = sorted(lock_step.keys() & pipelined.keys())
-        self.lock_step = [lock_step[i] for i in both]
-        self.pipelined = [pipelined[i] for i in both]
+        pairs = pairs_of(*map(rules.runs, self.names))
+        self.lock_step = [run for run, _ in pairs]
+        self.pipelined = [run for _, run in pairs]
+
+    def overlap(self) -> Estimate:
+        return self._estimates.of("schedules.overlap", self.names[1])
 
     def over_longer_phase(self) -> Estimate:
-        rounds = [phase_seconds(r, "total", self._last) for r in self.pipelined]
-        return self._method.ratio(rounds, [longer_phase(r, self._last) for r in self.lock_step])
+        return self._estimates.of("schedules.round_over_longer_phase", self.names[1], self.names[0], with_last_round=self._last)
 
     def over_lock_step(self) -> Estimate:
-        return self._method.ratio(*([phase_seconds(r, "total") for r in side] for side in (self.lock_step, self.pipelined)))
+        return self._estimates.of("schedules.round_speedup", self.names[1], self.names[0])
 
     def allowed(self) -> float:
         """What lock-step's round is over its longer phase: the speedup of a pipeline that costs nothing."""
@@ -71,10 +89,22 @@ class Pair:
         if self.oversubscribed:
             return OVERSUBSCRIBED
         # The bound is that of the synchronous launch. A pipelined launch beats it where its learner happened to be faster.
-        over_bound = self._method.ratio(
-            [longer_phase(r, self._last) for r in self.lock_step], [phase_seconds(r, "total", self._last) for r in self.pipelined]
-        )
-        return BEATS_BOUND if beats_bound(over_bound) else judge_below(self.over_longer_phase(), line)
+        ratio = self.over_longer_phase()
+        over_bound = Estimate(1 / ratio.value, 1 / ratio.high, 1 / ratio.low, ratio.n)
+        return BEATS_BOUND if beats_bound(over_bound) else judge_below(ratio, line)
+
+
+def _pipeline_evidence(label: str, pair: Pair, parameters: dict[str, Any]) -> Evidence:
+    """What decides a row. The earlier criteria compared the round with the longer synchronous phase."""
+    what = "share of a pipelined round in which both stages run"
+    if pair.why or not pair.lock_step:
+        return no_evidence(label, what, pair.why or not_run("no launches to compare"))
+    if not parameters["overlap_line"] or parameters.get("with_last_round"):
+        verdict = pair.verdict(parameters["line"])
+        return evidence_of(label, "pipelined round over the longer phase", pair.over_longer_phase(), verdict)
+    overlap = pair.overlap()
+    verdict = OVERSUBSCRIBED if pair.oversubscribed else judge_above(overlap, parameters["overlap_line"])
+    return share_evidence(label, what, overlap, verdict)
 
 
 def _table(identity: str, title: str, columns: tuple[str, ...], rows: list[Row]) -> Table:
@@ -87,14 +117,15 @@ def pipeline_table(experiment: Experiment, rules: Rules) -> Table:
     rows = []
     for row in experiment.parameters["rows"]:
         pair = Pair(rules, row["cells"], experiment.parameters.get("with_last_round", False))
-        verdict = pair.verdict(experiment.parameters["line"])
+        verdict = _pipeline_evidence(row["label"], pair, experiment.parameters).verdict
         if pair.why or not pair.lock_step:
             rows.append(Row((row["label"], *[NOTHING] * 9, verdict), measured=False))
             continue
         phases = [np.median([phase_seconds(r, phase) for r in pair.lock_step]) for phase in ("collect", "learn")]
         own = [np.median([phase_seconds(r, phase) for r in pair.pipelined]) for phase in ("total", "learn", "overlap")]
         ratio, saved = pair.over_longer_phase(), pair.over_lock_step()
-        shown = (number(ratio.value), interval(ratio), number(saved.value), number(pair.allowed()))
+        speedup = number(saved.value) + (saved.caveat if faults_of(saved) else "")
+        shown = (number(ratio.value), interval(ratio), speedup, number(pair.allowed()))
         rows.append(Row((row["label"], *map(milliseconds, (*phases, *own)), *shown, verdict)))
     times = ("collect", "learn", "pipelined round", "its learning", "overlap")
     columns = ("workers", *times, "over longer phase", "95 % interval", "speedup", "phases allow", "verdict")
@@ -117,7 +148,7 @@ def stragglers_table(experiment: Experiment, rules: Rules) -> Table:
                 rows.append(Row((label, *[NOTHING] * 5, str(why)), measured=False))
                 continue
             speed, lags = rules.estimate(cell, steps_per_second), rules.staleness(cell)
-            ratio = rules.paired(cell, base, steps_per_second) if cell != base else None
+            ratio = rules.estimates.of("schedules.relative_speed", cell, base)
             over = (number(ratio.value), interval(ratio)) if ratio is not None else (NOTHING, NOTHING)
             figures = (number(speed.value), interval(speed), *over, number(lags.mean), str(lags.largest))
             rows.append(Row((label, *figures)))
@@ -135,9 +166,9 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         stated(pipeline),
         pipeline_table(pipeline, rules),
         Paragraph(
-            "The bound comes from the synchronous launches, and assumes that learning takes as long in the pipelined ones. On "
-            "virtual cores the same updates can take a third longer in one launch than in the next: compare `learn` with `its "
-            "learning`. A row that clearly beats its bound has measured that difference too, and is inconclusive."
+            "The verdict rests on the overlap, which is timed inside each pipelined launch. The speedup compares two launches. "
+            "It can exceed what the synchronous phases allow when the same updates take longer in the synchronous launch: "
+            "compare `learn` with `its learning`. Overlap alone cannot give a speedup above 2."
         ),
         *[figure for figure in figures[:1] if figure is not None],
         Heading(3, "D4.f1: what PPO learns in each schedule"),
@@ -156,7 +187,8 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
             "The adaptive load balancing that D4 leaves to future work, in two forms that stay bitwise identical to the synchronous run. With stealing, "
             "threads take one environment at a time from those that nobody has begun, so a slow worker takes fewer of them. "
             "Balanced, environments move between rounds to workers that were measured to be faster, in processes and ranks as "
-            "well. A worker has one at least, which bounds both: 8 times slower, it needs for it as long as others for eight. "
+            "well. Every worker steps at least one environment, which limits both methods: a worker that is 8 times slower "
+            "takes as long for one environment as the others take for eight. "
             "DD-PPO's early cut stops the slowest once 60 % of the workers are done, after a quarter of its steps at least (2 "
             "of 5 here); what it did not take is not counted. A mean with Pareto's tail is not that of a short run: most launches draw less than the mean, and "
             "a few far more; what counts is how far the schedules are apart at the same draws."
@@ -169,21 +201,19 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
 
 
 def judge_pipeline(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
-    evidence, verdicts, what = [], [], "pipelined round over the longer phase"
+    deciding = []
+    beside = []
     for row in experiment.parameters["rows"]:
         pair = Pair(rules, row["cells"], experiment.parameters.get("with_last_round", False))
-        verdict = pair.verdict(experiment.parameters["line"])
-        verdicts.append(verdict)
-        if pair.why or not pair.lock_step:
-            evidence.append(no_evidence(row["label"], what, verdict))
-        else:
-            evidence.append(evidence_of(row["label"], what, pair.over_longer_phase(), verdict))
-    return conclude(experiment, documents, all_of(verdicts), evidence)
+        deciding.append(_pipeline_evidence(row["label"], pair, experiment.parameters))
+        if speedup := pair.over_lock_step():
+            beside.append(evidence_of(row["label"], "speedup over the synchronous round", speedup, _BESIDE))
+    return conclude(experiment, documents, all_of(row.verdict for row in deciding), deciding + beside)
 
 
 def _slowed(rules: Rules, cells: dict[str, Any]) -> tuple[Estimate | None, Verdict]:
     """Speed with a burden over the speed without, and why there is none."""
-    ratio = rules.paired(cells["slow"], cells["even"], steps_per_second)
+    ratio = rules.estimates.of("schedules.relative_speed", cells["slow"], cells["even"])
     return ratio, rules.why_not([cells["slow"], cells["even"]]) or not_run("no launches to compare")
 
 
@@ -205,15 +235,6 @@ def judge_held_back(experiment: Experiment, documents: Documents, rules: Rules) 
         else:
             evidence.append(evidence_of(entry["label"], what, own, _BESIDE))
     return conclude(experiment, documents, by_parts([held_back, newest]), evidence)
-
-
-def _convergence(rules: Rules, cells: dict[str, str], threshold: float, comparisons: int) -> Estimate:
-    """Mean steps to the threshold, asynchronous over synchronous; the whole run where a seed does not get there."""
-    groups = [
-        [min(rules.steps_to(run, threshold), steps_taken(run)) for run in rules.seeds(cells[form])]
-        for form in ("asynchronous", "synchronous")
-    ]
-    return bootstrap(groups, lambda ours, theirs: mean(ours) / mean(theirs), 0.025 / comparisons, positive=True)
 
 
 def judge_slowest(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
@@ -238,10 +259,12 @@ def judge_slowest(experiment: Experiment, documents: Documents, rules: Rules) ->
     settings, what, effects = parameters["convergence"], "steps to 475, asynchronous over synchronous", []
     for cells in settings:
         why = rules.why_not([cells["synchronous"], cells["asynchronous"]])
-        cost = None if why else _convergence(rules, cells, parameters["threshold_return"], len(settings))
+        cost = rules.estimates.of(
+            "schedules.asynchronous_steps", cells["asynchronous"], cells["synchronous"], target=parameters["threshold_return"]
+        )
         effect = why or judge_above(cost, parameters["cost_line"])
         if parameters["either_direction"] and effect.kind in (Kind.CONFIRMED, Kind.REFUTED):
-            effect = Verdict(Kind.CONFIRMED, "more steps" if effect.kind is Kind.CONFIRMED else "fewer steps")
+            effect = replace(effect, kind=Kind.CONFIRMED, reason="more steps" if effect.kind is Kind.CONFIRMED else "fewer steps")
         effects.append(effect)
         evidence.append(evidence_of(cells["label"], what, cost, effect))
     verdicts.append((any_of if parameters["either_direction"] else all_of)(effects))
@@ -254,16 +277,17 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, rules: Rule
     measured = not_judged("measured; no claim")
     verdict = rules.why_not(list(cells.values())) or measured
     what = "PPO, asynchronous over synchronous"
-    ratio = rules.paired(cells["asynchronous"], cells["synchronous"], steps_per_second)
+    ratio = rules.estimates.of("schedules.speedup", cells["asynchronous"], cells["synchronous"])
     if verdict is not measured or ratio is None:
         return conclude(experiment, documents, verdict, [no_evidence(what, "steps/s", verdict)])
     evidence.append(evidence_of(what, "steps/s", ratio, measured))
     for form, cell in cells.items():
         passage, lags = rules.passage(cell, parameters["threshold_return"]), rules.staleness(cell)
-        reached = f"{passage.reached}/{passage.n}"
-        evidence.append(Evidence(form, "seeds that hold -200", reached, NOTHING, passage.n, measured))
-        steps = censored(passage.steps.value, passage.steps_budget)
-        spread = censored_interval(passage.steps, passage.steps_budget)
+        held = rules.estimates.of("schedules.held", cell, target=parameters["threshold_return"])
+        evidence.append(share_evidence(form, f"seeds that hold -200 ({passage.reached}/{passage.n})", held, measured))
+        needed = rules.estimates.of("schedules.steps_to_target", cell, target=parameters["threshold_return"])
+        steps = censored(needed.value, passage.steps_budget)
+        spread = censored_interval(needed, passage.steps_budget)
         evidence.append(Evidence(form, "steps to -200", steps, spread, passage.n, measured))
         evidence.append(Evidence(form, "mean lag, versions", number(lags.mean), NOTHING, passage.n, measured))
     return conclude(experiment, documents, verdict, evidence)
@@ -275,7 +299,7 @@ def judge_balancing(experiment: Experiment, documents: Documents, rules: Rules) 
     measured = not_judged("measured; no claim")
     verdict = rules.why_not([fixed]) or measured
     for entry in experiment.parameters["adaptive"]:
-        ratio = rules.paired(entry["cell"], fixed, steps_per_second)
+        ratio = rules.estimates.of("schedules.speedup", entry["cell"], fixed)
         if ratio is None:
             why = rules.why_not([entry["cell"], fixed]) or not_run("no launches to compare")
             evidence.append(no_evidence(entry["label"], what, why))

@@ -8,11 +8,14 @@ import numpy as np
 from matplotlib import pyplot as plt
 
 from experiments.criteria.definitions import Experiment
+from plots.comparing.measured import faults_of
 from plots.records import Record
 from plots.render.blocks import Figure
 from plots.render.drawing import BLUE, GREEN, GREY, ORANGE, SKY, VERMILION, style, svg_bytes
-from plots.rules import Rules, steps_per_second
+from plots.rules import Rules
+from prl.statistics import Estimate
 
+_BASELINE = Estimate(1.0, math.nan, math.nan, 0)
 _COLOURS = (VERMILION, GREEN, SKY, ORANGE, BLUE)
 
 
@@ -75,11 +78,12 @@ def stragglers_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         width = 0.8 / len(schedules)
         for place, (schedule, colour) in enumerate(zip(schedules, _COLOURS, strict=False)):
             for at, burden in enumerate(burdens):
-                ratio = rules.paired(f"stragglers-{schedule['name']}-{burden['name']}", base, steps_per_second)
+                cell = f"stragglers-{schedule['name']}-{burden['name']}"
+                ratio = _BASELINE if cell == base else rules.estimates.of("schedules.relative_speed", cell, base)
                 if ratio is None:
                     continue
                 x = at + (place - (len(schedules) - 1) / 2) * width
-                axes.bar(x, ratio.value, 0.92 * width, color=colour)
+                axes.bar(x, ratio.value, 0.92 * width, color=colour, alpha=0.3 if faults_of(ratio) else 1.0)
                 if not math.isnan(ratio.low):
                     axes.plot([x, x], [ratio.low, ratio.high], color="black", linewidth=1.2)
             axes.bar([0], [0], color=colour, label=schedule["label"])
@@ -88,17 +92,17 @@ def stragglers_figure(experiment: Experiment, rules: Rules) -> Figure | None:
                 slowness = int(burden["name"].removeprefix("slow-"))
                 share = (parameters["workers"] - 1 + 1 / slowness) / parameters["workers"]
                 axes.plot([at - 0.45, at + 0.45], [share, share], color=GREY, linewidth=1.2, linestyle=(0, (3, 2)))
-        axes.plot([], [], color=GREY, linewidth=1.2, linestyle=(0, (3, 2)), label="1 less what the slow worker loses")
+        axes.plot([], [], color=GREY, linewidth=1.2, linestyle=(0, (3, 2)), label="speed if no worker waited for the slow one")
         axes.set_xticks(range(len(burdens)), [burden["short"] for burden in burdens])
         axes.tick_params(axis="x", labelsize=9)
         axes.grid(axis="x", visible=False)
-        axes.set_ylabel("steps/s relative to synchronous without stragglers")
+        axes.set_ylabel("steps/s relative to synchronous\nwithout stragglers")
         axes.set_ylim(0, None)
         axes.legend(fontsize=8.5, ncol=2, loc="lower center", bbox_to_anchor=(0.5, 1.0))
         return Figure(
             name,
             svg_bytes(drawing),
             "Speed of four workers whose steps block, over that of a synchronous run when all steps cost the same, with 95 % "
-            "intervals.",
+            "intervals. A bar is pale if its measurement failed a check.",
             "Relative speed of synchronous runs, work stealing, load balancing, pre-emption and asynchronous runs.",
         )

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
+from plots.precision import by_placements
 from plots.records import RecordSet
-from plots.tabular import Tabular, learning_seconds, relative_error, steps_taken, updates_per_second
+from plots.render.formats import inline, interval, number
+from plots.tabular import Tabular
 from plots.verdicts import Kind, Verdict, all_of, judge_above, judge_below, not_judged
+from prl.measuring.estimates import FEWEST
 
 _BESIDE = not_judged("beside it")
 
@@ -25,7 +30,7 @@ def _speedups(experiment: Experiment, tabular: Tabular) -> tuple[Verdict, list[E
         form = "synchronous sweeps" if "partition" in cell else "one lock-free table"
         what = f"updates/s over the serial code, 2 workers, {form}"
         why = tabular.why_not([cell, serial])
-        ratio = tabular.paired(cell, serial, updates_per_second)
+        ratio = tabular.estimates.of("tabular.speedup", cell, serial)
         decides = cell == parameters["decides"]
         if ratio is None:
             verdict = why or not_judged("no launches to compare")
@@ -35,6 +40,20 @@ def _speedups(experiment: Experiment, tabular: Tabular) -> tuple[Verdict, list[E
             evidence.append(evidence_of(_place(cell), what, ratio, verdict if decides else _BESIDE))
         decided = verdict if decides else decided
     return decided, evidence
+
+
+def _placement_note(experiment: Experiment, tabular: Tabular) -> str:
+    """The deciding speedup for each placement of the cores. Empty unless both have enough pairs."""
+    speedup = tabular.estimates.of("tabular.speedup", experiment.parameters["decides"], experiment.parameters["serial"])
+    if speedup is None or speedup.faults:
+        return ""
+    figures = {}
+    for placement, (_, ratio) in by_placements(tabular.estimates.records, speedup).items():
+        if ratio.n >= FEWEST:
+            figures[placement] = f"{inline(number(ratio.value), interval(ratio))} in {ratio.n} pairs"
+    if "near" not in figures or "apart" not in figures:
+        return ""
+    return f"The speedup was {figures['near']} where the cores shared a cache, and {figures['apart']} where they did not."
 
 
 def judge_d0_c3(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
@@ -50,12 +69,14 @@ def judge_d0_c3(experiment: Experiment, documents: Documents, tabular: Tabular) 
         bits = Evidence("all modes", what, str(len(digests) - 1), "–", len(cells), same)
     speed, evidence = _speedups(experiment, tabular)
     where = _place(experiment.parameters["decides"])
-    return conclude(experiment, documents, all_of([same, speed]), [bits, *evidence], where)
+    claim = conclude(experiment, documents, all_of([same, speed]), [bits, *evidence], where)
+    return replace(claim, note=_placement_note(experiment, tabular))
 
 
 def judge_d1_c1(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
     verdict, evidence = _speedups(experiment, tabular)
-    return conclude(experiment, documents, verdict, evidence, _place(experiment.parameters["decides"]))
+    claim = conclude(experiment, documents, verdict, evidence, _place(experiment.parameters["decides"]))
+    return replace(claim, note=_placement_note(experiment, tabular))
 
 
 def judge_d1_c2(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
@@ -69,14 +90,14 @@ def judge_d1_c2(experiment: Experiment, documents: Documents, tabular: Tabular) 
             verdicts.append(tabular.why_not(absent) or not_judged("no records"))
             evidence.append(no_evidence(where, "error of 4 subsets", verdicts[-1]))
             continue
-        error = tabular.estimate(printed, relative_error)
+        error = tabular.estimates.of("tabular.relative_error", printed)
         verdicts.append(judge_below(error, parameters["line"]))
         evidence.append(share_evidence(where, "error of 4 subsets, each with its own maximum", error, verdicts[-1]))
-        predicted = tabular.estimate(printed, lambda r: r["optimum"]["own_bias"] / r["optimum"]["largest_value"])
+        predicted = tabular.estimates.of("tabular.subset_bias", printed)
         evidence.append(share_evidence(where, "the same by value iteration of the subsets' own equation", predicted, _BESIDE))
-        own = tabular.estimate(printed, lambda r: r["own_error"] / r["optimum"]["largest_value"])
+        own = tabular.estimates.of("tabular.subset_error", printed)
         evidence.append(share_evidence(where, "distance of the run from that solution", own, _BESIDE))
-        repaired = tabular.estimate(corrected, relative_error)
+        repaired = tabular.estimates.of("tabular.relative_error", corrected)
         evidence.append(share_evidence(where, "error with the maximum over all actions", repaired, _BESIDE))
     return conclude(experiment, documents, all_of(verdicts), evidence, "both tables")
 
@@ -91,15 +112,15 @@ def judge_d1_c3(experiment: Experiment, documents: Documents, tabular: Tabular) 
             decides = agents == parameters["waiting_decides"] if cost == "wait" else agents <= tabular.usable_cores
             why = tabular.why_not([cell, single])
             what = f"seconds of 1 agent / of {agents}"
-            if why is not None and not (tabular.runs(cell) and tabular.runs(single)):
-                verdict = why
-                evidence.append(no_evidence(where, what, why))
+            ratio = tabular.estimates.of("tabular.speedup_to_target", cell, single)
+            if ratio is None:
+                verdict = why or not_judged("no seed in common")
+                evidence.append(no_evidence(where, what, verdict))
             else:
-                ratio = tabular.unpaired(single, cell, learning_seconds)
                 verdict = why or judge_above(ratio, parameters["line"])
                 what += f" ({tabular.reached(single)} and {tabular.reached(cell)} reached it)"
                 evidence.append(evidence_of(where, what, ratio, verdict if decides or why else _BESIDE))
-                steps = tabular.unpaired(cell, single, steps_taken)
+                steps = tabular.estimates.of("tabular.relative_steps", cell, single)
                 evidence.append(evidence_of(where, f"steps of {agents} agents together / of 1", steps, _BESIDE))
             if decides:
                 verdicts.append(verdict)
@@ -118,11 +139,11 @@ def judge_d1_c5(experiment: Experiment, documents: Documents, tabular: Tabular) 
             continue
         where = next(iter(runs.values()))["configuration"]["environment"]
         if cell in parameters["exact"]:
-            error = tabular.estimate(cell, lambda record: record["error"])
+            error = tabular.estimates.of("tabular.absolute_error", cell)
             verdicts.append(judge_below(error, parameters["exact_line"]))
             evidence.append(evidence_of(where, "||Q - Q*||, step size 1, no chance", error, verdicts[-1]))
             continue
-        error = tabular.estimate(cell, relative_error)
+        error = tabular.estimates.of("tabular.relative_error", cell)
         if cell == parameters["astray"]:
             evidence.append(share_evidence(where, "||Q - Q*|| of the largest value, step size 1 with chance", error, _BESIDE))
             continue

@@ -5,7 +5,7 @@ from __future__ import annotations
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, seconds, whole
-from plots.tabular import Tabular, learning_seconds, relative_error, step_size_text, steps_taken, updates_per_second
+from plots.tabular import Tabular, learning_seconds, step_size_text, steps_taken, updates_per_second
 
 
 def _configuration(tabular: Tabular, cell: str) -> Record:
@@ -23,9 +23,9 @@ def speed_table(records: RecordSet) -> Table:
         own = _configuration(tabular, cell)
         serial = f"speed-{own['experience']}-serial"
         rate = tabular.timing(cell, updates_per_second)
-        ratio = tabular.paired(cell, serial, updates_per_second)
+        ratio = tabular.estimates.of("tabular.speedup", cell, serial)
         label = own["collect"] if cell == serial else f"{own['collect']}, {own['agreement']}{_mark(tabular, cell)}"
-        over = (number(ratio.value), interval(ratio)) if ratio and cell != serial else (NOTHING, NOTHING)
+        over = (number(ratio.value), interval(ratio)) if ratio else (NOTHING, NOTHING)
         rows.append(Row((own["experience"], label, str(own["workers"]), number(rate.value / 1e6), *over, str(rate.n))))
     columns = ("drawn from", "form", "W", "M updates/s", "over serial", "95 % interval", "n")
     return Table("D1.tabular_speed", "Q-learning: speedup in updates/s, by source of transitions and synchronisation strategy", columns, tuple(rows), frozenset({2, 3, 4, 5, 6}))
@@ -38,8 +38,8 @@ def error_table(records: RecordSet) -> Table:
         hyperparameters = own["hyperparameters"]
         first = next(iter(tabular.runs(cell).values()))
         largest = first["optimum"]["largest_value"]
-        error = tabular.estimate(cell, lambda record: record["error"])
-        part = percent(tabular.estimate(cell, relative_error).value)
+        error = tabular.estimates.of("tabular.absolute_error", cell)
+        part = percent(tabular.estimates.of("tabular.relative_error", cell).value)
         rule = (step_size_text(first), hyperparameters["robbins_monro"], str(hyperparameters["subsets"]))
         what = (own["environment"], str(own["workers"]), *rule)
         rows.append(Row((*what, number(largest), number(error.value), part, str(error.n))))
@@ -52,15 +52,15 @@ def agents_table(records: RecordSet) -> Table:
     for cell in tabular.cells("agents"):
         own = _configuration(tabular, cell)
         single = f"{cell.rpartition('-')[0]}-1"
-        steps, took = tabular.estimate(cell, steps_taken), tabular.estimate(cell, learning_seconds)
-        ratio = tabular.unpaired(single, cell, learning_seconds) if tabular.runs(single) and cell != single else None
+        steps, took = tabular.estimate(cell, steps_taken), tabular.timing(cell, learning_seconds)
+        ratio = tabular.estimates.of("tabular.speedup_to_target", cell, single)
         over = (number(ratio.value), interval(ratio)) if ratio else (NOTHING, NOTHING)
         label = f"{own['agents']}{_mark(tabular, cell)}"
         error = number(own["evaluation"]["stop_at_error"], 2)
         took_text = (tabular.reached(cell), whole(steps.value), seconds(took.value))
         rows.append(Row((own["step_cost"].replace(":", " "), error, label, *took_text, *over)))
     columns = ("step cost", "error", "agents", "reached", "steps", "time", "1 agent / this", "95 % interval")
-    title = "Q-learning: agents that share a table, until ||Q - Q*|| is reached (means over seeds)"
+    title = "Q-learning: agents that share a table, until ||Q - Q*|| is reached (mean steps, typical time, and speedup paired by seed)"
     return Table("D1.tabular_agents", title, columns, tuple(rows), frozenset({1, 3, 4, 5, 6, 7}))
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from typing import Any
+from dataclasses import replace
 
 import numpy as np
 from matplotlib import pyplot as plt
@@ -11,6 +11,8 @@ from matplotlib import pyplot as plt
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
+from plots.comparing.estimates import Estimates
+from plots.comparing.fastest import Fastest, fastest
 from plots.evidence import Judged, conclude, evidence_of
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
@@ -63,8 +65,11 @@ def _reached(values: list[float]) -> str:
     return f"{sum(map(math.isfinite, values))}/{len(values)}"
 
 
-def _ratio(rules: Rules, numerator: str, denominator: str, of: Any) -> Estimate | None:
-    return rules.paired(numerator, denominator, of)
+def _speedup(rules: Rules, comparison: str, cell: str, baseline: str) -> Estimate | None:
+    """For a table, in which the baseline's own row shows 1."""
+    if cell == baseline:
+        return rules.estimate(cell, lambda record: 1.0)
+    return rules.estimates.of(f"task_parallelism.{comparison}", cell, baseline)
 
 
 def _with_interval(estimate: Estimate | None) -> str:
@@ -80,7 +85,7 @@ def _evaluation_row(experiment: Experiment, rules: Rules, cell: str, columns: in
         return Row((label, *[NOTHING] * (columns - 2), str(why)), measured=False)
     record = rules.seeds(cell)[0]
     seconds = _with_interval(rules.estimate(cell, seconds_total))
-    speedup = _with_interval(_ratio(rules, experiment.parameters["evaluate_one"], cell, seconds_total))
+    speedup = _with_interval(_speedup(rules, "two_at_once", cell, experiment.parameters["evaluate_one"]))
     known = (label, str(len(record["policies"])), str(record["workers"]), seconds, speedup)
     return Row((*known, *[NOTHING] * (columns - len(known) - 1), str(len(rules.seeds(cell)))))
 
@@ -94,7 +99,7 @@ def search_table(experiment: Experiment, rules: Rules) -> Table:
         if why := rules.why_not([cell]):
             rows.append(Row((label, *[NOTHING] * (len(columns) - 2), str(why)), measured=False))
             continue
-        speedup = None if cell == p["halving"] else _ratio(rules, p["one"], cell, seconds_total)
+        speedup = None if cell == p["halving"] else _speedup(rules, "two_at_once", cell, p["one"])
         to_steps, to_seconds = rules.values(cell, steps_to_target), rules.values(cell, seconds_to_target)
         rows.append(
             Row(
@@ -148,7 +153,7 @@ def ways_table(experiment: Experiment, rules: Rules) -> Table:
                         *known,
                         number(rules.estimate(cell, seconds_total).value),
                         _with_interval(rules.estimate(cell, steps_per_second)),
-                        _with_interval(_ratio(rules, cell, baseline, steps_per_second)),
+                        _with_interval(_speedup(rules, "speedup", cell, baseline)),
                         f"{sum(reached is not None for reached in models)}/{len(models)}",
                         number(bootstrap([to_all], median).value),
                         str(len(to_all)),
@@ -229,21 +234,23 @@ def judge_tasks(experiment: Experiment, documents: Documents, rules: Rules) -> J
     verdicts, evidence = [], []
     pairs = ((p["one"], p["two"], "8 trials"), (p["evaluate_one"], p["evaluate_two"], "evaluating 4 policies"))
     for one, two, what in pairs[: 1 if p.get("search_only") else None]:
-        speedup = _ratio(rules, one, two, seconds_total)
+        speedup = rules.estimates.of("task_parallelism.two_at_once", two, one)
         verdicts.append(_above(rules, [one, two], speedup, p["line"]))
         evidence.append(evidence_of("native cost", f"seconds of {what}, one after another / two at once", speedup, verdicts[-1]))
     beside = not_judged("beside it")
-    sooner = _ratio(rules, p["one"], p["two"], seconds_to_target)
+    sooner = rules.estimates.of("task_parallelism.speedup_to_target", p["two"], p["one"])
     if sooner is not None and math.isfinite(sooner.value):
         evidence.append(evidence_of("native cost", "seconds until a trial has reached 475, one after another / two at once", sooner, beside))
-    for what, quantity in (("steps", steps_taken), ("seconds", seconds_total)):
-        ratio = _ratio(rules, p["halving"], p["two"], quantity)
+    for what in ("steps", "seconds"):
+        ratio = rules.estimates.of(f"task_parallelism.halving_{what}", p["halving"], p["two"])
         evidence.append(evidence_of("native cost", f"{what} of successive halving of 18 trials / random search of 8", ratio, beside))
     return conclude(experiment, documents, by_parts(verdicts), evidence, "native cost")
 
 
-def _best(rules: Rules, cells: list[str]) -> str:
-    return max(cells, key=lambda cell: rules.estimate(cell, steps_per_second).value)
+def _best_hybrid(rules: Rules, regime: str, cells: list[str]) -> Fastest | None:
+    """Only `cells` compete, since an earlier criterion names fewer than are declared."""
+    runs = {rules.estimates.prefix + cell: rules.runs(cell) for cell in cells}
+    return fastest(Estimates(replace(rules.estimates.records, runs=runs)), f"task_parallelism.best_hybrid_{regime}")
 
 
 def judge_hybrid(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
@@ -251,10 +258,11 @@ def judge_hybrid(experiment: Experiment, documents: Documents, rules: Rules) -> 
     for regime in _REGIMES:
         single, hybrid = p[regime]["single"], p[regime]["hybrid"]
         what, ratio = "steps/s of the best hybrid / the best single kind", None
-        if rules.why_not([*single, *hybrid]) is None:
-            best, alone = _best(rules, hybrid), _best(rules, single)
-            ratio = _ratio(rules, best, alone, steps_per_second)
-            what = f"steps/s: {_label(experiment, best)} / {_label(experiment, alone)}"
+        if not rules.why_not(single + hybrid) and (best := _best_hybrid(rules, regime, single + hybrid)):
+            ratio = best.speedup
+            what = f"steps/s: {_label(experiment, ratio.subject)} / {_label(experiment, ratio.baseline)}"
+            if tied := "; ".join(_label(experiment, cell).removeprefix("hybrid: ") for cell in best.tied):
+                what += f" (hybrids that were not shown to be slower: {tied})"
         verdicts.append(_above(rules, [*single, *hybrid], ratio, p["line"]))
         evidence.append(evidence_of(REGIME_NAMES[regime], what, ratio, verdicts[-1]))
     return conclude(experiment, documents, by_parts(verdicts), evidence, "wait and busy")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
@@ -10,17 +11,16 @@ import numpy as np
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Evidence, Judged, conclude, evidence_of
+from plots.evidence import Judged, conclude, evidence_of
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, interval, number, percent
-from plots.rules import Rules, steps_per_second
+from plots.rules import Rules, judge_reached, steps_per_second
 from plots.studies import Stated
 from plots.studies.three_ways.figures import spread_figure, ways_figure
-from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, judge_above, not_judged, not_run
+from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, judge_above, not_run, resting_on
 from prl.statistics import Estimate
 
-_BESIDE = not_judged("beside it")
 _SEEDS_AT_LEAST = 3
 
 
@@ -32,35 +32,26 @@ def learning_share(record: Record) -> float:
 
 def judge_passages(values: list[float]) -> Verdict:
     """Confirmed when every seed gets there, refuted when none does."""
-    there = sum(math.isfinite(value) for value in values)
-    if len(values) < _SEEDS_AT_LEAST or 0 < there < len(values):
-        return Verdict(Kind.INCONCLUSIVE, f"{there}/{len(values)} seeds")
-    return Verdict(Kind.CONFIRMED if there else Kind.REFUTED)
+    reached = sum(map(math.isfinite, values))
+    return judge_reached(reached, len(values), _SEEDS_AT_LEAST)
 
 
-def _speed(rules: Rules, numerator: str, denominator: str, line: float) -> tuple[Estimate | None, Verdict]:
-    if why := rules.why_not([numerator, denominator]):
+def _speed(rules: Rules, comparison: str, subject: str, baseline: str, line: float) -> tuple[Estimate | None, Verdict]:
+    if why := rules.why_not([subject, baseline]):
         return None, why
-    ratio = rules.paired(numerator, denominator, steps_per_second)
+    ratio = rules.estimates.of(comparison, subject, baseline)
     return ratio, judge_above(ratio, line) if ratio is not None else not_run("no launches to compare")
 
 
 def judge_ways(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     p, evidence = experiment.parameters, []
     for way in p["ways"]:
-        ratio, verdict = _speed(rules, way["cell"], p["serial"], p["line"])
+        ratio, verdict = _speed(rules, "three_ways.speedup", way["cell"], p["serial"], p["line"])
         if ratio is not None and rules.oversubscribed(way["cell"]):
             verdict = OVERSUBSCRIBED
         evidence.append(evidence_of(way["label"], "steps/s over the serial code's", ratio, verdict))
-        values = rules.values(way["cell"], lambda record: rules.steps_to(record, p["threshold_return"]))
-        reached = f"{sum(map(math.isfinite, values))}/{len(values)}"
-        passed = judge_passages(values) if values else verdict
-        evidence.append(Evidence(way["label"], "seeds that hold 475", reached, NOTHING, len(values), passed))
+        evidence.append(rules.held_evidence(way["label"], way["cell"], p))
     return conclude(experiment, documents, all_of(e.verdict for e in evidence), evidence)
-
-
-def _fastest(rules: Rules, cells: list[str]) -> str:
-    return max(cells, key=lambda cell: rules.estimate(cell, steps_per_second).value)
 
 
 def judge_spread(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
@@ -72,17 +63,20 @@ def judge_spread(experiment: Experiment, documents: Documents, rules: Rules) -> 
             verdicts.append(why)
             evidence.append(evidence_of(setting["label"], p["labels"][winner], None, why))
             continue
-        fastest = _fastest(rules, others)
+        # Beating every rival is beating the fastest, so none has to be chosen.
         for other in others:
-            ratio, verdict = _speed(rules, winner, other, p["line"])
-            decides = other == fastest
+            ratio, verdict = _speed(rules, "three_ways.relative_speed", winner, other, p["line"])
             what = f"steps/s: {p['labels'][winner]} / {p['labels'][other]}"
-            evidence.append(evidence_of(setting["label"], what, ratio, verdict if decides else _BESIDE))
-            if decides:
-                verdicts.append(verdict)
+            evidence.append(evidence_of(setting["label"], what, ratio, verdict))
+            verdicts.append(verdict)
     outcomes = [all_of(verdicts) for verdicts in readings.values()]
-    verdict = outcomes[0] if len(set(outcomes)) == 1 else any_of(outcomes)
-    return conclude(experiment, documents, verdict, evidence)
+    verdict = any_of(outcomes)
+    if verdict.kind is not Kind.CONFIRMED and len(set(outcomes)) == 1:
+        verdict = resting_on(outcomes[0], outcomes)
+    claim = conclude(experiment, documents, verdict, evidence)
+    if verdict.kind is Kind.NOT_RUN:
+        return claim
+    return replace(claim, note="All-reduce between threads stands in for the parameter server.")
 
 
 def _table(identity: str, title: str, columns: tuple[str, ...], rows: list[Row]) -> Table:
@@ -104,7 +98,7 @@ def ways_table(experiment: Experiment, rules: Rules) -> Table:
         if cell == p["serial"]:
             rows.append(Row((way["label"], number(speed.value), *[NOTHING] * 8, str(speed.n))))
             continue
-        ratio, passage = rules.paired(cell, p["serial"], steps_per_second), rules.passage(cell, p["threshold_return"])
+        ratio, passage = rules.estimates.of("three_ways.speedup", cell, p["serial"]), rules.passage(cell, p["threshold_return"])
         over = (NOTHING, NOTHING) if ratio is None else (number(ratio.value), interval(ratio))
         passed = (
             f"{passage.reached}/{passage.n}",
@@ -130,7 +124,7 @@ def spread_table(experiment: Experiment, rules: Rules) -> Table:
             speed, share = rules.estimate(cell, steps_per_second), rules.estimate(cell, learning_share)
             over = "yes" if rules.oversubscribed(cell) else "no"
             rows.append(Row((*known, number(speed.value), interval(speed), percent(share.value), over, str(speed.n))))
-    title = "Distributed sampling and a parameter server on the same two cores; 'learning': share of a round"
+    title = "Distributed sampling and a parameter server (run as all-reduce) on the same two cores; 'learning': share of a round"
     return Table("D3.spread", title, columns, tuple(rows), frozenset(range(2, len(columns))))
 
 

@@ -52,7 +52,7 @@ def record_set(runs: Runs) -> RecordSet:
 def judged(runs: Runs, rate_line: float = 0.0) -> dict[str, Judged]:
     """Five seeds are too few for a share's interval, so by default all or none of them decide, and V-trace's gain."""
     experiments = load_experiments()
-    for name in ("D1.c4", "D3.c4"):
+    for name in ("D1.c4", "D3.c3", "D3.c4", "D3.c5"):
         experiments[name].parameters["rate_line"] = rate_line
     claims = judge_rule_claims(experiments, load_documents(), record_set(runs))
     return {claim.id: claim for claim in claims}
@@ -183,6 +183,18 @@ def test_more_seeds_settle_a_share_of_seeds(runs: Runs) -> None:
     assert {judged(runs, 0.5)[name].verdict.kind for name in ("D1.c4", "D3.c4")} == {Kind.INCONCLUSIVE}
     twice = {name: own | {seed + 100: run for seed, run in own.items()} for name, own in runs.items()}
     assert [judged(twice, 0.5)[name].verdict.kind for name in ("D1.c4", "D3.c4")] == [Kind.REFUTED, Kind.CONFIRMED]
+
+
+def test_one_seed_that_misses_among_many_leaves_tables_and_claims_confirmed(runs: Runs) -> None:
+    assert judged(runs, 0.5)["D3.c5"].verdict.open_cells == {"rules.apex-prioritised-8"}
+    many = {cell.name: {seed: record(cell, seed) for seed in range(1, 15)} for cell in CELLS}
+    for cell in CELLS:
+        many[cell.name][15] = record(cell, 15, crosses_at=STEPS + 1)
+    experiments = load_experiments()
+    claims = judge_rule_claims(experiments, load_documents(), record_set(many))
+    table = learning_tables(experiments["rules.learning"], record_set(many))[0]
+    assert {claim.verdict.kind for claim in claims[1:]} == {row.cells[-1].kind for row in table.rows} == {Kind.CONFIRMED}
+    assert "14 of 15" in claims[0].note and not judged({})["D1.c4"].note
 
 
 def test_a_correction_that_changes_nothing_is_inconclusive(runs: Runs) -> None:

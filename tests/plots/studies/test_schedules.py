@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -22,7 +23,7 @@ def record(speed: float, steps: int, round_seconds: float, lag: int, oversubscri
     curve = [{"steps": s, "seconds": s / speed, "evaluation_return": 500.0 if s >= steps else 9.0} for s in range(4000, 18000, 2000)]
     return {
         "steps_per_second": speed,
-        "seconds": {"rounds": [{"collect": 1.0, "learn": 0.8, "total": round_seconds, "overlap": 0.8}]},
+        "seconds": {"rounds": [{"collect": 1.0, "learn": 0.8, "total": round_seconds, "overlap": min(0.8, 1.8 - round_seconds)}]},
         "curve": curve,
         "counts": {"environment_steps": 16000},
         "staleness": [{"lag": 0, "segments": 9}, {"lag": lag, "segments": 1}],
@@ -37,6 +38,7 @@ def verdicts(
     rounds: dict[str, float] | None = None,
     late: str = "",
     oversubscribed: str = "",
+    **parameters: Any,
 ) -> dict[str, str]:
     """`rounds`: seconds of pipelined ones that are not 1.02; `late`: the cell that learns from older parameters."""
     runs: dict[str, dict[int, dict[str, Any]]] = {}
@@ -48,14 +50,20 @@ def verdicts(
             n: record(speed * (1 + 0.02 * n), reached, seconds, int(name == late), name == oversubscribed) for n in range(1, 6)
         }
     records = RecordSet({"machine": synthetic.MACHINE, "cells": {}}, {}, runs, {}, None)
-    return {judged.id: judged.verdict.kind.value for judged in section.judge(STUDY, load_documents(), records)}
+    study = replace(STUDY, experiments=tuple(replace(e, parameters=e.parameters | parameters) for e in STUDY.experiments))
+    return {judged.id: judged.verdict.kind.value for judged in section.judge(study, load_documents(), records)}
 
 
-def test_a_pipelined_round_takes_as_long_as_the_longer_phase_in_every_row() -> None:
+@pytest.mark.parametrize(("seconds", "verdict"), [(0.8, "confirmed"), (1.1, "confirmed"), (1.8, "refuted")])
+def test_the_overlap_decides_whatever_the_synchronous_launch_took(seconds: float, verdict: str) -> None:
+    assert verdicts(rounds={"phases-busy-threads-pipelined": seconds})["D0.c5"] == verdict
+
+
+def test_the_earlier_criterion_compares_a_pipelined_round_with_the_longer_phase() -> None:
     assert verdicts()["D0.c5"] == "confirmed"
-    assert verdicts(rounds={"phases-busy-threads-pipelined": 1.1})["D0.c5"] == "refuted"
-    assert verdicts(rounds={"phases-busy-threads-pipelined": 0.99})["D0.c5"] == "confirmed"
-    assert verdicts(rounds={"phases-busy-threads-pipelined": 0.8})["D0.c5"] == "inconclusive"  # it beats its bound
+    assert verdicts(rounds={"phases-busy-threads-pipelined": 1.1}, overlap_line=0)["D0.c5"] == "refuted"
+    assert verdicts(rounds={"phases-busy-threads-pipelined": 0.99}, overlap_line=0)["D0.c5"] == "confirmed"
+    assert verdicts(rounds={"phases-busy-threads-pipelined": 0.8}, overlap_line=0)["D0.c5"] == "inconclusive"  # it beats its bound
     assert verdicts(oversubscribed="phases-busy-threads-pipelined")["D0.c5"] == "not judged"
 
 

@@ -91,9 +91,9 @@ def test_every_run_has_a_record_of_its_own_and_options_that_the_runner_has(name:
         assert stage.slots == (1 if timed == {True} else 2)
 
 
-def test_smoke_is_short_and_default_below_a_minute() -> None:
+def test_smoke_is_short_and_default_below_two_minutes() -> None:
     build = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
-    for name, limit in (("smoke", 15.0), ("default", 90.0)):
+    for name, limit in (("smoke", 15.0), ("default", 120.0)):
         stages = tabular_stages(load_profile(name), build, CELLS)
         assert sum(run.estimate_seconds / stage.slots for stage in stages for run in stage.runs) < limit
 
@@ -147,6 +147,22 @@ def test_what_would_refute_does(runs: dict[str, dict[int, dict[str, Any]]]) -> N
     for cell in ("subsets-printed-a8", "subsets-printed-a16"):
         runs.update(changed(cell, error=0.02))
     assert judged(runs)["D1.c2"].verdict.kind is Kind.CONFIRMED
+
+
+def test_one_disturbed_launch_does_not_move_the_agents_speedup(runs: dict[str, dict[int, dict[str, Any]]]) -> None:
+    runs["tabular.agents-wait-8"][1]["seconds"]["learn"] *= 50
+    assert float(tabular_tables(record_set(runs))[2].rows[-1].cells[6]) == pytest.approx(8.0, rel=0.03)
+
+
+def test_the_speedup_of_each_placement_stands_beside_the_verdict(runs: dict[str, dict[int, dict[str, Any]]]) -> None:
+    assert not judged(runs)["D1.c1"].note
+    serial, shared = runs["tabular.speed-pool-serial"], runs["tabular.speed-pool-shared-threads-2"]
+    for launch, (speed, trip) in enumerate([(1.25, 1e-7), (0.625, 6e-7)] * 5, 1):
+        cores = {"round_trip_seconds": {"before": [trip], "after": [trip]}, "speed_together": {"before": [1.0], "after": [1.0]}}
+        serial[launch] = {**serial[1], "updates_per_second": 1.0}
+        shared[launch] = {**shared[1], "updates_per_second": speed, "cores": cores}
+    note = judged(runs)["D1.c1"].note
+    assert note.index("1.25") < note.index("0.625")
 
 
 def test_workers_that_share_a_core_give_no_verdict(runs: dict[str, dict[int, dict[str, Any]]]) -> None:

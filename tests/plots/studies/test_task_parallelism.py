@@ -79,6 +79,15 @@ def test_a_hybrid_is_held_against_the_best_single_kind_in_both_regimes() -> None
     assert verdicts(records({**better, "wait-data": 1.5, "busy-data": 1.5}))["D0.c6"] == "refuted"
 
 
+def test_the_launches_that_choose_a_hybrid_do_not_judge_it() -> None:
+    made = records({"wait-tasks-data": 3.2}, launches=11)
+    for launch in range(1, 6):
+        made.runs["task_parallelism.wait-tasks-data"][launch]["steps_per_second"] *= 3
+    speedup = section.judge(STUDY, load_documents(), made)[1].evidence[0].bounds.estimate
+    assert speedup.n == 6
+    assert math.isclose(speedup.high, 4.0 / 3.2)
+
+
 def test_a_set_is_there_when_its_last_model_is() -> None:
     assert section.seconds_to_all(record(8.0, 100, (3.0, 7.0, 5.0))) == 7.0
     assert math.isinf(section.seconds_to_all(record(8.0, 100, (3.0, None))))

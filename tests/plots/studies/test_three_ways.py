@@ -30,7 +30,7 @@ def record(speed: float, reached_at: float, oversubscribed: bool) -> dict[str, A
 
 
 def records_of(
-    speeds: dict[str, float], missed: dict[str, int] | None = None, replicates: int = 5, oversubscribed: str = ""
+    speeds: dict[str, float], missed: dict[str, int] | None = None, replicates: int = 20, oversubscribed: str = ""
 ) -> RecordSet:
     """Cells have the speeds given, or 1,000, a few percent apart by launch; `missed`: seeds that never get to 475."""
     runs = {}
@@ -63,10 +63,17 @@ FASTER = {"ways-synchronous": 1900.0, "ways-asynchronous": 2100.0, "ways-samplin
 def test_every_way_has_to_be_faster_than_the_serial_code_and_to_learn() -> None:
     assert verdicts(FASTER)["D3.c1"] == "confirmed"
     assert verdicts({**FASTER, "ways-sampling": 900.0})["D3.c1"] == "refuted"
-    assert verdicts(FASTER, {"ways-asynchronous": 5})["D3.c1"] == "refuted"
-    assert verdicts(FASTER, {"ways-asynchronous": 1})["D3.c1"] == "inconclusive"
+    assert verdicts(FASTER, {"ways-asynchronous": 20})["D3.c1"] == "refuted"
+    assert verdicts(FASTER, {"ways-asynchronous": 1})["D3.c1"] == "confirmed"
     assert verdicts(FASTER, replicates=2)["D3.c1"] == "inconclusive"
     assert verdicts(FASTER, oversubscribed="ways-asynchronous")["D3.c1"] == "not judged"
+
+
+def test_only_the_way_whose_share_of_seeds_is_unclear_gets_further_seeds() -> None:
+    claim, _ = section.judge(STUDY, load_documents(), records_of(FASTER, {"ways-sampling": 7}))
+    assert claim.verdict.kind is Kind.INCONCLUSIVE
+    assert claim.verdict.open_cells == {"three_ways.ways-sampling"}
+    assert verdicts(FASTER, {"ways-sampling": 28}, replicates=80)["D3.c1"] == "confirmed"
 
 
 def test_each_of_two_has_to_win_a_setting_in_one_reading() -> None:
