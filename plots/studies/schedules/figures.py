@@ -83,7 +83,7 @@ def stragglers_figure(experiment: Experiment, rules: Rules) -> Figure | None:
                 if ratio is None:
                     continue
                 x = at + (place - (len(schedules) - 1) / 2) * width
-                axes.bar(x, ratio.value, 0.92 * width, color=colour, alpha=0.3 if faults_of(ratio) else 1.0)
+                axes.bar(x, ratio.value, 0.92 * width, color=colour, hatch="///" if faults_of(ratio) else None)
                 if not math.isnan(ratio.low):
                     axes.plot([x, x], [ratio.low, ratio.high], color="black", linewidth=1.2)
             axes.bar([0], [0], color=colour, label=schedule["label"])
@@ -92,7 +92,7 @@ def stragglers_figure(experiment: Experiment, rules: Rules) -> Figure | None:
                 slowness = int(burden["name"].removeprefix("slow-"))
                 share = (parameters["workers"] - 1 + 1 / slowness) / parameters["workers"]
                 axes.plot([at - 0.45, at + 0.45], [share, share], color=GREY, linewidth=1.2, linestyle=(0, (3, 2)))
-        axes.plot([], [], color=GREY, linewidth=1.2, linestyle=(0, (3, 2)), label="speed if no worker waited for the slow one")
+        axes.plot([], [], color=GREY, linewidth=1.2, linestyle=(0, (3, 2)), label="share of the four workers' capacity that is left")
         axes.set_xticks(range(len(burdens)), [burden["short"] for burden in burdens])
         axes.tick_params(axis="x", labelsize=9)
         axes.grid(axis="x", visible=False)
@@ -103,6 +103,6 @@ def stragglers_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             name,
             svg_bytes(drawing),
             "Speed of four workers whose steps block, over that of a synchronous run when all steps cost the same, with 95 % "
-            "intervals. A bar is pale if its measurement failed a check.",
+            "intervals. A bar is hatched if its measurement failed a check.",
             "Relative speed of synchronous runs, work stealing, load balancing, pre-emption and asynchronous runs.",
         )
