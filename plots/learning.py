@@ -8,9 +8,11 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
+from plots.comparing.estimates import Estimates
 from plots.records import Record, RecordSet
+from plots.verdicts import Kind, Verdict, judge_above
 from prl.records import held_from as held_from
-from prl.statistics import Estimate, bootstrap, interquartile_mean, median
+from prl.statistics import Estimate, bootstrap, interquartile_mean
 
 HELD = 0
 
@@ -48,11 +50,23 @@ def budget(record: Record) -> int:
     return int(record["counts"]["environment_steps"])
 
 
+def judge_effect(gain: Estimate, reported: float, confirms_above: float = 0.0) -> Verdict:
+    """Confirmed if there is a gain. Otherwise refuted if one as large as the document reports is excluded."""
+    exists = judge_above(gain, confirms_above)
+    if exists.kind is Kind.CONFIRMED:
+        return exists
+    as_reported = judge_above(gain, reported)
+    if as_reported.kind is Kind.REFUTED:
+        return as_reported
+    return min(exists, as_reported, key=lambda verdict: verdict.runs_to_settle)
+
+
 class Learning:
     """The learning cells; named in full."""
 
     def __init__(self, records: RecordSet):
         self._records = self.records = records
+        self.estimates = Estimates(records)
 
     def seeds(self, cell: str) -> list[Record]:
         return list(self._records.runs.get(cell, {}).values())
@@ -69,11 +83,20 @@ class Learning:
         """By default the first touch; `in_a_row` HELD takes the records' method."""
         runs = self.seeds(cell)
         steps = [steps_to(record, threshold, in_a_row or self._records.method.in_a_row) for record in runs]
+        arguments = {"in_a_row": in_a_row} if in_a_row else {}
+        median_steps = self.estimates.of("ppo.steps_to_target", cell, target=threshold, **arguments)
+        if median_steps is None:
+            raise ValueError(f"{cell} has no runs")
         return Crossing(
-            steps=bootstrap([steps], median, positive=True),
+            steps=median_steps,
             reached=sum(math.isfinite(value) for value in steps),
             budget=min(budget(record) for record in runs),
         )
+
+    def steps_range(self, cell: str, threshold: float) -> tuple[float, float]:
+        """The steps until the threshold is held, of the quickest seed and of the slowest."""
+        steps = [steps_to(record, threshold, self._records.method.in_a_row) for record in self.seeds(cell)]
+        return min(steps), max(steps)
 
     def restricted_steps(self, cell: str, threshold: float, in_a_row: int = 1) -> list[float]:
         """Steps to the threshold as crossing() counts them, the whole budget for a seed that never gets there."""
@@ -85,7 +108,7 @@ class Learning:
         return [float(record["final_evaluation"]["mean"]) for record in self.seeds(cell)]
 
     def final_return(self, cell: str) -> Estimate:
-        return bootstrap([self.final_returns(cell)], interquartile_mean)
+        return self.estimates.of("ppo.final_return", cell) or Estimate(math.nan, math.nan, math.nan, 0)
 
     def final_episodes(self, cell: str) -> int:
         return sum(int(record["final_evaluation"]["episodes"]) for record in self.seeds(cell))

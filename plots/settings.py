@@ -33,6 +33,18 @@ def _text(value: Any) -> str:
     return f"{value:g}" if isinstance(value, float) else str(value)
 
 
+def network_of(records: RecordSet, cell: str) -> str:
+    """What can differ between the networks of the PPO report's tables, in either program. Empty without runs."""
+    for record in records.runs.get(cell, {}).values():
+        configuration = record.get("configuration", {})
+        used = configuration.get("hyperparameters", configuration)
+        if "activation" in used:
+            hidden = used.get("value_hidden")
+            head = f"a value head with {_text(hidden)} hidden units" if hidden else "a linear value head"
+            return literal(f"{used['activation']} and {head}")
+    return ""
+
+
 def settings_blocks(records: RecordSet) -> list[Block]:
     ours, tuned = _hyperparameters(records, "wait.serial"), _hyperparameters(records, "learning.tuned-n16")
     best = _hyperparameters(records, "learning.document-n4") or _hyperparameters(records, "learning.best-n4")
@@ -47,6 +59,7 @@ def settings_blocks(records: RecordSet) -> list[Block]:
         "'given' is the document's own figure; 'chosen' is what it leaves open, the same for every mode. Preset `tuned` "
         "shows what PPO can do on Pendulum-v1; no figure of the document is held against it."
     )
+    text += " Column `d4` has the settings of the timed runs, and the next one those of the convergence table."
     return [Paragraph(text), Table("settings", "Hyper-parameters", ("setting", "document", "d4", "d4-faithful" if records.runs.get("learning.document-n4") else "best case", "tuned"), rows)]
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
+from plots.comparing.estimates import Estimates
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, inline, interval, number, whole
@@ -26,9 +27,8 @@ class Subject:
     verdict: Verdict
 
     def speedup(self, records: RecordSet) -> Estimate | None:
-        own, base = records.runs.get(self.cell, {}), records.runs.get(self.baseline, {})
-        both = sorted(own.keys() & base.keys())
-        return records.method.ratio([rate(own[i]) for i in both], [rate(base[i]) for i in both]) if both else None
+        study = "reinforce" if self.cell.startswith("reinforce.") else "ppo"
+        return Estimates(records).of(f"{study}.speedup", self.cell, self.baseline)
 
 
 def with_interval(estimate: Estimate | None, digits: int = 3) -> str:

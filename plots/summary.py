@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
-
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
 from plots.learning import HELD, Learning
@@ -19,13 +17,13 @@ from plots.render.formats import (
     percent_interval,
     whole,
 )
-from plots.studies.ppo.communication_tables import document_rows, judge_share
+from plots.studies.ppo.communication_tables import document_rows, judge_share, transfer
 from plots.studies.ppo.convergence_tables import judge_row, measured_rows
 from plots.studies.ppo.side_by_side import judged_figures
 from plots.studies.ppo.speed_tables import decisions
 from plots.studies.reinforce.program import program_figure
 from plots.studies.reinforce.tables import reinforce_summary_rows
-from plots.timing import Timing, share
+from plots.timing import Timing
 from plots.verdicts import decide
 
 
@@ -72,8 +70,7 @@ def _communication_rows(experiment: Experiment, documents: Documents, records: R
         regime, verdict = decide(verdicts, experiment.parameters["decides"])
         timing = timings[regime]
         measured = (NOTHING, NOTHING, "0")
-        if timing.launches(cell):
-            part = timing.estimate(cell, partial(share, purposes=purposes))
+        if part := transfer(timing, cell, purposes, as_share=True):
             measured = (percent(part.value), percent_interval(part), str(part.n))
         known = (experiment.id, f"share of the round, {name}, W = 4", percent(figure, 3), *measured)
         rows.append(Row((*known, verdict, REGIME_NAMES[regime]), measured=measured[2] != "0"))

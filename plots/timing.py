@@ -8,6 +8,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from plots.comparing.estimates import Estimates
+from plots.comparing.measured import Measured
 from plots.comparing.pairing import pairs_of, ratio_in_pairs
 from plots.records import Record, RecordSet
 from prl.statistics import Estimate
@@ -106,7 +107,17 @@ class Timing:
         definition = self._records.cell(f"{self.regime}.{cell}")
         assert definition is not None
         wanting = self.regime != "wait" or definition["agreement"] != "none"
-        return wanting and int(definition["workers"]) > self._records.usable_cores
+        processes = int(definition["workers"])
+        if cell.startswith(("torch-parallel", "torch-ray-vector")):
+            processes += 1  # the main process, which chooses every action
+        return wanting and processes > self._records.usable_cores
+
+    def speed(self, cell: str) -> Measured | None:
+        return self.estimates.of("ppo.speed", cell)
+
+    def speedup(self, cell: str) -> Measured | None:
+        """Over the single process of the same program."""
+        return self.estimates.of("ppo.speedup", cell)
 
     def estimate(self, cell: str, quantity: Callable[[Record], float]) -> Estimate:
         """Over launches. The cell must have some."""

@@ -13,6 +13,9 @@ with a trial cost T':
 Where W workers are to collect for as long as the learner learns, a step costs
 
   T = W * seconds of learning / R
+
+The studies that use this cost run preset d4, whose network is smaller than that of the calibration's run. Its seconds of
+learning are taken to be shorter in proportion to its parameters.
 """
 
 from __future__ import annotations
@@ -30,11 +33,12 @@ CELL_NAME = "calibration.serial"
 DESIGN_CELL_NAME = "calibration.design"
 FILE_NAME = "calibration.json"
 _SEED = 1
+D4_PARAMETERS = 67_331
 
 
 @dataclass(frozen=True)
 class StepCosts:
-    """Of preset d4 on Pendulum-v1, in seconds; as guessed until they are measured."""
+    """Of PPO on Pendulum-v1, in seconds; as guessed until they are measured."""
 
     document: float = 0.004  # T of the first equation
     learning: float = 0.0001  # T of the second one, for one worker
@@ -95,6 +99,7 @@ def calibrate(record: dict[str, Any], record_path: Path, target: float) -> dict[
         "round_seconds_without_cost": round_seconds,
         "step_cost_seconds": step_cost_seconds(round_seconds, steps_per_round, target),
         "learning_seconds_per_step": median(float(sample["learn"]) for sample in rounds) / steps_per_round,
+        "parameters": record.get("counts", {}).get("parameters", D4_PARAMETERS),
     }
 
 
@@ -106,4 +111,5 @@ def design_step_cost(record: dict[str, Any], target: float) -> float:
 def step_costs(document: dict[str, Any]) -> StepCosts:
     """Of what calibrate() made."""
     design = float(document.get("design_step_cost_seconds", StepCosts.design))
-    return StepCosts(float(document["step_cost_seconds"]), float(document["learning_seconds_per_step"]), design=design)
+    learning = float(document["learning_seconds_per_step"]) * (D4_PARAMETERS / document.get("parameters", D4_PARAMETERS))
+    return StepCosts(float(document["step_cost_seconds"]), learning, design=design)

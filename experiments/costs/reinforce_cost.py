@@ -53,7 +53,8 @@ def target_seconds(documents: Documents) -> float:
 
 def amounts(profile: Profile) -> dict[str, Any]:
     timed, held_out = timed_epochs(_experiment(), profile.reinforce["epochs"])
-    return {"deciding_seeds": profile.reinforce.get("seeds", 0), **profile.reinforce, "paying_epochs": ",".join(map(str, sorted({*timed, held_out})))}
+    defaults = {"deciding_seeds": profile.reinforce.get("seeds", 0), "emulated_launches": profile.reinforce.get("program_launches", 0)}
+    return {**defaults, **profile.reinforce, "paying_epochs": ",".join(map(str, sorted({*timed, held_out})))}
 
 
 def whole_training(study: Study, documents: Documents, build: Build, seed_offset: int = 0) -> Run:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from experiments.costs.calibration import StepCosts
@@ -30,7 +30,11 @@ class Cell(View):
     cost_launches_at_most: int = 0  # with a step cost; 0: as many as the profile says
 
     def as_study_cell(self) -> StudyCell:
-        return self.like(self.regime if self.kind == "timing" else self.kind, options_of(cell_arguments(self)))
+        cell = self.like(self.regime if self.kind == "timing" else self.kind, options_of(cell_arguments(self)))
+        if self.preset == "d4-faithful":
+            return cell
+        # The study widens the value head of that preset only. A caller's own preset keeps its network.
+        return replace(cell, options=tuple(option for option in cell.options if option[0] != "value-hidden"))
 
 
 def load_cells(path: Path | None = None) -> list[Cell]:

@@ -121,6 +121,9 @@ def parse_runs(parser: argparse.ArgumentParser, given: Sequence[str] = ()) -> li
 def _record(build: Build, train: Training, options: argparse.Namespace) -> Document:
     configuration = {key: value for key, value in vars(options).items() if key not in ("prl", "record", "command")}
     configuration["step_cost"] = f"wait:{1e6 * options.step_cost:g}us" if options.step_cost else "none"
+    # The main process of a vector environment chooses every action, so it needs a core beside its workers.
+    vector = "envs" in options and options.collect in ("processes", "ray-vector")
+    processes = options.workers + 1 if vector else options.workers
     return {
         "schema_version": SCHEMA_VERSION,
         "kind": "subject",
@@ -128,7 +131,7 @@ def _record(build: Build, train: Training, options: argparse.Namespace) -> Docum
         "configuration": configuration,
         "provenance": build.build,
         "machine": build.machine,
-        "oversubscribed": options.workers > build.physical_cores and not options.step_cost,
+        "oversubscribed": processes > build.physical_cores and not options.step_cost,
         **train(options),
     }
 

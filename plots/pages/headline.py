@@ -8,15 +8,17 @@ from typing import Any
 
 from plots.learning import HELD, Learning
 from plots.material import Material
-from plots.render.blocks import Block, Row, Table
-from plots.render.formats import NOTHING, censored, censored_interval, inline, interval, number, percent, whole
+from plots.render.blocks import Block, Paragraph, Row, Table
+from plots.render.formats import NOTHING, censored, censored_interval, inline, interval, number, whole
+from plots.studies.ppo import findings
 from plots.studies.ppo.convergence_tables import judge_row, measured_rows
-from plots.studies.ppo.side_by_side import WITHOUT_DESIGN, has_design, transfers
+from plots.studies.ppo.side_by_side import Comparison, has_design, speedups, transfers
 from plots.studies.reinforce.runs import Reinforce
+from plots.studies.reinforce.section import returns_text
 from plots.studies.reinforce.tables import return_rows, time_rows
 from plots.subjects import with_interval
-from plots.timing import Timing, rate
-from plots.verdicts import EMULATED, Kind, Verdict, emulated, judge_figure, not_judged
+from plots.timing import Timing
+from plots.verdicts import Kind, Verdict, not_judged
 from prl.statistics import Estimate
 
 _DESIGN = "PyTorch"
@@ -40,16 +42,14 @@ def brief(verdict: Verdict) -> Verdict:
     return Verdict(Kind.NOT_RUN) if verdict.kind is Kind.NOT_RUN else verdict
 
 
-def _in_words(verdict: Verdict, better: str, worse: str) -> Verdict:
-    words = {
-        Kind.MATCHED: "within 10 % of the report",
-        Kind.EXCEEDED: f"{better} than reported",
-        Kind.NOT_REACHED: f"{worse} than reported",
-        Kind.INCONCLUSIVE: "too close to tell" if verdict.reason in ("", EMULATED) else f"undecided, {verdict.reason}",
-    }
-    if verdict.kind not in words:
-        return brief(verdict)
-    return replace(verdict, words=words[verdict.kind] + f" ({EMULATED})" * (verdict.reason == EMULATED))
+def _about(subject: str, verdict: Verdict) -> Verdict:
+    """Names what was judged. The verdict keeps the words that it has on every other page."""
+    return replace(brief(verdict), words=f"{subject}: {brief(verdict).short()}")
+
+
+def _notes(*sentences: str) -> tuple[Block, ...]:
+    text = " ".join(filter(None, sentences))
+    return (Paragraph(text),) if text else ()
 
 
 def _table(name: str, title: str, columns: Columns, verdicts: Sequence[Verdict], texts: int = 1) -> Table:
@@ -73,37 +73,28 @@ def _shown(estimate: Estimate | None, digits: int = 3) -> str:
 
 def _speeds(material: Material, name: str, title: str) -> Answered:
     """The speed table or the scaling table. All rows of a table have the same kind of steps, so that they compare."""
-    parameters, theirs = material.experiments["D4.programs"].parameters, material.documents.rows(f"D4.{name}")
-    native = theirs[-1]["workers"] <= material.records.usable_cores
-    timing = Timing(material.records, "as_is" if native else "wait")
-    baselines, rates, gains, verdicts = (parameters["single"], "serial"), [], [], []
+    experiment, records = material.experiments["D4.programs"], material.records
+    theirs = material.documents.rows(f"D4.{name}")
+    timing = Timing(records, "as_is" if theirs[-1]["workers"] <= records.usable_cores else "wait")
+    judged = speedups(experiment, material.documents, records)
+    by_row = {(figure.label, figure.workers): figure for figure in judged}
+    our_cells = {row["design"]: row["ours"] for row in experiment.parameters["speedups"]}
+    rates, gains, verdicts = [], [], []
     figures = {}
     for row in theirs:
         kind = "parallel" if row.get("configuration", "").startswith("parallel") else "distributed"
-        stated = (
-            one for one in parameters["speedups"] if (one["label"], one["document"][-1]) == (kind, row["workers"])
-        )
-        cells = next(((one["design"], one["ours"]) for one in stated), baselines)
-        rates.append([whole(timing.typical(cell, rate)) if timing.launches(cell) else NOTHING for cell in cells])
-        gains.append(
-            [
-                None if cell in baselines else timing.rate_ratio(cell, base)
-                for cell, base in zip(cells, baselines, strict=True)
-            ]
-        )
-        if cells == baselines:
-            verdicts.append(not_judged("the baseline"))
-        elif design := gains[-1][0]:
-            verdict = judge_figure(design, row["speedup"], parameters["tolerance"])
-            verdicts.append(
-                _in_words(verdict if native else emulated(verdict), "PyTorch gains more", "PyTorch gains less")
-            )
+        if figure := by_row.get((kind, row["workers"])):
+            cells = (figure.cell, our_cells[figure.cell])
+            figures["speedup" if figure.regime == "as_is" else "emulated speedup", figure.cell] = figure.verdict
+            subject = _DESIGN
+            if figure.regime != timing.regime and figure.verdict.kind is not Kind.NOT_COMPARABLE:
+                subject += " at native cost"
+            verdicts.append(_about(subject, figure.verdict) if has_design(records) else figure.verdict)
         else:
-            verdicts.append(
-                Verdict(Kind.NOT_RUN, words="PyTorch not run") if has_design(material.records) else WITHOUT_DESIGN
-            )
-        if cells != baselines:
-            figures["speedup" if native else "emulated speedup", cells[0]] = verdicts[-1]
+            cells = (experiment.parameters["single"], "serial")
+            verdicts.append(not_judged("the baseline"))
+        rates.append([whole(speed.value) if speed else NOTHING for speed in map(timing.speed, cells)])
+        gains.append([timing.speedup(cell) for cell in cells])
     columns: Columns = [
         *([("configuration", [row["configuration"].partition(" (")[0] for row in theirs])] if name == "speed" else []),
         ("workers", [str(row["workers"]) for row in theirs]),
@@ -114,12 +105,12 @@ def _speeds(material: Material, name: str, title: str) -> Answered:
         (f"speedup, {_DESIGN}", [_shown(design) for design, _ in gains]),
         ("speedup, prl", [_shown(ours) for _, ours in gains]),
     ]
-    sides = zip(("the same design in PyTorch", "prl"), gains[-1], strict=True)
-    here = " and ".join(f"{side} reaches {number(gain.value)}" for side, gain in sides if gain)
-    answer = f"The PPO report gives a speedup of {theirs[-1]['speedup']:.1f} with {theirs[-1]['workers']} workers. "
-    answer += f"Here{', with emulated steps,' * (not native)} {here}." if here else "It was not measured here."
-    table = _table("speedup" if name == "speed" else name, title, columns, verdicts, int(name == "speed"))
-    return Answered("Speedup" if name == "speed" else "Scaling", answer, table, figures)
+    answer = findings.speedup_answer(timing, theirs[-1]["workers"], theirs[-1]["speedup"])
+    if name == "speed":
+        notes = _notes(findings.vector_loop_text(records), findings.networks_text(records))
+        return Answered("Speedup", answer, _table("speedup", title, columns, verdicts), figures, notes)
+    notes = _notes(findings.scaling_text(material.documents, judged, timing.regime))
+    return Answered("Scaling", answer, _table(name, title, columns, verdicts, texts=0), figures, notes)
 
 
 def _convergence(material: Material) -> Answered:
@@ -132,13 +123,12 @@ def _convergence(material: Material) -> Answered:
     for row in stated:
         of_steps, of_return = judge_row(experiment, material.documents, learning, row)
         figures |= {("convergence speed", row["label"]): of_steps, ("PPO return", row["label"]): of_return}
-        verdict = _in_words(of_steps, "fewer steps", "more steps")
+        verdict = brief(of_steps)
         if learning.seeds(row["cell"]):
             held, end = learning.crossing(row["cell"], target, HELD), learning.final_return(row["cell"])
             steps = inline(censored(held.steps.value, held.budget), censored_interval(held.steps, held.budget))
             found.append([steps, f"{held.reached} of {held.steps.n}", inline(whole(end.value), interval(end))])
-            worded = _in_words(of_return, "a higher return", "a lower return").words
-            verdict = replace(verdict, words=f"{verdict.words}; {worded or 'the reported return is above the optimum'}")
+            verdict = replace(verdict, words=f"steps: {of_steps.short()}; return: {of_return.kind.value}")
         else:
             found.append([NOTHING] * 3)
         verdicts.append(verdict)
@@ -151,23 +141,25 @@ def _convergence(material: Material) -> Answered:
         ("final return, reported", [f"{row['final_mean_reward']:.1f}" for row in theirs]),
         ("final return, prl", [cells[2] for cells in found]),
     ]
-    answer = "Convergence was not measured here."
-    if runs := learning.seeds(stated[1]["cell"]):
-        answer = (
-            f"With {theirs[1]['workers']} workers, the PPO report needs {whole(theirs[1]['steps_to_minus_200'])} steps "
-            f"to reach a return of {target:g}. With preset `{runs[0]['configuration']['preset']}`, prl needs "
-            f"{found[1][0].partition(' [')[0].replace('>', 'more than')}"
-        )
-        optimum = learning.optimum and learning.optimum["mean_return"]
-        answer += f". No policy can average a return above {optimum:.1f} on this task." if optimum else "."
-    return Answered(
-        "Convergence", answer, _table("convergence", "Convergence of PPO on Pendulum-v1", columns, verdicts), figures
-    )
+    answer = findings.convergence_answer(experiment, material.documents, learning, stated[1])
+    table = _table("convergence", "Convergence of PPO on Pendulum-v1", columns, verdicts)
+    notes = _notes(findings.convergence_text(learning, stated[1]["cell"]))
+    return Answered("Convergence", answer, table, figures, notes)
 
 
-def _communication(material: Material) -> Answered:
-    given = (material.experiments["D4.programs"], material.documents, material.records)
-    times, shares = (transfers(*given, as_share=as_share) for as_share in (False, True))
+def _transfers(material: Material, as_share: bool) -> list[Comparison]:
+    return transfers(material.experiments["D4.programs"], material.documents, material.records, as_share)
+
+
+def _of_rays_share(verdict: Verdict) -> Verdict:
+    """A smaller share is the better one, which the word 'exceeded' alone would hide."""
+    if side := {Kind.EXCEEDED: "smaller", Kind.NOT_REACHED: "larger"}.get(verdict.kind):
+        return replace(verdict, words=f"Ray's share is {side} than reported ({verdict.short()})")
+    return brief(verdict)
+
+
+def communication_table(material: Material) -> Table:
+    times, shares = _transfers(material, as_share=False), _transfers(material, as_share=True)
     columns: Columns = [
         ("communication", [one.label for one in times]),
         ("ms, reported", [f"{one.document:.1f}" for one in times]),
@@ -178,18 +170,19 @@ def _communication(material: Material) -> Answered:
         ("% of a round, Ray", [_shown(one.design and one.design.scaled(100), 2) for one in shares]),
         ("% of a round, prl", [_shown(one.ours and one.ours.scaled(100), 2) for one in shares]),
     ]
-    verdicts = [_in_words(one.verdict, "Ray's share is smaller", "Ray's share is larger") for one in shares]
-    total = shares[-1]
-    sides = (("on Ray", total.design), ("in prl", total.ours))
-    here = " and ".join(f"{percent(share.value)} {side}" for side, share in sides if share)
-    answer = f"In the PPO report, communication takes {percent(total.document, 3)} of a round. "
-    steps = " and emulated steps" * (total.regime != "as_is")
-    answer += f"Here, with {total.workers} workers{steps}, it takes {here}." if here else "It was not measured here."
+    verdicts = [_of_rays_share(share.verdict) for share in shares]
+    return _table("communication", "Communication in a round of distributed PPO", columns, verdicts)
+
+
+def _communication(material: Material) -> Answered:
+    *parts, total = _transfers(material, as_share=True)
+    quantity = "communication share" if total.regime == "as_is" else "emulated communication share"
     return Answered(
         "Communication",
-        answer,
-        _table("communication", "Communication in a round of distributed PPO", columns, verdicts),
-        {("emulated " * bool(steps) + "communication share", one.label): one.verdict for one in shares[:-1]},
+        findings.communication_answer(material.records, _transfers(material, as_share=False)[-1], total),
+        communication_table(material),
+        {(quantity, part.label): part.verdict for part in parts},
+        findings.communication_notes(material.documents, material.records, total),
     )
 
 
@@ -210,18 +203,19 @@ def _reinforce(material: Material) -> Answered:
         ("speedup, reported", [number(row["speedup"]) for row in theirs]),
         ("speedup, prl", [NOTHING, _shown(timed[-1] and timed[-1].speedup)]),
     ]
-    verdicts = [_in_words(row.verdict, "higher", "lower") for row in returns]
-    verdicts = [replace(one, words=f"return {one.words}") if one.words else one for one in verdicts]
+    verdicts = [_about("return", row.verdict) for row in returns]
+    gains = {
+        "its own program": findings.sound(Reinforce(records).estimates.of("reinforce.speedup", "program-wait-pool-4")),
+        "prl": findings.sound(timed[-1] and timed[-1].speedup),
+    }
+    here = " and ".join(f"{side} reaches {number(gain.value)}" for side, gain in gains.items() if gain)
     answer = f"The techniques survey gives a speedup of {number(theirs[-1]['speedup'])} with 4 processes"
-    gain = timed[-1] and timed[-1].speedup
-    answer += f". Here, with emulated steps, prl reaches {number(gain.value)}" if gain else ". It was not measured here"
-    answer += "."
-    if returns[0].value:
-        answer += f" The returns here are of episodes of at most {Reinforce(records).curve(experiment)[1]} steps."
+    answer += f"; here, with emulated steps, {here}. " if here else ". There is no valid measurement of it here. "
+    answer += returns_text(experiment, documents, records)
     figures = {("REINFORCE return", row["configuration"]): one for row, one in zip(theirs, verdicts, strict=True)}
-    return Answered(
-        "REINFORCE", answer, _table("reinforce", "REINFORCE on CartPole after 200 epochs", columns, verdicts), figures
-    )
+    table = _table("reinforce", "REINFORCE on CartPole after 200 epochs", columns, verdicts)
+    notes = _notes("prl's minutes are projected from a few epochs, with a step cost calibrated to the serial row.")
+    return Answered("REINFORCE", answer, table, figures, notes if timed[-1] else ())
 
 
 def speedup_table(material: Material) -> Table:
@@ -230,10 +224,6 @@ def speedup_table(material: Material) -> Table:
 
 def convergence_table(material: Material) -> Table:
     return _convergence(material).table
-
-
-def communication_table(material: Material) -> Table:
-    return _communication(material).table
 
 
 def answered_tables(material: Material) -> list[Answered]:

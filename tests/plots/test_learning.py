@@ -9,7 +9,7 @@ import pytest
 
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
-from plots.learning import Crossing, Learning, evaluations, steps_to
+from plots.learning import Crossing, Learning, evaluations, judge_effect, steps_to
 from plots.method import Method
 from plots.records import RecordSet
 from plots.studies.ppo.claims import judge_c3
@@ -84,7 +84,7 @@ def test_curve_has_the_evaluations_that_all_seeds_have() -> None:
     ("returns", "final", "verdict"),
     [
         ([-900.0, -100.0, -100.0], -150.0, "confirmed"),
-        ([-900.0, -900.0, -100.0], -150.0, "inconclusive"),
+        ([-900.0, -900.0, -100.0], -150.0, "mixed"),
         ([-900.0, -900.0, -900.0, -900.0], -150.0, "mixed"),
         ([-900.0, -100.0, -100.0], -250.0, "mixed"),
     ],
@@ -112,3 +112,14 @@ def test_steps_and_returns_are_held_against_the_documents_own() -> None:
 def test_seconds_are_composed_of_steps_and_speed() -> None:
     there, never = (Crossing(Estimate(steps, steps, steps, 5), 5, 10_000) for steps in (5000.0, math.inf))
     assert (composed_seconds(there, 2000.0), composed_seconds(never, 2000.0)) == ("2.50 s", "> 5.00 s")
+
+
+@pytest.mark.parametrize(("low", "high", "verdict"), [(1, 3, "confirmed"), (1, 9, "confirmed"), (-1, 3, "refuted"), (-1, 9, "inconclusive")])
+def test_an_effect_is_refuted_only_if_none_shows_and_the_reported_one_is_excluded(low: float, high: float, verdict: str) -> None:
+    assert judge_effect(Estimate(2.0, low, high, 30), reported=5.0).kind.value == verdict
+
+
+def test_steps_that_one_seed_could_have_given_are_not_comparable() -> None:
+    row = {"cell": "learning.x", "document": ["parallel PPO", 4]}
+    seeds = learning(*(run([-900.0] * late + [-199.0]) for late in [10, *[15] * 29]))
+    assert judge_row(load_experiments()["D4.convergence"], load_documents(), seeds, row)[0].kind.value == "not comparable"

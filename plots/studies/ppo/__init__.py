@@ -29,7 +29,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     found: list[Block | None] = [
         Heading(3, "The document's own programs"),
         stated(programs),
-        programs_table(programs, records),
+        programs_table(programs, records, documents),
         bounds_table(programs, documents, records),
         curves_table(programs, records),
         Heading(3, "Training speed"),

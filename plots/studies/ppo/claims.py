@@ -5,21 +5,20 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable
 from dataclasses import replace
-
-import numpy as np
-from numpy.typing import NDArray
+from functools import partial
+from typing import Any
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
-from plots.learning import HELD, Learning
+from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
+from plots.learning import HELD, Learning, judge_effect
 from plots.records import RecordSet
-from plots.render.formats import interval, number, percent, percent_interval, whole
+from plots.render.formats import interval, number, percent, whole
 from plots.studies.ppo.programs import mode_name
-from plots.studies.ppo.side_by_side import WITHOUT_DESIGN, has_design
-from plots.timing import POLICY_PURPOSES, Timing, learning_share, rate, round_seconds, share
-from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, by_parts, decide, judge_above, judge_below, not_judged, not_run
-from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean
+from plots.studies.ppo.side_by_side import WITHOUT_DESIGN, has_design, out_of_reach
+from plots.timing import Timing, learning_share, round_seconds
+from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, by_parts, decide, judge_above, judge_below, not_judged, not_run
+from prl.statistics import Estimate
 
 _NO_PAIRS = not_run("no launches to compare")
 
@@ -39,28 +38,54 @@ def _overall(experiment: Experiment, documents: Documents, by_regime: dict[str, 
     return conclude(experiment, documents, verdict, evidence, REGIME_NAMES.get(regime, ""))
 
 
+def _by_either_form(verdicts: list[Verdict]) -> Verdict:
+    return any_of(verdicts) if len({verdict.kind for verdict in verdicts}) > 1 else all_of(verdicts)
+
+
+def _against_distributed(
+    experiment: Experiment,
+    records: RecordSet,
+    settings: list[dict[str, Any]],
+    judge: Callable[[Estimate], Verdict],
+    combine: Callable[[list[Verdict]], Verdict],
+) -> tuple[dict[str, Verdict], list[Evidence]]:
+    """Judges every form of the parallel program, so that none is chosen by its data. The verdicts are by regime and workers."""
+    verdicts, evidence = {}, []
+    for timing in (Timing(records, regime) for regime in REGIMES):
+        for setting in settings:
+            where, forms = REGIME_NAMES[timing.regime], setting["parallel"]
+            parts = []
+            for form in [forms] if isinstance(forms, str) else forms:
+                cells = [form, setting["distributed"]]
+                if not all(timing.exists(cell) for cell in cells):
+                    continue
+                ratio = timing.estimates.of("ppo.parallel_over_distributed", *cells)
+                parts.append(_missing(timing, cells) or (judge(ratio) if ratio else _NO_PAIRS))
+                what = f"{' / '.join(map(mode_name, cells))}, {setting['workers']} workers"
+                evidence.append(evidence_of(where, what, ratio, parts[-1]))
+            judged = [part for part in parts if part.kind not in (Kind.NOT_RUN, Kind.NOT_JUDGED)]
+            if parts and timing.regime in experiment.parameters["decides"]:
+                verdicts[f"{where}, {setting['workers']} workers"] = combine(judged) if judged else parts[0]
+    return verdicts, evidence
+
+
 def judge_c1(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
     parameters = experiment.parameters
-    verdicts: dict[str, Verdict] = {}
-    evidence = []
-    for timing in (Timing(records, regime) for regime in REGIMES):
-        for pair in parameters["pairs"]:
-            cells, where = [pair["parallel"], pair["distributed"]], REGIME_NAMES[timing.regime]
-            if not all(timing.exists(cell) for cell in cells):
-                continue
-            what = f"{' / '.join(map(mode_name, cells))}, {pair['workers']} workers"
-            ratio = timing.rate_ratio(*cells)
-            verdict = _missing(timing, cells) or (judge_above(ratio, parameters["line"]) if ratio else _NO_PAIRS)
-            evidence.append(evidence_of(where, what, ratio, verdict))
-            verdicts[f"{where}, {pair['workers']} workers"] = verdict
-    counts = np.atleast_1d(parameters["workers"])
+    faster = partial(judge_above, line=parameters["line"])
+    verdicts, evidence = _against_distributed(experiment, records, parameters["pairs"], faster, _by_either_form)
+    counts = parameters["workers"] if isinstance(parameters["workers"], list) else [parameters["workers"]]
     where, verdict = decide(verdicts, [f"{REGIME_NAMES[r]}, {n} workers" for r in parameters["decides"] for n in counts])
-    return conclude(experiment, documents, verdict if where else _NO_PAIRS, evidence, where)
+    claim = conclude(experiment, documents, verdict if where else _NO_PAIRS, evidence, where)
+    regime, _, workers = where.partition(", ")
+    for row in evidence:
+        if row.n and row.where == regime and row.what.endswith(workers) and row.verdict.kind is verdict.kind:
+            return replace(claim, note=f"Judged on the {row.what.partition(' / ')[0]} against {workers}.")
+    return claim
 
 
 def _efficiency_change(timing: Timing, at_8: str, at_16: str) -> Estimate | None:
     """Efficiency at 16 workers over that at 8; the serial rate cancels."""
-    ratio = timing.rate_ratio(at_16, at_8)
+    ratio = timing.estimates.of("ppo.speedup_from_8_to_16", at_16, at_8)
     return ratio.scaled(timing.workers(at_8) / timing.workers(at_16)) if ratio else None
 
 
@@ -72,23 +97,24 @@ def judge_c2(experiment: Experiment, documents: Documents, records: RecordSet) -
         at_8, at_16, serial = parameters["at_8"], parameters["at_16"], parameters["serial"]
         if not timing.exists(at_8) and timing.regime not in parameters["decides"]:
             continue
-        speedup, change = timing.rate_ratio(at_8, serial), _efficiency_change(timing, at_8, at_16)
+        speedup, change = timing.speedup(at_8), _efficiency_change(timing, at_8, at_16)
         missing = _missing(timing, [at_8, at_16, serial])
         if speedup is None or change is None:
             by_regime[timing.regime] = missing or not_run("no launches to compare")
             evidence.append(no_evidence(REGIME_NAMES[timing.regime], "speedup at 8 and 16 workers", by_regime[timing.regime]))
             continue
         line = parameters["speedup_at_8"] * (1 - parameters["tolerance"])
-        parts = [missing or judge_above(speedup, line), missing or judge_below(change, 1.0)]
+        unreachable = out_of_reach(timing, at_8, serial, line) if parameters["must_be_reachable"] else None
+        parts = [missing or unreachable or judge_above(speedup, line), missing or judge_below(change, 1.0)]
         where = REGIME_NAMES[timing.regime]
         evidence.append(evidence_of(where, f"speedup of 8 {mode_name(at_8)} (threshold {number(line, 2)})", speedup, parts[0]))
         evidence.append(evidence_of(where, f"efficiency of 16 / of 8 {mode_name(at_8)} (threshold 1)", change, parts[1]))
         by_regime[timing.regime] = by_parts(parts)
-    return _overall(experiment, documents, by_regime, evidence)
-
-
-def _difference(statistic: Callable[..., NDArray[np.float64]]) -> Callable[..., NDArray[np.float64]]:
-    return lambda ours, theirs: statistic(ours) - statistic(theirs)
+    claim = _overall(experiment, documents, by_regime, evidence)
+    if claim.verdict.kind is not Kind.NOT_COMPARABLE:
+        return claim
+    growth = [row for row in evidence if row.where == claim.decided_by][-1]
+    return replace(claim, note=f"The sub-linear growth alone is {growth.verdict.kind.value}.")
 
 
 def _reached(learning: Learning, cell: str, threshold: float) -> str:
@@ -103,6 +129,7 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
     single, threshold = parameters["single"], parameters["threshold_return"]
     verdicts: dict[str, Verdict] = {}
     evidence = []
+    note = ""
     for cell in parameters["parallel"]:
         absent = [name for name in (cell, single) if not learning.seeds(name)]
         where = f"{records.plan['cells'][cell]['environments']} environments"
@@ -110,11 +137,13 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
             verdicts[cell] = not_run(learning.why_missing(absent[0]))
             evidence.append(no_evidence(where, "steps and return against 1 environment", verdicts[cell]))
             continue
-        groups = [learning.restricted_steps(name, threshold, HELD) for name in (cell, single)]
-        steps = bootstrap(groups, _difference(mean))
-        final = bootstrap([learning.final_returns(name) for name in (cell, single)], _difference(interquartile_mean))
-        parts = [judge_below(steps, 0.0), judge_above(final, 0.0)]
-        bounds = f"[{whole(steps.low)}, {whole(steps.high)}]" if not math.isnan(steps.low) else "–"
+        steps = learning.estimates.of("ppo.steps_difference", cell, single, target=threshold)
+        final = learning.estimates.of("ppo.return_difference", cell, single)
+        assert steps is not None and final is not None
+        parts = [judge_effect(steps.scaled(-1), parameters["reported_saving"]), judge_effect(final, parameters["reported_gain"])]
+        if cell == parameters["decides"] and parts[0].kind is Kind.REFUTED:
+            note = f"A mean saving of the reported {whole(parameters['reported_saving'])} steps is excluded."
+        bounds = interval(steps, 1)
         reached = " and ".join(_reached(learning, name, threshold) for name in (cell, single))
         evidence.append(
             Evidence(where, f"steps to -200, difference ({reached} held it)", whole(steps.value), bounds, steps.n, parts[0])
@@ -123,33 +152,35 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
         verdicts[cell] = by_parts(parts)
     decides = parameters["decides"]
     where = f"{records.plan['cells'][decides]['environments']} environments"
-    return conclude(experiment, documents, verdicts[decides], evidence, where)
-
-
-def _slope(workers: list[int], centre: Statistic) -> Callable[..., NDArray[np.float64]]:
-    """Least-squares slope over log2 W of the shares; one group for each W."""
-    x = np.log2(np.array(workers, float))
-    weights = (x - x.mean()) / ((x - x.mean()) ** 2).sum()
-    return lambda *groups: np.asarray(sum(w * centre(group) for w, group in zip(weights, groups, strict=True)))
+    return replace(conclude(experiment, documents, verdicts[decides], evidence, where), note=note)
 
 
 def judge_c4(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
     cells = experiment.parameters["cells"]
+    few, many = cells[0], cells[-1]
     by_regime: dict[str, Verdict] = {}
     evidence = []
     for timing in (Timing(records, regime) for regime in REGIMES):
-        where, missing = REGIME_NAMES[timing.regime], _missing(timing, cells)
-        if missing and not all(timing.launches(cell) for cell in cells):
-            by_regime[timing.regime] = missing
-            evidence.append(no_evidence(where, "slope of the share", missing))
+        if not timing.exists(many) and timing.regime not in experiment.parameters["decides"]:
             continue
-        shares = [[share(record, POLICY_PURPOSES) for record in timing.launches(cell).values()] for cell in cells]
-        slope = bootstrap(shares, _slope([timing.workers(cell) for cell in cells], records.method.centre))
+        where, missing = REGIME_NAMES[timing.regime], _missing(timing, [few, many])
+        slope = None
+        if timing.exists(few) and timing.exists(many):
+            doublings = math.log2(timing.workers(many) / timing.workers(few))
+            slope = timing.estimates.of("ppo.share_growth", many, few, doublings=doublings)
+        if slope is None:
+            by_regime[timing.regime] = missing or _NO_PAIRS
+            evidence.append(no_evidence(where, "slope of the share", by_regime[timing.regime]))
+            continue
         verdict = by_regime[timing.regime] = missing or judge_above(slope, 0.0)
-        listed = ", ".join(percent(records.method.estimate(part).value) for part in shares)
-        what = f"share at W = {', '.join(str(timing.workers(cell)) for cell in cells)}: {listed}; slope a doubling"
-        evidence.append(Evidence(where, what, percent(slope.value), percent_interval(slope), slope.n, verdict))
-    return _overall(experiment, documents, by_regime, evidence)
+        shares = {cell: timing.estimates.of("ppo.transfer_share", cell) for cell in cells}
+        listed = ", ".join(f"{percent(share.value)} with {timing.workers(cell)}" for cell, share in shares.items() if share)
+        evidence.append(share_evidence(where, f"share of {listed} {mode_name(many)}; slope a doubling", slope, verdict))
+    claim = _overall(experiment, documents, by_regime, evidence)
+    if claim.verdict.kind is Kind.CONFIRMED and claim.decided_by == REGIME_NAMES["wait"]:
+        if Timing(records, "wait").workers(many) > records.usable_cores:
+            return replace(claim, note="The workers share cores, which favours the claim.")
+    return claim
 
 
 def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
@@ -160,48 +191,36 @@ def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -
     for timing in (Timing(records, regime) for regime in REGIMES):
         if not timing.exists(cell) and timing.regime not in parameters["decides"]:
             continue
-        where, missing, pairs = REGIME_NAMES[timing.regime], _missing(timing, [cell, serial]), timing.pairs(cell, serial)
-        if not pairs:
-            by_regime[timing.regime] = missing or not_run("no launches to compare")
+        where, missing = REGIME_NAMES[timing.regime], _missing(timing, [cell, serial])
+        workers = timing.workers(cell) if timing.exists(cell) else 0
+        loss = timing.estimates.of("ppo.loss_seconds", cell, serial, workers=workers)
+        explained = timing.estimates.of("ppo.loss_explained", cell, serial, workers=workers)
+        if loss is None or explained is None:
+            by_regime[timing.regime] = missing or _NO_PAIRS
             evidence.append(no_evidence(where, "loss explained by communication", by_regime[timing.regime]))
             continue
-        workers = timing.workers(cell)
-        # The serial run's rounds may be shorter, so its seconds are taken for as many steps.
-        rounds = [(round_seconds(a), round_seconds(a) * rate(a) / rate(b)) for a, b in pairs]
-        losses = [own - alone / workers for own, alone in rounds]
-        explained = records.method.ratio([share(a, POLICY_PURPOSES) * round_seconds(a) for a, _ in pairs], losses)
         verdict = by_regime[timing.regime] = missing or judge_above(explained, parameters["line"])
-        loss = float(np.median(losses))
-        learning = [own * learning_share(a) for (own, _), (a, _) in zip(rounds, pairs, strict=True)]
-        learned = float(np.median(learning)) * (1 - 1 / workers)
+        learned = timing.typical(cell, lambda run: round_seconds(run) * learning_share(run)) * (1 - 1 / workers)
         what = (
-            f"{workers} {mode_name(cell)}: loss {number(1e3 * loss)} ms a round, of it {number(1e3 * learned)} ms learning that "
+            f"{workers} {mode_name(cell)}: loss {number(1e3 * loss.value)} ms a round, of it {number(1e3 * learned)} ms learning that "
             "is not divided; part that communication explains"
         )
-        evidence.append(Evidence(where, what, percent(explained.value), percent_interval(explained), explained.n, verdict))
+        evidence.append(share_evidence(where, what, explained, verdict))
     return _overall(experiment, documents, by_regime, evidence)
-
-
-def _fastest(timing: Timing, cells: list[str]) -> str:
-    return max(cells, key=lambda cell: timing.typical(cell, rate) if timing.launches(cell) else 0.0)
 
 
 def judge_c7(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
     parameters = experiment.parameters
-    by_regime: dict[str, Verdict] = {}
-    evidence = []
-    for timing in (Timing(records, regime) for regime in parameters["decides"]):
-        parts = []
-        for key, judge, line in (("many", judge_above, parameters["line"]), ("few", judge_below, 1 / parameters["line"])):
-            setting = parameters[key]
-            cells = [setting["distributed"], _fastest(timing, setting["parallel"])]
-            ratio = timing.rate_ratio(*cells)
-            what = f"{' / '.join(map(mode_name, cells))} at {setting['workers']} workers (threshold {number(line, 3)})"
-            parts.append(_missing(timing, [cells[0], *setting["parallel"]]) or (judge(ratio, line) if ratio else _NO_PAIRS))
-            evidence.append(evidence_of(REGIME_NAMES[timing.regime], what, ratio, parts[-1]))
-        unjudged = [part for part in parts if part.kind in (Kind.NOT_RUN, Kind.NOT_JUDGED)]
-        by_regime[timing.regime] = unjudged[0] if unjudged else by_parts(parts)
-    return _overall(experiment, documents, by_regime, evidence)
+    slower = partial(judge_below, line=1 / parameters["line"])
+    faster = partial(judge_above, line=parameters["line"])
+    halves = (
+        _against_distributed(experiment, records, [parameters["many"]], slower, all_of),
+        _against_distributed(experiment, records, [parameters["few"], *parameters.get("fewer", ())], faster, _by_either_form),
+    )
+    places, parts = zip(*(decide(verdicts, verdicts) if verdicts else ("", _NO_PAIRS) for verdicts, _ in halves), strict=True)
+    unjudged = [part for part in parts if part.kind in (Kind.NOT_RUN, Kind.NOT_JUDGED)]
+    evidence = [row for _, rows in halves for row in rows]
+    return conclude(experiment, documents, unjudged[0] if unjudged else by_parts(parts), evidence, "; ".join(filter(None, places)))
 
 
 _JUDGES = {
@@ -230,7 +249,7 @@ def _with_ours(experiment: Experiment, documents: Documents, records: RecordSet)
         return ours
     beside = tuple(replace(one, verdict=not_judged("beside it")) for one in ours.evidence if one.n)
     if beside and not has_design(records):
-        return replace(ours, verdict=WITHOUT_DESIGN, evidence=beside)
+        return replace(ours, verdict=WITHOUT_DESIGN, evidence=beside, note="")
     claim = judge(experiment, documents, records)
     return replace(claim, evidence=claim.evidence + beside)
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.records import Record, RecordSet
+from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, milliseconds, number, percent, percent_interval, size, whole
 from plots.timing import ALL_PURPOSES, POLICY_PURPOSES, Timing, per_round, share
 from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, not_run
+from prl.statistics import Estimate
 
 # The document's rows and the purposes that they are measured as.
 _ROWS = {
@@ -20,8 +21,13 @@ TOTAL = "together"
 _LEARNING_PURPOSES = (*POLICY_PURPOSES, "gradients")
 
 
-def _transfer(record: Record, purposes: tuple[str, ...]) -> float:
-    return sum(per_round(record, purpose, "transfer_seconds") for purpose in purposes)
+def transfer(timing: Timing, cell: str, purposes: tuple[str, ...], as_share: bool) -> Estimate | None:
+    """Milliseconds of a round, or the share of it; for one of the document's rows, or for both."""
+    name = purposes[0] if len(purposes) == 1 else "transfer"
+    if as_share:
+        return timing.estimates.of(f"ppo.{name}_share", cell)
+    seconds = timing.estimates.of(f"ppo.{name}_seconds", cell)
+    return seconds.scaled(1e3) if seconds else None
 
 
 def document_rows(documents: Documents) -> list[tuple[str, tuple[str, ...], float, float]]:
@@ -46,11 +52,11 @@ def _judged_row(experiment: Experiment, timing: Timing, row: tuple[str, tuple[st
     cell = experiment.parameters["judged_cell"]
     verdict = judge_share(experiment, timing, purposes, document_share)
     known = (REGIME_NAMES[timing.regime], name, number(document_ms, 4), percent(document_share, 3))
-    if not timing.launches(cell):
+    part = transfer(timing, cell, purposes, as_share=True)
+    spent = transfer(timing, cell, purposes, as_share=False)
+    if part is None or spent is None:
         return Row((*known, NOTHING, NOTHING, NOTHING, "0", verdict), measured=False)
-    part = timing.estimate(cell, lambda record: share(record, purposes))
-    spent = timing.typical(cell, lambda record: _transfer(record, purposes))
-    measured = (milliseconds(spent), percent(part.value), percent_interval(part), str(part.n))
+    measured = (number(spent.value), percent(part.value), percent_interval(part), str(part.n))
     return Row((*known, *measured, verdict), strong=name == TOTAL)
 
 

@@ -14,8 +14,12 @@ from plots.learning import HELD, Crossing, Learning
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, interval, number, seconds, whole
+from plots.settings import network_of
 from plots.timing import Timing, rate, round_seconds
 from plots.verdicts import NO_FIGURE, Kind, Verdict, judge_figure, not_run
+
+WITHIN_SEEDS = Verdict(Kind.NOT_COMPARABLE, "within the range of our seeds")
+SMALL_SAMPLE = Verdict(Kind.NOT_COMPARABLE, "possible only as a small sample")
 
 
 def measured_rows(experiment: Experiment, records: RecordSet) -> list[dict[str, Any]]:
@@ -45,11 +49,14 @@ def judge_row(experiment: Experiment, documents: Documents, learning: Learning, 
     crossing = learning.crossing(row["cell"], experiment.parameters["threshold_return"], HELD)
     of_steps = judge_figure(crossing.steps, steps, tolerance, higher_is_better=False)
     of_final = judge_figure(learning.final_return(row["cell"]), final, tolerance)
+    fewest, most = learning.steps_range(row["cell"], experiment.parameters["threshold_return"])
+    if fewest <= steps <= most:
+        of_steps = WITHIN_SEEDS
     if row.get("deviates"):
         of_steps = of_final = Verdict(Kind.NOT_COMPARABLE)
     optimum = learning.optimum
     beyond = optimum is not None and final > optimum["mean_return"] + optimum["error"]
-    return of_steps, Verdict(Kind.ABOVE_OPTIMUM) if beyond else of_final
+    return of_steps, SMALL_SAMPLE if beyond else of_final
 
 
 def deviations(record: Record) -> list[str]:
@@ -72,6 +79,13 @@ class Runs:
     first: dict[str, Any]
 
 
+def _together(verdicts: tuple[Verdict, ...]) -> Verdict:
+    """Figures that share a row keep their own verdicts."""
+    if len(set(verdicts)) == 1:
+        return verdicts[0]
+    return Verdict(Kind.MIXED, words="; ".join(verdict.short() for verdict in verdicts))
+
+
 def distinct_runs(experiment: Experiment, documents: Documents, learning: Learning) -> list[Runs]:
     by_cell: dict[str, list[dict[str, Any]]] = {}
     for row in measured_rows(experiment, learning.records):
@@ -83,7 +97,7 @@ def distinct_runs(experiment: Experiment, documents: Documents, learning: Learni
             label += f", with {', '.join(deviations(learning.seeds(cell)[0]))}"
         steps, finals = zip(*(_figures(documents, row) for row in rows), strict=True)
         judged = zip(*(judge_row(experiment, documents, learning, row) for row in rows), strict=True)
-        of_steps, of_final = (each[0] if len(set(each)) == 1 else Verdict(Kind.MIXED) for each in judged)
+        of_steps, of_final = map(_together, judged)
         theirs = ("; ".join(map(whole, steps)), "; ".join(number(final, 4) for final in finals))
         found.append(Runs(label, cell, *theirs, (of_steps, of_final), rows[0]))
     return found
@@ -130,6 +144,8 @@ def _composed_row(experiment: Experiment, records: RecordSet, row: dict[str, Any
             cells.append("not run")  # why stands in the speed table
             continue
         mark = " (oversubscribed)" if timing.oversubscribed(cell) else ""
+        if network_of(records, row["cell"]) != network_of(records, f"{regime}.{cell}"):
+            mark += " (speed of another network)"
         cells.append(composed_seconds(crossing, timing.typical(cell, rate)) + mark)
     return Row((row["label"], f"{crossing.reached}/{crossing.steps.n}", *cells))
 

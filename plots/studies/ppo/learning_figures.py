@@ -19,8 +19,8 @@ from plots.studies.ppo.convergence_tables import measured_rows
 from plots.timing import Timing, rate
 
 _CURVES = (
-    ("learning.document-n1", "preset d4-faithful, 1 environment", BLACK),
-    ("learning.document-n4", "preset d4-faithful, 4 environments", GREY),
+    ("learning.document-n1", "the report's settings, 1 environment", BLACK),
+    ("learning.document-n4", "the report's settings, 4 environments", GREY),
     ("learning.d4-n1", "preset d4, 1 environment", BLUE),
     ("learning.d4-n4", "preset d4, 4 environments", ORANGE),
     ("learning.d4-n16", "preset d4, 16 environments", VERMILION),

@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents, load_documents
 from plots.learning import HELD, Learning
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, inline
 from plots.rules import mean_over_run
+from plots.studies.ppo.side_by_side import speedups
 from plots.studies.ppo.speed_tables import amdahl_bound
 from plots.subjects import Subject, subject_table, with_interval
 from plots.timing import Timing
-from plots.verdicts import NO_FIGURE, not_judged
+from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, not_judged
 from prl.statistics import bootstrap, mean
 
 _MODES = {"torch-single": "single process", "torch-parallel": "vector processes", "torch-ray": "Ray actors"}
-_MODES |= {"torch-ray-vector": "RayVecEnv", "torch-ray-put": "Ray actors, `ray.put`"}
+_MODES |= {"torch-ray-vector": "RayVecEnv", "torch-ray-put": "Ray actors, `ray.put`", "torch-loop": "in-process VecEnv"}
 
 
 def mode_name(cell: str) -> str:
@@ -24,14 +26,25 @@ def mode_name(cell: str) -> str:
     return {**_MODES, "mpi": "MPI ranks"}.get(mode, mode)
 
 
-def programs_table(experiment: Experiment, records: RecordSet) -> Table:
+def programs_table(experiment: Experiment, records: RecordSet, documents: Documents | None = None) -> Table:
+    reported = speedups(experiment, documents or load_documents(), records)
+    verdicts = {f"{figure.regime}.{figure.cell}": figure.verdict for figure in reported}
     single, subjects = experiment.parameters["single"], []
     cells = {name: cell for name, cell in records.plan["cells"].items() if ".torch-" in name}
-    for name in sorted(cells, key=lambda name: (name.startswith("wait"), "ray" in name, cells[name]["workers"])):
+    sizes = {name: (cell["workers"], cell.get("environments", 1)) for name, cell in cells.items()}
+    for name in sorted(cells, key=lambda name: (name.startswith("wait"), "ray" in name, sizes[name])):
         regime, _, cell = name.partition(".")
-        bound, beaten = amdahl_bound(Timing(records, regime), cell, single)
-        verdict = NO_FIGURE if cell == single else not_judged(f"{'beats its ' * beaten}Amdahl bound {bound}")
-        subjects.append(Subject(mode_name(cell), name, f"{regime}.{single}", verdict))
+        timing, label = Timing(records, regime), mode_name(cell)
+        if environments := cells[name].get("environments"):
+            label += f", {environments} environments"
+        if timing.workers(cell) == 1:
+            verdict = NO_FIGURE
+        elif timing.oversubscribed(cell):
+            verdict = OVERSUBSCRIBED
+        else:
+            bound, beaten = amdahl_bound(timing, cell, single)
+            verdict = not_judged(f"{'beats its ' * beaten}Amdahl bound {bound}")
+        subjects.append(Subject(label, name, f"{regime}.{single}", verdicts.get(name, verdict)))
     return subject_table(experiment.id, "The document's design in PyTorch", records, subjects)
 
 
@@ -46,7 +59,7 @@ def curves_table(experiment: Experiment, records: RecordSet) -> Table | None:
         steps = inline(censored(held.steps.value, held.budget), censored_interval(held.steps, held.budget))
         returns = (bootstrap([area], mean), learning.final_return(cell))
         rows.append(Row((label, *map(with_interval, returns), steps, f"{held.reached}/{held.steps.n}")))
-    difference = bootstrap(areas, lambda ours, theirs: mean(ours) - mean(theirs))
+    difference = learning.estimates.of("ppo.curves_difference", *cells.values())
     rows.append(Row(("difference", with_interval(difference), *[NOTHING] * 3)))
     columns = ("program", "mean return over the run", "final return", "steps until held", "held")
     title = "Learning curves of preset d4 with 4 environments in both programs, with 95 % intervals"

@@ -1,25 +1,23 @@
 """The document's speedups and communication beside its design run here and ours.
 
 Only its design gets a verdict: its speedups at native cost, with a core for each worker, and its shares of a round.
+Every page takes those verdicts from here.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass
-from functools import partial
 
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
-from plots import hosts
-from plots.records import Record, RecordSet
+from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, percent_interval
-from plots.studies.ppo.communication_tables import TOTAL, document_rows
-from plots.studies.ppo.speed_tables import amdahl_bound
+from plots.studies.ppo.communication_tables import TOTAL, document_rows, transfer
+from plots.studies.ppo.speed_tables import amdahl_bound, amdahl_limit
 from plots.subjects import summary_row, with_interval
-from plots.timing import Timing, per_round, round_seconds
-from plots.verdicts import Kind, Verdict, emulated, judge_figure, not_judged, not_run
+from plots.timing import Timing
+from plots.verdicts import Kind, Verdict, emulated, judge_figure, not_run
 from prl.statistics import Estimate
 
 
@@ -37,10 +35,12 @@ class Comparison:
     link: Estimate | None
     verdict: Verdict
     put: Estimate | None = None  # the design, with its weights sent through Ray's object store
+    cell: str = ""  # of the design, without its regime
 
 
 # Of the records of the first two releases.
 WITHOUT_DESIGN = Verdict(Kind.NOT_COMPARABLE, "MPI replaces Ray")
+OTHER_ROUND = Verdict(Kind.NOT_COMPARABLE, "the rounds differ in length")
 
 
 def has_design(records: RecordSet) -> bool:
@@ -52,77 +52,75 @@ def _regime(records: RecordSet, workers: int) -> str:
     return "as_is" if workers <= records.usable_cores else "wait"
 
 
-def _bounds(timing: Timing, baselines: dict[str, str]) -> Verdict:
-    """In the order of the cells."""
-    bounds = [amdahl_bound(timing, cell, baseline) for cell, baseline in baselines.items()]
-    return not_judged("bounds " + ", ".join(bound + " (beaten)" * beaten for bound, beaten in bounds))
+def out_of_reach(timing: Timing, cell: str, baseline: str, needed: float) -> Verdict | None:
+    """The verdict on a speedup that the baseline's share of learning does not allow here."""
+    limit = amdahl_limit(timing, timing.workers(cell), baseline)
+    speedup = timing.speedup(cell)
+    if speedup is None or max(limit, speedup.low) >= needed:
+        return None
+    where = "at native cost" if timing.regime == "as_is" else "here"
+    return Verdict(Kind.NOT_COMPARABLE, f"Amdahl's law allows {number(limit)} {where}")
+
+
+def _judge_speedup(experiment: Experiment, timing: Timing, cell: str, figure: float) -> Verdict:
+    single, tolerance = experiment.parameters["single"], experiment.parameters["tolerance"]
+    speedup = timing.speedup(cell)
+    if speedup is None:
+        return not_run(timing.why_missing(single if timing.launches(cell) else cell))
+    if verdict := out_of_reach(timing, cell, single, figure * (1 - tolerance)):
+        return verdict
+    if timing.regime == "as_is":
+        return judge_figure(speedup, figure, tolerance)
+    bound, beaten = amdahl_bound(timing, cell, single)
+    reason = f"emulated, with an Amdahl bound of {bound}"
+    return Verdict(Kind.NOT_COMPARABLE, f"{reason} (beaten)" if beaten else reason)
 
 
 def speedups(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Comparison]:
-    parameters, found = experiment.parameters, []
-    for row in parameters["speedups"]:
+    found = []
+    for row in experiment.parameters["speedups"]:
         theirs = documents.row(row["table"], *row["document"])
-        workers, figure = int(theirs["workers"]), float(theirs["speedup"])
+        workers, figure, cell = int(theirs["workers"]), float(theirs["speedup"]), row["design"]
         timing = Timing(records, _regime(records, workers))
-        design = timing.rate_ratio(row["design"], parameters["single"])
-        if not has_design(records):
-            verdict = WITHOUT_DESIGN
-        elif timing.regime != "as_is":
-            verdict = _bounds(timing, {row["design"]: parameters["single"], row["ours"]: "serial"})
-        elif design is None:
-            verdict = not_run(timing.why_missing(row["design"]))
-        else:
-            verdict = judge_figure(design, figure, parameters["tolerance"])
-        ours, link = (timing.rate_ratio(row.get(side, ""), "serial") for side in ("ours", "link"))
+        if timing.exists(cell) and timing.oversubscribed(cell):
+            timing = Timing(records, "wait")
+        verdict = _judge_speedup(experiment, timing, cell, figure) if has_design(records) else WITHOUT_DESIGN
+        design, ours, link = (timing.speedup(row.get(side, "")) for side in ("design", "ours", "link"))
         found.append(
-            Comparison(row["table"], row["label"], workers, timing.regime, figure, design, ours, link, verdict)
+            Comparison(
+                row["table"], row["label"], workers, timing.regime, figure, design, ours, link, verdict, cell=cell
+            )
         )
     return found
 
 
-def _transfer_seconds(record: Record, purposes: tuple[str, ...]) -> float:
-    return sum(per_round(record, purpose, "transfer_seconds") for purpose in purposes)
-
-
-def _link_seconds(record: Record, purposes: tuple[str, ...]) -> float:
-    """TCP takes a message over before it has crossed, so only the total can be measured. A part is projected from the
-    bytes of the ranks on the other host."""
-    if len(purposes) > 1:
-        return hosts.communication_seconds(record)
-    workers = record["configuration"]["workers"]
-    crossing = per_round(record, purposes[0], "bytes") * (workers // 2) / (workers - 1)
-    return float(8 * crossing / record["link"]["bits_per_second"])
-
-
-def _transfer(timing: Timing, cell: str, seconds: Callable[[Record], float], as_share: bool) -> Estimate | None:
-    if not timing.launches(cell):
-        return None
-    return timing.estimate(cell, lambda run: seconds(run) / round_seconds(run) if as_share else 1e3 * seconds(run))
-
-
 def transfers(experiment: Experiment, documents: Documents, records: RecordSet, as_share: bool) -> list[Comparison]:
     """Milliseconds or shares of a round: the document's two rows, then their sum."""
-    counts = experiment.parameters["communication_workers"]
+    counts, tolerance = experiment.parameters["communication_workers"], experiment.parameters["tolerance"]
     workers = next((count for count in counts if count <= records.usable_cores), counts[0])
     timing, found = Timing(records, _regime(records, workers)), []
+    cell = f"torch-ray-{workers}"
     for name, purposes, milliseconds, share in document_rows(documents):
         figure = share if as_share else milliseconds
-        design, ours, link = (
-            _transfer(timing, f"{cell}-{workers}", partial(seconds, purposes=purposes), as_share)
-            for cell, seconds in (("torch-ray", _transfer_seconds), ("mpi", _transfer_seconds), ("link", _link_seconds))
+        design, ours, link, put = (
+            transfer(timing, f"{mode}-{workers}", purposes, as_share)
+            for mode in ("torch-ray", "mpi", "link", "torch-ray-put")
         )
+        spent = transfer(timing, cell, purposes, as_share=False)
         if not has_design(records):
             verdict = WITHOUT_DESIGN
-        elif design is None:
-            verdict = not_run(timing.why_missing(f"torch-ray-{workers}"))
+        elif design is None or spent is None:
+            verdict = not_run(timing.why_missing(cell))
         elif not as_share:
             verdict = Verdict(Kind.NOT_COMPARABLE, "other hardware")
         else:
-            verdict = judge_figure(design, figure, experiment.parameters["tolerance"], higher_is_better=False)
+            verdict = judge_figure(design, share, tolerance, higher_is_better=False)
+            in_reported_round = judge_figure(spent, milliseconds, tolerance, higher_is_better=False)
+            if verdict.kind in (Kind.EXCEEDED, Kind.NOT_REACHED) and in_reported_round.kind is not verdict.kind:
+                verdict = OTHER_ROUND
             verdict = verdict if timing.regime == "as_is" else emulated(verdict)
-        put = _transfer(timing, f"torch-ray-put-{workers}", partial(_transfer_seconds, purposes=purposes), as_share)
         found.append(
-            Comparison("D4.communication", name, workers, timing.regime, figure, design, ours, link, verdict, put)
+            Comparison("D4.communication", name, workers, timing.regime, figure, design, ours, link, verdict, put, cell)
         )
     return found
 
@@ -148,7 +146,7 @@ def bounds_table(experiment: Experiment, documents: Documents, records: RecordSe
         for one in speedups(experiment, documents, records)
     ]
     for one in transfers(experiment, documents, records, as_share=False):
-        label = f"ms of {one.label}, {one.workers} workers" + ", projected for the link" * is_projected(one)
+        label = f"milliseconds, {one.label}, {one.workers} workers" + ", projected for the link" * is_projected(one)
         rows.append(
             Row((label, REGIME_NAMES[one.regime], f"{one.document:.1f}", *_sides(one), one.verdict), bool(one.ours))
         )

@@ -12,7 +12,7 @@ from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, whole
 from plots.studies.ppo import amdahl
-from plots.timing import Timing, learning_share, rate
+from plots.timing import Timing
 from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, beats_bound, decide, not_judged, not_run
 from prl.statistics import Estimate
 
@@ -44,14 +44,19 @@ def _document_figures(experiment: Experiment, documents: Documents, row: Definit
     return float(figures["fps"]), float(figures["speedup"])
 
 
+def amdahl_limit(timing: Timing, workers: int, baseline: str) -> float:
+    """The most that rollout workers can gain on the baseline; not a number without its runs."""
+    learning = timing.estimates.of("ppo.learning_share", baseline)
+    return amdahl.speedup(workers, learning.value) if learning else math.nan
+
+
 def amdahl_bound(timing: Timing, cell: str, baseline: str) -> tuple[str, bool]:
     """The most that the cell's rollout workers can gain on the baseline, and whether its speedup clearly beats that."""
-    pairs = timing.pairs(cell, baseline)
-    if not pairs:
+    speedup = timing.estimates.of("ppo.speedup", cell, baseline)
+    if speedup is None:
         return NOTHING, False
-    bounds = [amdahl.speedup(timing.workers(cell), learning_share(serial)) for _, serial in pairs]
-    over_bound = timing.method.ratio([rate(own) / rate(serial) for own, serial in pairs], bounds)
-    return number(timing.method.estimate(bounds).value), beats_bound(over_bound)
+    limit = amdahl_limit(timing, timing.workers(cell), baseline)
+    return number(limit), beats_bound(speedup.scaled(1 / limit))
 
 
 def _verdict(timing: Timing, row: Definition, workers: int, baseline: str, figure: float) -> Verdict:
@@ -77,12 +82,12 @@ def speed_rows(experiment: Experiment, documents: Documents, records: RecordSet,
             continue
         workers = timing.workers(row.cell)
         figures = _document_figures(experiment, documents, row)
-        speedup = timing.rate_ratio(row.cell, baseline)
-        if not timing.launches(row.cell):
+        speed = timing.speed(row.cell)
+        if speed is None:
             verdict = not_run(timing.why_missing(row.cell))
             rows.append(SpeedRow(row, workers, *figures, None, None, verdict))
             continue
-        speed = timing.estimate(row.cell, rate)
+        speedup = Estimate(1.0, 1.0, 1.0, speed.n) if row.baseline else timing.estimates.of("ppo.speedup", row.cell, baseline)
         if speedup is None:
             verdict = not_run(f"no serial launch to hold it against: {timing.why_missing(baseline)}")
         else:

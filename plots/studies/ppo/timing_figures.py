@@ -47,7 +47,7 @@ def _speedup_line(axes: Axes, timing: Timing, family: tuple[str, str, str, str, 
     points = []
     for workers in _WORKERS:
         cell = pattern.format(workers)
-        speedup = timing.rate_ratio(cell, baseline) if timing.launches(cell) else None
+        speedup = timing.estimates.of("ppo.speedup", cell, baseline)
         if speedup is not None:
             points.append((workers, speedup, timing.oversubscribed(cell)))
     axes.plot([w for w, _, _ in points], [s.value for _, s, _ in points], color=colour, linewidth=1.2, zorder=2)

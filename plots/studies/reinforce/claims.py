@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from functools import partial
 from typing import Any
 
 import numpy as np
-from numpy.typing import NDArray
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
+from plots.learning import judge_effect
 from plots.records import Record, RecordSet
-from plots.rules import final_return
+from plots.studies.reinforce.program import judge_pool
 from plots.studies.reinforce.runs import Reinforce, Trainings, time_limit, training_returns
 from plots.studies.reinforce.tables import short_of, trainings, why_not_judged
 from plots.verdicts import Kind, Verdict, by_parts, decide, judge_above, judge_below, judge_between, not_judged, not_run
-from prl.statistics import bootstrap, mean
 
 _BESIDE = not_judged("beside it")
 
@@ -46,17 +47,28 @@ def judge_d0_c1(experiment: Experiment, table: Experiment, documents: Documents,
             judge_between(speedup, parameters["low"], parameters["high"]) if speedup else not_run("no launches to compare")
         )
         by_regime[regime] = verdict
-        what = "serial / 4 processes that sample, training seconds"
+        what = "prl: serial / 4 processes that sample, training seconds"
         evidence.append(evidence_of(REGIME_NAMES[regime], what, speedup, verdict))
-    regime, verdict = decide(by_regime, parameters["decides"])
-    evidence.append(bits_evidence(records))
-    return conclude(experiment, documents, verdict, evidence, REGIME_NAMES[regime])
+    if parameters.get("ours_decides"):
+        regime, verdict = decide(by_regime, parameters["decides"])
+        return conclude(experiment, documents, verdict, [*evidence, bits_evidence(records)], REGIME_NAMES[regime])
+    in_range = partial(judge_between, low=parameters["low"], high=parameters["high"])
+    verdict, where, of_program = judge_pool(documents, records, in_range)
+    claim = conclude(experiment, documents, verdict, [*of_program, *_beside(evidence), bits_evidence(records)], where)
+    if where == REGIME_NAMES["wait"] and verdict.kind is not Kind.NOT_RUN:
+        return replace(claim, note="Only the start of the training was timed.")
+    return claim
+
+
+def _beside(evidence: list[Evidence]) -> list[Evidence]:
+    return [replace(row, verdict=_BESIDE) for row in evidence if row.n]
 
 
 def _half(
-    half: dict[str, Any], line: float, table: Experiment, documents: Documents, records: RecordSet
+    half: dict[str, Any], claim: Experiment, table: Experiment, documents: Documents, records: RecordSet
 ) -> tuple[Verdict, str, list[Evidence]]:
     """The deciding verdict, where, and the ratio in every setting."""
+    line = claim.parameters["line"]
     settings = [("busy", "", 4), ("wait", "", 4), ("as_is", "", 4), ("as_is", "_2", 2)]
     verdicts, evidence = {}, []
     for regime, suffix, workers in settings:
@@ -67,13 +79,16 @@ def _half(
         where = f"{REGIME_NAMES[regime]}, W = {workers}"
         verdicts[where] = why or (judge_above(ratio, line) if ratio else not_run("no launches to compare"))
         evidence.append(evidence_of(where, f"{half['what']}: training seconds without / with it", ratio, verdicts[where]))
+    if half["what"] in claim.parameters["in_program"]:
+        verdict, where, of_program = judge_pool(documents, records, partial(judge_above, line=line))
+        if verdict.kind is not Kind.NOT_RUN:
+            return verdict, f"{where}, the document's program", [*of_program, *_beside(evidence)]
     where, verdict = decide(verdicts, verdicts)
     return verdict, where, evidence
 
 
 def judge_d0_c2(experiment: Experiment, table: Experiment, documents: Documents, records: RecordSet) -> Judged:
-    line = experiment.parameters["line"]
-    halves = [_half(half, line, table, documents, records) for half in experiment.parameters["halves"]]
+    halves = [_half(half, experiment, table, documents, records) for half in experiment.parameters["halves"]]
     names = [half["what"] for half in experiment.parameters["halves"]]
     decided = "; ".join(f"{name}: {where}" for name, (_, where, _) in zip(names, halves, strict=True))
     evidence = [one for _, _, found in halves for one in found]
@@ -86,20 +101,11 @@ def spread(record: Record, last_share: float) -> float:
     return float(np.std(returns[-max(2, round(last_share * len(returns))) :], ddof=1))
 
 
-def _difference(ours: NDArray[np.float64], theirs: NDArray[np.float64]) -> NDArray[np.float64]:
-    return mean(ours) - mean(theirs)
-
-
-def _ratio(ours: NDArray[np.float64], theirs: NDArray[np.float64]) -> NDArray[np.float64]:
-    return mean(ours) / mean(theirs)
-
-
-def _returns_at(groups: list[list[Record]], level: float) -> tuple[str, list[list[float]]]:
-    """In the first epoch in which all runs together reach `level`, or else in the last."""
-    curves = [np.array([training_returns(record) for record in group]) for group in groups]
-    reached = np.flatnonzero(np.concatenate(curves).mean(0) >= level)
-    epoch = int(reached[0]) if reached.size else curves[0].shape[1] - 1
-    return f"return in epoch {epoch + 1}", [curve[:, epoch].tolist() for curve in curves]
+def _epoch_reaching(runs: list[Record], level: float) -> int:
+    """The index of the first epoch in which all runs together reach `level`, or else of the last."""
+    curve = np.mean([training_returns(record) for record in runs], axis=0)
+    reached = np.flatnonzero(curve >= level)
+    return int(reached[0]) if reached.size else len(curve) - 1
 
 
 def judge_d0_c7(experiment: Experiment, table: Experiment, documents: Documents, records: RecordSet) -> Judged:
@@ -107,6 +113,7 @@ def judge_d0_c7(experiment: Experiment, table: Experiment, documents: Documents,
     parameters, reinforce = experiment.parameters, Reinforce(records)
     pairs = [pair for pair in parameters["pairs"] if reinforce.exists(pair[0])] or parameters["pairs"]
     verdicts, places, evidence = [], [], [bits_evidence(records)]
+    note = ""
     for pair in pairs:
         limit = time_limit(pair[0])
         places.append(where := f"{pair[0].rpartition('-n')[2]} environments, episodes of at most {limit} steps")
@@ -114,18 +121,24 @@ def judge_d0_c7(experiment: Experiment, table: Experiment, documents: Documents,
             verdicts.append(not_run(reinforce.why_missing(missing[0])))
             evidence.append(no_evidence(where, "return and spread against 1 environment", verdicts[-1]))
             continue
-        what, returns = "final return", [reinforce.values(name, final_return) for name in pair]
-        if share := parameters["at_share_of_limit"]:
-            what, returns = _returns_at([list(reinforce.runs(name).values()) for name in pair], share * limit)
-        spreads = [reinforce.values(name, lambda record: spread(record, parameters["last_share"])) for name in pair]
-        gain, ratio = bootstrap(returns, _difference), bootstrap(spreads, _ratio, positive=True)
+        runs = [run for name in pair for run in reinforce.runs(name).values()]
+        index = _epoch_reaching(runs, (parameters["at_share_of_limit"] or np.inf) * limit)
+        what = f"return in epoch {index + 1}"
+        gain = reinforce.estimates.of("reinforce.return_difference", *pair, index=index)
+        ratio = reinforce.estimates.of("reinforce.spread_ratio", *pair, last_share=parameters["last_share"])
+        assert gain is not None and ratio is not None
+        # The epoch follows from the records, so no declaration can name it.
+        gain = replace(reinforce.estimates.derived("reinforce.return_difference_near_limit", gain, pair), faults=gain.faults)
         short = short_of(reinforce, pair[0], documents)
-        parts = [short or judge_above(gain, parameters["line"]), short or judge_below(ratio, parameters["ratio_line"])]
+        of_gain = judge_effect(gain, parameters["line"], parameters["confirms_above"])
+        parts = [short or of_gain, short or judge_below(ratio, parameters["ratio_line"])]
+        if pair is pairs[0] and parts[0].kind is Kind.REFUTED:
+            note = f"A mean gain of the reported {parameters['line']:g} in return is excluded."
         verdicts.append(by_parts(parts))
         shown = parts if pair is pairs[0] else [_BESIDE, _BESIDE]
         evidence.append(evidence_of(where, f"{what}, less that of 1 environment", gain, shown[0]))
         evidence.append(evidence_of(where, "spread over the last epochs / that of 1 environment", ratio, shown[1]))
-    return conclude(experiment, documents, verdicts[0], evidence, places[0])
+    return replace(conclude(experiment, documents, verdicts[0], evidence, places[0]), note=note)
 
 
 _JUDGES = {"D0.c1": judge_d0_c1, "D0.c2": judge_d0_c2, "D0.c7": judge_d0_c7}

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
+
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
+from plots.evidence import Evidence, evidence_of
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import interval, number
 from plots.studies.reinforce.runs import Reinforce
 from plots.studies.reinforce.tables import short_of
 from plots.subjects import Subject, subject_table, summary_row
-from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Verdict, judge_figure, not_judged, not_run
+from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Verdict, decide, judge_figure, not_judged, not_run
+from prl.statistics import Estimate
 
-_JUDGED = "program-pool-4"
+_NATIVE = "program-pool-4"
 
 
 def _subject(label: str, cell: str, verdict: Verdict = NO_FIGURE) -> Subject:
@@ -24,14 +29,37 @@ def _their_speedup(experiment: Experiment, documents: Documents) -> float:
     return float(documents.row(experiment.id, "parallel, 4 processes")["speedup"])
 
 
-def _verdict(experiment: Experiment, documents: Documents, records: RecordSet) -> Verdict:
+def _native_verdict(documents: Documents, records: RecordSet, judge: Callable[[Estimate], Verdict]) -> Verdict:
     runs, speedup = Reinforce(records), _subject("", "pool-4").speedup(records)
     if speedup is None:
-        return not_run(runs.why_missing("program-serial" if runs.runs(_JUDGED) else _JUDGED))
-    if runs.oversubscribed(_JUDGED):
+        return not_run(runs.why_missing("program-serial" if runs.runs(_NATIVE) else _NATIVE))
+    if runs.oversubscribed(_NATIVE):
         return OVERSUBSCRIBED
+    # Without a step cost, the short early epochs mostly time the pool's overhead.
+    if short := short_of(runs, _NATIVE, documents):
+        return not_judged(short.reason)
+    return judge(speedup)
+
+
+def _verdict(experiment: Experiment, documents: Documents, records: RecordSet) -> Verdict:
     figure, tolerance = _their_speedup(experiment, documents), experiment.parameters["tolerance"]
-    return short_of(runs, _JUDGED, documents) or judge_figure(speedup, figure, tolerance)
+    return _native_verdict(documents, records, partial(judge_figure, figure=figure, tolerance=tolerance))
+
+
+def judge_pool(
+    documents: Documents, records: RecordSet, judge: Callable[[Estimate], Verdict]
+) -> tuple[Verdict, str, list[Evidence]]:
+    """The deciding verdict on the speedup of four processes, its regime, and the speedups in both regimes."""
+    native, blocking = (_subject("", cell).speedup(records) for cell in ("pool-4", "wait-pool-4"))
+    of_blocking = judge(blocking) if blocking else not_run(Reinforce(records).why_missing("program-wait-pool-4"))
+    what = "the document's program: speedup of 4 processes that sample"
+    evidence = [
+        evidence_of(REGIME_NAMES["as_is"], what, native, _native_verdict(documents, records, judge)),
+        evidence_of(REGIME_NAMES["wait"], what, blocking, of_blocking),
+    ]
+    verdicts = {row.where: row.verdict for row in evidence}
+    where, verdict = decide(verdicts, verdicts)
+    return verdict, where, evidence
 
 
 def program_table(experiment: Experiment, documents: Documents, records: RecordSet) -> Table:

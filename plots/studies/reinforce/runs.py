@@ -20,6 +20,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from experiments.criteria.definitions import Experiment
+from plots.comparing.estimates import Estimates
+from plots.comparing.pairing import ratio_in_pairs
 from plots.records import Record, RecordSet
 from prl.statistics import Estimate, bootstrap, mean
 
@@ -76,6 +78,22 @@ def compose(record: Record, held_out: int) -> Composition:
     return Composition(float(composed.sum()), factor, float(composed[held_out - 1] / seconds[held_out - 1]))
 
 
+def whole_seconds(record: Record) -> float:
+    """Of the whole training; composed where only some epochs paid the step cost, of which the last is held out."""
+    paid = record["configuration"]["cost_rounds"]
+    return compose(record, max(paid)).seconds if paid else training_seconds(record)
+
+
+def break_even_seconds(pool: Record, serial: Record) -> float:
+    """T where seconds + T times the busiest workers' steps are equal; negative where processes are faster at once."""
+    saved = busiest_worker_steps(serial).sum() - busiest_worker_steps(pool).sum()
+    return float((training_seconds(pool) - training_seconds(serial)) / saved)
+
+
+def epoch_return(record: Record, index: int = -1) -> float:
+    return training_returns(record)[index]
+
+
 def time_limit(cell: str) -> int:
     return 200 if "capped" in cell else 500
 
@@ -86,6 +104,7 @@ class Reinforce:
     def __init__(self, records: RecordSet):
         self._records = records
         self.method = records.method
+        self.estimates = Estimates(records, "reinforce.")
 
     @property
     def calibration(self) -> dict[str, Any]:
@@ -118,7 +137,7 @@ class Reinforce:
         return any(record["oversubscribed"] for record in self.runs(cell).values())
 
     def curve(self, table: Experiment) -> tuple[str, int]:
-        """The cell whose returns are held against the document's, and its time limit. Earlier releases had only that of 500."""
+        """The cell with the shortest episodes, and its time limit. Earlier releases had only that of 500."""
         cell = table.parameters["capped_curve" if self.exists(table.parameters["capped_curve"]) else "curve"]
         return cell, time_limit(cell)
 
@@ -134,16 +153,7 @@ class Reinforce:
 
     def ratio(self, numerator: str, denominator: str, quantity: Callable[[Record], float]) -> Estimate | None:
         """Of launches that ran side by side; a single launch is held against all of the other row."""
-        ours, theirs = self.runs(numerator), self.runs(denominator)
-        if len(theirs) == 1 and len(ours) > 1:
-            inverse = self.ratio(denominator, numerator, quantity)
-            return Estimate(1 / inverse.value, inverse.low, inverse.high, 1) if inverse else None
-        if len(ours) == 1 and theirs:
-            return self.method.ratio(self.values(numerator, quantity), self.values(denominator, quantity))
-        both = sorted(ours.keys() & theirs.keys())
-        if not both:
-            return None
-        return self.method.ratio([quantity(ours[i]) for i in both], [quantity(theirs[i]) for i in both])
+        return ratio_in_pairs(self.method, self.runs(numerator), self.runs(denominator), quantity)
 
 
 @dataclass(frozen=True)
@@ -161,14 +171,21 @@ class Trainings:
         return training_seconds(record) if self.regime == "as_is" else compose(record, self.held_out).seconds
 
     def held_out_error(self, row: str) -> float:
-        """The largest over launches, as a part of the epoch's seconds; 0 where nothing is composed."""
+        """The median over launches, as a part of the epoch's seconds; 0 where nothing is composed."""
         if self.regime == "as_is":
             return 0.0
         runs = self.reinforce.runs(self.cell(row)).values()
-        return max((abs(compose(record, self.held_out).predicted - 1) for record in runs), default=0.0)
+        errors = [abs(compose(record, self.held_out).predicted - 1) for record in runs]
+        return float(np.median(errors)) if errors else 0.0
 
     def total(self, row: str) -> Estimate:
-        return self.reinforce.method.estimate(self.reinforce.values(self.cell(row), self.seconds))
+        """The row must have runs."""
+        total = self.reinforce.estimates.of("reinforce.training_seconds", self.cell(row))
+        assert total is not None
+        return total
 
     def speedup(self, row: str, over: str) -> Estimate | None:
-        return self.reinforce.ratio(self.cell(over), self.cell(row), self.seconds)
+        if row == over and (runs := self.reinforce.runs(self.cell(row))):
+            return Estimate(1.0, 1.0, 1.0, len(runs))
+        comparison = "reinforce.speedup" if over.startswith("serial") else "reinforce.gradients_speedup"
+        return self.reinforce.estimates.of(comparison, self.cell(row), self.cell(over))

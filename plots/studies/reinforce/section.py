@@ -32,6 +32,18 @@ def _calibration_text(records: RecordSet) -> str:
     )
 
 
+def returns_text(experiment: Experiment, documents: Documents, records: RecordSet) -> str:
+    reinforce = Reinforce(records)
+    cell = experiment.parameters["curve"]
+    as_printed = reinforce.estimates.of("reinforce.last_return", cell)
+    capped = reinforce.estimates.of("reinforce.last_return", experiment.parameters["capped_curve"])
+    if as_printed is None:
+        return "The returns were not measured here."
+    reported = " and ".join(whole(row["mean_return_after_200_epochs"]) for row in documents.rows(experiment.id))
+    text = f"The survey reports returns of {reported} on CartPole-v1, where prl has {number(as_printed.value)} after {reinforce.epochs(cell)} epochs"
+    return f"{text}, or {number(capped.value)} with episodes capped at 200 steps." if capped else f"{text}."
+
+
 def _bits_text(records: RecordSet) -> str:
     found = bits_evidence(records)
     same = found.verdict.kind is Kind.CONFIRMED
@@ -66,6 +78,7 @@ def reinforce_section(experiment: Experiment, documents: Documents, records: Rec
     return [
         Paragraph(_calibration_text(records)),
         returns,
+        Paragraph(returns_text(experiment, documents, records)),
         *curves,
         Paragraph(_bits_text(records)),
         minutes,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from math import nan
 from typing import Any
 
@@ -11,11 +11,12 @@ import numpy as np
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
 from experiments.costs.reinforce_cost import epoch_at
+from plots.comparing.pairing import pairs_of
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, seconds, whole
 from plots.studies.ppo import amdahl
-from plots.studies.reinforce.runs import Reinforce, Trainings, busiest_worker_steps, training_returns, training_seconds
+from plots.studies.reinforce.runs import Reinforce, Trainings, break_even_seconds, busiest_worker_steps, training_returns
 from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, beats_bound, decide, judge_figure, not_judged, not_run
 from prl.statistics import Estimate
 
@@ -77,7 +78,8 @@ def why_not_judged(experiment: Experiment, documents: Documents, rows: Trainings
             return short
     error = max(rows.held_out_error(row) for row in cells)
     if error > experiment.parameters["held_out_tolerance"]:
-        return Verdict(Kind.INCONCLUSIVE, f"held-out epoch off by {percent(error)}")
+        open_cells = frozenset(f"reinforce.{rows.cell(row)}" for row in cells)
+        return Verdict(Kind.INCONCLUSIVE, f"held-out epoch off by {percent(error)}", open_cells=open_cells)
     return None
 
 
@@ -154,19 +156,20 @@ def last_return(record: Record) -> float:
 
 def return_rows(experiment: Experiment, documents: Documents, records: RecordSet) -> list[ReturnRow]:
     reinforce, rows = Reinforce(records), []
-    cell, limit = reinforce.curve(experiment)
+    cell, tolerance = experiment.parameters["curve"], experiment.parameters["tolerance"]
+    value = reinforce.estimates.of("reinforce.last_return", cell)
+    capped = reinforce.estimates.of("reinforce.last_return", experiment.parameters["capped_curve"])
     for row in experiment.parameters["rows"]:
         if "document" not in row:
             continue
         figure = _figure(documents, row, "mean_return_after_200_epochs")
-        if not reinforce.runs(cell):
+        if value is None:
             rows.append(ReturnRow(row["label"], figure, None, 0, not_run(reinforce.why_missing(cell))))
             continue
-        value = reinforce.estimate(cell, last_return)
         episodes = sum(record["curve"][-1]["training_episodes"] for record in reinforce.runs(cell).values())
-        verdict = short_of(reinforce, cell, documents) or judge_figure(value, figure, experiment.parameters["tolerance"])
-        if verdict.kind is Kind.EXCEEDED and limit > 200:
-            verdict = Verdict(Kind.NOT_COMPARABLE, "longer episodes")
+        verdict = short_of(reinforce, cell, documents) or judge_figure(value, figure, tolerance)
+        if verdict.kind is Kind.EXCEEDED and capped and judge_figure(capped, figure, tolerance).kind is Kind.MATCHED:
+            verdict = replace(verdict, reason="compatible with a cap of 200 steps")
         rows.append(ReturnRow(row["label"], figure, value, episodes, verdict))
     return rows
 
@@ -189,26 +192,18 @@ class BreakEven:
     cost_seconds: Estimate
 
 
-def _break_even(serial: Record, pool: Record) -> float:
-    """T where seconds + T times the busiest workers' steps are equal; negative where processes are faster at once."""
-    saved = busiest_worker_steps(serial).sum() - busiest_worker_steps(pool).sum()
-    return float((training_seconds(pool) - training_seconds(serial)) / saved)
-
-
 def break_evens(experiment: Experiment, records: RecordSet) -> list[BreakEven]:
     rows = trainings(experiment, records, "as_is")
     found = []
     for row in experiment.parameters["rows"]:
         pool, serial = (rows.reinforce.runs(rows.cell(cell)) for cell in (row["cell"], _serial_of(row)))
-        both = sorted(pool.keys() & serial.keys())
-        if _is_baseline(row) or not both:
+        cost = rows.reinforce.estimates.of("reinforce.break_even_seconds", rows.cell(row["cell"]), rows.cell(_serial_of(row)))
+        if cost is None:
             continue
+        of_pool, of_serial = pairs_of(pool, serial)[0]
         if len(pool) == 1:  # held against all of the serial code's, which differ more than the two rows
-            cost = Estimate(float(np.median([_break_even(run, pool[both[0]]) for run in serial.values()])), nan, nan, 1)
-        else:
-            cost = records.method.estimate([_break_even(serial[i], pool[i]) for i in both])
-        first = both[0]
-        saved = 1 - busiest_worker_steps(pool[first]).sum() / busiest_worker_steps(serial[first]).sum()
+            cost = Estimate(float(np.median([break_even_seconds(of_pool, run) for run in serial.values()])), nan, nan, 1)
+        saved = 1 - busiest_worker_steps(of_pool).sum() / busiest_worker_steps(of_serial).sum()
         totals = (rows.total(_serial_of(row)), rows.total(row["cell"]))
         found.append(BreakEven(row, *totals, float(saved), cost))
     return found

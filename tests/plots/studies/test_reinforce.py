@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from copy import deepcopy
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -35,6 +36,9 @@ CELLS = load_reinforce_cells()
 TABLE = load_experiments()["D0.reinforce"]
 DOCUMENTS = load_documents()
 COST_SECONDS = 280e-6
+# The model machine does not run the document's own program, so prl stands in for it.
+ON_PRL = load_experiments()
+ON_PRL = ON_PRL | {"D0.c1": replace(ON_PRL["D0.c1"], parameters=ON_PRL["D0.c1"].parameters | {"ours_decides": True})}
 Runs = dict[str, dict[int, dict[str, Any]]]
 
 
@@ -76,7 +80,7 @@ def runs(default_runs: Runs) -> Runs:
 
 
 def judged(runs: Runs, name: str = "default") -> dict[str, Judged]:
-    claims = judge_reinforce_claims(load_experiments(), DOCUMENTS, record_set(runs, load_profile(name)))
+    claims = judge_reinforce_claims(ON_PRL, DOCUMENTS, record_set(runs, load_profile(name)))
     return {claim.id: claim for claim in claims}
 
 
@@ -208,6 +212,17 @@ def test_verdicts_on_a_known_machine(runs: Runs) -> None:
     assert by_place["wait", "serial"].minutes_verdict.reason == "calibrated"
 
 
+@pytest.mark.parametrize(("speedup", "kind"), [(3.5, Kind.CONFIRMED), (3.0, Kind.INCONCLUSIVE), (2.0, Kind.REFUTED)])
+def test_the_documents_program_decides_and_only_its_rows_get_further_pairs(runs: Runs, speedup: float, kind: Kind) -> None:
+    program = {
+        "reinforce.program-wait-serial": {n: {"steps_per_second": 100.0} for n in range(1, 7)},
+        "reinforce.program-wait-pool-4": {n: {"steps_per_second": 100 * speedup + n - 3} for n in range(1, 7)},
+    }
+    claim = judge_reinforce_claims(load_experiments(), DOCUMENTS, record_set(runs | program, load_profile("default")))[0]
+    assert claim.verdict.kind is kind
+    assert claim.verdict.open_cells == (set(program) if kind is Kind.INCONCLUSIVE else set())
+
+
 def test_what_would_refute_does(runs: Runs) -> None:
     slow = {seed: slowed(run, 2.0) for seed, run in runs["reinforce.wait-processes-4"].items()}
     assert judged({**runs, "reinforce.wait-processes-4": slow})["D0.c1"].verdict.kind is Kind.REFUTED
@@ -233,6 +248,8 @@ def test_badly_predicted_epoch_makes_composed_figures_inconclusive(runs: Runs) -
     held_out = epoch_at(TABLE.parameters["held_out_epoch"], 200)
     for cell in ("reinforce.wait-serial", "reinforce.wait-processes-4"):
         off = {**runs, cell: {**runs[cell], 2: slowed(runs[cell][2], 1.05, [held_out])}}
+        assert judged(off)["D0.c1"].verdict.kind is Kind.CONFIRMED  # one disturbed launch does not void the others
+        off[cell] = {launch: slowed(run, 1.05, [held_out]) for launch, run in runs[cell].items()}
         verdict = judged(off)["D0.c1"].verdict
         assert verdict.kind is Kind.INCONCLUSIVE and "held-out" in verdict.reason
 
@@ -244,7 +261,7 @@ def test_too_few_launches_short_trainings_and_missing_cells_decide_nothing(runs:
     amounts = {"as_is_launches": 3, "launches": 3, "seeds": 5, "epochs": 20}
     profile = Profile(**{**load_profile("default").as_dict(), "name": "short", "reinforce": amounts})
     records = record_set(make_runs(profile), profile)
-    claims = judge_reinforce_claims(load_experiments(), DOCUMENTS, records)
+    claims = judge_reinforce_claims(ON_PRL, DOCUMENTS, records)
     assert {(claim.verdict.kind, claim.verdict.reason) for claim in claims} == {(Kind.INCONCLUSIVE, "20 of 200 epochs")}
     for row in reinforce_summary_rows(TABLE, DOCUMENTS, records):
         assert "20 of 200 epochs" in str(row.cells[-2])

@@ -59,7 +59,7 @@ def test_with_enough_cores_the_native_design_takes_the_emulated_rows_place(speed
     native, emulated = four_actors(records_of(launches, cores=4)), four_actors(records_of(launches))
     assert (native.regime, native.design.value, native.verdict.kind) == ("as_is", pytest.approx(speedup), kind)
     # A tenth of the emulated round is learning: 4 / (1 + 0.1 * 3).
-    assert emulated.verdict.kind is Kind.NOT_JUDGED and "3.08" in emulated.verdict.reason
+    assert emulated.verdict.kind is Kind.NOT_COMPARABLE and "3.08" in emulated.verdict.reason
     assert "beaten" not in emulated.verdict.reason
 
 
@@ -98,18 +98,21 @@ def test_the_speed_table_has_the_documents_rows_and_its_intervals_become_numbers
     assert [rows[2][f"speedup, PyTorch{end}"] for end in ("", " low", " high")] == ["1.50"] * 3
 
 
-def test_near_linear_speedup_is_judged_on_the_design_and_marked_as_emulated():
+@pytest.mark.parametrize(("single", "kind"), [(100, Kind.MIXED), (245, Kind.NOT_COMPARABLE)], ids=str)
+def test_near_linear_speedup_is_judged_on_the_design_where_amdahls_law_allows_it(single, kind):
+    """Learning takes 5 % or 12 % of the serial round, which allows 8 workers 5.9 or 4.3. The claim needs 4.95."""
     speeds = {
-        "torch-single": 245,
-        "torch-ray-8": 900,
-        "torch-ray-16": 950,
+        "torch-single": single,
+        "torch-ray-8": 3.7 * single,
+        "torch-ray-16": 3.9 * single,
         "serial": 245,
         "mpi-8": 1700,
         "mpi-16": 3000,
     }
     records = records_of({f"wait.{name}": launch(speed) for name, speed in speeds.items()})
     claims = {claim.id: claim.verdict for claim in judge_study(study_named("ppo"), DOCUMENTS, records)}
-    assert (claims["D4.c2"].kind, claims["D4.c2"].reason) == (Kind.MIXED, "emulated")
+    assert claims["D4.c2"].kind is kind
+    assert (claims["D4.c2"].reason == "emulated") == (kind is Kind.MIXED)
 
 
 def test_an_inconclusive_claim_predicts_the_runs_that_would_settle_it():
@@ -126,7 +129,7 @@ def test_a_share_of_seeds_has_the_exact_interval(reached, seeds):
 
 
 def test_claims_about_ray_are_decided_by_ray_whatever_mpi_does():
-    launches = {"as_is.torch-parallel-2": launch(1100), "as_is.torch-ray-2": launch(1000)}
+    launches = {"as_is.torch-loop-2": launch(1100), "as_is.torch-ray-2": launch(1000)}
     launches |= {"wait.processes-4": launch(900), "wait.mpi-4": launch(1000)}
     # 2,000 steps take 8 s alone and 1 s with 16 actors, not 0.5 s. Weights explain 0.3 s of that.
     launches |= {"wait.torch-single": launch(250, steps=250), "wait.torch-ray-16": launch(2000, weights=0.3)}
@@ -134,6 +137,19 @@ def test_claims_about_ray_are_decided_by_ray_whatever_mpi_does():
     assert [claims[name].verdict.kind for name in ("D4.c1", "D4.c6")] == [Kind.CONFIRMED] * 2
     assert claims["D4.c1"].evidence[-1].verdict.kind is Kind.NOT_JUDGED
     assert claims["D4.c6"].evidence[-1].measured == "60 %"
+
+
+@pytest.mark.parametrize(("cores", "kind"), [(2, Kind.REFUTED), (3, Kind.CONFIRMED)], ids=str)
+def test_vector_processes_count_only_with_a_core_for_their_main_process(cores, kind):
+    speeds = {"loop": 900, "parallel": 1100, "ray": 1000}
+    records = records_of({f"as_is.torch-{form}-2": launch(speed) for form, speed in speeds.items()}, cores)
+    assert judge_claims(EXPERIMENTS, DOCUMENTS, records)[0].verdict.kind is kind
+
+
+def test_the_reported_milliseconds_in_a_longer_round_are_no_smaller_share():
+    records = records_of({"wait.torch-ray-8": launch(500, weights=0.0583)})
+    weights, trajectories, _ = transfers(PROGRAMS, DOCUMENTS, records, as_share=True)
+    assert (weights.verdict.kind, trajectories.verdict.kind) == (Kind.NOT_COMPARABLE, Kind.EXCEEDED)
 
 
 def curve(returns, final, **used):
@@ -147,7 +163,7 @@ def test_equal_runs_are_one_row_and_deviations_and_impossible_returns_are_named(
     held = curve([-150] * 5, -120)
     runs = {"learning.d4-n4": held, "learning.best-n4": curve([-150] * 5, -120, initial_log_std=0.7)}
     records = replace(records_of({}), runs={name: dict.fromkeys(range(5), run) for name, run in runs.items()})
-    for optimum, of_return in ((-136.9, Kind.ABOVE_OPTIMUM), (-100.0, Kind.MATCHED)):
+    for optimum, of_return in ((-136.9, Kind.NOT_COMPARABLE), (-100.0, Kind.MATCHED)):
         known = replace(records, optimum={"extrapolated": {"mean_return": optimum, "error": 0.3}})
         rows = distinct_runs(EXPERIMENTS["D4.convergence"], DOCUMENTS, Learning(known))
         (merged,), (best,) = ([row for row in rows if row.cell == cell] for cell in runs)

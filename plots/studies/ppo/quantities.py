@@ -1,0 +1,58 @@
+"""What the comparisons of experiments/studies/ppo.toml read from a record, or from a pair of records."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from plots import hosts
+from plots.records import Record
+from plots.timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, rate, round_seconds, share
+
+
+def transfer_seconds(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) -> float:
+    """Of a round.
+
+    TCP takes a message over before it has crossed a link, so only the total can be measured there. A part is projected
+    from the bytes of the ranks on the other host.
+    """
+    if "link" not in record:
+        return sum(per_round(record, purpose, "transfer_seconds") for purpose in purposes)
+    if len(purposes) > 1:
+        return hosts.communication_seconds(record)
+    workers = record["configuration"]["workers"]
+    crossing = per_round(record, purposes[0], "bytes") * (workers // 2) / (workers - 1)
+    return float(8 * crossing / record["link"]["bits_per_second"])
+
+
+def transfer_share(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) -> float:
+    return transfer_seconds(record, purposes) / round_seconds(record)
+
+
+def waiting_seconds(record: Record) -> float:
+    """For how long rank 0 waits for other ranks in a round."""
+    return sum(per_round(record, purpose, "waiting_seconds") for purpose in ALL_PURPOSES)
+
+
+def waiting_share(record: Record) -> float:
+    return waiting_seconds(record) / round_seconds(record)
+
+
+def share_growth(many: Record, few: Record, doublings: int) -> float:
+    """Of the transfers' share of a round, for each doubling of the workers."""
+    return (share(many, POLICY_PURPOSES) - share(few, POLICY_PURPOSES)) / doublings
+
+
+def loss_seconds(parallel: Record, serial: Record, workers: int) -> float:
+    """T_W - T_1 / W. The serial run's rounds may be shorter, so its seconds are taken for as many steps."""
+    speedup = rate(parallel) / rate(serial)
+    return round_seconds(parallel) * (1 - speedup / workers)
+
+
+def loss_explained(parallel: Record, serial: Record, workers: int) -> float:
+    return transfer_seconds(parallel) / loss_seconds(parallel, serial, workers)
+
+
+def best_round_return(record: Record) -> float:
+    """The highest mean return of one round's training episodes."""
+    returns = [point["training_return"] for point in record["curve"] if point.get("training_episodes")]
+    return float(max(returns, default="nan"))
