@@ -19,6 +19,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
+from plots.archive import records_in
 from plots.comparing.estimates import TIMING_ESTIMATORS
 from plots.comparing.export import numbers_of
 from plots.comparing.measured import Measured
@@ -119,11 +120,6 @@ def repeatability(a: Material, b: Material) -> Table:
     )
     title = "by chance alone, up to 17 % lie outside the interval of an equally precise run"
     return Table("repeatability", title, ("figure", "A", "B"), rows, frozenset({1, 2}))
-
-
-def records_in(folder: Path) -> Path:
-    """A result folder's records, or the folder itself if it is one of records."""
-    return folder / "records" if any((folder / name).exists() for name in ("records", "records.tar.xz")) else folder
 
 
 def main(arguments: list[str] | None = None) -> int:

@@ -36,7 +36,14 @@ class Material:
     def tested(self) -> set[str]:
         """Claims that these records test under a frozen criterion, on unseen seeds."""
         run = {claim.id for claim in self.claims if claim.verdict.kind is not Kind.NOT_RUN}
-        return run & tested_claims(self.experiments, self.records.profile)
+        tested = run & tested_claims(self.experiments, self.records.profile)
+        if not self.records.stale:
+            return tested
+        # A claim rests on stale records if anything about it changes without them.
+        current = self.records.without_stale()
+        studies = [study for study in self.studies if tested & study.by_id.keys()]
+        again = [claim for study in studies for claim in judge_study(study, self.documents, current)]
+        return tested & {claim.id for claim in again if claim in self.claims}
 
     @cached_property
     def estimates(self) -> list[Measured]:
@@ -95,7 +102,7 @@ def what_would_settle(claim: Judged) -> str:
 
 
 def judge_study(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
-    claims = section_of(study).judge(study, documents, records)
+    claims = section_of(study).judge(study, documents, records.as_measured(study.name))
     return [_marked(fair_verdict(claim, study.experiment(claim.id)), study.experiment(claim.id)) for claim in claims]
 
 

@@ -12,6 +12,7 @@ import argparse
 import json
 import re
 import sys
+import textwrap
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
@@ -25,6 +26,7 @@ from plots.pages.headline import answered_tables
 from plots.pages.overview import TITLE, claim_tables, overview_blocks
 from plots.pages.released import *  # noqa: F403
 from plots.pages.run import run_page
+from plots.pages.stale import stale_blocks, stale_text
 from plots.pages.study import commands_table, study_page
 from plots.render.blocks import Block, Details, Figure, Paragraph, Table
 from plots.render.data import render_csv
@@ -94,13 +96,15 @@ def write_report(records: Path, output: Path, with_claims: bool = True) -> str:
         figures |= {block.name: block for block in blocks if isinstance(block, Figure)}
         files |= page(f"studies/{study.name}", study.title, blocks)
         files[f"tables/{study.name}/commands.csv"] = render_csv(commands_table(material, study))
-    files |= page("report", TITLE, overview_blocks(material, amendments, figures))
+    overview = overview_blocks(material, amendments, figures)
+    files |= page("report", TITLE, [*overview[:2], *stale_blocks(material.records), *overview[2:]])
     for name, content in files.items():
         (output / name).parent.mkdir(parents=True, exist_ok=True)
         write_whole(output / name, content)
     write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
     write_json(output / "verdicts.json", verdict_data(material, amendments))
-    parts = terminal_text(material, with_claims), void, f"report: {output}/report.html, {output}/report.md"
+    stale = textwrap.fill(stale_text(material.records), width=100)
+    parts = terminal_text(material, with_claims), void, stale, f"report: {output}/report.html, {output}/report.md"
     return "\n\n".join(filter(None, parts))
 
 

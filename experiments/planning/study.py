@@ -18,6 +18,7 @@ from experiments.planning.comparison import Declaration, load_comparisons
 from experiments.planning.configuration import Amounts, Configuration, fill, named_function
 from experiments.criteria.definitions import Experiment, experiment_of
 from experiments.running.freshness import digest_of_sources
+from experiments.running.inputs import Inputs
 from experiments.planning.runs import Comparison, Run, Stage, interleave, planned_run
 from experiments.planning.profile import Profile, load_profile, profile_names
 from experiments.planning.worker_counts import sweep_sizes, worker_counts
@@ -84,9 +85,10 @@ class Study:
         amounts, missing = self.amounts_of(profile), self.reasons(build)
         available = [cell for cell in self.cells_on(build) if cell.name not in missing and profile.name not in cell.omit_in]
         stages = []
+        inputs = Inputs()
 
         def further(cell: StudyCell, replicate: int) -> Run:
-            return self.run(cell, amounts, replicate, build, costs)
+            return self.run(cell, amounts, replicate, build, costs, inputs)
 
         for group in dict.fromkeys(cell.group for cell in available):
             own = [cell for cell in available if cell.group == group]
@@ -112,9 +114,12 @@ class Study:
         usual = cell.length(self.amounts.get("default", amounts))
         return cell.seconds * amounts.get("percent", 100) / 100 * (cell.length(amounts) / usual if usual else 1)
 
-    def run(self, cell: StudyCell, amounts: Amounts, replicate: int, build: Build, costs: StepCosts) -> Run:
+    def run(
+        self, cell: StudyCell, amounts: Amounts, replicate: int, build: Build, costs: StepCosts, inputs: Inputs | None = None
+    ) -> Run:
         arguments, seconds = cell.arguments(amounts, replicate, costs), self.seconds(cell, amounts)
-        return planned_run(cell, replicate, arguments, seconds, build, cell.program, cell.record_kind, cell.sources_digest())
+        sources = cell.sources_digest() + (inputs or Inputs()).digest(cell.program, arguments)
+        return planned_run(cell, replicate, arguments, seconds, build, cell.program, cell.record_kind, sources)
 
     def plan(self, build: Build) -> dict[str, Any]:
         """What the plan's document says of it: all cells, and why some of them are not run."""

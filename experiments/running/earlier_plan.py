@@ -85,6 +85,8 @@ class EarlierPlan:
             group = group_of[run["cell"]]
             whole[group] = whole.get(group, True) and (run["record"] in present or loses_nothing)
         unfinished_studies = {study for (study, _), is_whole in whole.items() if not is_whole}
+        # Nothing replaces a study that cannot be run here any more.
+        unfinished_studies |= {group_of[name][0] for name in plan["cells"]} - {study for study, _ in whole}
 
         current = _records_of(plan)
         changed = {group_of[run["cell"]] for run in measured if run["record"] not in current}

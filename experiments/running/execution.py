@@ -45,6 +45,7 @@ class Execution:
     failures: dict[str, str] = field(default_factory=dict)  # by record name
     failed_cells: dict[str, str] = field(default_factory=dict)  # by cell name
     _settled: set[str] = field(default_factory=set)  # records of the runs that were done or dropped
+    kept: set[str] = field(default_factory=set)  # records that the earlier report needs, which no new one removes
 
     @property
     def running(self) -> Path:
@@ -246,5 +247,5 @@ class Execution:
             written.write_text(json.dumps({**record, **seen}, indent=1) + "\n", encoding="utf-8")
         final = self.records / run.record
         written.replace(final)
-        remove_stale(final)
+        remove_stale(final, self.kept)
         return ""

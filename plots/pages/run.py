@@ -5,6 +5,7 @@ from __future__ import annotations
 from plots import settings
 from plots.material import Material
 from plots.pages.checks import failed_check_blocks
+from plots.pages.stale import stale_blocks
 from plots.precision import precision_blocks
 from plots.render.blocks import Block, Bullets, Heading, Paragraph
 from plots.render.text import Link, literal
@@ -27,6 +28,7 @@ def closing_blocks(material: Material) -> list[Block]:
         Heading(2, "Machine and versions"),
         Paragraph(settings.profile_text(records)),
         *settings.machine_blocks(records),
+        *stale_blocks(records),
         Heading(2, "Files"),
         Bullets(files),
     ]

@@ -12,6 +12,7 @@ from plots.evidence import Judged
 from plots.material import Material, what_would_settle
 from plots.pages.checks import failed_check_blocks
 from plots.pages.overview import earlier_release
+from plots.pages.stale import stale_blocks
 from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table
 from plots.render.formats import NOTHING
 from plots.render.text import Link, literal
@@ -91,7 +92,7 @@ def _commands(material: Material, study: Study) -> list[Block]:
 
 def study_section(material: Material, amendments: Amendments, study: Study) -> list[Block]:
     stated = partial(_stated, material, amendments)
-    return section_of(study).blocks(study, material.documents, material.records, stated)
+    return section_of(study).blocks(study, material.documents, material.records.as_measured(study.name), stated)
 
 
 def study_page(material: Material, amendments: Amendments, study: Study) -> list[Block]:
@@ -101,6 +102,7 @@ def study_page(material: Material, amendments: Amendments, study: Study) -> list
         Heading(1, study.title),
         Bullets((Link("Back to the overview", "../report"),)),
         *earlier_release(material),
+        *stale_blocks(material.records, study.name),
         *(replace(block, level=max(2, block.level - 1)) if isinstance(block, Heading) else block for block in section),
         *([Heading(2, "Claims")] if claims else []),
         *(block for claim in claims for block in claim_section(material, amendments, claim)),

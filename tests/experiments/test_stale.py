@@ -80,6 +80,12 @@ def test_a_cell_that_never_worked_keeps_no_group_stale(measure):
     assert measure("bbb", fails="mpi").stale == {}
 
 
+def test_groups_without_new_runs_stay_until_their_study_is_measured(measure):
+    first = measure("aaa")
+    assert measure("bbb", cells={"as_is.gpu"}).runs == first.runs
+    assert measure("bbb", cells=BITS).runs.keys() == BITS
+
+
 def test_records_are_not_stale_when_more_are_planned_or_the_change_is_undone(measure):
     first = measure("aaa")
     assert measure("aaa", "ppo.busy", launches=4).stale == {}
