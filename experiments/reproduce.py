@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import argparse
 import fcntl
+import json
 import os
 import shlex
 import subprocess
@@ -16,7 +17,7 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import replace
+from dataclasses import asdict, replace
 from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
@@ -32,6 +33,7 @@ from experiments.running.freshness import RecordError, is_fresh, read_json, read
 from experiments.planning.runs import Run, Stage, plan_document
 from experiments.planning.profile import load_profile, profile_names
 from experiments.running.progress import Progress, clock
+from experiments.running.settling import BUDGET_SECONDS, OpenClaims, Settling
 from experiments.planning.study import load_studies
 from experiments.planning.task import Costs, Task, chosen_names
 from prl.launcher import Child, stop_by_signals
@@ -142,6 +144,8 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
         seconds = progress.seconds_left({budget_key(stage), *(run.record for run in to_do)})
         more = ", with further runs for open questions" * bool(to_do and stage.budget_seconds)
         print(f"  {stage.title:{width}} {len(stage.runs):4} runs, {len(to_do):4} to do, about {clock(seconds)}{more}")
+    if due and task.profile.budget_factor:
+        print(f"  after that, each claim with a close verdict gets further runs for about {clock(BUDGET_SECONDS * task.profile.budget_factor)} at most")
     sys.stdout.flush()
 
 
@@ -160,9 +164,11 @@ def estimates(task: Task, stages: list[Stage], due: set[str], slower: float = 1.
     return left
 
 
-def execute(task: Task, show_headline: Callable[[Task], None] | None = None) -> dict[str, str]:
+def execute(
+    task: Task, show_headline: Callable[[Task], None] | None = None, open_claims: Callable[[Task], OpenClaims] | None = None
+) -> dict[str, str]:
     """Runs all that is due and writes plan.json. Returns the failures. `show_headline` is called between two stages, where it
-    disturbs no timing."""
+    disturbs no timing. The claims that `open_claims` names get further runs."""
     earlier = EarlierPlan(task.records)
     execution = Execution(task.build, task.records, kept=earlier.records)
     execution.prepare()
@@ -172,16 +178,23 @@ def execute(task: Task, show_headline: Callable[[Task], None] | None = None) -> 
     due = {run.record for stage in stages for run in stage.runs if task.chosen(stage) and execution.due(run)}
     progress = Progress(estimates(task, stages, due, slowness(costs)))
     describe_plan(task, stages, due, progress)
+    settling = Settling(execution, stages)
+    claim_budget = BUDGET_SECONDS * task.profile.budget_factor
 
     def write_plan() -> None:
-        document = plan_document(task.profile, task.build, [], list(map(execution.with_further_runs, stages)), execution.failures)
+        document = plan_document(task.profile, task.build, [], list(map(settling.with_further_runs, stages)), execution.failures)
         document["optimum"] = task.optimum_record().name
         document["reinforce"] = costs.reinforce
         document["calibration"] = read_json(task.records / calibration.FILE_NAME, "calibration")
+        document["comparisons"] = [asdict(declared) for study in task.all_studies for declared in study.comparisons]
         for study in task.all_studies:
             for part, entries in study.plan(task.build).items():
                 document[part].update(entries)
         earlier.replace_by(document)
+
+    def judged() -> OpenClaims:
+        write_plan()
+        return open_claims(task) if open_claims else {}
 
     write_plan()
     headline = {study.name for study in task.all_studies if study.headline}
@@ -204,11 +217,14 @@ def execute(task: Task, show_headline: Callable[[Task], None] | None = None) -> 
             progress.close()
             show_headline(task)
         execution.run_stages(chosen, due, progress)
+        progress.close()
+        if due:
+            print(f"the runs took {clock(time.monotonic() - started)}; the estimate was {clock(announced)}\n", flush=True)
+        if claim_budget:
+            settling.settle(chosen, claim_budget, judged)
     finally:
         progress.close()
         write_plan()
-    if due:
-        print(f"the runs took {clock(time.monotonic() - started)}; the estimate was {clock(announced)}\n", flush=True)
     return execution.failures
 
 
@@ -246,10 +262,9 @@ def failed_cells(failures: dict[str, str]) -> dict[str, str]:
     return {record.rpartition("-")[0].rpartition(".")[0] or optimum.PROGRAM: why for record, why in failures.items()}
 
 
-def report(task: Task, with_claims: bool = True) -> None:
-    """Writes report.md and report.html from the records and prints the tables."""
+def _output_of_report(task: Task, *options: str) -> str:
     # A program of its own, because plots/ builds on this package.
-    words = ["--records", str(task.records), "--output", str(task.output), *([] if with_claims else ["--tables-only"])]
+    words = ["--records", str(task.records), "--output", str(task.output), *options]
     paths = os.pathsep.join(filter(None, [str(ROOT), os.environ.get("PYTHONPATH")]))
     written = subprocess.run(
         [sys.executable, "-m", "plots.report", *words], env={**os.environ, "PYTHONPATH": paths}, capture_output=True, text=True
@@ -257,7 +272,16 @@ def report(task: Task, with_claims: bool = True) -> None:
     if written.returncode != 0:
         error = RecordError if written.returncode == 2 else OSError
         raise error(written.stderr.strip().removeprefix("plots.report: "))
-    print(written.stdout, end="", flush=True)
+    return written.stdout
+
+
+def report(task: Task, with_claims: bool = True) -> None:
+    """Writes report.md and report.html from the records and prints the tables."""
+    print(_output_of_report(task, *([] if with_claims else ["--tables-only"])), end="", flush=True)
+
+
+def open_claims_of(task: Task) -> OpenClaims:
+    return dict(json.loads(_output_of_report(task, "--open-claims")))
 
 
 def report_headline(task: Task) -> None:
@@ -280,7 +304,7 @@ def main(arguments: list[str] | None = None) -> int:
             dry_run(task)
             return 0
         with sole_user(task.records):
-            failures = execute(task, report_headline)
+            failures = execute(task, report_headline, open_claims_of)
             report(task)
     except (ValueError, BuildError, RecordError) as error:
         print(f"reproduce: {error}", file=sys.stderr)

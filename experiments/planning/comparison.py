@@ -6,12 +6,14 @@ docs/writing-a-study.md describes the keys of a [[comparison]], and plots/compar
 from __future__ import annotations
 
 import difflib
+import inspect
 import itertools
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from experiments.criteria.quantities import BOUNDS, QUANTITIES
 from experiments.planning.configuration import fill
 
 # The first of each is the default.
@@ -88,7 +90,7 @@ def _match(pattern: str, name: str) -> re.Match[str] | None:
     return re.fullmatch(expression.replace(r"\{workers\}", r"(?P<workers>\d+|\{workers\})", 1), name)
 
 
-def unknown_name(what: str, name: str, known: Iterable[str]) -> ValueError:
+def _unknown_name(what: str, name: str, known: Iterable[str]) -> ValueError:
     nearest = difflib.get_close_matches(name, list(known), n=1, cutoff=0)
     advice = f"; the nearest is '{nearest[0]}'" if nearest else ""
     return ValueError(f"the {what} '{name}' is unknown{advice}")
@@ -105,7 +107,7 @@ def _names(entry: Mapping[str, Any], key: str) -> list[str]:
 def _check_keys(entry: Mapping[str, Any]) -> None:
     for key, value in entry.items():
         if key not in _TYPES:
-            raise unknown_name("key", key, _TYPES)
+            raise _unknown_name("key", key, _TYPES)
         if type(value) not in _TYPES[key]:
             raise ValueError(f"'{key}' cannot be {value!r}")
     for key in ("id", "quantity", "subjects"):
@@ -115,7 +117,7 @@ def _check_keys(entry: Mapping[str, Any]) -> None:
         if not isinstance(entry.get(key, ""), str) and not entry[key] > 0:
             raise ValueError(f"'{key}' must be above 0")
     if entry.get("basis") and entry["basis"] not in BASES:
-        raise unknown_name("basis", entry["basis"], BASES)
+        raise _unknown_name("basis", entry["basis"], BASES)
     if not all(isinstance(values, list) and values for values in entry.get("for_each", {}).values()):
         raise ValueError("each name in 'for_each' needs a list of values")
 
@@ -131,6 +133,26 @@ def _estimator(entry: Mapping[str, Any]) -> str:
     if not entry.get("baseline") and (entry.get("inverse") or (entry.get("bound") and isinstance(entry["bound"], str))):
         raise ValueError("'inverse' and a named 'bound' need a baseline")
     return estimator
+
+
+def _check_functions(declaration: Declaration) -> None:
+    """A study's own functions belong to its page, and are looked up only when that is made."""
+    bound = declaration.bound
+    if isinstance(bound, str) and ":" not in bound and bound not in ("", *BOUNDS):
+        raise _unknown_name("bound", bound, BOUNDS)
+    if ":" in declaration.quantity:
+        return
+    if declaration.quantity not in QUANTITIES:
+        raise _unknown_name("quantity", declaration.quantity, QUANTITIES)
+    function = QUANTITIES[declaration.quantity]
+    taken = set(list(inspect.signature(function).parameters)[1:]) if inspect.isfunction(function) else set()
+    for name, value in declaration.arguments.items():
+        if name not in taken:
+            raise _unknown_name("argument", name, taken)
+        if not isinstance(value, int | float):
+            raise ValueError(f"the argument '{name}' must be a number")
+    if missing := taken - {"in_a_row", *declaration.arguments}:
+        raise ValueError(f"{declaration.quantity} needs '{min(missing)}' in its arguments")
 
 
 def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
@@ -156,6 +178,7 @@ def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
             estimator=_estimator(entry),
             **optional,
         )
+        _check_functions(declaration)
         declarations.append(declaration)
     return declarations
 
@@ -180,7 +203,7 @@ def _check_names(declaration: Declaration, earlier: list[Declaration], cells: li
         raise ValueError("a baseline is named in full, without *")
     for pattern in (*declaration.subjects, *declaration.baseline):
         if not any(_match(pattern, cell) or _match(cell, pattern) for cell in cells):
-            raise unknown_name("configuration", pattern, cells)
+            raise _unknown_name("configuration", pattern, cells)
     for other in earlier:
         if other.id != declaration.id:
             continue

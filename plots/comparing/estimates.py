@@ -6,12 +6,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
+from experiments.criteria.quantities import Function
 from experiments.planning.comparison import Declaration
 from plots.comparing import checks
 from plots.comparing.declared import declarations
 from plots.comparing.measured import Measured
 from plots.comparing.pairing import Runs, pairs_of, ratio_in_pairs
-from plots.comparing.quantities import Function, bound_of, quantity_of
+from plots.comparing.quantities import bound_of, quantity_of
 from plots.method import Method
 from plots.records import RecordSet
 from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean, median

@@ -1,0 +1,72 @@
+"""Claims with close verdicts get further runs, with a stand-in for the runner and a scripted judge."""
+
+from dataclasses import replace
+from unittest import mock
+
+import pytest
+from small_task import FinishedChild, small_task
+
+from experiments.planning.study import load_study
+from experiments.reproduce import execute
+from experiments.running.settling import BUDGET_SECONDS
+from plots.records import load_records
+
+STUDY = """
+title = "close"
+order = 1
+[profiles.smoke]
+[groups.all]
+title = "close"
+prefix = ""
+replicates = 3
+timed = true
+seconds = 1.0
+cells = { serial = { replicates = 5 }, two = { workers = "2" }, four = { workers = "4" } }
+[groups.all.options]
+algorithm = "ppo"
+env = "Pendulum-v1"
+preset = "d4"
+steps = "2048"
+steps-per-round = "2048"
+envs = "16"
+step-cost = "wait:4ms"
+collect = "threads"
+workers = "1"
+"""
+
+
+def settle(folder, firm_from, budget_factor=1.0, only="close", launch=FinishedChild):
+    """The replicates by cell, and how many launches this call made."""
+
+    def open_claims(task):
+        return {"claim": ["serial", "two"]} if len(load_records(task.records).runs["two"]) < firm_from else {}
+
+    (folder / "close.toml").write_text(STUDY)
+    task = small_task(folder, [], [load_study(folder / "close.toml")], budget_factor=budget_factor)
+    with mock.patch("experiments.running.execution.Child", side_effect=launch) as child:
+        execute(replace(task, only=(only,)), open_claims=open_claims)
+    return {cell: list(runs) for cell, runs in load_records(task.records).runs.items()}, child.call_count
+
+
+def test_only_the_deciding_rows_go_on_and_their_new_runs_pair_only_with_each_other(tmp_path):
+    runs, _ = settle(tmp_path, firm_from=6)
+    assert runs == {"serial": [1, 2, 3, 4, 5, 6, 7, 8], "two": [1, 2, 3, 6, 7, 8], "four": [1, 2, 3]}
+    assert settle(tmp_path, firm_from=99, only="other") == (runs, 0)
+
+
+def test_a_claim_that_stays_open_ends_at_its_budget_and_a_second_call_adds_nothing(tmp_path):
+    runs, _ = settle(tmp_path, firm_from=99, budget_factor=0.5)
+    further_seconds = 2 * (len(runs["two"]) - 3)
+    assert 0.35 * BUDGET_SECONDS < further_seconds <= 0.5 * BUDGET_SECONDS
+    assert settle(tmp_path, firm_from=99, budget_factor=0.5) == (runs, 0)
+
+
+def test_an_interrupted_batch_is_finished_before_the_claim_is_judged_again(tmp_path):
+    def interrupted(command, seconds):
+        if "two.8-" in command[-1]:
+            raise KeyboardInterrupt
+        return FinishedChild(command, seconds)
+
+    with pytest.raises(KeyboardInterrupt):
+        settle(tmp_path, firm_from=4, launch=interrupted)
+    assert settle(tmp_path, firm_from=4)[0]["two"] == [1, 2, 3, 6, 7, 8]

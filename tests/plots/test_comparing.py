@@ -1,0 +1,163 @@
+"""Declared comparisons on records whose true ratios are known: pairing, checks, and the choice of the fastest."""
+
+import json
+import math
+import random
+from dataclasses import asdict
+
+import pytest
+
+from experiments.planning.comparison import load_comparisons
+from plots.comparing.estimates import Estimates
+from plots.comparing.export import declared_estimates, estimates_document
+from plots.comparing.fastest import fastest
+from plots.comparing.measured import FAILED_CHECK
+from plots.comparing.pairing import ratio_in_pairs
+from plots.method import Method
+from plots.records import RecordSet
+from plots.render.formats import interval
+from plots.verdicts import Kind, all_of, any_of, by_parts, judge_above, judge_below
+
+SPEEDUP = {"id": "speedup", "quantity": "steps_per_second", "subjects": "*", "baseline": "serial", "differs": "mode"}
+
+
+def run(speed, workers):
+    return {
+        "steps_per_second": speed,
+        "configuration": {"algorithm": "ppo", "workers": workers, "hyperparameters": {"minibatch": 64}},
+        "machine": {"usable_cores": 2},
+        "provenance": {"flags": "-O3"},
+        "counts": {"environment_steps": 1000},
+        "seconds": {"workers": [{"collect": 900 / speed}]},
+    }
+
+
+def records_of(speeds, **declared):
+    """Of a study that only the plan knows. The machine's speed drifts tenfold, alike for the runs of a pass."""
+    speeds = {"serial": [1.0] * max(map(len, speeds.values())), **speeds}
+    runs = {}
+    cells = {}
+    for name, values in speeds.items():
+        workers = 1 if name == "serial" else 4
+        runs[f"mine.{name}"] = {at: run(value * (1 + at * 7 % 10), workers) for at, value in enumerate(values, 1)}
+        cells[f"mine.{name}"] = {"options": {"workers": str(workers)}}
+    stored = [asdict(entry) for entry in load_comparisons("mine", [SPEEDUP | declared], list(cells))]
+    plan = {"cells": cells, "comparisons": stored, "machine": {}, "build": {}, "profile": {"name": "test"}}
+    return RecordSet(json.loads(json.dumps(plan)), {}, runs, {}, None)
+
+
+def speedup(records, name="a"):
+    return Estimates(records, "mine.").of("mine.speedup", name)
+
+
+def noisy(centre, seed, count=30):
+    generator = random.Random(seed)
+    return [centre * generator.lognormvariate(0, 0.1) for _ in range(count)]
+
+
+def test_runs_are_paired_by_their_number_and_not_by_their_position():
+    records = records_of({"a": [1.5] * 9})
+    del records.runs["mine.a"][1], records.runs["mine.serial"][5]
+    found = speedup(records)
+    assert (found.low, found.high, found.n, found.faults) == (1.5, 1.5, 7, ())
+
+
+def test_seeds_that_miss_the_target_are_counted():
+    above = dict(enumerate([2.0, math.inf, math.inf, 2.0, 2.0]))
+    below = dict(enumerate([1.0, math.inf, math.inf, math.inf, 1.0]))
+    found = ratio_in_pairs(Method(), above, below, float)
+    assert (found.value, found.n) == (1.0, 5)
+
+
+@pytest.mark.parametrize(
+    ("change", "named"),
+    [
+        (lambda record, _: record["configuration"].update(algorithm="trpo"), "algorithm"),
+        (lambda record, _: record["configuration"]["hyperparameters"].update(minibatch=256), "minibatch"),
+        (lambda record, _: record["provenance"].update(flags="-O0"), "build"),
+        (lambda record, _: record["seconds"]["workers"][0].update(collect=1e4), "window"),
+        (lambda _, cell: cell["options"].update(codec="fp16"), "codec"),
+    ],
+)
+def test_a_row_that_fails_a_check_is_marked_and_decides_nothing(change, named):
+    records = records_of({"a": [1.9] * 9, "b": [1.2] * 9}, fastest=True)
+    assert judge_above(speedup(records), 1.0).kind is Kind.CONFIRMED
+    change(records.runs["mine.a"][2], records.plan["cells"]["mine.a"])
+    found = speedup(records)
+    assert named in found.faults[0] and FAILED_CHECK in interval(found)
+    assert {judge(found, 1.0).kind for judge in (judge_above, judge_below)} == {Kind.INCONCLUSIVE}
+    assert fastest(Estimates(records), "mine.speedup").speedup.subject == "mine.b"
+
+
+def test_four_workers_on_two_cores_gain_more_than_two_only_if_their_steps_block():
+    records = records_of({"a": [2.05] * 9, "b": [1.9, 2.1, 2.2] * 3}, bound="workers")
+    assert speedup(records).faults and not speedup(records, "b").faults
+    for record in records.runs["mine.a"].values():
+        record["configuration"]["step_cost"] = "wait:1ms"
+    assert not speedup(records).faults
+
+
+def test_the_winner_is_reported_from_pairs_that_did_not_choose_it():
+    records = records_of({"lucky": [1.9] * 6 + [1.5] * 6, "even": [1.5] * 12, "slow": [1.1] * 12}, fastest=True)
+    choice = fastest(Estimates(records), "mine.speedup")
+    assert (choice.speedup.subject, choice.speedup.value, choice.tied) == ("mine.lucky", 1.5, ("mine.even",))
+
+
+def test_modes_are_told_apart_by_their_own_pairs_although_their_intervals_overlap():
+    records = records_of({"serial": [0.7, 1.3] * 6, "a": [1.5] * 12, "b": [1.65] * 12}, fastest=True)
+    assert speedup(records).high > speedup(records, "b").low
+    choice = fastest(Estimates(records), "mine.speedup")
+    assert (choice.speedup.subject, choice.tied) == ("mine.b", ())
+
+
+def test_a_mode_as_fast_as_any_is_named_in_nineteen_of_twenty_runs():
+    named = 0
+    for trial in range(100):
+        records = records_of({name: noisy(1.5, f"{name}{trial}", 14) for name in "abcd"}, fastest=True)
+        choice = fastest(Estimates(records), "mine.speedup")
+        named += "mine.a" in (choice.speedup.subject, *choice.tied)
+    assert named >= 95
+
+
+def test_only_rows_that_could_change_a_verdict_are_open():
+    records = records_of({"a": noisy(1.5, 1), "b": noisy(1.5, 2)})
+    close = judge_above(speedup(records), speedup(records).low - 0.001)
+    confirmed, refuted = (judge_above(speedup(records, "b"), line) for line in (1.0, 2.0))
+    assert close.kind is Kind.CONFIRMED
+    for verdict in (all_of([confirmed, close]), by_parts([refuted, close]), any_of([refuted, close])):
+        assert verdict.open_cells == {"mine.a", "mine.serial"}
+    for verdict in (all_of([close, refuted]), any_of([close, confirmed]), by_parts([close, confirmed, refuted])):
+        assert not verdict.open_cells
+
+
+def test_the_export_is_unrounded_strict_json_with_the_true_confidence():
+    records = records_of({"five": [1.1, 1.2, 4 / 3, 1.4, 1.5], "three": [1.1, 1.2, 1.3], "once": [1.0]})
+    text = json.dumps(estimates_document(records, declared_estimates(records)), allow_nan=False)
+    rows = {row["id"]: row for row in json.loads(text)["estimates"]}
+    assert rows["mine.speedup:five/serial"]["value"] == pytest.approx(4 / 3, rel=1e-12)
+    assert rows["mine.speedup:five/serial"]["confidence"] == 1 - 2 / 2**5
+    assert rows["mine.speedup:three/serial"]["confidence"] is None
+    assert rows["mine.speedup:once/serial"]["low"] is None
+
+
+def test_a_function_that_a_stored_plan_names_is_never_called():
+    assert declared_estimates(records_of({"a": [1.5] * 3}, quantity="sys:exit")) == []
+
+
+@pytest.mark.parametrize(
+    ("change", "named"),
+    [
+        ({"basline": "serial"}, "'baseline'"),
+        ({"baseline": "seriell"}, "'mine.serial'"),
+        ({"subjects": ["thread-*"]}, "thread-"),
+        ({"quantity": "step_per_second"}, "'steps_per_second'"),
+        ({"quantity": "steps_to_target"}, "target'"),
+        ({"bound": "worker"}, "'workers'"),
+        ({"estimator": "mean"}, "paired_ratio"),
+        ({"among": "3"}, "among"),
+        ({"id": "speedup"}, "twice"),
+    ],
+)
+def test_a_mistake_in_a_declaration_is_named(change, named):
+    with pytest.raises(ValueError, match=named):
+        load_comparisons("mine", [SPEEDUP, SPEEDUP | {"id": "other"} | change], ["mine.serial", "mine.threads-2"])
