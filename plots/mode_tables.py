@@ -7,9 +7,10 @@ from collections.abc import Callable, Sequence
 from functools import partial
 
 from plots.learning import held_from
-from plots.records import Record
+from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, size, whole
+from plots.render.text import literal
 from plots.rules import Rules, final_return, steps_per_second
 from prl.statistics import Estimate, bootstrap, median
 
@@ -32,11 +33,29 @@ def mode_table(rules: Rules, name: str, title: str, columns: str, entries: Seque
     return Table(name, title, heads, tuple(rows), frozenset(range(len(entries[0][0]), len(heads))))
 
 
+def setting_sentence(records: RecordSet, cell: str) -> str:
+    """Names the preset of a configuration, and the sizes with which the plan overrides it. Empty without runs."""
+    if cell not in records.runs:
+        return ""
+    options = dict(records.plan["cells"][cell]["options"])
+    sizes = " ".join(f"--{key} {options[key]}" for key in ("envs", "steps-per-round", "minibatch") if key in options)
+    overrides = f" and `{sizes}`" if sizes else ""
+    return f"On {literal(options['env'])}, the runs have preset `{options['preset']}`{overrides}."
+
+
 def with_interval(estimate: Estimate | None) -> tuple[str, str]:
     return (NOTHING, NOTHING) if estimate is None else (number(estimate.value), interval(estimate))
 
 
+def declared_speedup(rules: Rules, cell: str, serial: str) -> tuple[str, str]:
+    """From the study's comparison `speedup`."""
+    if cell == serial:
+        return "1", NOTHING
+    return with_interval(rules.estimates.of(f"{rules.estimates.prefix}speedup", cell, serial))
+
+
 def speedup(rules: Rules, cell: str, serial: str) -> tuple[str, str]:
+    """For a study that declares no comparisons. Its figure is neither checked nor exported."""
     return ("1", NOTHING) if cell == serial else with_interval(rules.paired(cell, serial, steps_per_second))
 
 

@@ -7,28 +7,26 @@ says nothing and is left out."""
 from __future__ import annotations
 
 import math
-import tomllib
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from pathlib import Path
 from typing import Any
 
 from matplotlib import pyplot as plt
 from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 
+from plots.comparing.estimates import Estimates
+from plots.comparing.measured import FAILED_CHECK, faults_of
+from plots.rankings import headline_rankings, short_timing, stated_entries, stated_modes
 from plots.records import RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
 from plots.render.drawing import BLACK, GREEN, GREY, VERMILION, style, svg_bytes
 from plots.render.formats import NOTHING, inline, interval, number
 from plots.render.text import Link
 from plots.rules import Rules
-from plots.timing import rate
 from plots.verdicts import Kind, judge_above
 from prl.measuring.decisions import compared
-from prl.measuring.estimates import fastest_over_fastest
 from prl.statistics import Estimate
 
-_FILE = Path(__file__).resolve().parent.parent / "experiments" / "what_pays.toml"
 _COLOURS = {Kind.CONFIRMED: GREEN, Kind.INCONCLUSIVE: GREY, Kind.REFUTED: VERMILION}
 
 
@@ -58,37 +56,19 @@ class Situation:
     ways: tuple[Way, ...]  # the fastest first
 
 
-def _speeds(records: RecordSet, cell: str, base: str) -> list[float]:
-    """Of the launches that `base` has a pair for; none where they had no cores to run on."""
-    runs = [run for launch, run in records.runs.get(cell, {}).items() if launch in records.runs.get(base, {})]
-    return [] if any(run.get("oversubscribed") for run in runs) else [rate(run) for run in runs]
-
-
-def _gain(records: RecordSet, cell: str, base: str) -> Estimate | None:
-    speeds = _speeds(records, cell, base)
-    return records.method.ratio(speeds, _speeds(records, base, cell)) if speeds else None
-
-
-def _cells(records: RecordSet, ways: list[dict[str, Any]]) -> Iterator[tuple[str, str, dict[str, Any]]]:
-    """Each way's cell and label, for every worker count that was measured."""
-    counts = sorted({int(end) for name in records.runs if (end := name.rpartition("-")[2]).isdigit()} - {1})
-    for entry in ways:
-        for workers in counts if "{workers}" in entry["cell"] else [0]:
-            yield entry["cell"].format(workers=workers), entry["label"].format(workers=workers), entry
-
-
 def _with_learning(way: Way, rules: Rules, cell: str, base: str, target: float) -> Way:
     if rules.why_not([cell, base]):
         return replace(way, changes_learning=True)
     passage = rules.passage(cell, target)
-    sooner = rules.paired(base, cell, lambda record: rules.seconds_to(record, target))
+    sooner = rules.estimates.of(f"{rules.estimates.prefix}speedup_to_target", cell, base)
     return replace(way, changes_learning=True, sooner=sooner, held=f"{passage.reached}/{passage.n}")
 
 
 def _situation(records: RecordSet, stated: dict[str, Any]) -> Situation:
     ways = []
-    for cell, label, entry in _cells(records, stated["ways"]):
-        if gain := _gain(records, cell, entry.get("base", stated.get("base", ""))):
+    for cell, label, entry in stated_modes(records, stated["ways"]):
+        gain = Estimates(records).of(stated["comparison"], cell, stated["base"])
+        if gain and not gain.oversubscribed:
             way, rules = Way(label, gain), Rules(records, cell.partition(".")[0])
             ways.append(_with_learning(way, rules, *entry["learning"]) if "learning" in entry else way)
     return Situation(stated["when"], stated["against"], tuple(sorted(ways, key=lambda way: -way.gain.value)))
@@ -96,31 +76,30 @@ def _situation(records: RecordSet, stated: dict[str, Any]) -> Situation:
 
 def situations(records: RecordSet) -> list[Situation]:
     """Those in which something has been measured."""
-    stated = tomllib.loads(_FILE.read_text(encoding="utf-8"))["situation"]
+    stated = stated_entries("situation")
     return [found for found in (_situation(records, one) for one in stated) if found.ways]
 
 
 def workloads(records: RecordSet) -> Iterator[tuple[dict[str, Any], dict[str, Estimate]]]:
-    """Each workload of the first page, with the speedups of its first mode and then its fastest, by label."""
-    for stated in tomllib.loads(_FILE.read_text(encoding="utf-8"))["workload"]:
-        base, shown = stated["base"], {}
-        for ways in (stated["ways"][:1], stated["ways"]):
-            if modes := {label: own for cell, label, _ in _cells(records, ways) if (own := _speeds(records, cell, base))}:
-                label, _, gain = fastest_over_fastest(modes, {base: [rate(run) for run in records.runs[base].values()]})
-                shown[label] = gain
-        yield stated, shown
+    """Each [[workload]] of the file, with the speedups of its first mode and then its fastest, by label."""
+    for stated in stated_entries("workload"):
+        ranking = short_timing(records, stated)
+        yield stated, {ranking.labels[cell]: ranking.speedups[cell] for cell in ranking.simplest_and_chosen}
 
 
 def fastest_table(records: RecordSet) -> Table:
-    rows = []
-    for stated, shown in workloads(records):
-        known = (stated["when"], stated["against"])
-        for label, gain in shown.items():
-            figures = (inline(number(gain.value), interval(gain)), str(gain.n))
-            rows.append(Row((*known, Link(label, f"studies/{stated['study']}"), *figures), strong=label == list(shown)[-1]))
-        if not shown:
-            rows.append(Row((*known, NOTHING, "not run", "0"), measured=False))
+    rankings = headline_rankings(records)
     title = "The simplest and the fastest mode: speedup in steps/s, with 95 % intervals"
+    rankings += [short_timing(records, stated) for stated in stated_entries("workload") if stated["against"] != "serial"]
+    rows = []
+    for ranking in rankings:
+        known = (ranking.description, ranking.against)
+        for cell in dict.fromkeys([*ranking.simplest_and_chosen, *ranking.fastest]):
+            gain = ranking.speedups[cell]
+            mode = Link(ranking.labels[cell], f"studies/{ranking.study}")
+            rows.append(Row((*known, mode, inline(number(gain.value), interval(gain)), str(gain.n)), strong=cell in ranking.fastest))
+        if not ranking.speedups:
+            rows.append(Row((*known, NOTHING, "not run", "0"), measured=False))
     return Table("real", title, ("workload", "baseline", "parallel mode", "speedup", "pairs"), tuple(rows), frozenset({3, 4}), frozenset({3}))
 
 
@@ -130,7 +109,8 @@ def what_pays_table(found: list[Situation]) -> Table:
         for way in situation.ways:
             unmeasured = ("not run" if way.changes_learning else "the same", NOTHING)
             sooner = (number(way.sooner.value), interval(way.sooner)) if way.sooner else unmeasured
-            gain = (number(way.gain.value), interval(way.gain), str(way.gain.n), compared(way.gain).value)
+            verdict = FAILED_CHECK if faults_of(way.gain) else compared(way.gain).value
+            gain = (number(way.gain.value), interval(way.gain), str(way.gain.n), verdict)
             rows.append(Row((situation.when, situation.against, way.label, *gain, *sooner, way.held)))
     columns = ("situation", "baseline", "parallel mode", "in steps/s", "95 % interval", "n", "verdict")
     columns += ("in time to target", "95 % interval", "held")
@@ -170,7 +150,7 @@ def what_pays_figure(found: list[Situation]) -> Figure:
         return Figure(
             name,
             svg_bytes(drawing),
-            "Speedup over the baseline, with 95 % intervals. Green is faster, red slower, grey unclear.",
+            "Speedup over the baseline, with 95 % intervals. Green is faster and red is slower. Grey is unclear, or failed a check.",
             "Dots with intervals around a line at 1, grouped by situation.",
         )
 

@@ -1,17 +1,22 @@
-"""The sentences that open the first page: what is fastest, what held, and how precise the timings are."""
+"""The sentences that open the first page: what is fastest, how the claims fared, and how precise the timings are."""
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
+from plots.comparing.estimates import Estimates
 from plots.material import Material
+from plots.pages.checks import checks_sentence
 from plots.pages.headline import Answered
 from plots.precision import control_sentence
+from plots.rankings import Ranking, headline_rankings, minibatch_text
 from plots.records import RecordSet
+from plots.render.formats import number
+from plots.studies.whole_training.quantities import holds_target, target_of
 from plots.subjects import with_interval
 from plots.verdicts import Kind
-from plots.what_pays import workloads
 from prl.measuring.decisions import Side, compared
 from prl.statistics import Estimate
 
@@ -26,7 +31,10 @@ def _listed(parts: Sequence[str]) -> str:
 
 
 def fastest_sentence(workload: str, gains: Mapping[str, Estimate]) -> str:
-    """`gains`: by mode, the speedup of the simplest mode and then that of the one that was chosen as the fastest."""
+    """`gains`: by mode, the speedup of the simplest mode and then that of the one that was chosen as the fastest.
+
+    It has only their intervals to go by. The report uses fastest_sentences(), which compares the modes in pairs.
+    """
     surely = max((gain.low for gain in gains.values() if compared(gain) is Side.ABOVE), default=1.0)
     faster = [mode for mode, gain in gains.items() if compared(gain) is Side.ABOVE and gain.high >= surely]
     mode = (faster or list(gains))[-1]
@@ -40,12 +48,38 @@ def fastest_sentence(workload: str, gains: Mapping[str, Estimate]) -> str:
     return f"On {workload}, PPO was fastest with **{name}**, at {speed}."
 
 
-def _fastest(records: RecordSet) -> list[str]:
-    return [
-        fastest_sentence(stated["when"].partition(",")[0], gains)
-        for stated, gains in workloads(records)
-        if gains and stated["against"] == "serial"
-    ] or ["These records do not show which mode is fastest; the studies `workers` and `real_workloads` measure that."]
+def _serial_training(records: RecordSet, ranking: Ranking) -> str:
+    runs = records.runs[ranking.baseline].values()
+    target = target_of(next(iter(runs)))
+    held = f"{sum(map(holds_target, runs))} of {len(runs)} seeds"
+    sentence = f"On {ranking.workload}, serial PPO held a return of {target:g} with {held}"
+    wall = Estimates(records).of("whole_training.wall_seconds_to_target", ranking.baseline)
+    if wall and math.isfinite(wall.value):
+        sentence += f", typically after {number(wall.value, 2)} s"
+    return f"{sentence}."
+
+
+def _ranking_sentences(records: RecordSet, ranking: Ranking) -> str:
+    if ranking.whole_training:
+        opening = f"{_serial_training(records, ranking)} The whole run, start-up included, had"
+    else:
+        opening = f"On {ranking.workload}, the first rounds of PPO{minibatch_text(records, ranking.baseline)} had"
+    speedup = ranking.speedups[ranking.chosen]
+    opening += f" {with_interval(speedup)} times the serial speed on"
+    names = {cell: label.replace(", ", " with ") for cell, label in ranking.labels.items()}
+    if not ranking.fastest:
+        reason = ", since there were more workers than cores" if speedup.oversubscribed else ""
+        return f"{opening} {names[ranking.chosen]}. No mode is named as the fastest{reason}."
+    chosen, *tied = (f"**{names[cell]}**" for cell in ranking.fastest)
+    if tied:
+        return f"{opening} {chosen}. That mode could not be told apart from {_listed(tied)}."
+    return f"{opening} {chosen}, the fastest mode."
+
+
+def fastest_sentences(records: RecordSet) -> list[str]:
+    """One item for each workload that was run."""
+    sentences = [_ranking_sentences(records, ranking) for ranking in headline_rankings(records) if ranking.speedups]
+    return sentences or ["These records do not show which mode is fastest; the study `whole_training` measures that."]
 
 
 def figures_sentence(tables: Iterable[Answered]) -> str:
@@ -79,4 +113,5 @@ def _claims(material: Material) -> str:
 
 def answers(material: Material, tables: Iterable[Answered]) -> tuple[str, ...]:
     records = material.records
-    return (*_fastest(records), figures_sentence(tables), _claims(material), control_sentence(records))
+    checks = checks_sentence(records, material.estimates)
+    return (*fastest_sentences(records), _claims(material), control_sentence(records), checks)

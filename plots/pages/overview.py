@@ -8,16 +8,10 @@ from dataclasses import replace
 from plots.amendments import Amendments
 from plots.material import Material, what_would_settle
 from plots.pages.answers import answers
-from plots.pages.fastest_figure import fastest_figure
 from plots.pages.headline import Answered, answered_tables, brief
+from plots.pages.workloads import workload_blocks
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
-from plots.render.formats import percent
 from plots.render.text import Link, literal
-from plots.studies.ppo.amdahl import fit_serial_share
-from plots.studies.ppo.side_by_side import speedups
-from plots.subjects import with_interval
-from plots.timing import Timing, learning_share
-from plots.what_pays import fastest_table
 
 TITLE = "Parallel reinforcement learning, measured"
 _READING = (
@@ -47,34 +41,12 @@ def claim_tables(material: Material, amendments: Amendments | None) -> list[Tabl
         verdict = replace(claim.verdict, reason="") if claim.verdict.reason.startswith("n = ") else claim.verdict
         if settle := what_would_settle(claim):
             verdict = replace(verdict, words=f"{verdict.short()}; {settle}")
-        rows.setdefault(claim.id.partition(".")[0], []).append(Row((link, brief(verdict))))
+        verdict = brief(verdict)
+        if claim.note:
+            verdict = replace(verdict, words=f"{verdict.short()}. {claim.note}")
+        rows.setdefault(claim.id.partition(".")[0], []).append(Row((link, verdict)))
     names = material.documents.names
     return [Table(key, names.get(key, key), ("claim", "verdict"), tuple(own)) for key, own in rows.items()]
-
-
-def _speedup_text(material: Material) -> str:
-    experiment, native = material.experiments["D4.programs"], Timing(material.records, "as_is")
-    single = experiment.parameters["single"]
-    if not native.launches(single):
-        return "The document's own program was not run."
-    theirs = [row for row in material.documents.rows("D4.scaling") if row["workers"] > 1]
-    implied = fit_serial_share([row["workers"] for row in theirs], [row["speedup"] for row in theirs])
-    emulation = Timing(material.records, "wait")
-    here = (emulation if emulation.launches(single) else native).typical(single, learning_share)
-    like_for_like = [
-        one
-        for one in speedups(experiment, material.documents, material.records)
-        if one.regime == "as_is" and one.design
-    ]
-    last = "".join(
-        f" With {one.workers} workers and no emulation it gains {with_interval(one.design)}, "
-        f"where the report has {one.document:g}."
-        for one in like_for_like[-1:]
-    )
-    return (
-        f"To reach its speedups, the original program must have spent at most {percent(implied, 1)} of its time "
-        f"learning. It had a GPU. Without one, learning takes {percent(here)} of the round in PyTorch.{last}"
-    )
 
 
 def overview_blocks(material: Material, amendments: Amendments, figures: Mapping[str, Figure]) -> list[Block]:
@@ -84,7 +56,7 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         return [replace(figures[name], description=description, caption=caption)] if name in figures else []
 
     def section(one: Answered) -> list[Block]:
-        return [Heading(3, one.heading), Paragraph(one.answer), one.table]
+        return [Heading(3, one.heading), Paragraph(one.answer), one.table, *one.notes]
 
     records, tables = material.records, answered_tables(material)
     speed, convergence, scaling, communication, reinforce = tables
@@ -106,31 +78,15 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         *failed,
         Bullets(answers(material, tables)),
         Heading(2, "Real workloads"),
-        *filter(None, [fastest_figure(records)]),
-        fastest_table(records),
-        Paragraph(
-            "The PPO rows have no emulation, and keep the serial run's batches. The straggler rows imitate a slow "
-            "machine: one of four workers takes eight times as long for each step. A pair is one timing of the mode "
-            "and one of its baseline. The bold mode was the fastest in the first pairs, and its speedup comes from the "
-            "later ones. Speedups depend on the machine, and absolute speeds are true of this run only."
-        ),
+        *workload_blocks(records),
         Heading(2, "The documents' tables"),
         Paragraph(_READING),
         *section(speed),
-        Paragraph(_speedup_text(material)),
         *section(convergence),
-        Paragraph(
-            "A return counts as reached once five evaluations in a row have it. Parallel and distributed runs are "
-            "bitwise identical."
-        ),
         *plot("learning-over-steps", "Return over steps", "Lines are interquartile means over seeds, with 95 % bands."),
         *section(scaling),
         *plot("speedup", "Speedup by workers", "A hollow mark had more busy workers than cores."),
         *section(communication),
-        Paragraph(
-            "The report names no number of workers, and its figures imply 8. Only shares are judged, because "
-            "milliseconds on other hardware do not compare. Waiting for the slowest worker is not counted."
-        ),
         *plot("communication", "Communication by workers", "Only transfers count, and waiting does not."),
         *section(reinforce),
         Heading(2, "Claims"),

@@ -24,7 +24,7 @@ def communication_seconds(record: Record) -> float:
     return hosts.communication_seconds(record) * hosts.exchanges(record)
 
 
-def _share(record: Record) -> float:
+def communication_share(record: Record) -> float:
     return communication_seconds(record) / float(record["seconds"]["collect"] + record["seconds"]["learn"])
 
 
@@ -37,7 +37,7 @@ def _speed(rules: Rules, cell: str, serial: str) -> list[str]:
     phases = (rules.estimate(cell, partial(round_milliseconds, phase)).value for phase in ("collect", "learn"))
     return [
         whole(rules.estimate(cell, steps_per_second).value),
-        *tables.speedup(rules, cell, serial),
+        *tables.declared_speedup(rules, cell, serial),
         *map(whole, phases),
     ]
 
@@ -45,7 +45,8 @@ def _speed(rules: Rules, cell: str, serial: str) -> list[str]:
 def _communication(document_share: float, rules: Rules, cell: str) -> list[str]:
     moved = (partial(tables.round_bytes, "weights"), _experience_bytes, partial(tables.round_bytes, "gradients"))
     milliseconds = rules.estimate(cell, lambda record: 1e3 * communication_seconds(record) / record["counts"]["rounds"])
-    share = rules.estimate(cell, _share)
+    share = rules.estimates.of("atari.communication_share", cell)
+    assert share is not None
     return [
         *(size(rules.estimate(cell, quantity).value) for quantity in moved),
         number(milliseconds.value),

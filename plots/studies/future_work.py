@@ -11,10 +11,12 @@ from plots.evidence import Judged, conclude, evidence_of
 from plots.records import RecordSet
 from plots.render.blocks import Block, Heading
 from plots.render.formats import number, whole
-from plots.rules import Rules, steps_per_second
+from plots.rules import Rules
 from plots.studies import Stated
 from plots.studies.real_workloads.quantities import round_milliseconds
 from plots.verdicts import not_judged
+
+_SPEEDUP = "future_work.speedup"
 
 
 def _synchronisations(rules: Rules, cell: str, serial: str) -> list[str]:
@@ -24,12 +26,12 @@ def _synchronisations(rules: Rules, cell: str, serial: str) -> list[str]:
         whole(reductions.value),
         *(number(milliseconds.value) for milliseconds in learning),
         *tables.communication(rules, cell)[2:],
-        *tables.speedup(rules, cell, serial),
+        *tables.declared_speedup(rules, cell, serial),
     ]
 
 
 def _learning(target: float, rules: Rules, cell: str, serial: str) -> list[str]:
-    return [*tables.speedup(rules, cell, serial), *tables.convergence(target, rules, cell)]
+    return [*tables.declared_speedup(rules, cell, serial), *tables.convergence(target, rules, cell)]
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
@@ -83,8 +85,8 @@ def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged
         absent = rules.why_not([cell for pair in pairs.values() for cell in pair])
         verdict = absent or not_judged("measured; the document claims nothing")
         evidence = [
-            evidence_of(name, "speedup of all-reduce on 2 ranks", rules.paired(cell, serial, steps_per_second), verdict)
-            for name, (cell, serial) in pairs.items()
+            evidence_of(name, "speedup of all-reduce on 2 ranks", rules.estimates.of(_SPEEDUP, *pair), verdict)
+            for name, pair in pairs.items()
         ]
         judged.append(conclude(experiment, documents, verdict, evidence))
     return judged

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
+from plots.comparing.pairing import pairs_of
 from plots.evidence import Judged
+from plots.mode_tables import declared_speedup, setting_sentence
 from plots.records import RecordSet
-from plots.render.blocks import Block, Heading, Row, Table
-from plots.render.formats import NOTHING, interval, number, whole
+from plots.render.blocks import Block, Heading, Paragraph, Row, Table
+from plots.render.formats import NOTHING, whole
 from plots.rules import Rules, steps_per_second
 from plots.studies import Stated
 from plots.what_pays import what_pays_blocks
@@ -22,18 +24,22 @@ def sweep_table(study: Study, records: RecordSet) -> Table:
             name, serial = cell["name"].partition(".")[2], f"{group}-serial"
             mode = cell["collect"].replace("mpi", "MPI") + ("" if cell["agreement"] == "none" else ", all-reduce")
             known = (workload, mode + (" (oversubscribed)" if rules.oversubscribed(name) else ""), str(cell["workers"]))
-            if ratio := rules.paired(name, serial, steps_per_second):
-                speed = whole(rules.estimate(name, steps_per_second).value)
-                bounds = NOTHING if name == serial else interval(ratio)
-                rows.append(Row((*known, speed, number(ratio.value), bounds, str(ratio.n))))
-            else:
-                rows.append(Row((*known, *[NOTHING] * 3, str(rules.why_not([name, serial]) or 0)), measured=False))
+            if why := rules.why_not([name, serial]):
+                rows.append(Row((*known, *[NOTHING] * 3, str(why)), measured=False))
+                continue
+            speed = whole(rules.estimate(name, steps_per_second).value)
+            pairs = pairs_of(rules.runs(name), rules.runs(serial))
+            rows.append(Row((*known, speed, *declared_speedup(rules, name, serial), str(len(pairs)))))
     columns = ("environment", "parallel mode", "workers", "steps/s", "speedup", "95 % interval", "n")
-    return Table("workers.sweep", "Speedup over the serial run", columns, tuple(rows), frozenset(range(2, 7)))
+    title = "Speedup over the serial run in the first rounds of training"
+    return Table("workers.sweep", title, columns, tuple(rows), frozenset(range(2, 7)))
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     sweep: list[Block] = [stated(study.experiment("workers.sweep")), sweep_table(study, records)]
+    for group in study.experiment("workers.sweep").parameters["workloads"]:
+        if setting := setting_sentence(records, f"{study.name}.{group}-serial"):
+            sweep.append(Paragraph(setting))
     return [*what_pays_blocks(records), Heading(3, "Up to the physical cores"), *sweep]
 
 

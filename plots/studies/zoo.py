@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import statistics
-
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.evidence import Judged
@@ -17,7 +15,9 @@ from plots.studies import Stated
 
 def _returns(rules: Rules, cell: str) -> list[str]:
     returns = rules.values(cell, final_return)
-    return [whole(value) for value in (statistics.median(returns), min(returns), max(returns))]
+    median = rules.estimates.of("zoo.final_return", cell)
+    assert median is not None
+    return [whole(value) for value in (median.value, min(returns), max(returns))]
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:

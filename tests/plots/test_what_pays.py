@@ -10,6 +10,7 @@ import synthetic
 from experiments.criteria.definitions import FOLDER
 from experiments.released.cell import load_cells
 from experiments.planning.study import load_studies
+from plots.comparing.estimates import Estimates
 from plots.records import RecordSet
 from plots.what_pays import situations, what_pays_blocks, what_pays_table
 
@@ -51,3 +52,14 @@ def test_more_busy_workers_than_cores_say_nothing() -> None:
     speeds = {"busy.serial": 100.0, "busy.threads-4": 200.0}
     assert situations(records_of(speeds))
     assert not what_pays_blocks(records_of(speeds, oversubscribed="busy.threads-4"))
+
+
+def test_every_row_is_one_that_a_study_declares() -> None:
+    estimates = Estimates(records_of({}))
+    for situation in STATED:
+        for way in situation["ways"]:
+            rows = {situation["comparison"]: [way["cell"].format(workers=2), situation["base"]]}
+            if "learning" in way:
+                rows["schedules.speedup_to_target"] = [f"schedules.{cell}" for cell in way["learning"][:2]]
+            for comparison, (subject, baseline) in rows.items():
+                assert any(baseline in entry.baselines_of(subject) for entry in estimates.declared(comparison)), subject

@@ -9,10 +9,19 @@ import numpy as np
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.evidence import Judged
-from plots.mode_tables import COMMUNICATION, CONVERGENCE, communication, convergence, mode_table, speedup, with_interval
+from plots.mode_tables import (
+    COMMUNICATION,
+    CONVERGENCE,
+    communication,
+    convergence,
+    declared_speedup,
+    mode_table,
+    with_interval,
+)
 from plots.records import RecordSet
-from plots.render.blocks import Block, Heading, Paragraph
+from plots.render.blocks import Block, Bullets, Heading, Paragraph
 from plots.render.formats import number, whole
+from plots.render.text import Link
 from plots.rules import Rules, final_return, steps_per_second
 from plots.studies import Stated
 from plots.studies.real_workloads import quantities as quantity
@@ -22,15 +31,16 @@ from plots.studies.real_workloads.figures import convergence_figure, phases_figu
 def _speed(rules: Rules, cell: str, serial: str) -> list[str]:
     phases = (rules.estimate(cell, partial(quantity.round_milliseconds, phase)) for phase in ("collect", "learn"))
     speed = whole(rules.estimate(cell, steps_per_second).value)
-    return [speed, *speedup(rules, cell, serial), *(number(phase.value) for phase in phases)]
+    return [speed, *declared_speedup(rules, cell, serial), *(number(phase.value) for phase in phases)]
 
 
 def _prediction(rules: Rules, twin: str, cell: str, serial: str) -> list[str]:
+    predicted = rules.estimates.of("real_workloads.stand_in_speedup", twin)
     return [
         number(rules.estimate(twin, quantity.step_cost_microseconds).value),
-        " ".join(with_interval(rules.estimate(twin, quantity.predicted_speedup))) if cell != serial else "1",
-        " ".join(speedup(rules, cell, serial)) if cell != serial else "1",
-        *with_interval(rules.paired(twin, cell, steps_per_second)),
+        " ".join(with_interval(predicted)) if cell != serial else "1",
+        " ".join(declared_speedup(rules, cell, serial)) if cell != serial else "1",
+        *with_interval(rules.estimates.of("real_workloads.stand_in_over_simulator", twin)),
     ]
 
 
@@ -50,11 +60,13 @@ def _speed_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
     figure = phases_figure(rules, workloads, modes)
     return [
         Heading(3, "Speedup and communication"),
+        Paragraph("These timings cover the first rounds of training, with an untrained policy and without start-up."),
+        Bullets((Link("Whole trainings to a target return, with start-up", "whole_training"),)),
         stated(experiment),
         mode_table(
             rules,
             "real.speedup",
-            "Speedup over the serial run, and time by phase",
+            "Speedup over the serial run in the first rounds, and time by phase",
             "environment|parallel mode|steps/s|speedup|95 % interval|collect, ms a round|learn, ms per round",
             [(labels, [f"{group}-{mode}", f"{group}-serial"]) for labels, group, mode in rows],
             _speed,

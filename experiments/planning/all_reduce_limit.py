@@ -1,0 +1,15 @@
+"""Keeps a sweep over a large machine's cores within what all-reduce can divide."""
+
+from __future__ import annotations
+
+from experiments.machine.build import Build
+
+# The smallest among the presets of the study whole_training, which leaves their minibatches as they are.
+_MINIBATCH = 64
+
+
+def why_not(build: Build, options: dict[str, str]) -> str:
+    """For a study's key `unavailable`."""
+    if options.get("agreement") == "all-reduce" and int(options["workers"]) > _MINIBATCH:
+        return f"{options['workers']} workers cannot share a minibatch of {_MINIBATCH}"
+    return build.reason_refused(options)

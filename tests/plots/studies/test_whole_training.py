@@ -1,0 +1,80 @@
+"""The headline of trainings whose start-up, speed and length are known."""
+
+import math
+import re
+
+import pytest
+
+from plots.comparing.estimates import Estimates
+from plots.pages.answers import fastest_sentences
+from plots.pages.workloads import headline_table
+from plots.rankings import headline_rankings
+from plots.records import RecordSet
+from plots.studies.whole_training.quantities import start_up_seconds
+
+SERIAL = "whole_training.pendulum-serial"
+THREADS = "whole_training.pendulum-learner-threads-2"
+RANKS = "whole_training.pendulum-mpi-all-reduce-2"
+
+
+def training(speed, steps=1000, launch=0.0, first_round_wait=0.0, evaluation=0.0, last_return=-150):
+    total = steps / speed + first_round_wait + evaluation
+    returns = [-150] * 4 + [last_return]
+    return {
+        "command": "prl train --stop-at-return -200",
+        "configuration": {"workers": 2},
+        "machine": {"usable_cores": 2},
+        "steps_per_second": speed,
+        "wall_seconds": launch + total,
+        "seconds": {"total": total, "evaluate": evaluation},
+        "curve": [{"steps": steps * part / 5, "evaluation_return": mean} for part, mean in enumerate(returns, 1)],
+    }
+
+
+def records_of(threads, ranks):
+    trainings = {SERIAL: training(100), THREADS: threads, RANKS: ranks}
+    cells = {cell: {"workers": 1 if cell == SERIAL else 2} for cell in trainings}
+    runs = {cell: dict.fromkeys(range(1, 15), record) for cell, record in trainings.items()}
+    return RecordSet({"cells": cells}, {}, runs, {}, None)
+
+
+@pytest.mark.parametrize(
+    ("ranks", "fastest"),
+    [
+        pytest.param(training(190), {RANKS}, id="faster"),
+        pytest.param(training(190, launch=3.0), {THREADS}, id="slow to start"),
+        pytest.param(training(120, steps=300), {THREADS}, id="lucky seeds"),
+        pytest.param(training(150), {THREADS, RANKS}, id="tied"),
+        pytest.param(training(300), {THREADS}, id="above its bound"),
+        pytest.param(training(190) | {"oversubscribed": True}, set(), id="too few cores"),
+    ],
+)
+def test_the_sentence_and_the_table_name_the_same_fastest_modes(ranks, fastest):
+    records = records_of(training(150), ranks)
+    ranking = headline_rankings(records)[0]
+    assert set(ranking.fastest) == fastest
+    assert len(re.findall(r"\*\*.*?\*\*", fastest_sentences(records)[0])) == len(fastest)
+    bold = {row.cells[2] for row in headline_table(records).rows if row.strong}
+    assert bold == {ranking.labels[cell] for cell in fastest}
+
+
+def test_no_mode_is_the_fastest_if_all_are_slower_than_serial():
+    assert not headline_rankings(records_of(training(90), training(80)))[0].fastest
+
+
+def test_with_equal_steps_the_speedup_is_the_ratio_of_wall_times():
+    records = records_of(training(200, launch=2.0, evaluation=1.0), training(100))
+    assert headline_rankings(records)[0].speedups[THREADS].value == pytest.approx(10 / 8)
+    assert Estimates(records).of("whole_training.steady_speedup", THREADS).value == pytest.approx(2)
+
+
+def test_seeds_that_miss_the_target_are_counted():
+    records = records_of(training(150), training(100))
+    records.runs[THREADS].update(dict.fromkeys(range(1, 10), training(150, last_return=-201)))
+    wall = Estimates(records).of("whole_training.wall_seconds_to_target", THREADS)
+    assert (wall.value, wall.n) == (math.inf, 14)
+    assert re.findall(r"\d+", headline_table(records).rows[0].cells[-1]) == ["5", "14"]
+
+
+def test_start_up_includes_a_wait_in_the_first_round_but_no_evaluation():
+    assert start_up_seconds(training(100, launch=0.3, first_round_wait=0.5, evaluation=2.0)) == pytest.approx(0.8)
