@@ -1,9 +1,12 @@
-"""Import paths of all Python tests: python -m pytest tests/FOLDER."""
+"""Import paths and set-up of all Python tests: python -m pytest tests/FOLDER."""
 
 from __future__ import annotations
 
 import os
+import pickle
 import sys
+import tomllib
+from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -12,3 +15,14 @@ sys.path.insert(0, str(ROOT / "python"))
 sys.path.insert(0, str(ROOT / "tests" / "support"))
 # The stand-in for the runner starts with `env python3`: this one, without whatever finds others.
 os.environ["PATH"] = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
+
+_parse_toml = tomllib.loads
+
+
+@cache
+def _pickled_toml(text, **options):
+    return pickle.dumps(_parse_toml(text, **options))
+
+
+# Tests load the same study files over and over, and tomllib is slow. Each caller still gets a copy of its own.
+tomllib.loads = lambda text, **options: pickle.loads(_pickled_toml(text, **options))

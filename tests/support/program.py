@@ -25,6 +25,9 @@ ROOT = Path(__file__).resolve().parents[2]
 PRL = Path(os.environ.get("PRL_BUILD_DIR", ROOT / "build")).resolve() / "prl"
 # Of a launcher, and of an active Python environment, which prl would take in place of the project's.
 NOT_INHERITED = ("OMPI_", "PMIX_", "PMI_", "VIRTUAL_ENV", "CONDA_PREFIX")
+# Ranks on one host use this layer anyway, and naming it saves the search for network hardware at each launch.
+# The tests of the tutorial and of the wheel run without it.
+_LOCAL_MPI = {"OMPI_MCA_pml": "ob1"}
 
 # A round of these takes microseconds; what a test waits for is the start of the program.
 ROUND_STEPS = 256
@@ -88,7 +91,7 @@ class Program:
         self.process = subprocess.Popen(
             [*launcher, str(PRL), *arguments],
             cwd=folder,
-            env={**own, "TMPDIR": str(self._scratch), **(environment or {})},
+            env={**own, **_LOCAL_MPI, "TMPDIR": str(self._scratch), **(environment or {})},
             stdin=subprocess.DEVNULL,
             stdout=output or self._output,
             stderr=self._errors if errors is None else errors,
