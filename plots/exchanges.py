@@ -25,6 +25,12 @@ def measured_seconds(runs: Sequence[Record], form: str, workers: int) -> list[fl
     return [typical_seconds(entry_of(run, form, workers)["seconds"]) for run in runs]
 
 
+def encoded_over_plain(record: Record, codec: str, workers: int) -> float:
+    """The time of an exchange with the codec, divided by that of the direct all-reduce in the same launch."""
+    encoded = typical_seconds(entry_of(record, codec, workers)["seconds"])
+    return encoded / typical_seconds(entry_of(record, "direct", workers)["seconds"])
+
+
 def crowded(runs: Sequence[Record], form: str, workers: int, cores: int) -> bool:
     """Whether more ranks than cores took the cores from each other. Ranks that wait for a link leave them idle: then it is
     the link that is measured, however many they are."""

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from experiments.criteria.definitions import Experiment
+from plots.comparing.estimates import Estimates
+from plots.comparing.measured import faults_of
 from plots.exchanges import crowded, measured_seconds
-from plots.hosts import communication_seconds, crossing_of
+from plots.hosts import crossing_of
 from plots.method import median_interval
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
@@ -31,7 +34,7 @@ class Check:
         if self.crowded:
             return OVERSUBSCRIBED
         verdict = judge_within(self.measured.scaled(1 / self.simulated), 1.0, tolerance)
-        if verdict.kind is Kind.CONFIRMED or self.in_turn is None:
+        if verdict.kind is Kind.CONFIRMED or self.in_turn is None or faults_of(self.measured):
             return verdict
         other = judge_within(self.measured.scaled(1 / self.in_turn), 1.0, tolerance)
         if other.kind is Kind.CONFIRMED:
@@ -70,7 +73,7 @@ def _machine_checks(experiment: Experiment, records: RecordSet) -> Iterator[Chec
                 predicted = round_seconds(form, work, workers, seconds, int(experiment.parameters["updates"]))
                 what = "split gradients" if suffix else "central learner"
                 measured = [_STEPS / run["steps_per_second"] for run in records.runs[cell].values()]
-                rounds = median_interval(measured)
+                rounds = Estimates(records).derived("simulated_scaling.round_seconds", median_interval(measured), [cell], timed=True)
                 yield Check(f"one machine, whole round, {what}, {names[regime]}, W = {workers}", rounds, predicted)
 
 
@@ -81,7 +84,7 @@ def _link_checks(experiment: Experiment, records: RecordSet) -> Iterator[Check]:
             own = crossing_of(records, form, link["name"])
             if simulated is not None and own is not None and own.why is None:
                 in_turn = simulated["points"][0].get("in_turn_seconds")
-                measured = own.of(communication_seconds)
+                measured = own.rules.estimates.of("hosts.communication_seconds", own.cell)
                 yield Check(f"{link['label']}, {what}", measured, exchange_seconds(simulated)[2], in_turn)
 
 
@@ -90,9 +93,7 @@ def _central_checks(experiment: Experiment, records: RecordSet) -> Iterator[Chec
     for link in experiment.parameters["links"]:
         simulated = _simulated(records, f"scaling-{link['name']}")
         for workers, predicted in exchange_seconds(simulated).items() if simulated is not None else ():
-            runs = records.runs.get(f"hosts.scaling-{workers}-{link['name']}", {}).values()
-            if runs:
-                measured = median_interval([communication_seconds(run) for run in runs])
+            if measured := Estimates(records).of("hosts.communication_seconds", f"hosts.scaling-{workers}-{link['name']}"):
                 yield Check(f"{link['label']}, a round's crossing, wait, W = {workers}", measured, predicted)
 
 
@@ -124,3 +125,15 @@ def checks_tables(experiment: Experiment, records: RecordSet) -> list[Table]:
         _table("D4.simulated_check", "The simulation beside measured training", trained, tolerance),
         _table("D4.simulated_exchanges", "The simulation beside each strategy's exchange alone", alone, tolerance),
     ]
+
+
+def checks_words(tables: Iterable[Table], tolerance: float) -> str:
+    """How far the checks bear the simulation out."""
+    kinds = Counter(row.cells[-1].kind for table in tables for row in table.rows)
+    judged = kinds[Kind.CONFIRMED] + kinds[Kind.REFUTED] + kinds[Kind.INCONCLUSIVE]
+    if not judged:
+        return "These records have no measurement to check the simulation against."
+    return (
+        f"The simulation was checked against measurements, with a tolerance of {100 * tolerance:g} %. Of {judged} checks it "
+        f"passed {kinds[Kind.CONFIRMED]}, failed {kinds[Kind.REFUTED]} and left {kinds[Kind.INCONCLUSIVE]} undecided."
+    )

@@ -25,7 +25,7 @@ from plots.simulation import (
     work_of,
 )
 from plots.studies import Stated
-from plots.studies.simulated_checks import checks_tables
+from plots.studies.simulated_checks import checks_tables, checks_words
 from plots.verdicts import not_run
 
 _SHOWN = (2, 4, 16, 64, 256, 1024)
@@ -108,7 +108,7 @@ def _own_table(experiment: Experiment, records: RecordSet) -> Table:
                 speedups = own_speedups(work, found, _updates(experiment), _SCALES[network])
                 cells = [percent(speedups[w] / w, 3) if w in speedups else NOTHING for w in _SHOWN]
                 rows.append(Row((row["label"], title, *cells)))
-    title = "Predicted speedup over workers, every worker with minibatches of its own, steps without cost"
+    title = "Predicted parallel efficiency (speedup in steps/s divided by W) with a batch that grows with W, at native cost"
     return Table("D4.simulated_own", title, _EXCHANGE_COLUMNS, tuple(rows), frozenset(range(2, 8)))
 
 
@@ -155,12 +155,13 @@ def _figure(experiment: Experiment, documents: Documents, records: RecordSet) ->
         for axes, title in zip(panels, titles, strict=True):
             _decorate(axes, title, 1024 if any(1024 in own for own in found.values()) else 256)
             axes.legend(fontsize=7.5, loc="upper left")
-        panels[0].set_ylabel("predicted speedup over the serial code")
+        panels[0].set_ylabel("predicted speedup in steps/s")
         return Figure(
             name,
             svg_bytes(drawing),
             "Predicted speedup by workers on hosts with a link of 10 Gb/s each to one switch (dashed grey: as many times as "
-            "workers). On the right, colours as in the middle: larger networks and a faster link.",
+            "workers). On the right, colours as in the middle: larger networks and a faster link. In those two panels "
+            "the batch grows with the workers, so more steps/s need not mean faster learning.",
             "Predicted speedup by workers, strategy, network size and bandwidth, on logarithmic axes.",
         )
 
@@ -215,17 +216,24 @@ def _shape_blocks(experiment: Experiment, documents: Documents, records: RecordS
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     experiment = study.experiment("D4.simulated")
     figure = _figure(experiment, documents, records)
+    checks = checks_tables(experiment, records)
     return [
         Paragraph(
             "What this machine has no cores for, simulated: the messages of each form with up to 1,024 workers, on a platform "
             "that has bandwidth, latency and nothing else (no packet loss, no contention inside the switch, no stragglers), so "
             "speedups are upper bounds. Seconds of work are measured."
         ),
+        Paragraph(checks_words(checks, experiment.parameters["tolerance"])),
         stated(experiment),
         _exchange_table(experiment, records),
-        *checks_tables(experiment, records),
+        *checks,
         Paragraph(_ERRORS),
         _document_table(experiment, documents, records),
+        Paragraph(
+            "In the next table every worker has minibatches of its own, so the batch grows with the number of workers W. "
+            "It predicts steps/s, and says nothing about the time to learn a task. The one-peer exponential graph is "
+            "`--graph one-peer`, in which a worker sends to one other worker in each exchange."
+        ),
         _own_table(experiment, records),
         *([figure] if figure is not None else []),
         *_shape_blocks(experiment, documents, records),

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -11,27 +10,28 @@ import numpy as np
 from matplotlib import pyplot as plt
 from matplotlib.ticker import FuncFormatter
 
-from experiments.criteria.definitions import REGIME_NAMES, Experiment
+from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
-from plots.exchanges import measured_seconds
+from plots.controls import control_blocks
+from plots.evidence import Judged
 from plots.method import median_interval
 from plots.records import Record, RecordSet
-from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
+from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
 from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, label_ends, style, svg_bytes
 from plots.render.formats import NOTHING, interval, number, percent, percent_interval, size
-from plots.rules import Quantity, Rules, steps_per_second
+from plots.rules import Rules, final_return, steps_per_second
 from plots.studies import Stated
+from plots.studies.communication.claims import judge_claim
 from plots.studies.communication.meetings import meetings_figure, meetings_table
 from plots.time_to_target import passage_table
 from plots.timing import ALL_PURPOSES, per_round, share
-from plots.verdicts import OVERSUBSCRIBED, Verdict, by_parts, judge_below, not_judged, not_run
-from prl.statistics import Estimate, bootstrap, mean
+from plots.verdicts import Kind, Verdict, judge_below
+from prl.statistics import Estimate
 
 _FAMILY = "communication"
-_BESIDE = not_judged("beside it")
-_AS_IS = REGIME_NAMES["as_is"]
+_ALONE = "one worker alone"
+_CONTROL = f"{_ALONE} that has half of the environments and half of each minibatch"
 _BITS = 8e-9  # gigabits a byte
 
 
@@ -136,7 +136,7 @@ def moved_table(experiment: Experiment, records: RecordSet) -> Table:
             rows.append(_row_without(row["label"], len(columns) + 1, why))
             continue
         moving = rules.estimate(cell, moving_seconds).scaled(1e3)
-        part = rules.estimate(cell, moving_share)
+        part = rules.estimates.of("communication.moving_share", cell)
         waiting, speed = rules.estimate(cell, waiting_seconds).scaled(1e3), rules.estimate(cell, steps_per_second)
         label = row["label"] + (" (oversubscribed)" if rules.oversubscribed(cell) else "")
         sent = size(rules.estimate(cell, moved_bytes).value)
@@ -151,11 +151,9 @@ def _learned_row(rules: Rules, row: dict[str, Any]) -> Row:
     if why := rules.why_not([cell]):
         return _row_without(row["label"], 6, why)
     final = rules.final(cell)
-    both = sorted(rules.runs(cell).keys() & rules.runs(plain).keys())
-    if row["cell"] == "plain" or not both:
+    difference = rules.estimates.of("communication.return_difference", cell, plain)
+    if difference is None:
         return Row((row["label"], *_measured(final), str(final.n), NOTHING))
-    returns = [[rules.runs(name)[seed]["final_evaluation"]["mean"] for name in (cell, plain)] for seed in both]
-    difference = bootstrap([[ours - theirs for ours, theirs in returns]], mean)
     return Row((row["label"], *_measured(final), str(final.n), f"{number(difference.value)} {interval(difference)}"))
 
 
@@ -190,37 +188,54 @@ def crossover_table(experiment: Experiment, records: RecordSet) -> Table:
     return _table("communication.crossover", title, columns, rows)
 
 
+def _why_not_ranked(rules: Rules, row: dict[str, Any], target: float) -> str:
+    """Empty for a codec with which more than half of the seeds end at the target."""
+    returns = rules.values(row.get("learned", ""), final_return)
+    if not returns:
+        return "no training was run with it"
+    solved = sum(value >= target for value in returns)
+    return "" if 2 * solved > len(returns) else f"{solved} of {len(returns)} seeds did"
+
+
+def _fastest_at(gigabits: float, costs: dict[str, list[Cost]], floats: int, workers: int) -> str:
+    """Names every codec that no other is shown to beat. Each launch measures all codecs, which pairs them."""
+    rate = gigabits / _BITS
+    times = {}
+    for label, launches in costs.items():
+        times[label] = np.array([update_seconds(4 * floats, cost, workers, rate) for cost in launches])
+    unbeaten = []
+    for label, seconds in times.items():
+        ratios = [median_interval(list(rival / seconds)) for rival in times.values()]
+        if not any(judge_below(ratio, 1.0).kind is Kind.CONFIRMED for ratio in ratios):
+            unbeaten.append(f"{label} ({number(1e3 * float(np.median(seconds)))} ms)")
+    plain = update_seconds(4 * floats, None, workers, rate)
+    return f"At {gigabits:g} Gb/s the fastest codec is {' or '.join(unbeaten)}. Without a codec it takes {number(1e3 * plain)} ms."
+
+
 def crossover_words(experiment: Experiment, records: RecordSet) -> list[Block]:
-    """What the table says of the network of the figure."""
+    """Ranks the codecs with which PPO learns, for the network of the figure."""
     costs, parameters = Costs(records), experiment.parameters
     if costs.why_not():
         return []
     floats, workers = parameters["figure_floats"], parameters["workers"]
-    below = {row["label"]: _crossovers(costs, row["codec"], floats, workers).value for row in parameters["codecs"]}
-    listed = "; ".join(f"{label} below {number(gigabits, 2)} Gb/s" for label, gigabits in below.items())
-    fastest = max(below, key=lambda label: below[label])
-
-    def best_at(gigabits: float) -> str:
-        rate = gigabits / _BITS
-        plain = update_seconds(4 * floats, None, workers, rate)
-        times = {r["label"]: update_seconds(4 * floats, costs.typical(r["codec"], floats), workers, rate)
-                 for r in parameters["codecs"]}  # fmt: skip
-        label = min(times, key=lambda name: times[name])
-        if times[label] >= plain:
-            return f"at {number(gigabits)} Gb/s none is faster than {number(1e3 * plain)} ms uncompressed"
-        return (
-            f"at {number(gigabits)} Gb/s the fastest is {label}, {number(1e3 * times[label])} ms an update in place of "
-            f"{number(1e3 * plain)} ms"
-        )
-
-    return [
-        Paragraph(
-            f"For {floats:,} floats and {workers} workers a codec saves time on links slower than this: {listed}. Above "
-            f"{number(below[fastest], 2)} Gb/s none of them does. "
-            f"By the same equation {best_at(0.1)}; {best_at(1.0)}; {best_at(10.0)}; {best_at(100.0)}. "
-            "Latency is left out: it is one exchange with a codec (two with PowerSGD) and two without."
-        )
-    ]
+    target = parameters["threshold_return"]
+    text = f"A codec is ranked only if more than half of its seeds ended with a return of at least {target:g}."
+    ranked = {}
+    left_out = []
+    for row in parameters["codecs"]:
+        if why := _why_not_ranked(Rules(records, _FAMILY), row, target):
+            left_out.append(f"{row['label']} ({why})")
+        else:
+            ranked[row["label"]] = costs.of(row["codec"], floats)
+    if left_out:
+        text += f" That leaves out {', '.join(left_out)}."
+    if not ranked:
+        return [Paragraph(text)]
+    text += (
+        f" These are the predicted times for {workers} workers to exchange {floats:,} floats. "
+        "Latency is left out: it is one exchange with a codec (two with PowerSGD) and two without."
+    )
+    return [Paragraph(text), Bullets(tuple(_fastest_at(gigabits, ranked, floats, workers) for gigabits in (0.1, 1, 10, 100)))]
 
 
 _COLOURS = (BLUE, SKY, GREEN, ORANGE, VERMILION, PURPLE, GREY)
@@ -257,7 +272,8 @@ def bandwidth_figure(experiment: Experiment, records: RecordSet) -> Figure | Non
             name,
             svg_bytes(drawing),
             f"Predicted time in which {workers} workers exchange the gradient of one update of {floats:,} floats, from the "
-            "measured seconds of encoding and decoding. A codec wins where its line lies below the black one.",
+            "measured seconds of encoding and decoding. A codec saves time where its line lies below the black one, whether "
+            "or not PPO learns with it.",
             "Lines of milliseconds over bandwidth on logarithmic axes, uncompressed against each codec: they fall with the "
             "bandwidth and level off at the time of encoding and decoding.",
         )
@@ -268,6 +284,9 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     meetings, rules = study.experiment("communication.meetings"), Rules(records, _FAMILY)
     learners = [{**row, "cell": f"learning-{row.get('learned', row['cell'])}"} for row in less.parameters["rows"]]
     learners = [row for row in learners if not row["cell"].startswith("learning-every-")]
+    learners.append({"cell": "learning-power-sgd-1", "label": "PowerSGD of rank 1"})
+    learners.append({"cell": "learning-alone", "label": _ALONE})
+    periods = [*meetings.parameters["rows"], {"cell": "meetings-alone", "label": _ALONE}]
     figure, learning = bandwidth_figure(less, records), meetings_figure(meetings, rules)
     return [
         Paragraph(
@@ -279,11 +298,17 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         moved_table(less, records),
         learned_table(less, records),
         passage_table("communication.target", "Time until -200 is held", rules, learners, less.parameters["threshold_return"]),
+        *control_blocks(rules, "communication.codec_gain", learners, _CONTROL),
         Heading(3, "Learning with less frequent synchronisation"),
         stated(meetings),
+        Paragraph(
+            "Evaluations use the server's parameters, which change only when the workers synchronise. Rare synchronisation "
+            "therefore rounds the steps to the target up, and makes the target easier to hold."
+        ),
         meetings_table(meetings, rules),
-        passage_table("communication.meetings_target", "Time until 475 is held", rules, meetings.parameters["rows"],
+        passage_table("communication.meetings_target", "Time until 475 is held", rules, periods,
                       meetings.parameters["threshold_return"]),
+        *control_blocks(rules, "communication.synchronisation_gain", periods, _CONTROL),
         *([learning] if learning else []),
         Heading(3, "From which bandwidth on a codec wins"),
         crossover_table(less, records),
@@ -296,56 +321,8 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     ]
 
 
-def _over_link(experiment: Experiment, records: RecordSet) -> Evidence | None:
-    """An exchange between two hosts, encoded over plain, where that was measured."""
-    link: dict[str, Any] = experiment.parameters.get("link", {})
-    runs = list(records.runs.get(link["cell"], {}).values()) if link else []
-    if not runs:
-        return None
-    ratio = records.method.ratio(*(measured_seconds(runs, link[form], link["workers"]) for form in ("form", "against")))
-    what = f"{link['form']} / uncompressed, an update's exchange"
-    return evidence_of(link["label"], what, ratio, judge_below(ratio, experiment.parameters["line"]))
-
-
-def _evidence(experiment: Experiment, pair: Record, rules: Rules, quantity: Quantity) -> tuple[Evidence, Verdict]:
-    cells = [f"timing-{pair[key]}" for key in ("cell", "against")]
-    why = rules.why_not(cells)
-    ratio = None if why else rules.paired(*cells, quantity)
-    if ratio is None or math.isinf(ratio.value):
-        verdict = why or not_run("no launches to compare")
-        return no_evidence(_AS_IS, pair["what"], verdict), verdict
-    crowded = any(rules.oversubscribed(cell) for cell in cells)
-    verdict = OVERSUBSCRIBED if crowded else judge_below(ratio, experiment.parameters["line"])
-    shown = verdict if pair["decides"] else _BESIDE
-    return Evidence(_AS_IS, pair["what"], *_measured(ratio), ratio.n, shown), verdict
-
-
-def _judge(experiment: Experiment, documents: Documents, records: RecordSet, quantity: Quantity) -> Judged:
-    rules, evidence, verdicts = Rules(records, _FAMILY), [], []
-    pairs = experiment.parameters["ratios"]
-    quantity = overhead_seconds if experiment.parameters.get("with_waiting") else quantity
-    if over_link := _over_link(experiment, records):
-        evidence.append(over_link)
-        verdicts.append(over_link.verdict)
-        here = experiment.parameters["link"]["instead_of"]
-        pairs = [{**pair, "decides": pair["decides"] and pair["cell"] != here} for pair in pairs]
-    elif link := experiment.parameters.get("link"):
-        verdicts.append(not_run(records.missing.get(link["cell"], "no link between two hosts was measured")))
-        pairs = [{**pair, "decides": pair["decides"] and pair["cell"] != link["instead_of"]} for pair in pairs]
-    for pair in pairs:
-        found, verdict = _evidence(experiment, pair, rules, quantity)
-        evidence.append(found)
-        if pair["decides"]:
-            verdicts.append(verdict)
-    for pair in pairs:
-        if pair["decides"]:
-            with_waiting = {**pair, "what": f"{pair['what']}, moving and waiting", "decides": False}
-            evidence.append(_evidence(experiment, with_waiting, rules, overhead_seconds)[0])
-    return conclude(experiment, documents, by_parts(verdicts), evidence)
-
-
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
     return [
-        _judge(study.experiment("D4.c5"), documents, records, moving_share),
-        _judge(study.experiment("D3.c7"), documents, records, moving_seconds),
+        judge_claim(study.experiment("D4.c5"), documents, records, "communication.moving_share_ratio"),
+        judge_claim(study.experiment("D3.c7"), documents, records, "communication.moving_seconds_ratio"),
     ]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
@@ -10,21 +11,23 @@ import numpy as np
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
+from plots.controls import GAIN, LOSS, NO_GAIN, control_blocks, outcome_of
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.records import RecordSet
 from plots.render.blocks import Block, Figure, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, interval, number, size
-from plots.rules import Rules, seeds_evidence, steps_per_second
+from plots.rules import Rules
 from plots.studies import Stated
 from plots.studies.gossip.figures import bytes_figure, mixing_figure, seconds_figure
 from plots.studies.gossip.mixing import mixing_table
 from plots.studies.gossip.pairs import pairs_table
-from plots.studies.gossip.traffic import GOSSIPS, Traffic, disagreement_over_run
+from plots.studies.gossip.traffic import GOSSIPS, Traffic, disagreement_over_run, includes_normaliser
 from plots.time_to_target import passage_table
-from plots.verdicts import Verdict, all_of, judge_below, not_judged
-from prl.statistics import bootstrap, mean, median
+from plots.verdicts import Kind, Verdict, all_of, judge_below, not_judged, not_run
+from prl.statistics import bootstrap, median
 
 _BESIDE = not_judged("beside it")
+_WITH_NORMALISER = "The disagreement in these records includes the normaliser's statistics, so it is left out."
 _TABLE_COLUMNS = (
     "agreement", "held 475", "steps", "bytes until then", "bytes in all", "most by one worker", "disagreement", "final return",
     "95 % interval",
@@ -66,10 +69,15 @@ def traffic_table(claim: Experiment, rules: Rules) -> Table:
     return Table("D3.gossip", title, columns, tuple(rows), frozenset(range(1, 9)))
 
 
+def _with_normaliser(rules: Rules, cells: list[str]) -> bool:
+    return any(includes_normaliser(record) for cell in cells for record in rules.seeds(cell))
+
+
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     rules = Rules(records, family=study.name)
     table, mixing, claim = (study.experiment(name) for name in ("D3.gossip", "gossip.mixing", "D3.c2"))
     pairs, target = study.experiment("gossip.pairs"), claim.parameters["threshold_return"]
+    left_out = _with_normaliser(rules, [row["cell"] for row in claim.parameters["rows"]])
     figures: list[Figure | None] = [mixing_figure(mixing, rules), bytes_figure(claim, rules), seconds_figure(pairs, rules)]
     return [
         Paragraph(
@@ -77,8 +85,9 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
             "which all bytes go, and **gossip**, where every worker averages with its neighbours in a graph and no worker ever "
             "holds the result. What is evaluated of a gossip is the average of all copies; measuring it is not counted. "
             "Optimisers' moments stay with the workers in both. **disagreement** is the root mean square distance of the "
-            "copies from their average, a mean over the run's evaluations."
+            "copies' weights from their average, a mean over the run's evaluations."
         ),
+        *([Paragraph(_WITH_NORMALISER)] if left_out else []),
         stated(table),
         traffic_table(claim, rules),
         Paragraph(
@@ -87,6 +96,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
             "synchronises is also evaluated as the average of its four copies, which start from the same parameters."
         ),
         passage_table("gossip.target", "Time until 475 is held", rules, claim.parameters["rows"], target),
+        *control_blocks(rules, "gossip.gain", claim.parameters["rows"], "the same workers when they never synchronise"),
         Paragraph(
             "Per meeting of P workers with S bytes of parameters, the server moves 2 S (P - 1) bytes, S (P - 1) of them its "
             "own; all-reduce as many, evenly; the ring 2 P S, the exponential graph P log2(P) (S + 8), one-peer and random peer "
@@ -107,25 +117,15 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     ]
 
 
-def _reached(rules: Rules, claim: Experiment, cell: str, label: str) -> tuple[Verdict, Evidence]:
-    what = "seeds that hold 475"
-    if why := rules.why_not([cell]):
-        return why, no_evidence(label, what, why)
-    passage = rules.passage(cell, claim.parameters["threshold_return"])
-    evidence = seeds_evidence(label, what, passage.reached, passage.n, claim.parameters)
-    return evidence.verdict, evidence
-
-
-def _ratio_of_means(ours: np.ndarray, theirs: np.ndarray) -> np.ndarray:
-    return np.asarray(mean(ours) / mean(theirs))
-
-
 def _together(rules: Rules, claim: Experiment) -> tuple[Verdict, Evidence]:
     parameters, what = claim.parameters, "disagreement relative to independent workers"
     cells = [parameters["gossip"], parameters["apart"]]
     if why := rules.why_not(cells):
         return why, no_evidence("gossip, ring", what, why)
-    ratio = bootstrap([rules.values(cell, disagreement_over_run) for cell in cells], _ratio_of_means, positive=True)
+    if _with_normaliser(rules, cells):
+        why = not_run("not recorded for the weights alone")
+        return Verdict(Kind.INCONCLUSIVE, "disagreement not recorded"), no_evidence("gossip, ring", what, why)
+    ratio = rules.estimates.of("gossip.disagreement_ratio", *cells)
     verdict = judge_below(ratio, parameters["ratio_line"])
     return verdict, evidence_of("gossip, ring", what, ratio, verdict)
 
@@ -134,7 +134,7 @@ def _speeds(rules: Rules, claim: Experiment) -> list[Evidence]:
     evidence = []
     for row in claim.parameters["speeds"]:
         what, cells = "steps/s, ratio", [row["cell"], row["other"]]
-        ratio = rules.paired(*cells, steps_per_second)
+        ratio = rules.estimates.of("gossip.speedup", *cells)
         if ratio is None:
             why = rules.why_not(cells) or not_judged("no launches to compare")
             evidence.append(no_evidence(row["label"], what, why))
@@ -143,15 +143,27 @@ def _speeds(rules: Rules, claim: Experiment) -> list[Evidence]:
     return evidence
 
 
+def _control_note(rules: Rules, claim: Experiment) -> str:
+    """Workers may learn the task without any synchronisation, which the criterion does not ask."""
+    words = {GAIN: "learned sooner", NO_GAIN: "showed no gain", LOSS: "learned later"}
+    findings = []
+    for key, name in (("server", "the server"), ("gossip", "gossip")):
+        gain = rules.estimates.of("gossip.gain", claim.parameters[key], claim.parameters["apart"])
+        if gain and outcome_of(gain) in words:
+            findings.append(f"{name} {words[outcome_of(gain)]}")
+    return f"Compared with workers that never synchronise, {' and '.join(findings)}." if findings else ""
+
+
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
     rules, claim = Rules(records, family=study.name), study.experiment("D3.c2")
     parameters, verdicts, evidence = claim.parameters, [], []
     for row in parameters["rows"]:
-        verdict, one = _reached(rules, claim, row["cell"], row["label"])
+        one = rules.held_evidence(row["label"], row["cell"], parameters)
         if row["cell"] in (parameters["server"], parameters["gossip"]):
-            verdicts.append(verdict)
+            verdicts.append(one.verdict)
         elif one.n > 0:
             one = Evidence(one.where, one.what, one.measured, one.bounds, one.n, _BESIDE)
         evidence.append(one)
     verdict, one = _together(rules, claim)
-    return [conclude(claim, documents, all_of([*verdicts, verdict]), [*evidence, one, *_speeds(rules, claim)])]
+    judged = conclude(claim, documents, all_of([*verdicts, verdict]), [*evidence, one, *_speeds(rules, claim)])
+    return [replace(judged, note=_control_note(rules, claim))]

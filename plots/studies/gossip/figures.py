@@ -14,7 +14,7 @@ from plots.render.blocks import Figure
 from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
 from plots.rules import Rules, evaluated
 from plots.studies.gossip.mixing import LABELS, disagreements, expected_squared_factor, second_eigenvalue
-from plots.studies.gossip.traffic import GOSSIPS, Traffic
+from plots.studies.gossip.traffic import GOSSIPS, Traffic, includes_normaliser
 from prl.statistics import bootstrap, interquartile_mean
 
 _COLOURS = {
@@ -85,6 +85,21 @@ def _over_bytes(records: list[Record], messages: str, quantity: str) -> tuple[ND
     return points[:, :, 0].mean(axis=0), np.array(values)
 
 
+def _panels(rules: Rules, rows: list[Record]) -> tuple[plt.Figure, dict[str, Axes]]:
+    """By the quantity of the curve that each shows. Disagreement gets one only where it is that of the weights."""
+    labels = {"evaluation_return": "mean return of an evaluation"}
+    if not any(includes_normaliser(record) for row in rows for record in rules.seeds(row["cell"])):
+        labels["disagreement"] = "disagreement of the weights"
+    drawing, panels = plt.subplot_mosaic([list(labels)], figsize=(10.4, 3.9), gridspec_kw={"wspace": 0.24})
+    for quantity, axes in panels.items():
+        axes.set_ylabel(labels[quantity])
+        if quantity == "disagreement":
+            axes.set_yscale("log")
+        else:
+            axes.set_ylim(0, 520)
+    return drawing, panels
+
+
 def bytes_figure(claim: Experiment, rules: Rules) -> Figure | None:
     rows = [row for row in claim.parameters["rows"] if rules.seeds(row["cell"])]
     shown = [(row, _LINES[end]) for row in rows if (end := row["cell"].partition("-")[2]) in _LINES]
@@ -92,36 +107,29 @@ def bytes_figure(claim: Experiment, rules: Rules) -> Figure | None:
         return None
     name = "gossip-bytes"
     with style(name):
-        drawing, panels = plt.subplots(1, 2, figsize=(10.4, 3.9), gridspec_kw={"wspace": 0.24})
-        for axes, quantity, title in zip(
-            panels, ("evaluation_return", "disagreement"), ("return", "disagreement of the copies"), strict=True
-        ):
+        drawing, panels = _panels(rules, rows)
+        for quantity, axes in panels.items():
             for row, colour in shown:
                 if quantity == "disagreement" and row["messages"] not in GOSSIPS:
                     continue
                 megabytes, values = _over_bytes(rules.seeds(row["cell"]), row["messages"], quantity)
                 dashes = "--" if row["messages"] == "pairs" else "-"
-                axes.plot(megabytes, values, color=colour, linestyle=dashes, label=row["label"])
-            axes.set_title(title)
+                label = f"{row['label']} (n = {len(rules.seeds(row['cell']))})"
+                axes.plot(megabytes, values, color=colour, linestyle=dashes, label=label)
             axes.set_xscale("log")
             axes.xaxis.set_major_locator(LogLocator(subs=(1.0, 2.0, 5.0)))
             axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,g}"))
             axes.xaxis.set_minor_formatter(NullFormatter())
             axes.set_xlabel("megabytes sent by all workers (logarithmic)")
-        panels[0].set_ylim(0, 520)
-        panels[0].set_ylabel("mean return of an evaluation")
-        panels[1].set_yscale("log")
-        panels[1].set_ylabel("root mean square distance")
-        handles, labels = panels[0].get_legend_handles_labels()
-        drawing.legend(handles, labels, loc="lower center", ncols=4, bbox_to_anchor=(0.5, -0.17), fontsize=9)
-        seeds = max(len(rules.seeds(row["cell"])) for row in rows)
+        handles, labels = panels["evaluation_return"].get_legend_handles_labels()
+        drawing.legend(handles, labels, loc="lower center", ncols=3, bbox_to_anchor=(0.5, -0.22), fontsize=9)
         return Figure(
             name,
             svg_bytes(drawing),
-            f"A2C on CartPole-v1 with 4 workers that agree after every update of 80 steps, over what they send, all together: "
-            f"interquartile means over {seeds} seeds. A gossip is evaluated at the average of its copies. All runs have "
+            "A2C on CartPole-v1 with 4 workers that agree after every update of 80 steps, over what they send, all together: "
+            "interquartile means over each line's n seeds. A gossip is evaluated at the average of its copies. All runs have "
             "the same number of steps: a shorter line sends less.",
-            "Return and disagreement over megabytes, a line for each synchronisation strategy.",
+            "Learning curves over megabytes, a line for each synchronisation strategy.",
         )
 
 
@@ -131,27 +139,22 @@ def seconds_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         return None
     name = "gossip-seconds"
     with style(name):
-        drawing, panels = plt.subplots(1, 2, figsize=(10.4, 3.7), gridspec_kw={"wspace": 0.24})
+        drawing, panels = _panels(rules, rows)
         for row, colour in zip(rows, (ORANGE, BLUE), strict=False):
             for record in rules.seeds(row["cell"]):
                 seconds = [point["seconds"] for point in evaluated(record)]
-                for axes, quantity in zip(panels, ("evaluation_return", "disagreement"), strict=True):
+                for quantity, axes in panels.items():
                     values = [point[quantity] for point in evaluated(record)]
                     axes.plot(seconds, values, color=colour, linewidth=1.2, label=row["label"])
-        panels[0].set_ylim(0, 520)
-        panels[0].set_ylabel("mean return of an evaluation")
-        panels[1].set_yscale("log")
-        panels[1].set_ylabel("disagreement of the copies")
-        for axes in panels:
+        for axes in panels.values():
             axes.set_xlabel("seconds")
-        by_label = dict(zip(*reversed(panels[0].get_legend_handles_labels()), strict=True))
+        by_label = dict(zip(*reversed(panels["evaluation_return"].get_legend_handles_labels()), strict=True))
         drawing.legend(by_label.values(), by_label.keys(), loc="lower center", ncols=2, bbox_to_anchor=(0.5, -0.12), fontsize=9)
         return Figure(
             name,
             svg_bytes(drawing),
             "Four workers, one of them four times slower, the same number of steps: a line for each launch. In rounds all wait "
-            "for the slow one. Pairs that wait for nobody are done sooner, and carry a copy along whose worker seldom learns. Every "
-            "worker lowers its learning rate over its own segments, as many as an even share: at the end of the run the slow "
-            "one's is not yet 0, the others' has been for a fifth of theirs.",
-            "Return and disagreement over seconds for random pairs that are synchronous and asynchronous.",
+            "for the slow one. Each worker anneals its learning rate over a quarter of all steps. In the asynchronous runs the fast "
+            "workers therefore stop learning before the run ends.",
+            "Learning curves over seconds for random pairs that are synchronous and asynchronous.",
         )

@@ -42,7 +42,7 @@ def judge_pairs(experiment: Experiment, rules: Rules) -> tuple[Estimate | None, 
     cells = [parameters["pairs"], parameters["mixing"]]
     if why := rules.why_not(cells):
         return None, why
-    ratio = rules.paired(*cells, steps_per_second)
+    ratio = rules.estimates.of("gossip.asynchronous_speedup", *cells)
     if ratio is None:
         return None, not_judged("no launches to compare")
     if any(rules.oversubscribed(cell) for cell in cells):

@@ -57,7 +57,17 @@ class Traffic:
         return self.at(steps) if math.isfinite(steps) else math.inf
 
 
+def includes_normaliser(record: Record) -> bool:
+    """Whether its disagreement includes the normaliser's running statistics, which dwarf that of the weights."""
+    if record.get("disagreement_of") == "weights" or not any("disagreement" in point for point in record["curve"]):
+        return False
+    settings = record.get("configuration", {}).get("hyperparameters", {})
+    return bool(settings.get("normalise_observations") or settings.get("normalise_rewards"))
+
+
 def disagreement_over_run(record: Record) -> float:
-    """Mean over the evaluations before the last round; nan where no copies differ."""
+    """Of the weights, as a mean over the evaluations before the last round; nan where the record does not have it."""
+    if includes_normaliser(record):
+        return math.nan
     values = [point["disagreement"] for point in record["curve"][:-1] if "disagreement" in point]
     return float(np.mean(values)) if values else math.nan

@@ -18,7 +18,6 @@ from plots.hosts import (
     communication_seconds,
     crossing,
     crossing_of,
-    measured_over_model,
     model_seconds,
     share_of_round,
 )
@@ -46,7 +45,8 @@ def _crossings(experiment: Experiment, records: RecordSet) -> list[tuple[dict[st
 def _row(experiment: Experiment, form: dict[str, Any], link: dict[str, Any], own: Crossing) -> Row:
     if own.why is not None:
         return Row((form["label"], link["label"], *[NOTHING] * _FIGURES, own.why), measured=False)
-    seconds, ratio = own.of(communication_seconds), own.of(measured_over_model)
+    seconds = own.rules.estimates.of("hosts.communication_seconds", own.cell)
+    ratio = own.rules.estimates.of("hosts.measured_over_model", own.cell)
     figures = (
         whole(own.of(lambda record: crossing(record, "bytes")).value),
         number(own.of(lambda record: crossing(record, "messages")).value, 2),
@@ -119,7 +119,8 @@ def _figure(experiment: Experiment, records: RecordSet) -> Figure | None:
         axes.plot(ends, ends, color=GREY, linewidth=1, linestyle=(0, (4, 3)), zorder=0)
         for form in experiment.parameters["forms"]:
             marker = "o" if "split" not in form["name"] else "s"
-            axes.plot([], [], marker, color=colours[form["name"]], label=form["label"])
+            if any(entry[0] is form for entry in found):
+                axes.plot([], [], marker, color=colours[form["name"]], label=form["label"])
         for set_scale in (axes.set_xscale, axes.set_yscale):
             set_scale("log")
         for axis in (axes.xaxis, axes.yaxis):

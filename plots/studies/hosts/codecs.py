@@ -5,13 +5,14 @@ from __future__ import annotations
 from statistics import median
 
 from experiments.criteria.definitions import Experiment
+from plots.comparing.estimates import Estimates
 from plots.exchanges import measured_seconds
-from plots.method import Method
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, milliseconds, number
 from plots.studies.communication import Costs, update_seconds
 from plots.verdicts import Verdict, judge_above, judge_below, not_judged, not_run
+from prl.statistics import Estimate
 
 _PLAIN = "direct"
 _WORKERS = 2
@@ -29,9 +30,8 @@ def _predicted(experiment: Experiment, costs: Costs, codec: str, bits_per_second
     return encoded / plain
 
 
-def _row(experiment: Experiment, costs: Costs, runs: list[Record], codec: str, link: dict[str, str | float]) -> Row:
+def _row(experiment: Experiment, costs: Costs, runs: list[Record], codec: str, link: dict[str, str | float], ratio: Estimate) -> Row:
     encoded, plain = (measured_seconds(runs, form, _WORKERS) for form in (codec, _PLAIN))
-    ratio = Method().ratio(encoded, plain)
     predicted = _predicted(experiment, costs, codec, float(link["bits_per_second"]))
     verdict: Verdict = not_judged("no costs of codecs")
     if predicted is not None:
@@ -47,8 +47,8 @@ def codecs_table(experiment: Experiment, records: RecordSet) -> Table:
         for link in experiment.parameters["links"]:
             cell = f"hosts.exchanges-{link['link']}"
             runs = list(records.runs.get(cell, {}).values())
-            if runs:
-                rows.append(_row(experiment, costs, runs, codec, link))
+            if ratio := Estimates(records).of(f"hosts.{codec}_time_ratio", cell):
+                rows.append(_row(experiment, costs, runs, codec, link, ratio))
             else:
                 why = not_run(records.missing.get(cell, "no such configuration in these records"))
                 rows.append(Row((codec, link["label"], *[NOTHING] * 6, why), measured=False))

@@ -31,7 +31,7 @@ class Scaling:
     def over(self, link: str, workers: int) -> tuple[list[Record], Estimate | None]:
         """Launches, and their speedup; `link`: "here" where all ranks are on one machine."""
         cell = f"scaling-{workers}-{link}"
-        return self.rules.seeds(cell), self.rules.paired(cell, "scaling-serial", rate)
+        return self.rules.seeds(cell), self.rules.estimates.of("hosts.speedup", cell)
 
 
 def _document(documents: Documents) -> dict[int, float]:
@@ -73,7 +73,9 @@ def scaling_figure(experiment: Experiment, documents: Documents, records: Record
             shown = [(count, speedup) for count, speedup in zip(workers, speedups, strict=True) if speedup is not None]
             if not shown:
                 continue
-            axes.plot([count for count, _ in shown], [s.value for _, s in shown], "o-", color=colour, label=label)
+            # A line would suggest figures for the worker counts that were not run.
+            look = "o-" if len(shown) == len(workers) else "o"
+            axes.plot([count for count, _ in shown], [s.value for _, s in shown], look, color=colour, label=label)
             axes.vlines([count for count, _ in shown], [s.low for _, s in shown], [s.high for _, s in shown], color=colour)
         axes.set_xscale("log", base=2)
         axes.xaxis.set_major_locator(FixedLocator(workers))

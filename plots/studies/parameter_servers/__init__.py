@@ -3,28 +3,30 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from dataclasses import replace
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
+from plots.controls import control_blocks
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
-from plots.records import Record, RecordSet
+from plots.records import RecordSet
 from plots.render.blocks import Block, Heading, Paragraph
-from plots.rules import Rules
+from plots.rules import Rules, judge_reached
 from plots.studies import Stated
 from plots.studies.parameter_servers.figures import STEP_SIZES, forms_figure, sizes_figure, synchronous_forms_figure
 from plots.studies.parameter_servers.networks import networks_table
-from plots.studies.parameter_servers.quantities import changes_to, oscillation, ratio_of_medians, slope, transitions_to
-from plots.studies.parameter_servers.tables import coordination_table, servers_table, steps_table, undone_table
-from plots.tabular import Tabular, relative_error, updates_per_second
+from plots.studies.parameter_servers.q_network import q_network_blocks, q_network_evidence, q_network_words
+from plots.studies.parameter_servers.tables import coordination_table, server_rows, servers_table, steps_table, undone_table
+from plots.tabular import Tabular
 from plots.time_to_target import passage_table
-from plots.verdicts import Kind, Verdict, all_of, any_of, judge_above, judge_below, not_judged, not_run
-from prl.statistics import Estimate, bootstrap
+from plots.verdicts import Kind, Verdict, all_of, any_of, by_parts, judge_above, judge_below, not_judged, not_run
+from prl.statistics import Estimate
 
 _BESIDE = not_judged("beside it")
 _SEEDS_AT_LEAST = 3
 _TABLES = {"limits": "random table", "lake": "FrozenLake-v1"}
+_UNITS = {"changes": "changes of the table", "transitions": "transitions"}
 _FORMS = {"shared": "one shared table", "merge": "merged"}
 
 
@@ -52,9 +54,8 @@ class _Judge:
         if verdict is not _BESIDE:
             self.verdicts.append(verdict)
 
-    def ratio(self, numerator: str, denominator: str, quantity: Callable[[Record], float], among: int = 1) -> Estimate:
-        """Of medians over seeds: a seed that never got there counts as more than all others."""
-        return bootstrap([self.tabular.values(cell, quantity) for cell in (numerator, denominator)], ratio_of_medians, 0.025 / among, positive=True)
+    def of(self, comparison: str, *cells: str, **arguments: float) -> Estimate | None:
+        return self.tabular.estimates.of(f"parameter_servers.{comparison}", *cells, **arguments)
 
     def judged(self, documents: Documents) -> Judged:
         return conclude(self._experiment, documents, all_of(self.verdicts), self.evidence)
@@ -64,26 +65,42 @@ def _above(estimate: Estimate, line: float) -> Verdict:
     return not_judged("never reached") if math.isnan(estimate.value) else judge_above(estimate, line)
 
 
+def _exceptions(ratios: dict[tuple[str, str], Estimate], line: float) -> str:
+    """Says where the asynchronous server won. `ratios` are by setting and unit."""
+    wins = []
+    for unit in _UNITS.values():
+        settings = [where for (where, of), ratio in ratios.items() if of == unit and _above(ratio, line).kind is Kind.REFUTED]
+        if settings:
+            wins.append(f"The asynchronous server needed fewer {unit} on {' and on '.join(settings)}.")
+    return " ".join(wins)
+
+
 def judge_faster_per_update(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
     judge = _Judge(experiment, tabular)
     part, line = judge.parameters["part"], judge.parameters["line"]
+    single_decides = judge.parameters.get("single_learner_decides", False)
+    asynchronous = {}
     for where, (serial, average, merge) in judge.parameters["tables"].items():
         for other, name in ((serial, "a single learner"), (merge, "the asynchronous server")):
-            what = f"changes of the table to 5 %, {name} / averaged"
-            if judge.missing(where, what, [other, average]):
+            if judge.missing(where, f"changes of the table to 5 %, {name} / averaged", [other, average]):
                 continue
-            ratio = judge.ratio(other, average, lambda r: changes_to(r, part))
-            both = judge.parameters.get("single_learner_decides", False)
-            judge.add(where, what, ratio, _above(ratio, line) if both or other == merge else _BESIDE)
-            by_transition = judge.ratio(other, average, lambda r: transitions_to(r, part))
-            verdict = _above(by_transition, line) if other == merge and not both else _BESIDE
-            judge.add(where, f"transitions to 5 %, {name} / averaged", by_transition, verdict)
-    more, serial = judge.parameters["more"], next(iter(judge.parameters["tables"].values()))[0]
-    if tabular.runs(more) and tabular.runs(serial):
-        ratio = judge.ratio(serial, more, lambda r: changes_to(r, part))
-        if ratio.value > 0:  # else four workers never got there
-            judge.add("4 workers", "changes of the table to 5 %, a single learner / averaged", ratio, _BESIDE)
-    return judge.judged(documents)
+            for unit, words in _UNITS.items():
+                ratio = judge.of(f"{unit}_ratio", other, average, part=part)
+                decides = unit == "changes" if single_decides else other == merge
+                judge.add(where, f"{words} to 5 %, {name} / averaged", ratio, _above(ratio, line) if decides else _BESIDE)
+                if other == merge:
+                    asynchronous[where, words] = ratio
+    table, (serial, average, _) = next(iter(judge.parameters["tables"].items()))
+    for unit, words in _UNITS.items():
+        if ratio := judge.of(f"{unit}_ratio", "servers-whole-2", average, part=part):
+            where = f"{table} with merge rate 1"
+            judge.add(where, f"{words} to 5 %, the asynchronous server / averaged", ratio, _BESIDE)
+            asynchronous[where, words] = ratio
+    ratio = judge.of("changes_ratio", serial, judge.parameters["more"], part=part)
+    if ratio and ratio.value > 0:  # else four workers never got there
+        judge.add("4 workers", "changes of the table to 5 %, a single learner / averaged", ratio, _BESIDE)
+    combine = by_parts if judge.parameters.get("may_be_mixed") and not single_decides else all_of
+    return replace(judge.judged(documents), verdict=combine(judge.verdicts), note=_exceptions(asynchronous, line))
 
 
 def judge_asynchronous(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
@@ -100,19 +117,20 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, tabular: Ta
         if not (tabular.runs(other) and tabular.runs(base)):
             continue
         decides = (other, base) == (merge, average)
-        rate = tabular.paired(other, base, updates_per_second)
+        rate = judge.of("speedup", other, base)
         if rate is not None:
             verdict = (tabular.why_not([other, base]) or judge_above(rate, line)) if decides else _BESIDE
             judge.add("updates/s", what, rate, verdict)
         counts = decides or (any_setting and other in judge.parameters["fair"])
         among = 1 + len(judge.parameters["fair"]) if counts and judge.parameters["corrected"] else 1
-        swing = tabular.unpaired(other, base, oscillation, among)
-        slower = judge.ratio(other, base, lambda r: transitions_to(r, part), among)
+        joint = "joint_" if among > 1 else ""
+        swing = judge.of(f"{joint}oscillation_ratio", other, base)
+        slower = judge.of(f"{joint}transitions_ratio", other, base, part=part)
         for (effect, verdicts), estimate in zip(effects.items(), (swing, slower), strict=True):
             verdict = any_of([_above(estimate, line)]) if any_setting else _above(estimate, line)
             verdicts += [verdict] if counts else []
             judge.evidence.append(evidence_of(effect, what + f", interval of {100 - 5 / among:g} %" * (among > 1), estimate, verdict if counts else _BESIDE))
-        judge.add("error at the end", what, tabular.unpaired(other, base, relative_error), _BESIDE)
+        judge.add("error at the end", what, judge.of("error_ratio", other, base), _BESIDE)
     judge.verdicts += map(any_of if any_setting else all_of, effects.values())
     return judge.judged(documents)
 
@@ -127,7 +145,7 @@ def judge_convergence(experiment: Experiment, documents: Documents, tabular: Tab
             continue
         if judge.missing(where, "slope", [cell]):
             continue
-        fit, error = tabular.estimate(cell, slope), tabular.estimate(cell, relative_error)
+        fit, error = judge.of("slope", cell), judge.of("error", cell)
         judge.add(where, "slope", fit, _BESIDE if broken else judge_below(fit, judge.parameters["slope"]))
         arrives = cell in judge.parameters["arriving"]
         verdict = judge_below(error, judge.parameters["part"]) if arrives else _BESIDE
@@ -140,16 +158,11 @@ def judge_forms(experiment: Experiment, documents: Documents, tabular: Tabular) 
     for where, cell in judge.parameters["forms"].items():
         if judge.missing(where, "seeds that get to 5 %", [cell]):
             continue
-        passages = tabular.values(cell, lambda r: transitions_to(r, judge.parameters["part"]))
-        there = sum(math.isfinite(passage) for passage in passages)
-        reached = f"{there}/{len(passages)}"
-        enough = len(passages) >= _SEEDS_AT_LEAST
-        verdict = Verdict(Kind.INCONCLUSIVE, f"{reached} seeds")
-        if enough and there in (0, len(passages)):
-            verdict = Verdict(Kind.CONFIRMED if there else Kind.REFUTED)
-        judge.evidence.append(Evidence(where, "seeds that get to 5 %", reached, "–", len(passages), verdict))
-        judge.verdicts.append(verdict)
-        judge.add(where, "M updates/s", tabular.timing(cell, lambda r: updates_per_second(r) / 1e6), _BESIDE)
+        share = judge.of("reached", cell, part=judge.parameters["part"])
+        reached = round(share.value * share.n)
+        verdict = judge_reached(reached, share.n, _SEEDS_AT_LEAST)
+        judge.add(where, f"seeds that get to 5 % ({reached}/{share.n})", share, verdict, share=True)
+        judge.add(where, "M updates/s", judge.of("updates_per_second", cell).scaled(1e-6), _BESIDE)
     return judge.judged(documents)
 
 
@@ -159,15 +172,24 @@ _JUDGES = {
     "D2.c3": judge_convergence,
     "D2.c5": judge_forms,
 }
+_WITH_Q_NETWORK = {"D2.c1": ["dqn_steps_ratio"], "D2.c2": ["dqn_speedup", "dqn_steps_ratio", "dqn_drawdown_ratio"]}
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
     tabular = Tabular(records, study.name)
-    return [own(study.experiment(name), documents, tabular) for name, own in _JUDGES.items()]
+    rules = Rules(records, study.name)
+    claims = {name: judge_claim(study.experiment(name), documents, tabular) for name, judge_claim in _JUDGES.items()}
+    for name, comparisons in _WITH_Q_NETWORK.items():
+        claim = claims[name]
+        evidence = (*claim.evidence, *q_network_evidence(rules, comparisons))
+        note = f"{claim.note} {q_network_words(rules, comparisons)}".strip()
+        claims[name] = replace(claim, evidence=evidence, note=note)
+    return list(claims.values())
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     tabular = Tabular(records, study.name)
+    rules = Rules(records, study.name)
     forms, synchronous, sizes = forms_figure(tabular), synchronous_forms_figure(tabular), sizes_figure(tabular)
     names = [cell.name.partition(".")[2] for cell in study.cells if cell.group == "networks"]
     networks = [{"cell": name, "label": ", ".join(name.split("-")[1:])} for name in names]
@@ -189,6 +211,8 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
             "(`tests/parallel/tabular/tabular_merges_test.cpp` has both by hand)."
         ),
         undone_table(tabular),
+        *control_blocks(rules, "parameter_servers.table_gain", server_rows(tabular), "a single learner"),
+        *q_network_blocks(rules),
         Heading(3, "D2.c5: the synchronous forms"),
         stated(study.experiment("D2.c5")),
         servers_table(tabular, "forms", "D2.forms", "Forms of a server, 16 updates of a worker between synchronisations"),
@@ -205,12 +229,13 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         Heading(3, "D2.c4, tables: what coordination costs"),
         stated(coordination),
         coordination_table(coordination, tabular),
-        Heading(3, "Servers of networks"),
+        Heading(3, "The asynchronous server with A2C"),
         Paragraph(
             "The same asynchronous server for a network: in memory that processes share, and as ranks of an MPI job that "
             "serve a range of the parameters each. 'at the server' is worker 0's part of the time of the run. Ranks that "
             "serve have no core of their own here: a worker waits while it is served."
         ),
         networks_table(tabular),
-        passage_table("D2.networks_target", "Time until 475 is held", Rules(records, study.name), networks, 475.0),
+        passage_table("D2.networks_target", "Time until 475 is held", rules, networks, 475.0),
+        *control_blocks(rules, "parameter_servers.a2c_gain", networks, "one worker alone"),
     ]

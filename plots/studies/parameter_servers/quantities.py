@@ -7,6 +7,7 @@ import math
 import numpy as np
 from numpy.typing import NDArray
 
+from plots.controls import per_worker
 from plots.records import Record
 from prl.statistics import median
 
@@ -24,6 +25,14 @@ def changes_to(record: Record, part: float) -> float:
     """The same in changes of the table that is learned: meetings, merges, or single updates."""
     changes = record["counts"]["merges"] or record["counts"]["updates"]
     return transitions_to(record, part) * float(changes) / float(record["counts"]["environment_steps"])
+
+
+def transitions_per_worker(record: Record, part: float) -> float:
+    return per_worker(record, transitions_to(record, part))
+
+
+def reaches(record: Record, part: float) -> float:
+    return float(math.isfinite(transitions_to(record, part)))
 
 
 def _fitted(record: Record) -> tuple[float, NDArray[np.float64]]:

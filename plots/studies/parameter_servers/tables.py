@@ -8,7 +8,7 @@ from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, censored, interval, number, percent, percent_interval, whole
-from plots.studies.parameter_servers.quantities import changes_to, oscillation, ratio_of_medians, slope, transitions_to
+from plots.studies.parameter_servers.quantities import changes_to, oscillation, transitions_to
 from plots.tabular import Tabular, relative_error, step_size_text, updates_per_second
 from plots.verdicts import Verdict, judge_below, not_run
 from prl.statistics import bootstrap, median
@@ -72,12 +72,22 @@ def servers_table(tabular: Tabular, group: str, identity: str, title: str) -> Ta
     return Table(identity, title, columns, tuple(rows), frozenset(range(2, len(columns))))
 
 
+def server_rows(tabular: Tabular) -> list[dict[str, str]]:
+    """The `cell` and the `label` of each configuration that synchronises after every update."""
+    rows = []
+    for cell in tabular.cells("servers"):
+        record = _first(tabular, cell)
+        rows.append({"cell": cell, "label": f"{record['configuration']['environment']} ({label(record)})"})
+    return rows
+
+
 def steps_table(tabular: Tabular) -> Table:
     rows = []
     for cell in [*tabular.cells("limits"), *tabular.cells("lake")]:
         first = _first(tabular, cell)
         rule = (step_size_text(first), first["configuration"]["hyperparameters"]["robbins_monro"])
-        fit, error = tabular.estimate(cell, slope), tabular.estimate(cell, relative_error)
+        fit = tabular.estimates.of("parameter_servers.slope", cell)
+        error = tabular.estimates.of("parameter_servers.error", cell)
         figures = (number(fit.value, 2), interval(fit, 2), percent(error.value), percent_interval(error), str(error.n))
         rows.append(Row((*_form(tabular, cell)[:2], *rule, *figures)))
     columns = ("table", "form", "step size", "its conditions", "slope", "95 % interval", "error at the end", "95 % interval", "n")
@@ -96,7 +106,7 @@ def coordination_table(experiment: Experiment, tabular: Tabular) -> Table:
     ]
     rows = []
     for what, ours, theirs in pairs:
-        why, ratio = tabular.why_not([ours, theirs]), tabular.paired(ours, theirs, updates_per_second)
+        why, ratio = tabular.why_not([ours, theirs]), tabular.estimates.of("parameter_servers.speedup", ours, theirs)
         decides = (ours, theirs) == (average, merge)
         if ratio is None:
             rows.append(Row((what, NOTHING, NOTHING, "0", why or not_run("no record yet")), measured=False))
@@ -116,10 +126,10 @@ def undone_table(tabular: Tabular) -> Table:
             why = tabular.why_not(missing) or not_run("no record yet")
             rows.append(Row((cell, *[NOTHING] * 3, f"0, {why}"), measured=False))
             continue
-        passages = [tabular.values(name, lambda r: transitions_to(r, PART)) for name in (cell, _SINGLE_CELLS)]
         limit = float(_first(tabular, cell)["counts"]["environment_steps"])
-        own, ratio = bootstrap([passages[0]], median), bootstrap(passages, ratio_of_medians, positive=True)
-        over = (number(ratio.value), interval(ratio)) if cell != _SINGLE_CELLS else (NOTHING, NOTHING)
+        own = bootstrap([tabular.values(cell, lambda r: transitions_to(r, PART))], median)
+        ratio = tabular.estimates.of("parameter_servers.transitions_ratio", cell, _SINGLE_CELLS)
+        over = (number(ratio.value), interval(ratio)) if ratio else (NOTHING, NOTHING)
         rows.append(Row((label(_first(tabular, cell)), censored(own.value, limit), *over, str(own.n))))
     columns = ("form", "transitions to 5 %", "over the first", "95 % interval", "n")
     title = "What merges of whole tables undo: transitions that 2 workers need"

@@ -15,7 +15,7 @@ from experiments.planning.study import load_studies
 from plots.records import RecordSet
 from plots.rules import Rules
 from plots.studies import section_of
-from plots.studies.communication import Cost, crossover_bytes_per_second, update_seconds
+from plots.studies.communication import Cost, crossover_bytes_per_second, crossover_words, update_seconds
 from plots.studies.communication.meetings import meetings_table
 from plots.verdicts import Kind
 
@@ -143,3 +143,25 @@ def test_rarer_meetings_are_told_apart_by_first_passage_and_by_what_they_have_se
     assert shown["every round"] == ("3/3", "8,192", "[8,192, 8,192] (rough)", "4.00 kB")  # four rounds of 1,000 bytes
     assert shown["every 4 rounds"][1] == "12,288"
     assert shown["every 8 rounds"][:2] == ("0/3", "> 20,480") and shown["every 8 rounds"][3] == "–"
+
+
+@pytest.mark.parametrize(("waiting", "kind"), [(0.0, Kind.CONFIRMED), (0.02, Kind.INCONCLUSIVE)])
+def test_a_saving_that_waiting_undoes_confirms_nothing(waiting: float, kind: Kind) -> None:
+    seconds = {"every-1": (0.08, 0), "every-8": (0.01, 0), "ranks-central": (0.01, 0), "ranks-free": (0.005, waiting)}
+    runs = {f"communication.timing-{cell}": dict.fromkeys(range(1, 7), record(*spent)) for cell, spent in seconds.items()}
+    claim, _ = section_of(STUDY).judge(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
+    assert claim.verdict.kind is kind
+
+
+@pytest.mark.parametrize(("final_return", "fastest"), [(-150.0, "random-k"), (-400.0, "fp16")])
+def test_only_a_codec_that_learns_is_named_the_fastest(final_return: float, fastest: str) -> None:
+    sizes = {"fp16": 270_000, "random-k:0.01": 5400}
+    costs = {name: {"135000": {"encode_seconds": 1e-6, "decode_seconds": 1e-6, "encoded_bytes": size}} for name, size in sizes.items()}
+    records = {
+        "costs-measured": {"codecs": costs},
+        "learning-fp16": {"final_evaluation": {"mean": -150.0}},
+        "learning-random-k": {"final_evaluation": {"mean": final_return}},
+    }
+    runs = {f"communication.{cell}": dict.fromkeys(range(1, 7), run) for cell, run in records.items()}
+    _, ranking = crossover_words(STUDY.experiment("communication.less"), RecordSet({"cells": {}}, {}, runs, {}, None))
+    assert {name for name in ("fp16", "random-k") for item in ranking.items if name in item} == {fastest}

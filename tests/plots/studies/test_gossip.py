@@ -166,3 +166,15 @@ def test_the_section_has_its_tables_and_figures() -> None:
     blocks = section_of(STUDY).blocks(STUDY, load_documents(), records_of(0.5), lambda stated: Paragraph(stated.id))
     names = {getattr(block, "id", getattr(block, "name", "")) for block in blocks}
     assert {"D3.gossip", "gossip.mixing", "gossip.pairs", "gossip-mixing", "gossip-bytes", "gossip-seconds"} <= names
+
+
+@pytest.mark.parametrize(("field", "kind"), [({}, Kind.INCONCLUSIVE), ({"disagreement_of": "weights"}, Kind.REFUTED)])
+def test_a_disagreement_that_includes_the_normaliser_decides_nothing(field: dict[str, str], kind: Kind) -> None:
+    records = records_of(5.0)
+    for cell in ("ring", "apart"):
+        for record in records.runs[f"gossip.learning-{cell}"].values():
+            record["configuration"]["hyperparameters"] = {"normalise_observations": True}
+            record |= field
+            assert math.isfinite(disagreement_over_run(record)) == bool(field)
+    (claim,) = section_of(STUDY).judge(STUDY, load_documents(), records)
+    assert claim.verdict.kind is kind

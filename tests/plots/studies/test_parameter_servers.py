@@ -9,10 +9,15 @@ from typing import Any, cast
 import numpy as np
 import pytest
 
+from experiments.criteria.documents import load_documents
+from experiments.planning.study import study_named
 from plots.records import RecordSet
+from plots.studies.parameter_servers import judge_faster_per_update
+from plots.studies.parameter_servers.q_network import drawdown
 from plots.studies.parameter_servers.quantities import changes_to, oscillation, ratio_of_medians, slope, transitions_to
 from plots.studies.parameter_servers.tables import undone_table
 from plots.tabular import Tabular
+from plots.verdicts import Kind
 
 
 def record(errors: list[float], merges: int = 0) -> dict[str, Any]:
@@ -73,3 +78,18 @@ def test_what_merges_undo_is_shown_against_updates_of_single_cells() -> None:
     assert rows["asynchronous: merged, rate 1.0"].cells[1:3] == ("8,000", "2.00")
     assert rows["asynchronous: merged, rate 0.50"].cells[1] == "> 19,000"
     assert not rows["servers-stale-2"].measured
+
+
+@pytest.mark.parametrize(("random", "lake", "kind"), [(8, 8, Kind.CONFIRMED), (8, 2, Kind.MIXED), (2, 2, Kind.REFUTED)])
+def test_a_winner_that_depends_on_the_mdp_is_mixed(random: int, lake: int, kind: Kind) -> None:
+    looks = {"serial": 4, "average-2": 4, "merge-2": random, "lake-serial": 4, "lake-average-2": 4, "lake-merge-2": lake}
+    runs = {f"parameter_servers.servers-{cell}": dict.fromkeys(range(8), record([1.0] * count + [0.1])) for cell, count in looks.items()}
+    tabular = Tabular(RecordSet({"cells": {}}, {}, runs, {}, None), "parameter_servers")
+    claim = judge_faster_per_update(study_named("parameter_servers").experiment("D2.c1"), load_documents(), tabular)
+    assert claim.verdict.kind is kind
+    assert ("FrozenLake" in claim.note) == (lake < 4)
+
+
+@pytest.mark.parametrize(("returns", "expected"), [([10, 20, 500], 0), ([100, 50, 200, 150], (0.5 + 0.25) / 4)])
+def test_drawdown_counts_only_falls_from_the_best_so_far(returns: list[float], expected: float) -> None:
+    assert drawdown({"curve": [{"evaluation_return": value} for value in returns]}) == expected

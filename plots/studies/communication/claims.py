@@ -1,0 +1,102 @@
+"""The claims that rarer, compressed or asynchronous communication costs less."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import replace
+
+from experiments.criteria.definitions import REGIME_NAMES, Experiment
+from experiments.criteria.documents import Documents
+from plots.comparing.estimates import Estimates
+from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
+from plots.records import Record, RecordSet
+from plots.render.formats import inline, interval, number, percent
+from plots.rules import Rules
+from plots.verdicts import (
+    OVERSUBSCRIBED,
+    REPLICATES_AT_LEAST,
+    Kind,
+    Verdict,
+    by_parts,
+    judge_above,
+    judge_below,
+    not_judged,
+    not_run,
+    resting_on,
+)
+
+_AS_IS = REGIME_NAMES["as_is"]
+_WITH_WAITING = "communication.overhead_seconds_ratio"
+_ASYNCHRONOUS = "ranks-free"
+
+
+def _over_link(experiment: Experiment, records: RecordSet) -> Evidence:
+    link = experiment.parameters["link"]
+    what = f"{link['form']} / uncompressed, an update's exchange"
+    ratio = Estimates(records).of(f"hosts.{link['form']}_time_ratio", link["cell"])
+    if ratio is None:
+        why = not_run(records.missing.get(link["cell"], "no link between two hosts was measured"))
+        return no_evidence(link["label"], what, why)
+    return evidence_of(link["label"], what, ratio, judge_below(ratio, experiment.parameters["line"]))
+
+
+def _evidence(experiment: Experiment, pair: Record, rules: Rules, comparison: str) -> Evidence:
+    cells = [f"timing-{pair[key]}" for key in ("cell", "against")]
+    ratio = rules.estimates.of(comparison, *cells)
+    if ratio is None or math.isinf(ratio.value):
+        return no_evidence(_AS_IS, pair["what"], rules.why_not(cells) or not_run("no launches to compare"))
+    if any(rules.oversubscribed(cell) for cell in cells):
+        return evidence_of(_AS_IS, pair["what"], ratio, OVERSUBSCRIBED)
+    return evidence_of(_AS_IS, pair["what"], ratio, judge_below(ratio, experiment.parameters["line"]))
+
+
+def _beside(evidence: Evidence) -> Evidence:
+    return replace(evidence, verdict=not_judged("beside it")) if evidence.n else evidence
+
+
+def _if_waiting_agrees(transfer: Verdict, with_waiting: Verdict) -> Verdict:
+    """Asynchrony moves time between transfers and waiting, so transfers alone neither confirm nor refute it."""
+    if transfer.kind not in (Kind.CONFIRMED, Kind.REFUTED):
+        return transfer
+    verdict = transfer
+    if with_waiting.kind is not transfer.kind:
+        verdict = Verdict(Kind.INCONCLUSIVE, "depends on whether waiting counts")
+    return resting_on(verdict, [transfer, with_waiting])
+
+
+def _practical_effect(rules: Rules) -> str:
+    """A ratio alone hides how little there may be to save."""
+    speedup = rules.estimates.of("communication.asynchronous_speedup", f"timing-{_ASYNCHRONOUS}")
+    share = rules.estimates.of("communication.moving_share", "timing-ranks-central")
+    if not speedup or not share or speedup.faults or speedup.oversubscribed or speedup.n < REPLICATES_AT_LEAST:
+        return ""
+    finding = "No practical gain from asynchronous actors was shown"
+    if judge_above(speedup, 1.0).kind is Kind.CONFIRMED:
+        finding = "Asynchronous actors were faster"
+    return (
+        f"{finding}: their speedup is {inline(number(speedup.value), interval(speedup))}, "
+        f"and transfers take {percent(share.value)} of a synchronous round."
+    )
+
+
+def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet, comparison: str) -> Judged:
+    rules = Rules(records, "communication")
+    parameters = experiment.parameters
+    if parameters.get("with_waiting"):
+        comparison = _WITH_WAITING
+    link = parameters.get("link", {})
+    deciding = [_over_link(experiment, records)] if link else []
+    others = []
+    for pair in parameters["ratios"]:
+        found = _evidence(experiment, pair, rules, comparison)
+        if not pair["decides"] or pair["cell"] == link.get("instead_of"):
+            others.append(found)
+            continue
+        waiting = _evidence(experiment, pair, rules, _WITH_WAITING)
+        others.append(replace(waiting, what=f"{waiting.what}, moving and waiting"))
+        if pair["cell"] == _ASYNCHRONOUS and parameters.get("waiting_must_agree"):
+            found = replace(found, verdict=_if_waiting_agrees(found.verdict, waiting.verdict))
+        deciding.append(found)
+    verdict = by_parts(evidence.verdict for evidence in deciding)
+    judged = conclude(experiment, documents, verdict, [*deciding, *map(_beside, others)])
+    return replace(judged, note=_practical_effect(rules))
