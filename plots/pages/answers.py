@@ -51,8 +51,10 @@ def fastest_sentence(workload: str, gains: Mapping[str, Estimate]) -> str:
 def _serial_training(records: RecordSet, ranking: Ranking) -> str:
     runs = records.runs[ranking.baseline].values()
     target = target_of(next(iter(runs)))
-    held = f"{sum(map(holds_target, runs))} of {len(runs)} seeds"
-    sentence = f"On {ranking.workload}, serial PPO held a return of {target:g} with {held}"
+    held = sum(map(holds_target, runs))
+    if not held:
+        return f"On {ranking.workload}, no serial PPO run held the target return of {target:g}."
+    sentence = f"On {ranking.workload}, serial PPO held a return of {target:g} with {held} of {len(runs)} seeds"
     wall = Estimates(records).of("whole_training.wall_seconds_to_target", ranking.baseline)
     if wall and math.isfinite(wall.value):
         sentence += f", typically after {number(wall.value, 2)} s"

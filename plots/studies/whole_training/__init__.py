@@ -22,7 +22,7 @@ from plots.verdicts import not_run
 
 COLUMNS_EXPLAINED = (
     "A whole training is timed from launch to exit, and ends once five evaluations in a row reach the target. Its "
-    "speedup compares wall time per step, so that a mode gains nothing from a lucky seed. The steady speedup omits "
+    "speedup compares wall time per step, so that lucky seeds do not decide the ranking. The steady speedup omits "
     "start-up and evaluation, and is what a long run gets."
 )
 CHOICE_EXPLAINED = (
@@ -31,8 +31,8 @@ CHOICE_EXPLAINED = (
 )
 _SEED_NOISE = (
     "Rollout threads and learner threads do the serial run's arithmetic, so they stop at the same step, and their "
-    "speedup above is the ratio of the two wall times. All-reduce sums the same gradient in another order. The "
-    "rounding differences grow, so the same seed can hold the target much sooner or later. The table below includes "
+    "speedup above is the ratio of the two wall times. With all-reduce each worker shuffles its own samples, so the "
+    "minibatches differ, and the same seed can hold the target much sooner or later. The table below includes "
     "that luck, and shows whether a mode needs more steps. A seed that misses the target has an infinite time to "
     "target, and counts with its whole run in all other figures."
 )
