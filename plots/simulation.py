@@ -18,6 +18,7 @@ from plots.records import Record, RecordSet
 
 ROWS_OF_MINIBATCH = 64
 SPLIT = ("direct", "ring", "halving-doubling")
+_SIMULATED_PARAMETERS = 67_331
 _STEPS = 2048  # of the document's round
 
 
@@ -46,6 +47,16 @@ def work_of(records: RecordSet, regime: str) -> Work | None:
     of_round = [[_seconds_of(run, phase) for phase in ("collect", "learn")] for run in runs]
     collect, learn = np.mean(of_round, axis=0)
     return Work(float(collect), float(learn))
+
+
+def simulated_work(records: RecordSet, regime: str) -> Work | None:
+    """Of the network whose exchanges are simulated. Learning is taken to last in proportion to the parameters."""
+    work = work_of(records, regime)
+    if work is None:
+        return None
+    counts = next(iter(records.runs[f"{regime}.serial"].values()))["counts"]
+    scale = _SIMULATED_PARAMETERS / counts.get("parameters", _SIMULATED_PARAMETERS)
+    return Work(work.collect, scale * work.learn)
 
 
 def exchange_seconds(record: Record) -> dict[int, float]:

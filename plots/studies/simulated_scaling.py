@@ -22,7 +22,7 @@ from plots.simulation import (
     fit_rounds,
     own_speedups,
     simulated,
-    work_of,
+    simulated_work,
 )
 from plots.studies import Stated
 from plots.studies.simulated_checks import checks_tables, checks_words
@@ -87,7 +87,7 @@ def _document_table(experiment: Experiment, documents: Documents, records: Recor
     figures = {row["workers"]: row["speedup"] for row in documents.rows("D4.scaling")}
     rows.append(_speedup_row("the document's figures", {int(workers): float(value) for workers, value in figures.items()}))
     for regime, name in (("wait", "steps that wait"), ("as_is", "native cost")):
-        work = work_of(records, regime)
+        work = simulated_work(records, regime)
         for row in experiment.parameters["rows"]:
             found = simulated(records, f"{row['name']}-1x-10g")
             if work is not None and found and row["name"] in ("central", *SPLIT):
@@ -100,7 +100,7 @@ def _document_table(experiment: Experiment, documents: Documents, records: Recor
 
 def _own_table(experiment: Experiment, records: RecordSet) -> Table:
     rows = []
-    work = work_of(records, "as_is")
+    work = simulated_work(records, "as_is")
     for row in experiment.parameters["rows"]:
         for network, title in _NETWORKS:
             found = simulated(records, f"{row['name']}-{network}")
@@ -127,7 +127,7 @@ def _decorate(axes: Axes, title: str, most: float) -> None:
 
 
 def _figure(experiment: Experiment, documents: Documents, records: RecordSet) -> Figure | None:
-    wait, as_is = work_of(records, "wait"), work_of(records, "as_is")
+    wait, as_is = simulated_work(records, "wait"), simulated_work(records, "as_is")
     found = {row["name"]: simulated(records, f"{row['name']}-1x-10g") for row in experiment.parameters["rows"]}
     if wait is None or as_is is None or not any(found.values()):
         return None
@@ -171,7 +171,7 @@ def _figure(experiment: Experiment, documents: Documents, records: RecordSet) ->
 
 def _shape_blocks(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Block]:
     rounds = {int(row["workers"]): _STEPS / float(row["fps"]) for row in documents.rows("D4.scaling")}
-    work = work_of(records, "wait")
+    work = simulated_work(records, "wait")
     both, with_link = fit_rounds(rounds), fit_rounds(rounds, serial=False)
     moved = 4 * 67_331 + 32  # and the worker's part of 67,584 bytes of trajectories
     rows, links = [], []
@@ -221,7 +221,8 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         Paragraph(
             "What this machine has no cores for, simulated: the messages of each form with up to 1,024 workers, on a platform "
             "that has bandwidth, latency and nothing else (no packet loss, no contention inside the switch, no stragglers), so "
-            "speedups are upper bounds. Seconds of work are measured."
+            "speedups are upper bounds. Seconds of work are measured, and those of learning are scaled to the simulated "
+            "network's number of parameters."
         ),
         Paragraph(checks_words(checks, experiment.parameters["tolerance"])),
         stated(experiment),

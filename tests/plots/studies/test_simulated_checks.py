@@ -10,6 +10,7 @@ import pytest
 from experiments.planning.study import load_studies
 from plots.exchanges import typical_seconds
 from plots.render.blocks import Row
+from plots.simulation import Work, simulated_work
 from plots.studies.hosts.codecs import codecs_table
 from plots.studies.simulated_checks import Check, checks_tables
 from plots.verdicts import Kind
@@ -80,3 +81,9 @@ def test_a_codec_has_to_win_where_the_equation_says_so() -> None:
     assert verdicts["fp16", "100 Mb/s"].kind is Kind.CONFIRMED  # type: ignore[union-attr]
     assert verdicts["int8", "100 Mb/s"].kind is Kind.REFUTED  # type: ignore[union-attr]
     assert verdicts["fp16", "one machine"].kind is Kind.NOT_RUN  # type: ignore[union-attr]
+
+
+def test_learning_is_scaled_to_the_simulated_network() -> None:
+    counts = {"environment_steps": 2048, "parameters": 2 * 67_331}
+    run = {"counts": counts, "seconds": {"rounds": [{"collect": 1.0, "learn": 4.0}]}}
+    assert simulated_work(SimpleNamespace(runs={"as_is.serial": {1: run}}), "as_is") == Work(1.0, 2.0)
