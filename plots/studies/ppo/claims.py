@@ -79,7 +79,7 @@ def judge_c1(experiment: Experiment, documents: Documents, records: RecordSet) -
     regime, _, workers = where.partition(", ")
     for row in evidence:
         if row.n and row.where == regime and row.what.endswith(workers) and row.verdict.kind is verdict.kind:
-            return replace(claim, note=f"Judged on the {row.what.partition(' / ')[0]} against {workers}.")
+            return replace(claim, note=f"Judged on the {row.what.partition(' / ')[0]} against distributed PPO with {workers}.")
     return claim
 
 

@@ -118,6 +118,8 @@ def convergence_answer(experiment: Experiment, documents: Documents, learning: L
 
 
 def convergence_text(learning: Learning, cell: str) -> str:
+    if not learning.seeds(cell):
+        return ""
     text = (
         f"A return counts as reached once {learning.records.method.in_a_row} evaluations in a row have it. "
         "The parallel and the distributed row show the same runs."
