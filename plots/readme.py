@@ -15,6 +15,7 @@ from experiments.running.freshness import read_json, write_whole
 from plots.material import Material, gather
 from plots.pages.answers import answers
 from plots.pages.headline import answered_tables
+from plots.pages.workloads import headline_table
 from plots.render.blocks import Block, Bullets, Paragraph
 from plots.render.markdown import render_markdown
 from plots.what_pays import fastest_table
@@ -44,6 +45,7 @@ def _parts(material: Material) -> dict[str, str]:
     tables = answered_tables(material)
     parts = {
         "text: answers": _markdown(Bullets(answers(material, tables))),
+        "table: headline": _markdown(headline_table(material.records)),
         "table: real": _markdown(fastest_table(material.records)),
     }
     for one in tables:
