@@ -1,4 +1,4 @@
-# Run by the target prl_build_info_file with SOURCE_DIR, OUTPUT, COMPILER, FLAGS, BUILD_TYPE and library versions set.
+# Run by the target prl_build_info_file with SOURCE_DIR, OUTPUT, COMPILER, FLAGS_FILE, BUILD_TYPE and library versions set.
 find_program(git git)
 set(commit "unknown")
 if(git)
@@ -18,6 +18,10 @@ file(GLOB_RECURSE sources
   ${SOURCE_DIR}/core/*.?pp ${SOURCE_DIR}/envs/*.?pp ${SOURCE_DIR}/device/*.?pp ${SOURCE_DIR}/device/*.cu*
   ${SOURCE_DIR}/algorithms/*.?pp ${SOURCE_DIR}/python/prl/env_host/*.py ${SOURCE_DIR}/python/prl/*.toml
   ${SOURCE_DIR}/parallel/*.?pp ${SOURCE_DIR}/runner/*.?pp)
+file(GLOB build_files ${SOURCE_DIR}/CMakeLists.txt ${SOURCE_DIR}/cmake/*.cmake
+  ${SOURCE_DIR}/core/CMakeLists.txt ${SOURCE_DIR}/envs/CMakeLists.txt ${SOURCE_DIR}/device/CMakeLists.txt
+  ${SOURCE_DIR}/algorithms/CMakeLists.txt ${SOURCE_DIR}/parallel/CMakeLists.txt ${SOURCE_DIR}/runner/CMakeLists.txt)
+list(APPEND sources ${build_files})
 list(SORT sources)
 set(digests "")
 foreach(source IN LISTS sources)
@@ -27,12 +31,16 @@ endforeach()
 string(SHA256 source_digest "${digests}")
 string(SUBSTRING ${source_digest} 0 16 source_digest)
 
+file(READ ${FLAGS_FILE} flags)
+string(REPLACE "\\" "\\\\" flags "${flags}")
+string(REPLACE "\"" "\\\"" flags "${flags}")
+
 file(CONFIGURE OUTPUT ${OUTPUT} CONTENT [[#pragma once
 
 #define PRL_BUILD_COMMIT "@commit@"
 #define PRL_BUILD_SOURCE_DIGEST "@source_digest@"
 #define PRL_BUILD_COMPILER "@COMPILER@"
-#define PRL_BUILD_FLAGS "@FLAGS@"
+#define PRL_BUILD_FLAGS "@flags@"
 #define PRL_BUILD_TYPE "@BUILD_TYPE@"
 #define PRL_BUILD_TORCH_VERSION "@TORCH_VERSION@"
 #define PRL_BUILD_TBB_VERSION "@TBB_VERSION@"

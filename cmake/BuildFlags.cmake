@@ -1,0 +1,57 @@
+# The flags that a record names: the user's and the project's, for the compilers and the linker. Those of single targets
+# stand in their CMakeLists.txt, which the digest of the sources covers.
+include_guard(GLOBAL)
+
+# prl_append_flags(TEXT LABEL VARIABLE OPTION...): appends what VARIABLE and its form for the build type hold, and then
+# the options. Warnings are left out, since they change no program.
+function(prl_append_flags text label variable)
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+  separate_arguments(flags UNIX_COMMAND "${${variable}} ${${variable}_${type}}")
+  set(shown "")
+  foreach(flag IN LISTS flags ARGN)
+    if(flag MATCHES "^(-Xcompiler=)?(,?-W[^,]+)+$|BUILD_INTERFACE")
+      continue()
+    endif()
+    # Records are shared. A digest tells two paths apart without showing them.
+    if(flag MATCHES "^([^/]*)(/.*)$")
+      string(SHA256 digest "${CMAKE_MATCH_2}")
+      string(SUBSTRING ${digest} 0 8 digest)
+      set(flag "${CMAKE_MATCH_1}path-${digest}")
+    endif()
+    string(APPEND shown " ${flag}")
+  endforeach()
+  if(NOT shown STREQUAL "")
+    string(STRIP "${${text}} ${label}${shown}" all)
+    set(${text} "${all}" PARENT_SCOPE)
+  endif()
+endfunction()
+
+function(prl_describe_flags result)
+  set(described "")
+  # CXX may hold flags behind the compiler's name.
+  string(PREPEND CMAKE_CXX_FLAGS "${CMAKE_CXX_COMPILER_ARG1} ")
+  get_property(options TARGET prl_settings PROPERTY INTERFACE_COMPILE_OPTIONS)
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+  if(DEFINED CMAKE_INTERPROCEDURAL_OPTIMIZATION_${type})
+    set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ${CMAKE_INTERPROCEDURAL_OPTIMIZATION_${type}})
+  endif()
+  if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+    list(APPEND options ${CMAKE_CXX_COMPILE_OPTIONS_IPO})
+  endif()
+  if(CMAKE_POSITION_INDEPENDENT_CODE)
+    list(APPEND options ${CMAKE_CXX_COMPILE_OPTIONS_PIC})
+  endif()
+  prl_append_flags(described "" CMAKE_CXX_FLAGS ${options})
+
+  get_property(options TARGET prl_settings PROPERTY INTERFACE_LINK_OPTIONS)
+  prl_append_flags(described "link:" CMAKE_EXE_LINKER_FLAGS ${options})
+  prl_append_flags(described "link shared:" CMAKE_SHARED_LINKER_FLAGS)
+  prl_append_flags(described "link module:" CMAKE_MODULE_LINKER_FLAGS)
+
+  if(TARGET prl_cuda_settings)
+    get_property(options TARGET prl_cuda_settings PROPERTY INTERFACE_COMPILE_OPTIONS)
+    list(JOIN prl_cuda_code "," architectures)
+    prl_append_flags(described "CUDA (${architectures}):" CMAKE_CUDA_FLAGS ${options})
+  endif()
+  set(${result} "${described}" PARENT_SCOPE)
+endfunction()
