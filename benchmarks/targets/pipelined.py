@@ -1,8 +1,8 @@
 """Pipelined rounds: seconds of a round over the longer of the two phases of the same round in lock-step, at most 1.05.
 
 Both phases are about as long as each other, where a part that does not overlap shows most. Where steps block, the learner
-has a core of its own; where they burn CPU time, one worker and the learner share two cores. A run's last round, beside which
-none is collected, is left out.
+has a core of its own; where they burn CPU time, one worker and the learner share two cores. A run's last round is left out,
+since earlier builds timed it with no collection beside it.
 """
 
 from __future__ import annotations

@@ -1,5 +1,6 @@
 #include "runner/io/measured_progress.hpp"
 
+#include <algorithm>
 #include <optional>
 
 namespace prl {
@@ -79,6 +80,7 @@ Json progress_json(const TrainingResult& result) {
   for (const RoundSeconds& round : result.rounds) json["rounds"].push_back({round.collect, round.learn, round.overlap});
   for (const CurvePoint& point : result.curve) json["curve"].push_back(point_json(point));
   json["diagnostics"] = result.diagnostics.json();
+  json["disagreement_includes_statistics"] = result.disagreement_includes_statistics;
   json["divisions"] = Json::array();
   for (const Division& division : result.divisions)
     json["divisions"].push_back({division.round, division.environments});
@@ -101,6 +103,9 @@ TrainingResult progress_from(const Json& json) {
   for (const Json& point : json.at("curve")) {
     result.curve.push_back(point_from(point, static_cast<long>(result.curve.size())));
   }
+  const bool has_disagreement =
+      std::ranges::any_of(result.curve, [](const CurvePoint& point) { return point.members.has_value(); });
+  result.disagreement_includes_statistics = json.value("disagreement_includes_statistics", has_disagreement);
   result.rounds.resize(result.curve.size());
   for (const Json& lag : json.at("lags")) result.lags[lag.at(0).get<long>()] = lag.at(1).get<long>();
   for (const Json& division : json.at("divisions")) {

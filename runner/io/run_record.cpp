@@ -272,6 +272,7 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   if (result.replay) json["replay"] = replay_json(*result.replay, result.sum().total());
   if (result.faults) json["faults"] = faults_json(*result.faults);
   json["curve"] = curve_json(result.curve);
+  if (c.gossips() && !result.disagreement_includes_statistics) json["disagreement_of"] = "weights";
   json["diagnostics"] = result.diagnostics.json();
   if (result.final_evaluation) {
     json["final_evaluation"] = {{"episodes", result.final_evaluation->returns.size()},

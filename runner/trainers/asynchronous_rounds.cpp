@@ -10,7 +10,8 @@ namespace prl {
 AsynchronousRounds::AsynchronousRounds(const RunConfiguration& configuration)
     : configuration_(configuration),
       first_round_(static_cast<std::uint64_t>(rounds_done_before(configuration))),
-      round_(first_round_) {}
+      round_(first_round_),
+      statistics_(statistics_range(NetworkLayout(configuration.network))) {}
 
 void AsynchronousRounds::begin_with(const Learner& learner, std::span<const float> parameters) {
   learner_ = &learner;
@@ -22,7 +23,7 @@ void AsynchronousRounds::begin_with(const Learner& learner, std::span<const floa
 }
 
 bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
-  const double begin_seconds = running_since_seconds_ > 0.0 ? running_since_seconds_ : monotonic_seconds();
+  clock_.start();
   counts_->begin_round(outcome);
   open_until(segments_open_in(configuration_, round_, first_round_));
   for (int taken = 0; taken < configuration_.workers;) {
@@ -39,9 +40,7 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
     }
   }
   ++round_;
-  running_since_seconds_ = monotonic_seconds();
-  outcome.seconds.collect = running_since_seconds_ - begin_seconds + paused_seconds_ - outcome.seconds.learn;
-  paused_seconds_ = 0.0;
+  outcome.seconds.collect = clock_.lap() - outcome.seconds.learn;
   if (configuration_.gossips() && configuration_.looks_after(static_cast<long>(round_) - 1)) {
     // The average is of all finished segments, and the bytes are those of the reports that were taken.
     outcome.members = {rest_and_average(),
@@ -52,8 +51,7 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
 
 void AsynchronousRounds::pause() {
   await_rest();
-  if (running_since_seconds_ > 0.0) paused_seconds_ += monotonic_seconds() - running_since_seconds_;
-  running_since_seconds_ = 0.0;
+  clock_.stop();
 }
 
 double AsynchronousRounds::rest_and_average() {

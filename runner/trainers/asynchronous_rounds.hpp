@@ -11,6 +11,7 @@
 #include "core/numerics/aligned_buffer.hpp"
 #include "parallel/schedule/free_worker.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/trainers/round_clock.hpp"
 #include "runner/trainers/round_runner.hpp"
 #include "runner/trainers/segment_counts.hpp"
 
@@ -37,6 +38,7 @@ class AsynchronousRounds : public RoundRunner {
   const RunConfiguration& configuration() const { return configuration_; }
   // The parameters as last read from the other workers.
   std::span<float> seen() { return seen_.span(); }
+  UnmeasuredRange statistics() const { return statistics_; }
 
  private:
   // Segments below `limit` may be begun.
@@ -61,8 +63,8 @@ class AsynchronousRounds : public RoundRunner {
   AlignedBuffer<float> seen_;
   std::uint64_t first_round_;  // of this process
   std::uint64_t round_;
-  double running_since_seconds_ = 0.0;  // 0: nobody works
-  double paused_seconds_ = 0.0;         // of the next round, worked before a pause
+  UnmeasuredRange statistics_;
+  RoundClock clock_;
 };
 
 }  // namespace prl

@@ -49,6 +49,7 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
       lag_(c.pipelined() ? 1 : c.lag),
       pipelined_(c.pipelined()),
       publish_(c.publish_weights),
+      times_steady_rounds_(c.pipelined() && c.warmup_rounds > 0),
       learner_parameters_(acts_with_others(c) || layout.acting_count < layout.parameter_count ? layout.parameter_count
                                                                                               : 0),
       episodes_(c.environments, c.solved_return),
@@ -93,20 +94,21 @@ void CentralRounds::add_state(RunState& state) {
 }
 
 bool CentralRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
-  const double begin = monotonic_seconds();
+  clock_.start();
   if (learner_parameters_.size() > 0) {
     const std::span<const float> seen = delayed_ != nullptr ? delayed_->seen() : policy();
     std::copy(seen.begin(), seen.end(), collector_->parameters().begin());
   }
   if (!collector_->collect(stop)) return false;
-  const double collected = monotonic_seconds();
+  const double collect_seconds = clock_.lap();
+  const double head_start_seconds = std::min(collector_->seconds_ahead(), collect_seconds);
   learn();
   if (delayed_ != nullptr && publish_) delayed_->push(policy());
   outcome.lags.push_back(lag_);
-  const double learned = monotonic_seconds();
-  outcome.seconds = {collected - begin + paused_seconds_, learned - collected,
-                     std::min(collector_->seconds_ahead(), learned - collected)};
-  paused_seconds_ = 0.0;
+  if (!pipelined_) clock_.stop();
+  const double learn_seconds = clock_.lap();
+  outcome.seconds = {collect_seconds, learn_seconds, std::min(collector_->seconds_ahead(), learn_seconds)};
+  if (times_steady_rounds_) outcome.seconds = steady_seconds(outcome.seconds, head_start_seconds);
   for (const WorkerSeconds& worker : collector_->worker_seconds()) {
     outcome.worker_collect_seconds.push_back(worker.collecting);
   }
@@ -125,11 +127,21 @@ bool CentralRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outco
   return true;
 }
 
+// A steady round lasts from one hand-over of rollouts to the next. It holds the whole of its own collection, and the
+// learning that ran beside that, which is from the round before. `head_start_seconds` is the end of `round.collect`, in
+// which the workers had already begun the next round.
+RoundSeconds CentralRounds::steady_seconds(const RoundSeconds& round, double head_start_seconds) {
+  // The first round of a resumed run has none before it, and counts its own learning.
+  RoundSeconds steady = since_hand_over_.value_or(RoundSeconds{.learn = round.learn});
+  steady.collect += round.collect - head_start_seconds;
+  since_hand_over_ = RoundSeconds{head_start_seconds, round.learn, round.overlap};
+  return steady;
+}
+
 // What is waited for is part of the next round.
 void CentralRounds::pause() {
-  const double begin = monotonic_seconds();
   collector_->pause();
-  paused_seconds_ += monotonic_seconds() - begin;
+  clock_.stop();
 }
 
 void CentralRounds::learn() {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "core/numerics/aligned_buffer.hpp"
@@ -12,6 +13,7 @@
 #include "parallel/schedule/delayed_parameters.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/trainers/round_boundary.hpp"
+#include "runner/trainers/round_clock.hpp"
 #include "runner/trainers/round_runner.hpp"
 
 namespace prl {
@@ -37,6 +39,7 @@ class CentralRounds final : public RoundRunner {
   // What the learner goes on with.
   void add_learner_state(RunState& state);
   void learn();
+  RoundSeconds steady_seconds(const RoundSeconds& round, double head_start_seconds);
   // The part of the learner's parameters that actors need.
   std::span<float> policy() { return parameters().first(collector_->parameters().size()); }
 
@@ -45,7 +48,9 @@ class CentralRounds final : public RoundRunner {
   int lag_;
   bool pipelined_;
   bool publish_;
-  double paused_seconds_ = 0.0;  // since the last round
+  bool times_steady_rounds_;  // a pipeline with a warm-up
+  RoundClock clock_;
+  std::optional<RoundSeconds> since_hand_over_;  // the part of the last round in which the next one was under way
   // With a lag, with critics, or where nothing is published, the learner's parameters are apart from those that act.
   AlignedBuffer<float> learner_parameters_;
   std::unique_ptr<DelayedParameters> delayed_;

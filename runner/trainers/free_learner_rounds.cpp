@@ -88,10 +88,10 @@ FaultCounts FreeLearnerBoard::counts() const {
   return counts;
 }
 
-double FreeLearnerBoard::average_copies(std::span<float> to) {
+double FreeLearnerBoard::average_copies(std::span<float> to, UnmeasuredRange unmeasured) {
   std::vector<const float*> copies;
   for (int member = 0; member < copies_->members(); ++member) copies.push_back(copies_->copy(member).data());
-  return prl::average_copies<float>(copies, to);
+  return prl::average_copies<float>(copies, to, unmeasured);
 }
 
 FreeLearnerMember::FreeLearnerMember(const RunConfiguration& c, const NetworkLayout& layout, FreeLearnerBoard& board,

@@ -30,7 +30,7 @@ class FreeLearnerBoard {
   void store(std::span<const float> from);
   // Of workers that average in pairs, while none of them works: writes the average of their copies, returns how far
   // these are apart.
-  double average_copies(std::span<float> to);
+  double average_copies(std::span<float> to, UnmeasuredRange unmeasured = {});
 
   // What workers step by their gradients; null where they merge parameters of their own.
   HogwildParameters* stepped() { return stepped_ ? &*stepped_ : nullptr; }
@@ -112,7 +112,7 @@ class FreeLearnerRounds final : public AsynchronousRounds {
   double work(const std::atomic<bool>& stop) override;
   void await_rest() override { board_.tickets().pause(waiter_until(stop_requested())); }
   void end() override { board_.tickets().end(); }
-  double average_copies() override { return board_.average_copies(seen()); }
+  double average_copies() override { return board_.average_copies(seen(), statistics()); }
   Waiter waiter_until(const std::atomic<bool>& stop);
 
   FreeLearnerBoard& board_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <utility>
 
 #include "parallel/schedule/delayed_parameters.hpp"
 #include "runner/io/checkpoint.hpp"
@@ -34,7 +35,8 @@ FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, s
       policy_(parameters_.span().first(layout.acting_count)),
       acting_(publish_ ? 0 : layout.acting_count),
       episodes_(static_cast<std::size_t>(c.workers), EpisodeReturns(c.environments / c.workers, c.solved_return)),
-      rounds_left_(c.warmup_rounds + c.rounds_to_run() - rounds_done_before(c)) {
+      rounds_left_(c.warmup_rounds + c.rounds_to_run() - rounds_done_before(c)),
+      warmup_rounds_left_(c.warmup_rounds - rounds_done_before(c)) {
   start_parameters(c, layout, parameters_.span());
   LearnerStorage storage{parameters_.span(), {}};
   for (int s = 0; s < c.shards; ++s) {
@@ -49,7 +51,6 @@ FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, s
   restore_state(c, state);
   // Its actors begin new episodes.
   if (c.checkpoint.resumed) learner_->lose_steps(0, c.environments);
-  actors_->publish(publish_ ? policy_ : acting_.span());
 }
 
 void FreeRounds::add_learner_state(RunState& state) {
@@ -63,20 +64,21 @@ void FreeRounds::add_state(RunState& state) {
 }
 
 bool FreeRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
+  clock_.start();
+  if (!std::exchange(started_, true)) actors_->publish(publish_ ? policy_ : acting_.span());
   outcome.worker_collect_seconds.assign(static_cast<std::size_t>(workers_), 0.0);
   updates_ = 0;
   outcome.worker_steps.assign(static_cast<std::size_t>(workers_), 0);
   for (int segment = 0; segment < workers_; ++segment) {
-    const double begin = monotonic_seconds();
     SegmentSource::Arrival arrival;
     if (!actors_->take(stop, arrival)) return false;
     const double arrived = monotonic_seconds();
     learn(arrival, outcome);
-    outcome.seconds.collect += arrived - begin;
     outcome.seconds.learn += monotonic_seconds() - arrived;
   }
-  outcome.seconds.collect += paused_seconds_;
-  paused_seconds_ = 0.0;
+  // Segments that were begun in the warm-up are dropped, so finishing them must take no time from a counted round.
+  if (--warmup_rounds_left_ == 0) pause();
+  outcome.seconds.collect = clock_.lap() - outcome.seconds.learn;
   --rounds_left_;
   return true;
 }
@@ -85,9 +87,8 @@ bool FreeRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome)
 // waited for.
 void FreeRounds::pause() {
   const std::atomic<bool> at_once{true};
-  const double begin = monotonic_seconds();
   actors_->pause(rounds_left_ > 0 ? stop_requested() : at_once);
-  paused_seconds_ += monotonic_seconds() - begin;
+  clock_.stop();
 }
 
 void FreeRounds::learn(const SegmentSource::Arrival& arrival, RoundOutcome& outcome) {

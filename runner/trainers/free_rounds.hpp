@@ -14,17 +14,18 @@
 #include "parallel/agree/thread_update.hpp"
 #include "parallel/schedule/segment_source.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/trainers/round_clock.hpp"
 #include "runner/trainers/round_runner.hpp"
 
 namespace prl {
 
 class FreeRounds final : public RoundRunner {
  public:
-  // Initialises the parameters from the run's seed and publishes them, which starts the actors.
+  // Initialises the parameters from the run's seed. The first round publishes them, which starts the actors.
   FreeRounds(const RunConfiguration& configuration, const NetworkLayout& layout, std::unique_ptr<SegmentSource> actors);
 
   std::span<float> parameters() override { return learner_->parameters(); }
-  // RoundSeconds::collect is the learner's wait for segments.
+  // RoundSeconds::collect is all but the learning: mostly the learner's wait for segments.
   bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) override;
   void pause() override;
   void charge_step_cost(bool charge) override { actors_->charge_step_cost(charge); }
@@ -54,8 +55,10 @@ class FreeRounds final : public RoundRunner {
   std::unique_ptr<ThreadUpdate> threads_;
   std::vector<EpisodeReturns> episodes_;  // by actor
   long rounds_left_;
-  int updates_ = 0;              // of the last round
-  double paused_seconds_ = 0.0;  // since then, of waiting for segments that were under way
+  long warmup_rounds_left_;
+  bool started_ = false;
+  int updates_ = 0;  // of the last round
+  RoundClock clock_;
 };
 
 }  // namespace prl

@@ -68,7 +68,7 @@ class MpiLearnerRounds final : public AsynchronousRounds {
   double work(const std::atomic<bool>& stop) override;
   void await_rest() override { member_.segments().pause(); }
   void end() override;
-  double average_copies() override { return member_.pairs()->average_copies(seen()).disagreement; }
+  double average_copies() override { return member_.pairs()->average_copies(seen(), statistics()).disagreement; }
 
   MpiSession& session_;
   MpiLearnerMember member_;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/learner.hpp"
+#include "core/policies/network_layout.hpp"
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/collect/collector.hpp"
 #include "parallel/transport/communication.hpp"
@@ -43,6 +44,11 @@ struct RoundOutcome {
   std::optional<MemberAverage> members;  // where parameters() has become the average of what the workers hold
   long simulators_replaced = 0;
 };
+
+// Where the normaliser's statistics lie among the parameters.
+inline UnmeasuredRange statistics_range(const NetworkLayout& layout) {
+  return {layout.buffers.offset, layout.buffers.offset + layout.buffers.size()};
+}
 
 class RoundRunner {
  public:

@@ -76,6 +76,8 @@ struct TrainingResult {
   long diverged_round = 0;          // after which they were no longer finite, from 1; 0: none
   std::exception_ptr failure = {};  // what a round has thrown, such as WorkerDied; other workers may be anywhere
   bool learner_lost = false;        // the learner's state no longer goes with those parameters
+  // Some points of the curve come from a checkpoint of a version that did not measure the weights alone.
+  bool disagreement_includes_statistics = false;
 
   long counted_rounds() const { return curve.empty() ? static_cast<long>(rounds.size()) : curve.back().round; }
   RoundSeconds sum() const;

@@ -24,8 +24,9 @@ class SegmentsInTurn final : public SegmentSource {
   SegmentsInTurn(const SegmentLayout& layout, int after_loss)
       : blocks_(layout, kWorkers * kEnvironmentsEach), after_loss_(after_loss) {}
 
-  void publish(std::span<const float>) override {}
+  void publish(std::span<const float>) override { collecting_ = true; }
   bool take(const std::atomic<bool>&, Arrival& arrival) override {
+    collecting_ = true;
     const int actor = taken_ % kWorkers;
     arrival.trajectories = blocks_.view().part(actor * kEnvironmentsEach, kEnvironmentsEach);
     arrival.taken = {actor, {}, {}};
@@ -33,18 +34,20 @@ class SegmentsInTurn final : public SegmentSource {
     return true;
   }
   void release(const Arrival&) override {}
-  void pause(const std::atomic<bool>&) override {}
+  void pause(const std::atomic<bool>&) override { collecting_ = false; }
   void charge_step_cost(bool) override {}
   CommunicationLedger& ledger() override { return ledger_; }
+  bool collecting() const { return collecting_; }
 
  private:
   test::Blocks blocks_;
   int after_loss_;
   int taken_ = 0;
+  bool collecting_ = false;
   CommunicationLedger ledger_;
 };
 
-long transitions_of_two_rounds(int after_loss) {
+RunConfiguration two_rounds() {
   RunConfiguration c;
   c.environment = "CartPole-v1";
   c.collect = CollectMode::kThreads;
@@ -57,6 +60,11 @@ long transitions_of_two_rounds(int after_loss) {
   DqnSetting rule;
   rule.n_step = kStepsOfTransition;
   c.rule = rule;
+  return c;
+}
+
+long transitions_of_two_rounds(int after_loss) {
+  const RunConfiguration c = two_rounds();
   FreeRounds rounds(c, NetworkLayout(c.network), std::make_unique<SegmentsInTurn>(segment_layout(c), after_loss));
   const std::atomic<bool> stop{false};
   for (int round = 0; round < c.rounds; ++round) {
@@ -73,4 +81,18 @@ TEST_CASE("no transition joins steps before a loss with steps after it") {
   CHECK(whole == kWorkers * kEnvironmentsEach * (2 * kSteps - kStepsOfTransition));
   // The third segment is the first worker's second.
   CHECK(transitions_of_two_rounds(3) == whole - kEnvironmentsEach * kStepsOfTransition);
+}
+
+TEST_CASE("actors rest before the first round, and between the warm-up and the counted rounds") {
+  RunConfiguration c = two_rounds();
+  c.warmup_rounds = 2;
+  auto source = std::make_unique<SegmentsInTurn>(segment_layout(c), 0);
+  const SegmentsInTurn& actors = *source;
+  FreeRounds rounds(c, NetworkLayout(c.network), std::move(source));
+  const std::atomic<bool> stop{false};
+  for (const bool collecting : {false, true, false, true}) {
+    CHECK(actors.collecting() == collecting);
+    RoundOutcome outcome;
+    REQUIRE(rounds.run_round(stop, outcome));
+  }
 }

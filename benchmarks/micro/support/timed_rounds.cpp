@@ -90,8 +90,7 @@ bool time_iterations(benchmark::State& state, bool mpi, const std::function<void
 }
 
 bool time_rounds(benchmark::State& state, RunConfiguration configuration) {
-  // While the last round is learned from, the next one is collected, as in any other round of a run.
-  configuration.rounds = static_cast<long>(state.max_iterations) + (configuration.pipelined() ? 1 : 0);
+  configuration.rounds = static_cast<long>(state.max_iterations);
   configuration.checkpoint.stop_after_all = 0;
   const NetworkLayout layout(configuration.network);
   if (configuration.oversubscribed(describe_machine())) state.SetLabel("oversubscribed");

@@ -7,7 +7,7 @@
 namespace prl {
 
 template <typename Scalar>
-double average_copies(std::span<const Scalar* const> copies, std::span<Scalar> average) {
+double average_copies(std::span<const Scalar* const> copies, std::span<Scalar> average, UnmeasuredRange unmeasured) {
   const auto members = static_cast<double>(copies.size());
   double squares = 0.0;
   for (std::size_t k = 0; k < average.size(); ++k) {
@@ -15,6 +15,7 @@ double average_copies(std::span<const Scalar* const> copies, std::span<Scalar> a
     for (const Scalar* values : copies) sum += static_cast<double>(values[k]);
     const double mean = sum / members;
     average[k] = static_cast<Scalar>(mean);
+    if (k >= unmeasured.begin && k < unmeasured.end) continue;
     for (const Scalar* values : copies) {
       const double distance = static_cast<double>(values[k]) - mean;
       squares += distance * distance;
@@ -24,10 +25,12 @@ double average_copies(std::span<const Scalar* const> copies, std::span<Scalar> a
 }
 
 template <typename Scalar>
-AverageOfMembers<Scalar>::AverageOfMembers(Transport& transport, std::size_t parameter_count)
+AverageOfMembers<Scalar>::AverageOfMembers(Transport& transport, std::size_t parameter_count,
+                                           UnmeasuredRange unmeasured)
     : transport_(transport),
       average_(parameter_count),
-      stride_(round_up_to_cache_line(parameter_count * sizeof(Scalar) + sizeof(std::uint64_t))) {
+      stride_(round_up_to_cache_line(parameter_count * sizeof(Scalar) + sizeof(std::uint64_t))),
+      unmeasured_(unmeasured) {
   const int places = transport.rank() == 0 ? transport.size() - 1 : 1;
   messages_ = AlignedBuffer<std::byte>(stride_ * static_cast<std::size_t>(places));
 }
@@ -67,12 +70,12 @@ MemberAverage AverageOfMembers<Scalar>::add_up(std::span<const Scalar> own, std:
     std::memcpy(&bytes, message + own.size_bytes(), sizeof(bytes));
     answer.bytes += bytes;
   }
-  answer.disagreement = average_copies<Scalar>(of_member, average_.span());
+  answer.disagreement = average_copies<Scalar>(of_member, average_.span(), unmeasured_);
   return answer;
 }
 
-template double average_copies(std::span<const float* const>, std::span<float>);
-template double average_copies(std::span<const double* const>, std::span<double>);
+template double average_copies(std::span<const float* const>, std::span<float>, UnmeasuredRange);
+template double average_copies(std::span<const double* const>, std::span<double>, UnmeasuredRange);
 template class AverageOfMembers<float>;
 template class AverageOfMembers<double>;
 

@@ -18,16 +18,24 @@ struct MemberAverage {
   std::uint64_t bytes = 0;  // of weights that all members together have sent since their ledgers were reset
 };
 
+// Values in [begin, end) are averaged, but are no part of the disagreement. A normaliser's statistics lie among the
+// parameters, and their count of samples alone would outweigh all weights.
+struct UnmeasuredRange {
+  std::size_t begin = 0;
+  std::size_t end = 0;
+};
+
 // Writes the average of the copies, each as long as `average`, added up in member order. Returns the disagreement.
 template <typename Scalar>
-double average_copies(std::span<const Scalar* const> copies, std::span<Scalar> average);
+double average_copies(std::span<const Scalar* const> copies, std::span<Scalar> average,
+                      UnmeasuredRange unmeasured = {});
 
 // Of copies that lie with the members of a transport.
 template <typename Scalar>
 class AverageOfMembers {
  public:
   // `transport` must outlive it.
-  AverageOfMembers(Transport& transport, std::size_t parameter_count);
+  AverageOfMembers(Transport& transport, std::size_t parameter_count, UnmeasuredRange unmeasured = {});
 
   // All members call it, each with the bytes of weights that it had sent before its ledger began; member 0 gets the
   // answer, and the average in average(), added up in member order. Throws WorkerDied or std::runtime_error.
@@ -41,6 +49,7 @@ class AverageOfMembers {
   AlignedBuffer<Scalar> average_;
   AlignedBuffer<std::byte> messages_;  // member 0: of the others, a stride apart; else the own one
   std::size_t stride_;
+  UnmeasuredRange unmeasured_;
 };
 
 }  // namespace prl

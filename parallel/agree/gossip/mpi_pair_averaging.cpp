@@ -91,7 +91,7 @@ Meeting MpiPairAveraging<Scalar>::meet(std::span<Scalar> parameters) {
 }
 
 template <typename Scalar>
-PairView MpiPairAveraging<Scalar>::average_copies(std::span<Scalar> to) {
+PairView MpiPairAveraging<Scalar>::average_copies(std::span<Scalar> to, UnmeasuredRange unmeasured) {
   PairView view;
   std::vector<AlignedBuffer<Scalar>> copies;
   std::vector<const Scalar*> values;
@@ -110,7 +110,7 @@ PairView MpiPairAveraging<Scalar>::average_copies(std::span<Scalar> to) {
       view.meetings += meetings;
     }
   }
-  view.disagreement = prl::average_copies<Scalar>(values, to);
+  view.disagreement = prl::average_copies<Scalar>(values, to, unmeasured);
   return view;
 }
 

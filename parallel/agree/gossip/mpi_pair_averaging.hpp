@@ -23,6 +23,7 @@
 #include <thread>
 
 #include "core/numerics/aligned_buffer.hpp"
+#include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/agree/gossip/pair_member.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
 
@@ -57,7 +58,7 @@ class MpiPairAveraging final : public PairMember<Scalar> {
   Meeting publish(std::span<Scalar> parameters) override;
 
   // By one member: writes the average of all copies, each as it is when it is sent. Nothing is counted.
-  PairView average_copies(std::span<Scalar> to);
+  PairView average_copies(std::span<Scalar> to, UnmeasuredRange unmeasured = {});
   // After the last meeting. Collective: returns once no member calls any more.
   void leave();
 
