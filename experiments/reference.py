@@ -18,6 +18,7 @@ from typing import Any
 
 from experiments.machine import gpu
 from experiments.costs.calibration import FILE_NAME
+from experiments.running import settling
 from experiments.running.earlier_plan import calibration_records
 from experiments.running.freshness import RecordError, read_json
 from prl.row_tables import as_table, read_with_tables
@@ -44,7 +45,7 @@ def _short(value: Any) -> str:
 def names_in(plan: dict[str, Any], folder: Path) -> list[str]:
     """Of all files that the report reads, or that say where its step costs are from."""
     names = [run["record"] for run in plan["runs"]] + [plan["optimum"], *sorted(calibration_records(plan)), FILE_NAME]
-    names.append(gpu.FILE_NAME)
+    names += [gpu.FILE_NAME, settling.FILE_NAME]
     names += [path.name for path in folder.glob("calibration.*.*.json")]
     return [name for name in dict.fromkeys(names) if name and (folder / name).is_file()]
 

@@ -116,7 +116,12 @@ def repeatability(a: Material, b: Material) -> Table:
     shares = [f"{percent(count / len(pairs))} of {len(pairs)}" if pairs else NOTHING for count in outside]
     rows = (
         Row(("native speedups outside the other run's interval", *shares)),
-        Row(("median half-width of all native speedups", *(_median_half_width(side.values()) for side in (first, second)))),
+        Row(
+            (
+                "median half-width of all native speedups",
+                *(_median_half_width(side.values()) for side in (first, second)),
+            )
+        ),
     )
     title = "by chance alone, up to 17 % lie outside the interval of an equally precise run"
     return Table("repeatability", title, ("figure", "A", "B"), rows, frozenset({1, 2}))

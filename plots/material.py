@@ -11,6 +11,7 @@ from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents, load_documents
 from experiments.freeze import tested_claims
 from experiments.planning.study import Study, load_studies
+from plots.comparing.estimates import FinalRecords
 from plots.comparing.export import declared_estimates
 from plots.comparing.measured import FAILED_CHECK, Measured
 from plots.evidence import Judged
@@ -111,6 +112,7 @@ def gather(folder: Path) -> Material:
     records, documents, studies = load_records(folder), load_documents(), load_studies()
     # These reasons are programs' error messages, and end up in many tables.
     records = replace(records, missing={cell: literal(why) for cell, why in records.missing.items()})
+    records = FinalRecords(**vars(records))
     experiments = {name: experiment for study in studies for name, experiment in study.by_id.items()}
     claims = [claim for study in studies for claim in judge_study(study, documents, records)]
     claims += not_measured(experiments, documents, claims)

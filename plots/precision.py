@@ -35,7 +35,7 @@ def _native_speedups(records: RecordSet) -> list[Measured]:
             continue
         for row in estimates.rows(declaration):
             over_serial = (records.cell(row.baseline) or {}).get("workers") == 1
-            if over_serial and row.basis == "native" and row.n >= FEWEST and not row.oversubscribed and not row.faults:
+            if over_serial and row.basis == "native" and row.n >= FEWEST and not row.oversubscribed:
                 found.setdefault(row.subject, row)
     return list(found.values())
 

@@ -54,7 +54,8 @@ class RecordSet:
     def as_measured(self, study: str) -> RecordSet:
         """With the machine that measured the study, if all its records are stale and come from another one."""
         machines = [_origin(self.plan, [cell])["machine"] for cell in self.stale if self.study_of(cell) == study]
-        if not machines or machines[0] == self.plan["machine"]:
+        keys = ("usable_cores", "physical_cores", "real_cores", "cpu")
+        if not machines or all(machines[0].get(key) == self.plan["machine"].get(key) for key in keys):
             return self
         if any(cell not in self.stale and self.study_of(cell) == study for cell in self.runs):
             return self

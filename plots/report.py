@@ -42,6 +42,7 @@ _HALVES = {
     "speedup": (("steps/s",), ("speedup", "verdict")),
     "convergence": (("steps to", "seeds"), ("final", "verdict")),
     "communication": (("ms,",), ("% of", "verdict")),
+    "reinforce": (("return", "verdict"), ("minutes", "speedup")),
 }
 
 

@@ -26,7 +26,7 @@ def _measured(text: str, bounds: str, n: int) -> dict[str, Any]:
         return {"shown": text, "n": n, "estimate": name, **numbers_of(bounds.estimate)}
     # Counts have no estimate, and neither has the evidence of a study that writes its own intervals.
     low, high = map(value_of, bounds_of(bounds))
-    numbers = {"value": value_of(text), "low": low, "high": high, "censored": [], "confidence": None}
+    numbers: dict[str, Any] = {"value": value_of(text), "low": low, "high": high, "censored": [], "confidence": None}
     return {"shown": text, "n": n, "estimate": None, **numbers}
 
 

@@ -49,7 +49,10 @@ def _threads(record: Record) -> int:
 
 def _worker_bound(subject: Record, baseline: Record) -> float:
     """W threads do the same work at most W times as fast as one. Unless their steps block, each needs a core."""
-    if subject["configuration"].get("step_cost", "none").startswith("wait"):
+    configuration = subject["configuration"]
+    computes = configuration.get("step_cost", "").startswith(("none", "busy"))
+    # A user's environment may wait for a simulator, which no record tells.
+    if not computes or configuration.get("environment", "").startswith("py:"):
         return _threads(subject)
     return min(_threads(subject), int(subject["machine"]["usable_cores"]))
 

@@ -164,7 +164,9 @@ def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
         differs += MODE_OPTIONS
     prefix = entry.get("prefix", f"{study}.")
     for_each = entry.get("for_each", {})
-    optional = {key: entry[key] for key in ("arguments", "inverse", "bound", "among", "fastest", "basis") if key in entry}
+    optional = {
+        key: entry[key] for key in ("arguments", "inverse", "bound", "among", "fastest", "basis") if key in entry
+    }
     declarations = []
     for combination in itertools.product(*for_each.values()):
         values = dict(zip(for_each, combination, strict=True))

@@ -4,7 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import cached_property
 from typing import Any
+
+import numpy as np
+from scipy import special
 
 from experiments.criteria.quantities import Function
 from experiments.planning.comparison import Declaration
@@ -16,9 +20,6 @@ from plots.comparing.quantities import bound_of, quantity_of
 from plots.method import Method
 from plots.records import RecordSet
 from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean, median
-
-import numpy as np
-from scipy import special
 
 TIMING_ESTIMATORS = ("typical", "paired_ratio", "of_pairs")
 _TAIL = 0.025
@@ -62,6 +63,14 @@ def _estimate(declaration: Declaration, method: Method, quantity: Function, side
     # Seeds that miss a target are infinite, and the ratio of two such medians is not a number.
     with np.errstate(divide="ignore", invalid="ignore"):
         return bootstrap(groups, _OVER_SEEDS[estimator], tail, positive=estimator.startswith(("ratio", "median")))
+
+
+class FinalRecords(RecordSet):
+    """Records that nobody changes any more, so that each estimate is made only once."""
+
+    @cached_property
+    def estimated(self) -> dict[str, Measured | None]:
+        return {}
 
 
 class Estimates:
@@ -113,6 +122,13 @@ class Estimates:
 
     def measure(self, declaration: Declaration, subject: str, baseline: str, after: int = 0) -> Measured | None:
         """Of configurations that are named in full, from their replicates beyond `after`."""
+        known = self.records.estimated if isinstance(self.records, FinalRecords) else {}
+        key = repr((declaration, subject, baseline, after))
+        if key not in known:
+            known[key] = self._measure(declaration, subject, baseline, after)
+        return known[key]
+
+    def _measure(self, declaration: Declaration, subject: str, baseline: str, after: int) -> Measured | None:
         cells = [subject, baseline] if baseline else [subject]
         sides: list[Runs] = []
         for cell in cells:
@@ -171,6 +187,8 @@ class Estimates:
     def _traced(self, estimate: Estimate, cells: list[str], timed: bool) -> Measured:
         runs = {cell: list(self.records.runs.get(cell, {}).values()) for cell in cells}
         faults = [fault for cell in cells for fault in checks.window_faults(cell, runs[cell])] if timed else []
+        if len({getattr(self.records, "stale", {}).get(cell) for cell in cells}) > 1:
+            faults.append("only some of its records are stale")
         return Measured(
             estimate.value,
             estimate.low,

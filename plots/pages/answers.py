@@ -63,7 +63,7 @@ def _serial_training(records: RecordSet, ranking: Ranking) -> str:
 
 def _ranking_sentences(records: RecordSet, ranking: Ranking) -> str:
     if ranking.whole_training:
-        opening = f"{_serial_training(records, ranking)} The whole run, start-up included, had"
+        opening = f"{_serial_training(records, ranking)} Counted per step from launch to exit, the training had"
     else:
         opening = f"On {ranking.workload}, the first rounds of PPO{minibatch_text(records, ranking.baseline)} had"
     speedup = ranking.speedups[ranking.chosen]
@@ -115,5 +115,5 @@ def _claims(material: Material) -> str:
 
 def answers(material: Material, tables: Iterable[Answered]) -> tuple[str, ...]:
     records = material.records
-    checks = checks_sentence(records, material.estimates)
+    checks = checks_sentence(material.estimates)
     return (*fastest_sentences(records), _claims(material), control_sentence(records), checks)

@@ -4,17 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from plots.comparing.export import declared_estimates
 from plots.comparing.measured import FAILED_CHECK, Measured
-from plots.records import RecordSet
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.formats import number
 from plots.render.text import literal
 
 
-def checks_sentence(records: RecordSet, estimates: list[Measured] | None = None) -> str:
-    if estimates is None:
-        estimates = declared_estimates(records)
+def checks_sentence(estimates: list[Measured]) -> str:
     failed = sum(bool(estimate.faults) for estimate in estimates)
     checked = f"The report checked its {len(estimates):,} estimates for impossible timings and unfair comparisons"
     if not failed:

@@ -23,6 +23,7 @@ _COLUMNS = (
     "environment",
     "serial time to target, s",
     "parallel mode",
+    "time to target, s",
     "speedup of the whole training",
     "steady speedup",
     "start-up, s",
@@ -30,12 +31,17 @@ _COLUMNS = (
 )
 
 
+def _time_to_target(records: RecordSet, cell: str) -> str:
+    seconds = level_of(records, "wall_seconds_to_target", cell)
+    return number(seconds, 2) if math.isfinite(seconds) else "not held"
+
+
 def _row(records: RecordSet, ranking: Ranking, cell: str) -> Row:
-    serial_seconds = level_of(records, "wall_seconds_to_target", ranking.baseline)
     cells = (
         ranking.workload,
-        number(serial_seconds, 2) if math.isfinite(serial_seconds) else "not held",
+        _time_to_target(records, ranking.baseline),
         Link(ranking.labels[cell], f"studies/{ranking.study}"),
+        _time_to_target(records, cell),
         with_interval(ranking.speedups[cell]),
         figure_of(records, "steady_speedup", cell),
         number(level_of(records, "start_up_seconds", cell), 2),
@@ -54,9 +60,9 @@ def headline_table(records: RecordSet) -> Table:
         if ranking.speedups:
             rows += [_row(records, ranking, cell) for cell in ranking.fastest or [ranking.chosen]]
         else:
-            rows.append(Row((ranking.workload, "not run", *[NOTHING] * 5), measured=False))
+            rows.append(Row((ranking.workload, "not run", *[NOTHING] * 6), measured=False))
     title = "The fastest modes for a whole PPO training, with 95 % intervals"
-    return Table("whole_training", title, _COLUMNS, tuple(rows), frozenset({1, 3, 4, 5, 6}), frozenset({3, 4}))
+    return Table("whole_training", title, _COLUMNS, tuple(rows), frozenset({1, 3, 4, 5, 6, 7}), frozenset({4, 5}))
 
 
 def workload_blocks(records: RecordSet) -> list[Block]:

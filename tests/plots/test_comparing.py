@@ -24,7 +24,7 @@ SPEEDUP = {"id": "speedup", "quantity": "steps_per_second", "subjects": "*", "ba
 def run(speed, workers):
     return {
         "steps_per_second": speed,
-        "configuration": {"algorithm": "ppo", "workers": workers, "hyperparameters": {"minibatch": 64}},
+        "configuration": {"algorithm": "ppo", "workers": workers, "step_cost": "none", "hyperparameters": {"minibatch": 64}},
         "machine": {"usable_cores": 2},
         "provenance": {"flags": "-O3"},
         "counts": {"environment_steps": 1000},

@@ -21,7 +21,6 @@ from plots.report import terminal_text, write_report
 from plots.rules import Rules
 from plots.time_to_target import updates
 from plots.verdict_data import verdict_data
-from plots.verdicts import BEATS_BOUND
 
 RELEASED = ROOT / "tests/released/f21396c9/records"
 
@@ -40,16 +39,19 @@ def test_a_released_folder_opens_whole_and_is_judged_by_both_criteria(tmp_path, 
     assert [name for name in names if re.search(r"\.\d+-\w+\.json", name) and name not in listed] == []
     data = json.loads((tmp_path / "verdicts.json").read_text())
     hybrid = next(claim for claim in data["claims"] if claim["id"] == "D0.c6")
-    assert hybrid["verdict"] == "mixed"
-    assert any("0.88" in one["outcome"] for one in hybrid["amendments"] if one["general"])
+    # Three pairs cannot both choose the best of four hybrids and show that it wins.
+    assert [row["verdict"] for row in (hybrid, *hybrid["evidence"])] == ["refuted", "inconclusive", "refuted"]
+    assert any("0.860" in one["outcome"] for one in hybrid["amendments"] if one["general"])
     assert any(one["changes_verdict"] for one in hybrid["amendments"] if not one["general"])
 
 
 def test_records_of_the_second_release_get_the_corrected_verdicts():
     claims = {claim.id: claim for claim in gather(ROOT / "tests/released/1ba96ee3/records").claims}
-    # The share rises in every launch. REINFORCE's held-out epoch was a later one than today's.
-    assert [claims[name].verdict.kind.value for name in ("D4.c4", "D0.c1")] == ["confirmed", "confirmed"]
-    assert [one.verdict for one in claims["D0.c5"].evidence if one.n] == [BEATS_BOUND]
+    # That release did not run the documents' own programs, so prl's timings are shown and decide nothing.
+    assert [claims[name].verdict.kind.value for name in ("D4.c4", "D0.c1")] == ["not comparable", "not run"]
+    assert all(any(row.n for row in claims[name].evidence) for name in ("D4.c4", "D0.c1"))
+    overlap, speedup = (row.bounds.estimate for row in claims["D0.c5"].evidence if row.n)
+    assert overlap.low > 0.5 and speedup.low < speedup.bound == 2
 
 
 def test_the_tables_of_an_earlier_release_have_what_it_measured_and_no_more():
@@ -59,7 +61,8 @@ def test_the_tables_of_an_earlier_release_have_what_it_measured_and_no_more():
     assert all(row.cells[-1].kind.value != "not run" for row in speedup.rows)
 
 
-def test_the_readme_has_the_tables_of_the_reference():
+def test_the_readme_has_the_tables_of_the_reference(reference, monkeypatch):
+    monkeypatch.setattr("plots.readme.gather", lambda _: reference)
     readme = (ROOT / "README.md").read_text()
     stale = re.sub(r"\[[\d.,]+, [\d.,]+\]", "[0, 0]", readme)
     assert stale != readme and with_tables(stale, REFERENCE / "records") == readme
@@ -88,7 +91,7 @@ def test_amendments_name_experiments_and_judge_those_of_41c9800a_again(reference
     amendments = amendments_of(reference)
     for claim in ("D0.c5", "D0.c6", "D3.c5", "D3.c7", "D4.c2"):
         (one,) = [one for one in amendments[claim] if one.commit == "41c9800a"]
-        assert one.then and one.outcome.startswith(("confirmed", "refuted", "mixed", "inconclusive"))
+        assert one.then and one.outcome.startswith(("confirmed", "refuted", "mixed", "inconclusive", "not comparable"))
 
 
 def test_schedules_are_compared_at_equal_numbers_of_updates(reference):
