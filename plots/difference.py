@@ -3,7 +3,8 @@
     python -m plots.difference results/reference/amd-epyc-avx2-2-cores results/default
 
 Both are judged from their records by today's criteria. Figures differ when their 95 % intervals do not overlap, or,
-without intervals, by more than 10 %. The last table says how well the timings repeat.
+without intervals, by more than 10 %. A timing that has halved or doubled is always listed.
+The last table says how well the timings repeat.
 Exit status: 0; 2 for missing, torn or foreign records.
 """
 
@@ -13,6 +14,7 @@ import argparse
 import math
 import re
 import sys
+import textwrap
 from collections import Counter
 from collections.abc import Iterable
 from pathlib import Path
@@ -24,10 +26,11 @@ from plots.comparing.estimates import TIMING_ESTIMATORS
 from plots.comparing.export import numbers_of
 from plots.comparing.measured import Measured
 from plots.material import Material, gather
+from plots.pages.stale import stale_text
 from plots.precision import native_speedups
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, number, percent
-from plots.render.terminal import render_table
+from plots.render.terminal import WIDTH, render_table
 from plots.render.text import literal, plain
 from plots.verdict_data import verdict_data
 from prl.measuring.estimates import half_width
@@ -35,6 +38,7 @@ from prl.statistics import Estimate
 
 Entry = dict[str, Any]
 _TOLERANCE = 0.1
+_LARGE_FACTOR = 2.0
 
 
 def figures_differ(a: Entry, b: Entry) -> bool:
@@ -47,6 +51,22 @@ def figures_differ(a: Entry, b: Entry) -> bool:
     if a["value"] is None or b["value"] is None:
         return bool(a["shown"] != b["shown"])
     return not math.isclose(a["value"], b["value"], rel_tol=_TOLERANCE)
+
+
+def _moved_far(a: Entry, b: Entry) -> bool:
+    """The intervals of a few pairs are so wide that they could hide it."""
+    values = [a["value"] or 0, b["value"] or 0]
+    return bool(a.get("timed") and min(values) > 0 and max(values) >= _LARGE_FACTOR * min(values))
+
+
+def _differing(pairs: list[tuple[Entry, Entry]]) -> list[tuple[Entry, Entry]]:
+    found = []
+    for a, b in pairs:
+        if figures_differ(a, b):
+            found.append((a, b))
+        elif _moved_far(a, b):
+            found.append((a, {**b, "shown": f"{b['shown']} (intervals overlap)"}))
+    return found
 
 
 def _figures(data: Entry) -> dict[tuple[str, int], Entry]:
@@ -72,6 +92,7 @@ def _entry(estimate: Measured) -> Entry:
         "what": literal(row.replace("/", " / ")),
         "shown": number(estimate.value) + (estimate.caveat if estimate.faults else ""),
         "depends_on_machine": estimate.estimator in TIMING_ESTIMATORS or "second" in estimate.quantity,
+        "timed": estimate.estimator in TIMING_ESTIMATORS,
         "faults": bool(estimate.faults),
         **numbers_of(estimate),
     }
@@ -98,7 +119,7 @@ def differences(a: Entry, b: Entry) -> list[Table]:
     )
     return [
         _table("verdicts", [(one, other) for one, other in verdicts if one["verdict"] != other["verdict"]], "verdict"),
-        _table("figures", [pair for pair in figures if figures_differ(*pair)], "shown"),
+        _table("figures", _differing(figures), "shown"),
     ]
 
 
@@ -143,6 +164,9 @@ def main(arguments: list[str] | None = None) -> int:
         machine = f"{data['machine']['cpu']}, {data['machine']['usable_cores']} cores"
         commit = data["build"].get("commit", "unknown")[:8]
         print(plain(literal(f"{name}: {folder} ({machine}, profile {data['profile']}, commit {commit})")))
+    for name, material in zip("AB", materials, strict=True):
+        if stale := stale_text(material.records):
+            print(textwrap.fill(plain(literal(f"{name}: {stale}")), WIDTH))
     for table in differences(a, b):
         print("\n" + (render_table(table) if table.rows else f"No {table.id} differ."))
     if alone := len(_figures(a).keys() ^ _figures(b).keys()):

@@ -58,5 +58,5 @@ def conclude(
     experiment: Experiment, documents: Documents, verdict: Verdict, evidence: Sequence[Evidence], decided_by: str | None = None
 ) -> Judged:
     """`decided_by`: as the experiment says, where it is not given."""
-    text = documents.claims[experiment.id]["text"]
+    text = documents.claims.get(experiment.id, {}).get("text", experiment.summary or experiment.quantity)
     return Judged(experiment.id, text, verdict, experiment.decides if decided_by is None else decided_by, tuple(evidence))

@@ -19,7 +19,7 @@ from plots.records import RecordSet, load_records
 from plots.render.text import literal
 from plots.studies import section_of
 from plots.studies.ppo.claims import not_measured
-from plots.verdicts import Kind, Verdict, emulated, not_judged
+from plots.verdicts import NOT_RECORDED, Kind, Verdict, emulated, not_judged
 
 _STRICTER = "our threshold missed"
 _MOST_RUNS = 1000
@@ -54,7 +54,7 @@ class Material:
             for evidence in claim.evidence:
                 estimate = getattr(evidence.bounds, "estimate", None)
                 if isinstance(estimate, Measured) and estimate.id:
-                    by_id.setdefault(estimate.id, estimate)
+                    by_id.setdefault(estimate.id, estimate.scaled(1 / estimate.factor))
         return list(by_id.values())
 
     def study_of(self, experiment: str) -> Study:
@@ -90,8 +90,8 @@ def what_would_settle(claim: Judged) -> str:
     """Empty unless it is inconclusive."""
     if claim.verdict.kind is not Kind.INCONCLUSIVE:
         return ""
-    if FAILED_CHECK in claim.verdict.reason:
-        return "only a sound measurement could settle it"
+    if FAILED_CHECK in claim.verdict.reason or NOT_RECORDED in claim.verdict.reason:
+        return "only a new measurement could settle it"
     runs = claim.verdict.runs_to_settle or max((one.verdict.runs_to_settle for one in claim.evidence), default=0.0)
     if runs > _MOST_RUNS:
         return f"the figure is so near its threshold that over {_MOST_RUNS:,} runs would be needed"

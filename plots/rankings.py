@@ -80,7 +80,8 @@ def _ranked(records: RecordSet, ranking: Ranking) -> Ranking:
     speedups = {cell: speedup for cell in ranking.labels if (speedup := estimates.of(ranking.comparison, cell))}
     speedups[chosen] = choice.speedup
     ranking = replace(ranking, speedups=speedups, chosen=chosen)
-    if choice.speedup.oversubscribed or judge_above(choice.speedup, 1.0).kind is not Kind.CONFIRMED:
+    is_faster = judge_above(choice.speedup, 1.0).kind is Kind.CONFIRMED
+    if choice.speedup.oversubscribed or not choice.qualified or not is_faster:
         return ranking
     return replace(ranking, fastest=(chosen, *(cell for cell in speedups if cell in choice.tied)))
 

@@ -23,11 +23,12 @@ def _verdict(verdict: Verdict) -> dict[str, str]:
 def _measured(text: str, bounds: str, n: int) -> dict[str, Any]:
     if isinstance(bounds, Bounds):
         name = getattr(bounds.estimate, "id", "") or None
-        return {"shown": text, "n": n, "estimate": name, **numbers_of(bounds.estimate)}
+        factor = getattr(bounds.estimate, "factor", 1.0)
+        return {"shown": text, "n": n, "estimate": name, "factor": factor, **numbers_of(bounds.estimate)}
     # Counts have no estimate, and neither has the evidence of a study that writes its own intervals.
     low, high = map(value_of, bounds_of(bounds))
     numbers: dict[str, Any] = {"value": value_of(text), "low": low, "high": high, "censored": [], "confidence": None}
-    return {"shown": text, "n": n, "estimate": None, **numbers}
+    return {"shown": text, "n": n, "estimate": None, "factor": 1.0, **numbers}
 
 
 def verdict_data(material: Material, amendments: Amendments) -> dict[str, Any]:

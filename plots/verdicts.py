@@ -62,6 +62,7 @@ def not_judged(reason: str) -> Verdict:
 
 
 EMULATED = "emulated"  # the steps that decided had a cost added
+NOT_RECORDED = "not recorded"  # the release that made the records did not measure what decides
 OVERSUBSCRIBED = not_judged("oversubscribed")
 BEATS_BOUND = Verdict(Kind.INCONCLUSIVE, "beats its bound")
 FAILS_CHECK = Verdict(Kind.INCONCLUSIVE, FAILED_CHECK)

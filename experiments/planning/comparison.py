@@ -44,6 +44,7 @@ _TYPES: dict[str, tuple[type, ...]] = {
     "bound": (str, int, float),
     "among": (int,),
     "fastest": (bool,),
+    "only_if": (str,),
     "basis": (str,),
     "prefix": (str,),
     "for_each": (dict,),
@@ -66,6 +67,7 @@ class Declaration:
     bound: str | float = ""
     among: int = 1  # so many such intervals hold at once
     fastest: bool = False
+    only_if: str = ""  # a subject can be the fastest only if this function is true of most of its records
     basis: str = ""  # where the runs' options do not tell it
 
     def baselines_of(self, subject: str) -> list[str]:
@@ -132,6 +134,10 @@ def _estimator(entry: Mapping[str, Any]) -> str:
         raise ValueError("'fastest' needs a baseline and the estimator paired_ratio")
     if not entry.get("baseline") and (entry.get("inverse") or (entry.get("bound") and isinstance(entry["bound"], str))):
         raise ValueError("'inverse' and a named 'bound' need a baseline")
+    if entry.get("among", 1) > 1 and estimator in ("typical", "of_pairs"):
+        raise ValueError(f"the estimator {estimator} does not take 'among'")
+    if entry.get("only_if") and not (entry.get("fastest") and ":" in entry["only_if"]):
+        raise ValueError("'only_if' is a module:function, and needs 'fastest'")
     return estimator
 
 
@@ -144,6 +150,12 @@ def _check_functions(declaration: Declaration) -> None:
         return
     if declaration.quantity not in QUANTITIES:
         raise _unknown_name("quantity", declaration.quantity, QUANTITIES)
+    if declaration.estimator == "share" and declaration.quantity != "holds_target":
+        raise ValueError("the estimator share needs a quantity that is 0 or 1, such as holds_target")
+    is_speed = declaration.quantity.endswith("_per_second")
+    is_duration = declaration.quantity.endswith(("_seconds", "_to_target"))
+    if declaration.fastest and not (is_duration if declaration.inverse else is_speed):
+        raise ValueError("'fastest' needs a speed, or seconds or steps together with inverse = true")
     function = QUANTITIES[declaration.quantity]
     taken = set(list(inspect.signature(function).parameters)[1:]) if inspect.isfunction(function) else set()
     for name, value in declaration.arguments.items():
@@ -165,7 +177,9 @@ def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
     prefix = entry.get("prefix", f"{study}.")
     for_each = entry.get("for_each", {})
     optional = {
-        key: entry[key] for key in ("arguments", "inverse", "bound", "among", "fastest", "basis") if key in entry
+        key: entry[key]
+        for key in ("arguments", "inverse", "bound", "among", "fastest", "only_if", "basis")
+        if key in entry
     }
     declarations = []
     for combination in itertools.product(*for_each.values()):

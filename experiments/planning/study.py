@@ -185,6 +185,8 @@ def load_study(path: Path) -> Study:
     try:
         data = tomllib.loads(path.read_text(encoding="utf-8-sig"))
         function, groups = data.get("amounts", ""), data.get("groups", {})
+        if "comparisons" in data:
+            raise ValueError("the heading of a comparison is [[comparison]], not [[comparisons]]")
         cells = cells_of(path.stem, groups)
         study = Study(
             name=path.stem,

@@ -31,7 +31,11 @@ def _phase_over_window(record: Record) -> str:
     """The name of a phase that took longer than the time from which the run's speed was computed."""
     steps = record.get("counts", {}).get("environment_steps")
     seconds = record.get("seconds")
-    if not steps or not record.get("steps_per_second") or not isinstance(seconds, dict):
+    if not isinstance(seconds, dict):
+        return ""
+    if seconds.get("total", 0.0) > record.get("wall_seconds", math.inf):
+        return "the training"
+    if not steps or not record.get("steps_per_second"):
         return ""
     longest = steps / record["steps_per_second"] * _WINDOW_TOLERANCE + _WINDOW_TOLERANCE_SECONDS
     # Tabular workers have no phases, only a total.
@@ -49,6 +53,14 @@ def window_faults(cell: str, runs: Sequence[Record]) -> list[str]:
     if not phases:
         return []
     return [f"{phases[0]} outlasts the timed window in {len(phases)} of {len(runs)} runs of {cell}"]
+
+
+def staleness_faults(plan: dict[str, Any], cells: Sequence[str]) -> list[str]:
+    """Something changed between such runs, perhaps a file that no record shows."""
+    for origin in plan.get("stale", ()):
+        if 0 < sum(cell in origin["cells"] for cell in cells) < len(cells):
+            return ["some of its records were measured before a change, and others after it"]
+    return []
 
 
 def _settings(record: Record, differs: set[str]) -> dict[str, Any]:

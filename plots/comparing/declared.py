@@ -26,7 +26,7 @@ def declarations(plan: dict[str, Any]) -> list[Declaration]:
         entry = dict(stored, prefix="")
         study = entry.pop("study", "")
         # A plan is data from anywhere, so no function that it names is ever imported.
-        names_code = ":" in f"{entry.get('quantity')}{entry.get('bound')}"
+        names_code = any(":" in str(entry.get(key)) for key in ("quantity", "bound", "only_if"))
         if study not in by_study and not names_code:
             entry["id"] = str(entry.get("id", "")).removeprefix(f"{study}.")
             found += declarations_of(study, entry)

@@ -35,10 +35,10 @@ _OVER_SEEDS: dict[str, Statistic] = {
 _EMULATING_OPTIONS = ("step-cost", "reset-cost", "stand-in", "bandwidth", "delay")
 
 
-def share_of_seeds(reached: int, seeds: int) -> Estimate:
+def share_of_seeds(reached: int, seeds: int, tail: float = _TAIL) -> Estimate:
     """With Clopper and Pearson's exact interval."""
-    low = special.betaincinv(reached, seeds - reached + 1, _TAIL) if reached else 0.0
-    high = special.betaincinv(reached + 1, seeds - reached, 1 - _TAIL) if reached < seeds else 1.0
+    low = special.betaincinv(reached, seeds - reached + 1, tail) if reached else 0.0
+    high = special.betaincinv(reached + 1, seeds - reached, 1 - tail) if reached < seeds else 1.0
     return Estimate(reached / seeds, float(low), float(high), seeds)
 
 
@@ -57,7 +57,7 @@ def _estimate(declaration: Declaration, method: Method, quantity: Function, side
     if estimator == "share":
         # The quantity is 1 or 0, or not a number where a record does not tell.
         reached = sum(groups[0])
-        return None if np.isnan(reached) else share_of_seeds(int(reached), len(groups[0]))
+        return None if np.isnan(reached) else share_of_seeds(int(reached), len(groups[0]), tail)
     if estimator == "typical":
         return method.estimate(groups[0])
     # Seeds that miss a target are infinite, and the ratio of two such medians is not a number.
@@ -187,8 +187,7 @@ class Estimates:
     def _traced(self, estimate: Estimate, cells: list[str], timed: bool) -> Measured:
         runs = {cell: list(self.records.runs.get(cell, {}).values()) for cell in cells}
         faults = [fault for cell in cells for fault in checks.window_faults(cell, runs[cell])] if timed else []
-        if len({getattr(self.records, "stale", {}).get(cell) for cell in cells}) > 1:
-            faults.append("only some of its records are stale")
+        faults += checks.staleness_faults(self._plan, cells)
         return Measured(
             estimate.value,
             estimate.low,

@@ -48,7 +48,9 @@ def estimates_document(records: RecordSet, estimates: Iterable[Measured]) -> dic
     rows = []
     for estimate in estimates:
         stale = any(cell in records.stale for cell in estimate.cells)
-        rows.append({**asdict(estimate), **numbers_of(estimate), "stale": stale})
+        row = {**asdict(estimate), **numbers_of(estimate), "stale": stale}
+        del row["factor"]
+        rows.append(row)
     return {
         "schema_version": SCHEMA_VERSION,
         "kind": "estimates",

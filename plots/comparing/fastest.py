@@ -25,6 +25,7 @@ _NO_SPEED = 1e-30
 class Fastest:
     speedup: Measured  # of the chosen subject over the chosen baseline
     tied: tuple[str, ...]  # the full names of the other subjects that are not shown to be slower
+    qualified: bool  # false if no subject meets the comparison's `only_if`
 
 
 def _choose(estimates: Estimates, declaration: Declaration, cells: list[str]) -> tuple[str, int]:
@@ -51,11 +52,21 @@ def _unbeaten(estimates: Estimates, declaration: Declaration, cells: list[str]) 
     return [cell for cell in cells if not any(beats(rival, cell) for rival in cells if rival != cell)] or cells
 
 
+def _qualifies(estimates: Estimates, declaration: Declaration, cell: str) -> bool:
+    if not declaration.only_if:
+        return True
+    condition = quantity_of(replace(declaration, quantity=declaration.only_if), estimates.method)
+    runs = estimates.records.runs[cell].values()
+    return 2 * sum(map(condition, runs)) > len(runs)
+
+
 def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
     """Of a comparison with `fastest = true`; None without runs. Rows that fail a check compete only if all do."""
     (declaration,) = estimates.declared(comparison)
     all_rows = estimates.rows(declaration)
     rows = [row for row in all_rows if not row.faults] or all_rows
+    qualified = [row for row in rows if _qualifies(estimates, declaration, row.subject)]
+    rows = qualified or rows
     rows = [row for row in rows if row.n >= FEWEST] or rows
     if not rows:
         return None
@@ -82,4 +93,4 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
     cells = tuple(dict.fromkeys(cell for row in all_rows for cell in row.cells))
     faults = [row.faults for row in all_rows if row.id == speedup.id and row.faults]
     speedup = replace(speedup, id=f"{comparison}:fastest", cells=cells, faults=faults[0] if faults else speedup.faults)
-    return Fastest(speedup, tuple(cell for cell in unbeaten if cell != subject))
+    return Fastest(speedup, tuple(cell for cell in unbeaten if cell != subject), bool(qualified))

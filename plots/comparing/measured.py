@@ -24,11 +24,14 @@ class Measured(Estimate):
     oversubscribed: bool = False
     bound: float | None = None
     faults: tuple[str, ...] = ()  # the checks that it fails; with any, it decides nothing
+    factor: float = 1.0  # by which it was scaled from the row that its id names
 
     def scaled(self, factor: float) -> Measured:
         plain = super().scaled(factor)
         bound = None if self.bound is None else self.bound * factor
-        return replace(self, value=plain.value, low=plain.low, high=plain.high, bound=bound)
+        return replace(
+            self, value=plain.value, low=plain.low, high=plain.high, bound=bound, factor=self.factor * factor
+        )
 
     @property
     def caveat(self) -> str:

@@ -28,13 +28,18 @@ def ratio_in_pairs(
         return method.ratio(*([value] for value in sides))
     numerators = []
     denominators = []
+    both_missed = 0
     for pair in pairs_of(above, below):
         numerator, denominator = map(quantity, pair)
         if math.isinf(numerator) and math.isinf(denominator):
             # A seed with which both sides miss a target is kept, as a tie.
             numerator = denominator = 1.0
+            both_missed += 1
         numerators.append(numerator)
         denominators.append(denominator)
     if not numerators:
         return None
+    if 2 * both_missed >= len(numerators):
+        # The typical seed then says nothing about which side is sooner.
+        return Estimate(math.nan, math.nan, math.nan, len(numerators))
     return method.ratio(numerators, denominators) if among == 1 else speedup(numerators, denominators, among)

@@ -87,8 +87,8 @@ def _speeds(material: Material, name: str, title: str) -> Answered:
             cells = (figure.cell, our_cells[figure.cell])
             figures["speedup" if figure.regime == "as_is" else "emulated speedup", figure.cell] = figure.verdict
             subject = _DESIGN
-            if figure.regime != timing.regime and figure.verdict.kind is not Kind.NOT_COMPARABLE:
-                subject += " at native cost"
+            if figure.regime != timing.regime and figure.design:
+                subject += f" without emulation, which gains {number(figure.design.value)}"
             verdicts.append(_about(subject, figure.verdict) if has_design(records) else figure.verdict)
         else:
             cells = (experiment.parameters["single"], "serial")

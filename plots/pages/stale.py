@@ -1,4 +1,4 @@
-"""What the pages and the terminal say of stale records (experiments/running/earlier_plan.py)."""
+"""What the pages and the terminal say of missing records and stale ones (experiments/running/earlier_plan.py)."""
 
 from __future__ import annotations
 
@@ -35,6 +35,18 @@ def stale_text(records: RecordSet, study: str = "") -> str:
     return " ".join(sentences)
 
 
+def _missing_text(records: RecordSet, study: str) -> str:
+    """Of configurations that are shown with fewer runs than were planned."""
+    missing = []
+    for run in records.plan.get("runs", ()):
+        present = records.runs.get(run["cell"])
+        if present and run["replicate"] not in present and study in ("", records.study_of(run["cell"])):
+            missing.append(run["record"])
+    if not missing:
+        return ""
+    return f"The figures lack {len(missing):,} of their planned runs. The first missing record is {missing[0]}."
+
+
 def stale_blocks(records: RecordSet, study: str = "") -> list[Block]:
-    text = stale_text(records, study)
-    return [Paragraph(literal(text))] if text else []
+    texts = stale_text(records, study), _missing_text(records, study)
+    return [Paragraph(literal(text)) for text in texts if text]

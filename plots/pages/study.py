@@ -53,7 +53,7 @@ def claim_section(material: Material, amendments: Amendments, claim: Judged) -> 
     decided = f" Decided by: {claim.decided_by}." if claim.decided_by not in ("", experiment.decides) else ""
     machine = " It depends on the machine." if experiment.depends_on_machine else ""
     machine += " Its criterion was frozen before these seeds were first run." * (claim.id in material.tested)
-    note, settle = material.documents.claims[claim.id].get("note", ""), what_would_settle(claim)
+    note, settle = material.documents.claims.get(claim.id, {}).get("note", ""), what_would_settle(claim)
     rows = tuple(Row((e.where, e.what, e.measured, e.bounds, str(e.n), e.verdict), e.n > 0) for e in claim.evidence)
     columns = ("where", "quantity", "measured", "95 % interval", "n", "verdict")
     return [

@@ -40,7 +40,7 @@ def test_every_run_has_a_record_of_its_own(name: str) -> None:
         assert stage.slots == (1 if timed == {True} else 2)
 
 
-@pytest.mark.parametrize(("name", "limit"), [("smoke", 25.0), ("default", 335.0)])
+@pytest.mark.parametrize(("name", "limit"), [("smoke", 25.0), ("default", 375.0)])
 def test_stages_stay_within_their_part_of_a_profile(name: str, limit: float) -> None:
     stages = stages_of(name)
     assert sum(run.estimate_seconds / stage.slots for stage in stages for run in stage.runs) < limit
@@ -54,7 +54,7 @@ def test_default_profile_decides_by_five_seeds_or_more() -> None:
             seeds.setdefault(run.cell.name, set()).add(run.replicate)
     # Rates are launches of a process, whose number is an amount of its own; whether a rule learns is seeds. Uniform replay
     # stands beside what a claim is about, and decides none.
-    launches = {"seeds": 5, "deciding_seeds": 50, "lag_seeds": 10, "actor_seeds": 5, "uniform_seeds": 3, "rate_launches": 5}
+    launches = {"seeds": 20, "slow_seeds": 10, "deciding_seeds": 50, "lag_seeds": 20, "actor_seeds": 10, "uniform_seeds": 3, "rate_launches": 6}
     assert seeds == {cell.name: set(range(1, launches[cell.replicates] + 1)) for cell in CELLS}
 
 

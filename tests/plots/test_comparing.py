@@ -24,7 +24,12 @@ SPEEDUP = {"id": "speedup", "quantity": "steps_per_second", "subjects": "*", "ba
 def run(speed, workers):
     return {
         "steps_per_second": speed,
-        "configuration": {"algorithm": "ppo", "workers": workers, "step_cost": "none", "hyperparameters": {"minibatch": 64}},
+        "configuration": {
+            "algorithm": "ppo",
+            "workers": workers,
+            "step_cost": "none",
+            "hyperparameters": {"minibatch": 64},
+        },
         "machine": {"usable_cores": 2},
         "provenance": {"flags": "-O3"},
         "counts": {"environment_steps": 1000},
@@ -67,6 +72,13 @@ def test_seeds_that_miss_the_target_are_counted():
     below = dict(enumerate([1.0, math.inf, math.inf, math.inf, 1.0]))
     found = ratio_in_pairs(Method(), above, below, float)
     assert (found.value, found.n) == (1.0, 5)
+    assert math.isnan(ratio_in_pairs(Method(), below, below, float).value)
+
+
+def test_a_stale_side_is_not_compared_with_a_current_one():
+    records = records_of({"a": [1.5] * 6, "b": [1.5] * 6})
+    records.plan["stale"] = [{"cells": ["mine.serial", "mine.b"]}]
+    assert speedup(records).faults and not speedup(records, "b").faults
 
 
 @pytest.mark.parametrize(
@@ -154,6 +166,9 @@ def test_a_function_that_a_stored_plan_names_is_never_called():
         ({"quantity": "steps_to_target"}, "target'"),
         ({"bound": "worker"}, "'workers'"),
         ({"estimator": "mean"}, "paired_ratio"),
+        ({"quantity": "wall_seconds", "fastest": True}, "inverse"),
+        ({"baseline": [], "estimator": "share"}, "holds_target"),
+        ({"baseline": [], "among": 5}, "among"),
         ({"among": "3"}, "among"),
         ({"id": "speedup"}, "twice"),
     ],

@@ -9,12 +9,14 @@ from program import ROOT
 
 from plots import difference
 from plots.material import gather
+from plots.pages.stale import stale_blocks
 from plots.readme import with_tables
+from plots.records import load_records
 from plots.render.formats import number
 from plots.report import write_report
 
 RELEASED = ROOT / "tests/released/4d877aed/records"
-FACTOR = 30
+FACTOR = 3
 
 
 def estimates_in(folder):
@@ -83,6 +85,17 @@ def test_the_difference_lists_the_moved_estimates_and_no_others(reports):
     rows = estimates_in(before)
     listed = {rows[f"{row.cells[0]}:{row.cells[1].replace(' ', '')}"]["subject"] for row in figures.rows}
     assert listed == set(slowed)
+
+
+def test_a_planned_run_without_a_record_is_named():
+    records = load_records(RELEASED)
+    # The archive is a sample of its run.
+    planned = records.plan["runs"]
+    records.plan["runs"] = [run for run in planned if run["replicate"] in records.runs.get(run["cell"], ())]
+    assert not stale_blocks(records)
+    run = next(run for run in records.plan["runs"] if run["cell"] == "workers.native-serial")
+    del records.runs[run["cell"]][run["replicate"]]
+    assert run["record"] in stale_blocks(records)[0].text and not stale_blocks(records, "tabular")
 
 
 def test_a_plan_without_comparisons_gets_the_declared_baselines(reports):

@@ -104,6 +104,16 @@ def test_schedules_are_compared_at_equal_numbers_of_updates(reference):
         assert max(counts) == min(counts), cells
 
 
+def test_every_figure_of_the_verdicts_is_the_estimate_that_it_names(reference):
+    data = verdict_data(reference, {})
+    estimates = {estimate.id: estimate.value for estimate in reference.estimates}
+    rows = [*data["figures"], *(row for claim in data["claims"] for row in claim["evidence"])]
+    with_interval = [row for row in rows if row["low"] is not None and row["value"] is not None]
+    assert with_interval and [row["what"] for row in with_interval if not row["estimate"]] == []
+    for row in with_interval:
+        assert row["value"] == pytest.approx(estimates[row["estimate"]] * row["factor"]), row["what"]
+
+
 def test_only_what_differs_is_listed(reference):
     a = verdict_data(reference, {})
     assert [table.rows for table in difference.differences(a, a)] == [(), ()]

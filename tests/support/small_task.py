@@ -52,7 +52,7 @@ def small_task(output: Path, cells: Sequence[str], studies: Sequence[Study] = ()
 class FinishedChild:
     """A run of the stand-in that is over at once, without a process: a hundred starts of Python take half a minute."""
 
-    seconds = 0.0
+    seconds = 1e5  # its wall time, within which every training of the model machine fits
 
     def __init__(self, command: Sequence[str], timeout_seconds: float):
         fake_prl.write_record(list(command[1:]))

@@ -23,7 +23,7 @@ from plots.studies.gossip.mixing import mixing_table
 from plots.studies.gossip.pairs import pairs_table
 from plots.studies.gossip.traffic import GOSSIPS, Traffic, disagreement_over_run, includes_normaliser
 from plots.time_to_target import passage_table
-from plots.verdicts import Kind, Verdict, all_of, judge_below, not_judged, not_run
+from plots.verdicts import NOT_RECORDED, Kind, Verdict, all_of, judge_below, not_judged, not_run
 from prl.statistics import bootstrap, median
 
 _BESIDE = not_judged("beside it")
@@ -124,7 +124,7 @@ def _together(rules: Rules, claim: Experiment) -> tuple[Verdict, Evidence]:
         return why, no_evidence("gossip, ring", what, why)
     if _with_normaliser(rules, cells):
         why = not_run("not recorded for the weights alone")
-        return Verdict(Kind.INCONCLUSIVE, "disagreement not recorded"), no_evidence("gossip, ring", what, why)
+        return Verdict(Kind.INCONCLUSIVE, f"disagreement {NOT_RECORDED}"), no_evidence("gossip, ring", what, why)
     ratio = rules.estimates.of("gossip.disagreement_ratio", *cells)
     verdict = judge_below(ratio, parameters["ratio_line"])
     return verdict, evidence_of("gossip, ring", what, ratio, verdict)

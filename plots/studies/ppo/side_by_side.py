@@ -40,7 +40,7 @@ class Comparison:
 
 # Of the records of the first two releases.
 WITHOUT_DESIGN = Verdict(Kind.NOT_COMPARABLE, "MPI replaces Ray")
-OTHER_ROUND = Verdict(Kind.NOT_COMPARABLE, "the rounds differ in length")
+OTHER_ROUND = Verdict(Kind.NOT_COMPARABLE, "only the share differs, not the time")
 
 
 def has_design(records: RecordSet) -> bool:

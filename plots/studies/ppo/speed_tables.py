@@ -67,6 +67,9 @@ def _verdict(timing: Timing, row: Definition, workers: int, baseline: str, figur
         return OVERSUBSCRIBED
     if timing.regime != "as_is" and workers > 1 and not row.cell.endswith("-split"):
         bound, beaten = amdahl_bound(timing, row.cell, baseline)
+        if timing.regime == "wait" and not beaten:
+            # The serial run may have shorter rounds, so its share of learning gives no strict bound.
+            return not_judged(f"emulated, Amdahl's law predicts {bound}")
         return not_judged(f"{'beats its' if beaten else 'emulated,'} Amdahl bound {bound}")
     if math.isnan(figure):
         return NO_FIGURE

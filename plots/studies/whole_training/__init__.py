@@ -23,7 +23,7 @@ from plots.verdicts import not_run
 COLUMNS_EXPLAINED = (
     "A whole training is timed from launch to exit, and ends once five evaluations in a row reach the target. Its "
     "speedup compares wall time per step, so that lucky seeds do not decide the ranking. The steady speedup omits "
-    "start-up and evaluation, and is what a long run gets."
+    "start-up and evaluation, and is what a long run gets. A mode is ranked only if most of its seeds hold the target."
 )
 CHOICE_EXPLAINED = (
     "Bold rows are the fastest mode and those that cannot be told apart from it. Where there are enough pairs of "

@@ -10,6 +10,7 @@ from plots.pages.answers import fastest_sentences
 from plots.pages.workloads import headline_table
 from plots.rankings import headline_rankings
 from plots.records import RecordSet
+from plots.studies.whole_training import seeds_held
 from plots.studies.whole_training.quantities import start_up_seconds
 
 SERIAL = "whole_training.pendulum-serial"
@@ -45,6 +46,8 @@ def records_of(threads, ranks):
         pytest.param(training(190, launch=3.0), {THREADS}, id="slow to start"),
         pytest.param(training(120, steps=300), {THREADS}, id="lucky seeds"),
         pytest.param(training(150), {THREADS, RANKS}, id="tied"),
+        pytest.param(training(190, last_return=-1500), {THREADS}, id="never learns"),
+        pytest.param(training(100) | {"wall_seconds": 5.5}, {THREADS}, id="outlasts its process"),
         pytest.param(training(300), {THREADS}, id="above its bound"),
         pytest.param(training(190) | {"oversubscribed": True}, set(), id="too few cores"),
     ],
@@ -73,7 +76,7 @@ def test_seeds_that_miss_the_target_are_counted():
     records.runs[THREADS].update(dict.fromkeys(range(1, 10), training(150, last_return=-201)))
     wall = Estimates(records).of("whole_training.wall_seconds_to_target", THREADS)
     assert (wall.value, wall.n) == (math.inf, 14)
-    assert re.findall(r"\d+", headline_table(records).rows[0].cells[-1]) == ["5", "14"]
+    assert re.findall(r"\d+", seeds_held(records, THREADS)) == ["5", "14"]
 
 
 def test_start_up_includes_a_wait_in_the_first_round_but_no_evaluation():
