@@ -60,9 +60,11 @@ void FreeActors::run_actor(int actor, const ActorFactory& make_actor) {
     const SegmentView part(plan_.layout, blocks.data(), range.first, range.count);
     const double start_seconds = monotonic_seconds();
     const bool complete = environments->collect(held.parameters, part, words_.end);
+    // The release may end a pause, and with it the timed window.
+    const double collecting_seconds = monotonic_seconds() - start_seconds;
     release_parameters(actor);
     if (!complete) return words_.given_up.store(true);
-    TrajectoryNote note{held.number, monotonic_seconds() - start_seconds, charged};
+    TrajectoryNote note{held.number, collecting_seconds, charged};
     note.restarted = std::exchange(restarted, false);
     queues_.put(actor, note);
   }
