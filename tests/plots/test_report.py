@@ -212,6 +212,10 @@ def test_only_runs_that_compute_the_same_have_to_end_with_the_same_bits() -> Non
     assert (found.compared, found.differing) == (1, ())
     runs["bits.mpi-4"][1]["parameters_digest"] = "0"
     assert agreements(RecordSet(plan, {}, runs, {}, None))[0].differing == ("bits.mpi-4",)
+    # The document's own program has no digest, and is not expected to agree with prl.
+    plan["cells"]["bits.mpi-4"] = {**plan["cells"]["bits.mpi-4"], "record_kind": "subject"}
+    del runs["bits.mpi-4"][1]["parameters_digest"]
+    assert agreements(RecordSet(plan, {}, runs, {}, None))[0].differing == ()
 
 
 @pytest.mark.usefixtures("no_drawing")

@@ -25,6 +25,8 @@ def _compare(records: RecordSet, what: str, prefix: str) -> Agreement:
         cell = records.cell(name)
         if cell is None or not name.startswith(f"{prefix}.") or cell["agreement"] != "none" or "environments" not in cell:
             continue
+        if cell.get("record_kind") == "subject":
+            continue
         reference = references.setdefault((cell["environments"], _length(next(iter(runs.values())))), runs)
         for replicate, record in runs.items():
             if reference is not runs and replicate in reference:
