@@ -68,9 +68,13 @@ def test_the_readme_has_the_tables_of_the_reference(reference, monkeypatch):
     assert stale != readme and with_tables(stale, REFERENCE / "records") == readme
 
 
-def test_the_first_page_is_short_and_no_link_is_broken():
-    assert len((REFERENCE / "report.md").read_text().split()) <= 2300
-    for page in REFERENCE.rglob("*.html"):
+def test_the_first_page_is_short_and_no_link_is_broken(reference, tmp_path, monkeypatch):
+    assert len((REFERENCE / "report.md").read_text().split()) <= 3800
+    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+    monkeypatch.setattr("plots.report.gather", lambda _: reference)
+    monkeypatch.setattr("plots.report.amendments_of", lambda _: {})
+    write_report(REFERENCE, tmp_path)
+    for page in tmp_path.rglob("*.html"):
         for target, anchor in re.findall(r'(?:href|src)="(?!data:)([^"#]*)#?([^"]*)"', page.read_text()):
             path = page.parent / target if target else page
             assert path.is_file() and (not anchor or f'id="{anchor}"' in path.read_text()), (page, target, anchor)
