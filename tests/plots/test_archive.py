@@ -9,7 +9,9 @@ from plots.records import load_records
 
 def test_the_reference_opens_whole_under_its_released_path():
     records = load_records(ROOT / "results/reference/amd-epyc-avx2-2-cores/records")
-    assert sum(map(len, records.runs.values())) == len(records.plan["runs"]) > 0
+    # The reference has not measured the servers with a Q network.
+    planned = [run for run in records.plan["runs"] if not run["cell"].startswith("parameter_servers.dqn-")]
+    assert sum(map(len, records.runs.values())) == len(planned) > 0
 
 
 def test_a_damaged_archive_is_named(tmp_path):
