@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import select
 import signal
 import subprocess
@@ -18,10 +19,50 @@ from typing import IO, Any
 _INTERRUPT_GRACE_SECONDS = 1.5
 _TICK_SECONDS = 0.1
 OUTPUT = "{output}"  # in a command: the file that it writes
+# With these, the mpirun of Open MPI 4 and 5 sees neither a batch system's allocation nor a default hostfile.
+ONE_HOST_SETTINGS = {
+    "OMPI_MCA_ras": "^slurm,tm,lsf,gridengine",
+    "OMPI_MCA_plm": "^slurm,tm,lsf",
+    "OMPI_MCA_orte_default_hostfile": "none",
+    "PRTE_MCA_ras": "^slurm,pbs,lsf,gridengine",
+    "PRTE_MCA_plm": "^slurm,tm,lsf",
+    "PRTE_MCA_prte_default_hostfile": "none",
+}
+# By these a program would take itself for the task that srun started, though it is only that task's child.
+_OF_A_TASK = re.compile(r"PMI_|PMIX_(?!MCA_|INSTALL_PREFIX)|SLURM_STEP|SLURM_PROCID")
 
 
 class BenchmarkError(RuntimeError):
     """One line: what went wrong and what to do."""
+
+
+def one_host_environment() -> dict[str, str]:
+    """This process's environment, for a program whose MPI ranks are to stay on this host."""
+    inherited = {name: value for name, value in os.environ.items() if not _OF_A_TASK.match(name)}
+    return inherited | ONE_HOST_SETTINGS
+
+
+def _last_message(lines: list[str]) -> str:
+    """The last line, or the first sentence of the notice that mpirun has put between rows of dashes."""
+    outside: list[str] = []
+    notices: list[str] = []
+    in_notice = False
+    for line in lines:
+        if line.startswith("-" * 16):
+            in_notice = not in_notice
+            if in_notice:
+                notices.append("")
+        elif in_notice:
+            notices[-1] += line + " "
+        else:
+            outside.append(line)
+    if in_notice:  # a single row of dashes is none of mpirun's
+        return next((line for line in reversed(lines) if line.strip("-")), "it said nothing")
+    # A notice that a rank has failed says less than the rank's own last line.
+    causes = [notice for notice in notices if not re.search("non-zero|MPI_ABORT|^WARNING", notice)]
+    if causes or (notices and not outside):
+        return (causes or notices)[0].partition(". ")[0]
+    return outside[-1] if outside else "it said nothing"
 
 
 def processes_of_session(session: int) -> list[int]:
@@ -59,7 +100,8 @@ def _stop(_number: int, _frame: FrameType | None) -> None:
 class Child:
     """One running program. Its standard error is kept; its standard output is dropped.
 
-    Without `interrupt` it is killed at once, so that none of its own handlers run.
+    Without `interrupt` it is killed at once, so that none of its own handlers run. In a batch job its MPI ranks
+    stay on this host, unless the command undoes ONE_HOST_SETTINGS.
     """
 
     def __init__(self, command: Sequence[str], timeout_seconds: float, interrupt: bool = True):
@@ -69,6 +111,7 @@ class Child:
         self._timeout_seconds = timeout_seconds
         self._process = subprocess.Popen(
             list(command),
+            env=one_host_environment(),
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=self._errors,
@@ -159,7 +202,7 @@ class Child:
             return f"took longer than {self._timeout_seconds:.0f} s and was ended"
         lines = [line.strip() for line in self.errors().splitlines() if line.strip()]
         own = [line for line in lines if line.startswith("prl:") and not line.startswith("prl: warning:")]
-        said = (own or lines[-1:] or ["it said nothing"])[0]
+        said = own[0] if own else _last_message(lines)
         status = self._process.returncode
         ended = f"signal {-status}" if status < 0 else f"exit status {status}"
         return f"{said.removeprefix('prl:').strip()} ({ended})"
