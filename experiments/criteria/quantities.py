@@ -7,11 +7,18 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
+from functools import partial
 from operator import itemgetter
 
 from prl.records import Record, held_from
 
 Function = Callable[..., float]
+
+TRAFFIC_KINDS = ("weights", "trajectories", "gradients", "control")
+LAST_EPISODES = 100
+# Counts of updates a step that differ by less than this factor are the same work.
+SAME_WORK = 1.05
+_WORKLOAD = ("algorithm", "environment", "environment_arguments", "step_cost", "reset_cost", "device", "experience")
 
 
 def _final_return(record: Record) -> float:
@@ -35,6 +42,65 @@ def _seconds_to_target(record: Record, target: float, in_a_row: int) -> float:
     return held_from(record, target, in_a_row, "seconds")
 
 
+def evaluation_returns(record: Record) -> list[float]:
+    returns = (point.get("evaluation_return") for point in record.get("curve", ()))
+    return [value for value in returns if value is not None]
+
+
+def last_training_return(record: Record) -> float:
+    """The mean over the episodes of the last rounds, as many rounds as make LAST_EPISODES."""
+    total = 0.0
+    episodes = 0
+    for point in reversed(record["curve"]):
+        if point["training_episodes"] and episodes < LAST_EPISODES:
+            total += point["training_return"] * point["training_episodes"]
+            episodes += point["training_episodes"]
+    return total / episodes if episodes else math.nan
+
+
+def _last_return(record: Record) -> float:
+    """Of the final evaluation, or else of the curve's last one, or else of the last training episodes."""
+    if record.get("final_evaluation"):
+        return _final_return(record)
+    returns = evaluation_returns(record)
+    return returns[-1] if returns else last_training_return(record)
+
+
+def _step_microseconds(phase: str, record: Record) -> float:
+    return float(1e6 * record["seconds"][phase] / record["counts"]["environment_steps"])
+
+
+def _traffic_of_round(kind: str, key: str, factor: float, record: Record) -> float:
+    """Not a number for a kind that the mode does not send."""
+    counts = record["communication"][kind]
+    return float(factor * counts[key] / record["counts"]["rounds"]) if counts["bytes"] else math.nan
+
+
+def communication_share(time: str, record: Record) -> float:
+    """Of worker 0's time. `time` is transfer_seconds or waiting_seconds."""
+    spent = sum(counts[time] for counts in record["communication"].values())
+    return float(spent / (record["seconds"]["collect"] + record["seconds"]["learn"]))
+
+
+def updates_per_step(record: Record) -> float:
+    counts = record.get("counts", {})
+    return float(counts.get("updates", math.nan) / (counts.get("environment_steps") or math.nan))
+
+
+def hosts_of(record: Record) -> int:
+    return len(record.get("hosts", ())) or 1
+
+
+def _cores(record: Record) -> int:
+    """Of all hosts together. A record's machine is only that of rank 0."""
+    places = {(rank["host"], cpu) for rank in record.get("ranks", ()) for cpu in rank["cpus"]}
+    return max(len(places), int(record["machine"]["usable_cores"]))
+
+
+def _has_cores(record: Record) -> float:
+    return float(not record.get("oversubscribed"))
+
+
 def _threads(record: Record) -> int:
     """How many threads can work at one time."""
     configuration = record["configuration"]
@@ -54,7 +120,53 @@ def _worker_bound(subject: Record, baseline: Record) -> float:
     # A user's environment may wait for a simulator, which no record tells.
     if not computes or configuration.get("environment", "").startswith("py:"):
         return _threads(subject)
-    return min(_threads(subject), int(subject["machine"]["usable_cores"]))
+    return min(_threads(subject), _cores(subject))
+
+
+def counted_workers(record: Record) -> int:
+    """What efficiency divides by: the workers, and further threads as far as there are cores for them."""
+    return max(int(record["configuration"]["workers"]), min(_threads(record), _cores(record)))
+
+
+def _worker_steps_per_second(record: Record) -> float:
+    return float(record["steps_per_second"] / counted_workers(record))
+
+
+def _divides_serial_work(subject: Record, baseline: Record, growing: tuple[str, ...] = ()) -> bool:
+    """Whether the baseline is one thread with the subject's workload, apart from the `growing` settings."""
+    settings = []
+    for record in (subject, baseline):
+        configuration = record["configuration"]
+        sizes = {key: configuration.get(key) for key in (*_WORKLOAD, "environments", "steps_per_round")}
+        settings.append(sizes | configuration["hyperparameters"] | dict.fromkeys(growing))
+    serial = baseline["configuration"]["collect"] == "serial" and _threads(baseline) == 1
+    # Records of earlier releases from emulated hosts know only the cores of one host.
+    knows_cores = "ranks" in subject or "link" not in subject
+    return serial and knows_cores and subject["configuration"]["collect"] != "gpu" and settings[0] == settings[1]
+
+
+def _strong_scaling_bound(subject: Record, baseline: Record) -> float:
+    """The workers' bound. There is none for a subject that has other work, or saves updates."""
+    saves_updates = updates_per_step(subject) * SAME_WORK < updates_per_step(baseline)
+    if saves_updates or not _divides_serial_work(subject, baseline):
+        return math.nan
+    return _worker_bound(subject, baseline)
+
+
+def _weak_scaling_bound(subject: Record, baseline: Record) -> float:
+    """A worker with the serial run's environments is no faster than that run.
+
+    The cores give no bound, because a larger batch can cost less a step.
+    """
+    configuration = subject["configuration"]
+    in_proportion = (
+        configuration["environments"] == configuration["workers"] * baseline["configuration"]["environments"]
+    )
+    saves_updates = updates_per_step(subject) * configuration["workers"] * SAME_WORK < updates_per_step(baseline)
+    same_workload = _divides_serial_work(subject, baseline, ("environments", "steps_per_round", "minibatch"))
+    if saves_updates or not in_proportion or not same_workload:
+        return math.nan
+    return _threads(subject)
 
 
 def _amdahl_bound(subject: Record, baseline: Record) -> float:
@@ -74,5 +186,20 @@ QUANTITIES: dict[str, Function] = {
     "restricted_steps_to_target": _restricted_steps_to_target,
     "holds_target": _holds_target,
     "seconds_to_target": _seconds_to_target,
+    "last_return": _last_return,
+    "last_error": itemgetter("error"),
+    "worker_steps_per_second": _worker_steps_per_second,
+    "collecting_microseconds": partial(_step_microseconds, "collect"),
+    "learning_microseconds": partial(_step_microseconds, "learn"),
+    "transfer_share": partial(communication_share, "transfer_seconds"),
+    "waiting_share": partial(communication_share, "waiting_seconds"),
+    **{f"{kind}_bytes": partial(_traffic_of_round, kind, "bytes", 1) for kind in TRAFFIC_KINDS},
+    **{f"{kind}_milliseconds": partial(_traffic_of_round, kind, "transfer_seconds", 1e3) for kind in TRAFFIC_KINDS},
+    "has_cores": _has_cores,
 }
-BOUNDS: dict[str, Function] = {"workers": _worker_bound, "amdahl": _amdahl_bound}
+BOUNDS: dict[str, Function] = {
+    "workers": _worker_bound,
+    "amdahl": _amdahl_bound,
+    "strong_scaling": _strong_scaling_bound,
+    "weak_scaling": _weak_scaling_bound,
+}

@@ -46,6 +46,7 @@ _TYPES: dict[str, tuple[type, ...]] = {
     "fastest": (bool,),
     "only_if": (str,),
     "basis": (str,),
+    "optional": (bool,),
     "prefix": (str,),
     "for_each": (dict,),
 }
@@ -69,6 +70,7 @@ class Declaration:
     fastest: bool = False
     only_if: str = ""  # a subject can be the fastest only if this function is true of most of its records
     basis: str = ""  # where the runs' options do not tell it
+    optional: bool = False  # a subject whose records lack the quantity has no row, and is no error
 
     def baselines_of(self, subject: str) -> list[str]:
         """None if it is not one of the subjects, and one empty name if the comparison has no baseline."""
@@ -136,8 +138,9 @@ def _estimator(entry: Mapping[str, Any]) -> str:
         raise ValueError("'inverse' and a named 'bound' need a baseline")
     if entry.get("among", 1) > 1 and estimator in ("typical", "of_pairs"):
         raise ValueError(f"the estimator {estimator} does not take 'among'")
-    if entry.get("only_if") and not (entry.get("fastest") and ":" in entry["only_if"]):
-        raise ValueError("'only_if' is a module:function, and needs 'fastest'")
+    condition = entry.get("only_if")
+    if condition and not (entry.get("fastest") and (":" in condition or condition == "has_cores")):
+        raise ValueError("'only_if' is has_cores or a module:function, and needs 'fastest'")
     return estimator
 
 
@@ -178,7 +181,7 @@ def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
     for_each = entry.get("for_each", {})
     optional = {
         key: entry[key]
-        for key in ("arguments", "inverse", "bound", "among", "fastest", "only_if", "basis")
+        for key in ("arguments", "inverse", "bound", "among", "fastest", "only_if", "basis", "optional")
         if key in entry
     }
     declarations = []

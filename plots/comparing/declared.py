@@ -20,7 +20,7 @@ def _of_study_files() -> dict[str, tuple[Declaration, ...]]:
 
 def declarations(plan: dict[str, Any]) -> list[Declaration]:
     """Raises ValueError for a stored one that is malformed."""
-    by_study = _of_study_files()
+    by_study = {name: found for name, found in _of_study_files().items() if name not in plan.get("studies", ())}
     found = [declaration for declared in by_study.values() for declaration in declared]
     for stored in plan.get("comparisons", ()):
         entry = dict(stored, prefix="")

@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 from scipy import special
 
-from experiments.criteria.quantities import Function
+from experiments.criteria.quantities import Function, evaluation_returns
 from experiments.planning.comparison import Declaration
 from plots.comparing import checks
 from plots.comparing.declared import declarations
@@ -63,6 +63,20 @@ def _estimate(declaration: Declaration, method: Method, quantity: Function, side
     # Seeds that miss a target are infinite, and the ratio of two such medians is not a number.
     with np.errstate(divide="ignore", invalid="ignore"):
         return bootstrap(groups, _OVER_SEEDS[estimator], tail, positive=estimator.startswith(("ratio", "median")))
+
+
+def _is_recorded(declaration: Declaration, method: Method, quantity: Function, sides: list[Runs]) -> bool:
+    """A run with too few evaluations to hold a target has not missed it."""
+    runs = [run for side in sides for run in side.values()]
+    needed = declaration.arguments.get("in_a_row", method.in_a_row)
+    if "target" in declaration.arguments and any(len(evaluation_returns(run)) < needed for run in runs):
+        return False
+    try:
+        if declaration.estimator == "of_pairs":
+            return not any(np.isnan(quantity(*pair)) for pair in pairs_of(*sides))
+        return not any(np.isnan(quantity(run)) for run in runs)
+    except (KeyError, TypeError, ZeroDivisionError):
+        return False
 
 
 class FinalRecords(RecordSet):
@@ -137,6 +151,8 @@ class Estimates:
         if not all(sides):
             return None
         quantity = quantity_of(declaration, self.method)
+        if declaration.optional and not _is_recorded(declaration, self.method, quantity, sides):
+            return None
         estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides)
         if estimate is None:
             return None
@@ -175,7 +191,7 @@ class Estimates:
         except KeyError:
             # Records of other programs need not say what a bound follows from.
             return None
-        return self.method.estimate(bounds) if bounds else None
+        return self.method.estimate(bounds) if bounds and not np.isnan(bounds).any() else None
 
     def _emulated(self, cell: str) -> bool:
         definition = self._definition(cell)

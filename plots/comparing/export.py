@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import asdict
 from typing import Any
 
@@ -17,11 +17,13 @@ from prl.statistics import ROUGH, Estimate
 SCHEMA_VERSION = 1
 
 
-def declared_estimates(records: RecordSet) -> list[Measured]:
-    """Raises ValueError for a comparison whose quantity the records do not have."""
+def declared_estimates(records: RecordSet, only: Collection[str] = ()) -> list[Measured]:
+    """Of all studies, or `only` of some. Raises ValueError for a comparison whose quantity the records do not have."""
     estimates = Estimates(records)
     found = []
     for declaration in declarations(records.plan):
+        if only and declaration.study not in only:
+            continue
         try:
             found += estimates.rows(declaration)
             if declaration.fastest and (choice := fastest(estimates, declaration.id)):

@@ -62,7 +62,7 @@ def _qualifies(estimates: Estimates, declaration: Declaration, cell: str) -> boo
 
 def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
     """Of a comparison with `fastest = true`; None without runs. Rows that fail a check compete only if all do."""
-    (declaration,) = estimates.declared(comparison)
+    (declaration,) = (entry for entry in estimates.declared(comparison) if entry.fastest)
     all_rows = estimates.rows(declaration)
     rows = [row for row in all_rows if not row.faults] or all_rows
     qualified = [row for row in rows if _qualifies(estimates, declaration, row.subject)]

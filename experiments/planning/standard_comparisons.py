@@ -1,0 +1,181 @@
+"""The comparisons behind the standard study page, which follow from a study's configurations (docs/estimates.md)."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any
+
+from experiments.criteria.quantities import TRAFFIC_KINDS
+from experiments.planning.comparison import MODE_OPTIONS, Declaration
+from experiments.planning.configuration import Configuration, fill
+
+# These say where and when the work is done. Any other option may change the work itself.
+PLACING_OPTIONS = frozenset({*MODE_OPTIONS, "schedule", "threads-per-worker", "all-reduce", "broadcast"})
+# These may grow with the workers under weak scaling.
+SIZE_OPTIONS = frozenset({"envs", "steps-per-round", "minibatch", "steps", "rounds"})
+_FEWEST_SWEPT_WORKERS = 2
+
+_PHASES = ("collecting_microseconds", "learning_microseconds")
+_TRAFFIC = (
+    "transfer_share",
+    "waiting_share",
+    *(f"{kind}_{unit}" for kind in TRAFFIC_KINDS for unit in ("bytes", "milliseconds")),
+)
+# The quantity and the estimator of each.
+STANDARD = {
+    "throughput": ("steps_per_second", "typical"),
+    "speedup": ("steps_per_second", "paired_ratio"),
+    "efficiency": ("worker_steps_per_second", "paired_ratio"),
+    "held_share": ("holds_target", "share"),
+    "held_steps": ("steps_to_target", "median"),
+    "held_seconds": ("seconds_to_target", "median"),
+    "last_return": ("last_return", "mean"),
+    "last_return_gain": ("last_return", "paired_difference"),
+    "last_error": ("last_error", "mean"),
+    "last_error_gain": ("last_error", "paired_difference"),
+    **{name: (name, "typical") for name in (*_PHASES, *_TRAFFIC)},
+}
+
+
+def _differences(cell: Configuration, baseline: Configuration) -> set[str]:
+    ours = dict(cell.options)
+    theirs = dict(baseline.options)
+    keys = {key for key in ours | theirs if ours.get(key) != theirs.get(key)}
+    # The same text gives different values if it depends on the number of workers.
+    keys |= {key for key, value in ours.items() if re.search(r"\{[^{}]*workers[^{}]*\}", value)}
+    if cell.scaling == "weak":
+        keys |= SIZE_OPTIONS
+    if cell.program != baseline.program:
+        keys.add("program")
+    return keys
+
+
+def _workers(cell: Configuration) -> int:
+    return _FEWEST_SWEPT_WORKERS if "{workers}" in cell.name else cell.workers
+
+
+def _is_serial(cell: Configuration) -> bool:
+    defaults = {"collect": "serial", "learner-threads": "1", "threads-per-worker": "1"}
+    if cell.option("schedule", "sync") not in ("sync", "lock-step"):
+        return False
+    return _workers(cell) == 1 and all(cell.option(key, value) == value for key, value in defaults.items())
+
+
+def _baseline_of(cell: Configuration, group: list[Configuration]) -> str:
+    """The most similar serial configuration on the same environment, or else the first with the fewest workers."""
+    if cell.baseline:
+        return cell.baseline
+    candidates = [other for other in group if other.option("env") == cell.option("env")]
+    serial = list(filter(_is_serial, candidates))
+    if not serial:
+        return fill(min(candidates, key=_workers).name, {"workers": _FEWEST_SWEPT_WORKERS})
+    if cell in serial:
+        return serial[0].name
+    return min(serial, key=lambda other: len(_differences(cell, other) - PLACING_OPTIONS)).name
+
+
+def _may_differ(subjects: list[Configuration], baseline: Configuration) -> tuple[str, ...]:
+    """Whatever the study's file varies. The page names it, and the checks find what differs beyond it."""
+    keys = set(MODE_OPTIONS).union(*(_differences(cell, baseline) for cell in subjects))
+    if keys - PLACING_OPTIONS:
+        # An option may set hyperparameters of other names, as a preset does.
+        keys |= {"preset", "algorithm", "env"} if "config" in keys else {"preset"}
+    if "program" in keys or any(cell.hosts != baseline.hosts for cell in subjects):
+        keys.add("the machine")
+    return tuple(sorted(keys))
+
+
+def _declare(study: str, name: str, subjects: Sequence[Configuration], **keys: Any) -> Declaration:
+    quantity, estimator = STANDARD[name]
+    names = tuple(cell.name for cell in subjects)
+    return Declaration(f"{study}.{name}", study, quantity, names, estimator=estimator, optional=True, **keys)
+
+
+def _of_each(study: str, group: list[Configuration]) -> Iterator[Declaration]:
+    """What is estimated without a baseline. Runs that are not timed share the machine, so their times mean nothing."""
+    for name in ("throughput", *_PHASES):
+        yield _declare(
+            study, name, [cell for cell in group if cell.timed and {"speedup", "convergence"} & {*cell.shows}]
+        )
+    for name in _TRAFFIC:
+        yield _declare(study, name, [cell for cell in group if cell.timed and "communication" in cell.shows])
+    learning = [cell for cell in group if "convergence" in cell.shows]
+    yield _declare(study, "last_return", learning)
+    yield _declare(study, "last_error", learning)
+    for target in dict.fromkeys(cell.target_return for cell in learning if cell.target_return is not None):
+        aiming = [cell for cell in learning if cell.target_return == target]
+        yield _declare(study, "held_share", aiming, arguments={"target": target})
+        yield _declare(study, "held_steps", aiming, arguments={"target": target})
+        yield _declare(study, "held_seconds", [cell for cell in aiming if cell.timed], arguments={"target": target})
+
+
+def _against(study: str, subjects: list[Configuration], baseline: Configuration, suffix: str) -> Iterator[Declaration]:
+    sides = {"baseline": (baseline.name,), "differs": _may_differ(subjects, baseline)}
+    timed = [cell for cell in subjects if cell.timed and baseline.timed]
+    racing = [cell for cell in timed if "speedup" in cell.shows]
+    speedup = _declare(study, "speedup", racing, bound=f"{subjects[0].scaling}_scaling", **sides)
+    yield speedup
+    yield _declare(study, "efficiency", racing, **sides)
+    yield replace(speedup, id=f"{study}.fastest_{suffix}", fastest=True, only_if="has_cores")
+
+    learning = [cell for cell in subjects if "convergence" in cell.shows]
+    yield _declare(study, "last_return_gain", learning, among=len(learning), **sides)
+    yield _declare(study, "last_error_gain", learning, among=len(learning), **sides)
+    target = baseline.target_return
+    if target is not None:
+        aiming = [cell for cell in learning if cell.target_return == target]
+        name = "held_seconds" if timed else "held_steps"
+        yield replace(
+            _declare(study, name, aiming, arguments={"target": target}, **sides),
+            id=f"{study}.soonest_{suffix}",
+            estimator="paired_ratio",
+            inverse=True,
+            fastest=True,
+            only_if="has_cores" if timed else "",
+        )
+
+
+def _named(name: str, cells: Sequence[Configuration]) -> Configuration:
+    for cell in cells:
+        if name == cell.name or re.fullmatch(re.escape(cell.name).replace(r"\{workers\}", r"\d+"), name):
+            return replace(cell, name=name)
+    raise ValueError(f"the baseline '{name}' is no configuration of this study")
+
+
+def _not_replaced(standard: Declaration, declared: Sequence[Declaration]) -> Declaration:
+    """Without the subjects for which the study declares this comparison itself."""
+    subjects = standard.subjects
+    for other in declared:
+        if other.id != standard.id:
+            continue
+        meaning = ("quantity", "estimator", "inverse", "arguments")
+        if standard.fastest or any(getattr(other, key) != getattr(standard, key) for key in meaning):
+            raise ValueError(
+                f"comparison {other.id.removeprefix(f'{other.study}.')}: the standard page uses this id "
+                f"for the {standard.estimator} of {standard.quantity}; choose another id"
+            )
+        subjects = tuple(name for name in subjects if not other.baselines_of(name))
+    return replace(standard, subjects=subjects)
+
+
+def standard_comparisons(
+    study_name: str, cells: Sequence[Configuration], declared: Sequence[Declaration] = ()
+) -> tuple[Declaration, ...]:
+    """Those that a study needs beside the ones that it has `declared`. Raises ValueError."""
+    shown = [cell for cell in cells if cell.shows and not cell.control]
+    found: list[Declaration] = []
+    for group_name in dict.fromkeys(cell.group for cell in shown):
+        group = [cell for cell in shown if cell.group == group_name]
+        found += _of_each(study_name, group)
+        by_baseline: dict[str, list[Configuration]] = {}
+        for cell in group:
+            baseline = _baseline_of(cell, group)
+            if baseline != cell.name:
+                by_baseline.setdefault(baseline, []).append(cell)
+        for number, (baseline, subjects) in enumerate(by_baseline.items(), 1):
+            suffix = group_name if number == 1 else f"{group_name}.{number}"
+            found += _against(study_name, subjects, _named(baseline, cells), suffix)
+    remaining = (_not_replaced(declaration, declared) for declaration in found if declaration.subjects)
+    return tuple(declaration for declaration in remaining if declaration.subjects)
