@@ -8,8 +8,9 @@ import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
-from experiments.running.freshness import RecordError
+from experiments.running.freshness import RecordError, read_json
 
 
 def _extract(archive: Path, scratch: Path) -> None:
@@ -33,9 +34,9 @@ def records_in(folder: Path) -> Path:
 
 
 @contextmanager
-def unpacked(folder: Path) -> Iterator[Path]:
+def unpacked(folder: Path, pattern: str = "*.tar.xz") -> Iterator[Path]:
     """The folder itself, or a temporary one with its files and those of its archives. Raises RecordError."""
-    candidates = sorted(folder.glob("*.tar.xz")) if folder.exists() else [Path(f"{folder}.tar.xz")]
+    candidates = sorted(folder.glob(pattern)) if folder.exists() else [Path(f"{folder}.tar.xz")]
     if not (archives := [path for path in candidates if path.is_file()]):
         yield folder
         return
@@ -50,3 +51,12 @@ def unpacked(folder: Path) -> Iterator[Path]:
             yield scratch
         except RecordError as error:
             raise RecordError(str(error).replace(name, str(folder))) from error
+
+
+def plan_in(folder: Path) -> dict[str, Any]:
+    """The plan of a result folder, without unpacking the studies' archives. Raises RecordError."""
+    for pattern in ("plan.tar.xz", "*.tar.xz"):
+        with unpacked(records_in(folder), pattern) as files:
+            if (files / "plan.json").is_file():
+                return read_json(files / "plan.json", "plan")
+    raise RecordError(f"{records_in(folder)}/plan.json is missing: no records there; run `make reproduce` first")

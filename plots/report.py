@@ -2,6 +2,8 @@
 
     python -m plots.report --profile smoke|default|full
     python -m plots.report --records DIR --output DIR
+    python -m plots.report FOLDER --only STUDY --format pdf,latex --style FILE
+    python -m plots.report FOLDER FOLDER... --output DIR
 
 The same records give the same bytes. Exit status: 0; 2 for missing, torn or foreign records.
 """
@@ -10,29 +12,31 @@ from __future__ import annotations
 
 import argparse
 import json
-import re
 import sys
 import textwrap
-from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from experiments.running.freshness import write_json, write_whole
+from experiments.running.freshness import write_json
 from plots.amendments import amendments_of
+from plots.archive import plan_in, records_in, unpacked
 from plots.comparing.export import estimates_document
 from plots.material import Material, gather
+from plots.pages.chosen import chosen_studies, first_page, page_for_terminal, relinked, study_names
 from plots.pages.headline import answered_tables
 from plots.pages.overview import TITLE, claim_tables, overview_blocks
 from plots.pages.released import *  # noqa: F403
 from plots.pages.run import run_page
 from plots.pages.stale import stale_blocks, stale_text
 from plots.pages.study import commands_table, study_page
-from plots.render.blocks import Block, Details, Figure, Paragraph, Table
+from plots.render.blocks import Block, Figure, Paragraph, Table
 from plots.render.data import render_csv
-from plots.render.html import render_html
-from plots.render.markdown import FIGURE_FOLDER, render_markdown
+from plots.render.drawing import figure_options
+from plots.render.files import Files, figure_and_table_files, page_files, write_files
 from plots.render.terminal import render_table
+from plots.render.user_style import read_style
+from plots.report_options import parse_options
 from plots.verdict_data import verdict_data
 from prl.records import void_timings
 
@@ -59,54 +63,86 @@ def terminal_text(material: Material, with_claims: bool = True) -> str:
     return "\n\n".join(map(render_table, [*claims, *tables]))
 
 
-def _all_blocks(blocks: Iterable[Block]) -> Iterator[Block]:
-    for block in blocks:
-        yield from _all_blocks(block.blocks) if isinstance(block, Details) else [block]
+def _with_warning(material: Material, blocks: list[Block]) -> list[Block]:
+    void = void_timings(material.records.plan["machine"])
+    return [*blocks[:1], Paragraph(f"**{void}**"), *blocks[1:]] if void else blocks
 
 
-def _files(page: str, title: str, blocks: list[Block]) -> dict[str, str | bytes]:
-    """A page in both formats, with its figures and its tables as CSV."""
-    root, seen = "../" * page.count("/"), Counter[str]()
-    files: dict[str, str | bytes] = {
-        f"{page}.md": render_markdown(blocks, root),
-        f"{page}.html": render_html(title, blocks, root),
-    }
-    for block in _all_blocks(blocks):
-        if isinstance(block, Figure):
-            files[f"{FIGURE_FOLDER}/{block.name}.svg"] = block.svg
-        elif isinstance(block, Table):
-            name = re.sub(r"[^\w.]", "_", block.id)
-            seen[name] += 1
-            files[f"tables/{Path(page).name}/{name}{f'-{seen[name]}' if seen[name] > 1 else ''}.csv"] = render_csv(block)
+def _files(material: Material, page: str, title: str, blocks: list[Block], latex: bool) -> Files:
+    void = void_timings(material.records.plan["machine"])
+    return page_files(page, title, _with_warning(material, blocks)) | figure_and_table_files(page, blocks, latex, void)
+
+
+def _study_files(material: Material, pages: dict[str, list[Block]], latex: bool) -> Files:
+    files: Files = {}
+    for study in material.studies:
+        files |= _files(material, f"studies/{study.name}", study.title, pages[study.name], latex)
+        files[f"tables/{study.name}/commands.csv"] = render_csv(commands_table(material, study))
     return files
 
 
-def write_report(records: Path, output: Path, with_claims: bool = True) -> str:
-    """Writes the report of the records in `records` into `output`; returns its tables for a terminal."""
-    material = gather(records)
+def _printed(material: Material, texts: list[str], output: Path, pages: list[str]) -> str:
+    paths = "\n".join(f"report: {output}/{page}.html, {output}/{page}.md" for page in pages)
+    return "\n\n".join(filter(None, [*texts, void_timings(material.records.plan["machine"]), paths]))
+
+
+def _write_all(material: Material, output: Path, with_claims: bool, print_only: list[str], latex: bool) -> str:
     amendments = amendments_of(material)
-    void = void_timings(material.records.plan["machine"])
-    warning = [Paragraph(f"**{void}**")] if void else []
-
-    def page(name: str, title: str, blocks: list[Block]) -> dict[str, str | bytes]:
-        return _files(name, title, [*blocks[:1], *warning, *blocks[1:]])
-
-    files, figures = page("run", TITLE, run_page(material)), {}
-    for study in material.studies:
-        blocks = study_page(material, amendments, study)
-        figures |= {block.name: block for block in blocks if isinstance(block, Figure)}
-        files |= page(f"studies/{study.name}", study.title, blocks)
-        files[f"tables/{study.name}/commands.csv"] = render_csv(commands_table(material, study))
+    pages = {study.name: study_page(material, amendments, study) for study in material.studies}
+    figures = {block.name: block for page in pages.values() for block in page if isinstance(block, Figure)}
     overview = overview_blocks(material, amendments, figures)
-    files |= page("report", TITLE, [*overview[:2], *stale_blocks(material.records), *overview[2:]])
-    for name, content in files.items():
-        (output / name).parent.mkdir(parents=True, exist_ok=True)
-        write_whole(output / name, content)
+    overview[2:2] = stale_blocks(material.records)
+    files = _files(material, "run", TITLE, run_page(material), latex)
+    files |= _study_files(material, pages, latex)
+    files |= _files(material, "report", TITLE, overview, latex)
+    write_files(output, files)
     write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
     write_json(output / "verdicts.json", verdict_data(material, amendments))
+    texts = [page_for_terminal(pages[name]) for name in print_only] or [terminal_text(material, with_claims)]
     stale = textwrap.fill(stale_text(material.records), width=100)
-    parts = terminal_text(material, with_claims), void, stale, f"report: {output}/report.html, {output}/report.md"
-    return "\n\n".join(filter(None, parts))
+    return _printed(material, [*texts, stale], output, [*(f"studies/{name}" for name in print_only), "report"])
+
+
+def _write_chosen(material: Material, output: Path, print_only: list[str], latex: bool) -> str:
+    """The first page and estimates.json are written only if these studies are all that the folder has."""
+    records = material.records
+    amendments = amendments_of(material)
+    pages = {study.name: study_page(material, amendments, study) for study in material.studies}
+    is_whole = pages.keys() == set(records.plan.get("only_studies", ()))
+    written = {*pages, "../report"} if is_whole else set(pages)
+
+    def exists(page: str) -> bool:
+        return page in written or (output / "studies" / f"{page}.html").resolve().is_file()
+
+    pages = {name: relinked(page, exists) for name, page in pages.items()}
+    write_files(output, _study_files(material, pages, latex))
+    texts = [page_for_terminal(page) for name, page in pages.items() if not print_only or name in print_only]
+    if not is_whole:
+        return _printed(material, texts, output, [f"studies/{name}" for name in pages])
+    blocks = _with_warning(material, first_page(records, pages))
+    write_files(output, page_files("report", material.studies[0].title, blocks))
+    write_json(output / "estimates.json", estimates_document(records, material.estimates))
+    return _printed(material, texts, output, ["report"])
+
+
+def write_report(
+    records: Path,
+    output: Path,
+    with_claims: bool = True,
+    *,
+    only: Sequence[str] = (),
+    print_only: Sequence[str] = (),
+    latex: bool = False,
+) -> str:
+    """Writes the report of the records in `records` into `output`; returns its tables for a terminal."""
+    plan = plan_in(records)
+    known = study_names(plan)
+    printed = chosen_studies(print_only, known)
+    if chosen := chosen_studies(only or plan.get("only_studies", ()), known):
+        # Their records are read when a page asks for them, so archives stay unpacked until the end.
+        with unpacked(records_in(records)) as folder:
+            return _write_chosen(gather(folder, chosen), output, printed, latex)
+    return _write_all(gather(records), output, with_claims, printed, latex)
 
 
 def open_claims(records: Path) -> dict[str, list[str]]:
@@ -114,20 +150,19 @@ def open_claims(records: Path) -> dict[str, list[str]]:
     return {claim.id: sorted(claim.verdict.open_cells) for claim in gather(records).claims if claim.verdict.open_cells}
 
 
+def _run(options: argparse.Namespace) -> str:
+    if options.open_claims:
+        return json.dumps(open_claims(options.records))
+    latex = "latex" in options.format
+    with figure_options(read_style(options.style) if options.style else None, pdf="pdf" in options.format):
+        choices = {"only": options.only, "print_only": options.print_only}
+        return write_report(options.records, options.output, not options.tables_only, latex=latex, **choices)
+
+
 def main(arguments: list[str] | None = None) -> int:
-    parser = argparse.ArgumentParser(prog="plots.report", description=__doc__.splitlines()[0])
-    parser.add_argument("--profile", default="default", help="the profile whose records are read (default: default)")
-    parser.add_argument("--records", type=Path, help="folder of records (default: results/PROFILE/records)")
-    parser.add_argument("--output", type=Path, help="folder of the report (default: results/PROFILE)")
-    parser.add_argument("--tables-only", action="store_true", help="print the documents' tables without the claims")
-    parser.add_argument("--open-claims", action="store_true", help="only print, as JSON, the configurations behind close verdicts")
-    options = parser.parse_args(arguments)
-    folder = ROOT / "results" / options.profile
+    options = parse_options(sys.argv[1:] if arguments is None else arguments, ROOT)
     try:
-        if options.open_claims:
-            print(json.dumps(open_claims(options.records or folder / "records")))
-            return 0
-        print(write_report(options.records or folder / "records", options.output or folder, not options.tables_only))
+        print(_run(options))
     except ValueError as error:
         print(f"plots.report: {error}", file=sys.stderr)
         return 2

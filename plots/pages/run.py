@@ -7,16 +7,20 @@ from plots.material import Material
 from plots.pages.checks import failed_check_blocks
 from plots.pages.stale import stale_blocks
 from plots.precision import precision_blocks
+from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Heading, Paragraph
 from plots.render.text import Link, literal
 from plots.summary import summary_table
 
 
-def closing_blocks(material: Material) -> list[Block]:
-    records = material.records
+def failure_blocks(records: RecordSet) -> list[Block]:
     by_run = {record.rpartition("-")[0]: why for record, why in records.plan["failures"].items()}
     failures = tuple(literal(f"{run}: {why}") for run, why in sorted(by_run.items()))
-    failed: list[Block] = [Heading(2, "Runs that failed"), Bullets(failures)] if failures else []
+    return [Heading(2, "Runs that failed"), Bullets(failures)] if failures else []
+
+
+def closing_blocks(material: Material) -> list[Block]:
+    records = material.records
     files = (
         "`estimates.json` has every estimate unrounded, with its baseline and the outcome of its checks.",
         "`verdicts.json` has every verdict with its evidence and amendments.",
@@ -24,7 +28,7 @@ def closing_blocks(material: Material) -> list[Block]:
         "`make plots RESULTS=FOLDER` rebuilds all pages from `FOLDER/records`, byte for byte.",
     )
     return [
-        *failed,
+        *failure_blocks(records),
         Heading(2, "Machine and versions"),
         Paragraph(settings.profile_text(records)),
         *settings.machine_blocks(records),

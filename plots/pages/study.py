@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from dataclasses import replace
 from functools import partial
 
@@ -87,6 +88,12 @@ def _commands(material: Material, study: Study) -> list[Block]:
     )
     first: list[Block] = [Paragraph(text), Details("The first run of each configuration", (Listing(tuple(lines)),))]
     whole = f"make reproduce PROFILE={literal(material.records.profile['name'])} ONLY={study.name}"
+    if stored := material.records.plan.get("studies", {}).get(study.name):
+        whole = literal(shlex.join(["prl", "reproduce", "--study", f"{study.name}.toml", "--output", "FOLDER"]))
+        if (profile := material.records.profile["name"]) != "default":
+            whole += f" --profile {literal(profile)}"
+        source = Listing(tuple(map(literal, stored["source"].splitlines())))
+        first.append(Details(f"The study file {literal(study.name)}.toml", (source,)))
     return [Heading(2, "Commands"), Listing((whole,)), *(first if lines else [])]
 
 

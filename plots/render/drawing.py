@@ -6,6 +6,7 @@ import io
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import Any
 
 import matplotlib
@@ -16,11 +17,16 @@ matplotlib.use("svg")
 from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure as Drawing
+from matplotlib.ticker import LogFormatter, ScalarFormatter
+
+from plots.render.user_style import recolour, resize
 
 # Okabe & Ito (2008): distinguishable with every common colour blindness.
 BLACK, ORANGE, SKY, GREEN, BLUE, VERMILION, PURPLE, GREY = (
     *("#000000", "#e69f00", "#56b4e9", "#009e73", "#0072b2", "#d55e00", "#cc79a7", "#8c959f"),
 )
+# The colours of a user's style replace these, in this order.
+_PALETTE = (BLUE, ORANGE, GREEN, VERMILION, PURPLE, SKY)
 
 _STYLE: dict[str, Any] = {
     "font.family": "DejaVu Sans",
@@ -38,25 +44,82 @@ _STYLE: dict[str, Any] = {
     "lines.linewidth": 1.8,
     "lines.markersize": 5,
     "svg.fonttype": "path",
+    # TrueType, since many publishers refuse Matplotlib's default of Type 3 fonts.
+    "pdf.fonttype": 42,
 }
+_user_style: ContextVar[dict[str, Any] | None] = ContextVar("user_style", default=None)
+_with_pdf = ContextVar("with_pdf", default=False)
+
+
+class SvgWithPdf(bytes):
+    """An SVG file that carries the same figure as PDF."""
+
+    pdf: bytes
+
+
+@contextmanager
+def figure_options(user_style: dict[str, Any] | None = None, pdf: bool = False) -> Iterator[None]:
+    """For all figures that are drawn inside. `user_style` comes from read_style()."""
+    earlier_style = _user_style.set(user_style)
+    earlier_pdf = _with_pdf.set(pdf)
+    try:
+        yield
+    finally:
+        _user_style.reset(earlier_style)
+        _with_pdf.reset(earlier_pdf)
 
 
 @contextmanager
 def style(name: str) -> Iterator[None]:
     """The look of figure `name`, whatever a matplotlibrc says; its ids are hashed with the name, so that they repeat."""
-    with matplotlib.style.context(["default", {**_STYLE, "svg.hashsalt": name}]):
+    # A user's font size is applied by svg_bytes(), and a dollar sign is never the start of a formula.
+    fixed = {"svg.hashsalt": name, "font.size": _STYLE["font.size"], "text.parse_math": False}
+    with matplotlib.style.context(["default", _STYLE, _user_style.get() or {}, fixed]):
         yield
+
+
+def legend_label(text: str) -> str:
+    """Matplotlib omits a label from the legend if it starts with an underscore."""
+    return f"\N{ZERO WIDTH SPACE}{text}" if text.startswith("_") else text
+
+
+def _allow_powers_on_ticks(drawing: Drawing) -> None:
+    """Matplotlib writes its own tick labels, such as powers of ten, as formulas."""
+    for axis in (axis for axes in drawing.axes for axis in (axes.xaxis, axes.yaxis)):
+        axis.get_offset_text().set_parse_math(True)
+        major = axis.get_major_formatter(), [*axis.get_major_ticks(), *axis.majorTicks]
+        minor = axis.get_minor_formatter(), [*axis.get_minor_ticks(), *axis.minorTicks]
+        for formatter, ticks in (major, minor):
+            for tick in ticks:
+                for label in (tick.label1, tick.label2):
+                    label.set_parse_math(isinstance(formatter, LogFormatter | ScalarFormatter))
+
+
+def _saved(drawing: Drawing, form: str, metadata: dict[str, None]) -> bytes:
+    buffer = io.BytesIO()
+    # The layout may add further numeric ticks.
+    with matplotlib.rc_context({"text.parse_math": True}):
+        drawing.savefig(buffer, format=form, metadata=metadata, bbox_inches="tight", pad_inches=0.12)
+    return buffer.getvalue()
 
 
 _COORDINATES, _EXTRA_DIGITS = re.compile(rb' [dxy]="[^"]*"'), re.compile(rb"(\.\d\d)\d+")
 
 
 def svg_bytes(drawing: Drawing) -> bytes:
-    buffer = io.BytesIO()
-    drawing.savefig(buffer, format="svg", metadata={"Date": None}, bbox_inches="tight", pad_inches=0.12)
-    plt.close(drawing)
+    """Finishes and closes the drawing. Call it inside style()."""
+    if settings := _user_style.get():
+        resize(drawing, settings)
+        if "axes.prop_cycle" in settings:
+            recolour(drawing, _PALETTE, settings["axes.prop_cycle"].by_key().get("color", []))
+    _allow_powers_on_ticks(drawing)
     # A hundredth of a point is finer than any screen, and further digits are a quarter of the file.
-    return _COORDINATES.sub(lambda found: _EXTRA_DIGITS.sub(rb"\1", found[0]), buffer.getvalue())
+    svg = _COORDINATES.sub(lambda found: _EXTRA_DIGITS.sub(rb"\1", found[0]), _saved(drawing, "svg", {"Date": None}))
+    if _with_pdf.get():
+        svg = SvgWithPdf(svg)
+        svg.pdf = _saved(drawing, "pdf", {"CreationDate": None})
+    plt.close(drawing)
+    return svg
 
 
 def _spread(wanted: list[float], gap: float) -> list[float]:

@@ -50,10 +50,13 @@ def whole(value: float) -> str:
 
 
 def interval(estimate: Estimate, digits: int = 3) -> str:
-    """With as many decimals as the value has."""
+    """With as many decimals as the value has. A value of 0 or infinity has none, so then the larger end decides."""
     if math.isnan(estimate.low):
         return _bounds(NOTHING, estimate)
-    decimals = _decimals(estimate.value, digits)
+    scale = estimate.value
+    if scale == 0 or not math.isfinite(scale):
+        scale = max((abs(end) for end in (estimate.low, estimate.high) if math.isfinite(end)), default=0.0)
+    decimals = _decimals(scale, digits)
     return _bounds(f"[{_fixed(estimate.low, decimals)}, {_fixed(estimate.high, decimals)}]{estimate.caveat}", estimate)
 
 

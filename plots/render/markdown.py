@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from html import escape
 
 from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Listing, Paragraph, Table
-from plots.render.text import Link, plain, spans
+from plots.render.text import Link, literal, plain, spans
 from plots.verdicts import Verdict
 
 FIGURE_FOLDER = "figures"
@@ -57,7 +57,8 @@ def _block(block: Block, root: str) -> str:
         case Table():
             return _table(block)
         case Figure():
-            return f"![{block.description}]({root}{FIGURE_FOLDER}/{block.name}.svg)\n\n*{_inline(block.caption)}*"
+            description = re.sub(r"[\[\]]", r"\\\g<0>", _inline(literal(block.description)))
+            return f"![{description}]({root}{FIGURE_FOLDER}/{block.name}.svg)\n\n*{_inline(block.caption)}*"
         case Listing(lines):
             text = "\n".join(map(plain, lines))
             fence = "```" + max(re.findall("`+", text), default="")

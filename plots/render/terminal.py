@@ -59,7 +59,7 @@ def render_table(table: Table) -> str:
             for i in range(len(header))
         ]
         widths = _fit([max(map(len, ["", *name.split(), *parts[i]])) for i, name in enumerate(header)], textual)
-    lines = [*textwrap.wrap(table.title, WIDTH), *_lines(header, widths, table.numeric)]
+    lines = [*textwrap.wrap(plain(table.title), WIDTH), *_lines(header, widths, table.numeric)]
     lines.append("-" * min(WIDTH, sum(widths) + len(GAP) * (len(widths) - 1)))
     for row in rows:
         lines += _lines(row, widths, table.numeric, table.with_intervals)

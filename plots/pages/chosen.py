@@ -1,0 +1,97 @@
+"""A report of some studies alone: their names, their first page, and what the terminal shows of them."""
+
+from __future__ import annotations
+
+import difflib
+import textwrap
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import replace
+from itertools import takewhile
+from typing import Any
+
+from experiments.planning.study import FOLDER
+from plots import settings
+from plots.pages.run import failure_blocks
+from plots.records import RecordSet
+from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Table
+from plots.render.terminal import WIDTH, render_table
+from plots.render.text import Link, plain
+
+
+def study_names(plan: dict[str, Any]) -> list[str]:
+    """The studies that have a page in this plan's report."""
+    in_tree = sorted(path.stem for path in FOLDER.glob("*.toml"))
+    return list(plan.get("only_studies") or [*in_tree, *plan.get("studies", {})])
+
+
+def chosen_studies(names: Iterable[str], known: Collection[str]) -> list[str]:
+    """STUDY.GROUP stands for its study. Raises ValueError for an unknown name."""
+    studies = [name if name in known else name.partition(".")[0] for name in names]
+    for study in studies:
+        if study not in known:
+            (nearest,) = difflib.get_close_matches(study, known, n=1, cutoff=0)
+            raise ValueError(f"these records have no study '{study}'; the nearest is '{nearest}'")
+    return list(dict.fromkeys(studies))
+
+
+def relinked(blocks: Iterable[Block], exists: Callable[[str], bool], prefix: str = "") -> list[Block]:
+    """Links get `prefix`. Where their page does not exist, a table keeps the text and a list loses the item."""
+
+    def is_dead(text: object) -> bool:
+        return isinstance(text, Link) and not exists(text.page)
+
+    def moved(text: Any) -> Any:
+        if not isinstance(text, Link):
+            return text
+        return str(text) if is_dead(text) else Link(text, prefix + text.page, text.anchor)
+
+    kept: list[Block] = []
+    for block in blocks:
+        if isinstance(block, Table):
+            rows = tuple(replace(row, cells=tuple(map(moved, row.cells))) for row in block.rows)
+            kept.append(replace(block, rows=rows))
+        elif isinstance(block, Details):
+            kept.append(replace(block, blocks=tuple(relinked(block.blocks, exists, prefix))))
+        elif isinstance(block, Bullets) and block.items:
+            if items := tuple(moved(item) for item in block.items if not is_dead(item)):
+                kept.append(Bullets(items))
+        else:
+            kept.append(block)
+    return kept
+
+
+def first_page(records: RecordSet, pages: dict[str, list[Block]]) -> list[Block]:
+    """`pages`: by study."""
+    blocks = [block for page in pages.values() for block in relinked(page, pages.__contains__, "studies/")]
+    files = (
+        "`tables/` has every table as CSV, and `figures/` has every figure as SVG.",
+        "`estimates.json` has every estimate unrounded, with its baseline and the outcome of its checks.",
+        "`prl report FOLDER --format pdf,latex` adds the figures as PDF and the tables as LaTeX.",
+    )
+    return [
+        *blocks,
+        *failure_blocks(records),
+        Heading(2, "Machine and versions"),
+        *settings.machine_blocks(records),
+        Heading(2, "Files"),
+        Bullets(files),
+    ]
+
+
+def page_for_terminal(page: list[Block]) -> str:
+    """The sentences that open a page, and its tables apart from the evidence for claims."""
+    parts = []
+    title, *body = relinked(page, lambda _: False)
+    opening = takewhile(lambda block: not isinstance(block, Heading | Table | Figure), body)
+    for block in (title, *opening):
+        if isinstance(block, Heading | Paragraph):
+            parts.append(textwrap.fill(plain(block.text), WIDTH))
+        elif isinstance(block, Bullets):
+            parts += [textwrap.fill(plain(item), WIDTH) for item in block.items]
+    section = ""
+    for block in body:
+        if isinstance(block, Heading) and block.level == 2:
+            section = block.text
+        elif isinstance(block, Table) and section != "Claims":
+            parts.append(render_table(block))
+    return "\n\n".join(parts)

@@ -1,0 +1,62 @@
+"""A page as the files of a report's folder."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from pathlib import Path
+
+from experiments.running.freshness import write_whole
+from plots.render.blocks import Block, Details, Figure, Table
+from plots.render.data import render_csv
+from plots.render.drawing import SvgWithPdf
+from plots.render.html import render_html
+from plots.render.latex import render_latex
+from plots.render.markdown import FIGURE_FOLDER, render_markdown
+
+Files = dict[str, str | bytes]
+
+
+def _all_blocks(blocks: Iterable[Block]) -> Iterator[Block]:
+    for block in blocks:
+        yield from _all_blocks(block.blocks) if isinstance(block, Details) else [block]
+
+
+def page_files(page: str, title: str, blocks: list[Block]) -> Files:
+    root = "../" * page.count("/")
+    return {f"{page}.md": render_markdown(blocks, root), f"{page}.html": render_html(title, blocks, root)}
+
+
+def figure_and_table_files(page: str, blocks: list[Block], latex: bool, warning: str = "") -> Files:
+    """A LaTeX table is read without its page, so its caption repeats the page's `warning`."""
+    files: Files = {}
+    folder = Path(page).name
+    seen = Counter[str]()
+    for block in _all_blocks(blocks):
+        if isinstance(block, Figure):
+            files[f"{FIGURE_FOLDER}/{block.name}.svg"] = block.svg
+            if isinstance(block.svg, SvgWithPdf):
+                files[f"{FIGURE_FOLDER}/{block.name}.pdf"] = block.svg.pdf
+        elif isinstance(block, Table):
+            name = re.sub(r"[^\w.]", "_", block.id)
+            seen[name] += 1
+            if seen[name] > 1:
+                name += f"-{seen[name]}"
+            files[f"tables/{folder}/{name}.csv"] = render_csv(block)
+            if latex:
+                table = replace(block, title=f"{block.title}. {warning}") if warning else block
+                label = re.sub(r"[^\w.:-]", "_", f"{folder}:{name}")
+                files[f"tables/{folder}/{name}.tex"] = render_latex(table, label)
+    return files
+
+
+def write_files(output: Path, files: Files) -> None:
+    """Raises ValueError for a name that leads out of the folder, since names may come from a plan."""
+    for name in files:
+        if ".." in Path(name).parts:
+            raise ValueError(f"{name} is no name for a file of the report")
+    for name, content in files.items():
+        (output / name).parent.mkdir(parents=True, exist_ok=True)
+        write_whole(output / name, content)
