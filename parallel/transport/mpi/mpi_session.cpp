@@ -25,6 +25,9 @@ namespace {
 // Apart from the tags of transport and collectors.
 constexpr int kDeliveryTag = 200;
 
+// A process can start MPI only once. Sessions that are made while this one lives join it, and leave MPI running.
+const MpiSession* outermost_session = nullptr;
+
 cpu_set_t joined(const cpu_set_t& mask, MPI_Op operation, MPI_Comm host) {
   cpu_set_t all = mask;
   check_mpi(MPI_Allreduce(MPI_IN_PLACE, &all, static_cast<int>(sizeof(all)), MPI_BYTE, operation, host),
@@ -61,7 +64,12 @@ MpiSession::MpiSession(std::optional<JobBeside> beside, RankThreads threads)
   if (beside_) limit_mpi_start();
   const bool together = threads == RankThreads::kTogether;
   const int wanted = beside_ || together ? MPI_THREAD_MULTIPLE : MPI_THREAD_SERIALIZED;
-  check_mpi(MPI_Init_thread(nullptr, nullptr, wanted, &level), "start");
+  if (outermost_session == nullptr) {
+    check_mpi(MPI_Init_thread(nullptr, nullptr, wanted, &level), "start");
+    outermost_session = this;
+  } else {
+    check_mpi(MPI_Query_thread(&level), "tell its thread support");
+  }
   if (level < MPI_THREAD_SERIALIZED) {
     throw std::runtime_error("this MPI library allows no threads beside it: use one built with MPI_THREAD_SERIALIZED");
   }
@@ -186,6 +194,8 @@ MpiSession::~MpiSession() {
   await_all();
   MPI_Win_free(&window_);
   MPI_Comm_free(&host_);
+  if (outermost_session != this) return;
+  outermost_session = nullptr;
   check_leaks_before_mpi_ends();
   MPI_Finalize();
 }
