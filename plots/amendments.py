@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
+from experiments.criteria.definitions import load_experiments
 from experiments.freeze import amendment_entries
 from plots.evidence import Judged
 from plots.material import Material, judge_study
@@ -47,7 +48,10 @@ def _by_method(material: Material, changes: dict[str, Any]) -> Outcomes:
         for claim in judge_study(study, material.documents, records):
             if claim != today[claim.id] and claim.verdict.kind is not Kind.NOT_JUDGED:
                 yield claim.id, *_outcome(claim, today[claim.id])
-    tables = [summary_table(material.experiments, material.documents, one).rows for one in (records, material.records)]
+    if not any(study.name in ("ppo", "reinforce") for study in material.studies):
+        return
+    experiments = load_experiments() | material.experiments
+    tables = [summary_table(experiments, material.documents, one).rows for one in (records, material.records)]
     changed = defaultdict(list)
     for old, new in zip(*tables, strict=True):
         if old != new:

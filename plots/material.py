@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import math
+import re
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
@@ -15,9 +17,10 @@ from plots.comparing.estimates import FinalRecords
 from plots.comparing.export import declared_estimates
 from plots.comparing.measured import FAILED_CHECK, Measured
 from plots.evidence import Judged
+from plots.lazy_record import read_lazily
 from plots.records import RecordSet, load_records
 from plots.render.text import literal
-from plots.studies import section_of
+from plots.studies import StoredStudy, section_of
 from plots.studies.ppo.claims import not_measured
 from plots.verdicts import NOT_RECORDED, Kind, Verdict, emulated, not_judged
 
@@ -32,6 +35,7 @@ class Material:
     experiments: dict[str, Experiment]
     claims: list[Judged]
     studies: tuple[Study, ...]
+    only: tuple[str, ...] = ()  # the names of its studies, if it has only chosen ones
 
     @cached_property
     def tested(self) -> set[str]:
@@ -49,7 +53,7 @@ class Material:
     @cached_property
     def estimates(self) -> list[Measured]:
         """The declared ones, and those that the claims derive from several configurations."""
-        by_id = {estimate.id: estimate for estimate in declared_estimates(self.records)}
+        by_id = {estimate.id: estimate for estimate in declared_estimates(self.records, self.only)}
         for claim in self.claims:
             for evidence in claim.evidence:
                 estimate = getattr(evidence.bounds, "estimate", None)
@@ -107,13 +111,30 @@ def judge_study(study: Study, documents: Documents, records: RecordSet) -> list[
     return [_marked(fair_verdict(claim, study.experiment(claim.id)), study.experiment(claim.id)) for claim in claims]
 
 
-def gather(folder: Path) -> Material:
-    """Raises RecordError for missing, torn or foreign records."""
-    records, documents, studies = load_records(folder), load_documents(), load_studies()
+def _studies(records: RecordSet) -> list[Study]:
+    """Those of the tree, and then those that the plan brings along."""
+    stored = records.plan.get("studies", {})
+    studies = [study for study in load_studies() if study.name not in stored]
+    for name, entry in stored.items():
+        if not re.fullmatch(r"[\w-]+", name):
+            raise ValueError(f"plan.json: {name!r} cannot be a study's name, since files are named after it")
+        title = entry.get("title", name)
+        studies.append(StoredStudy(name, title, len(studies), amounts={}, cells=(), experiments=(), tables=()))
+    return studies
+
+
+def gather(folder: Path, only: Sequence[str] = ()) -> Material:
+    """Raises RecordError for missing, torn or foreign records.
+
+    With `only`, it has only the studies of these names. Records are then read on first use, from an unpacked folder.
+    """
+    records = load_records(folder, read_lazily) if only else load_records(folder)
+    documents = load_documents()
+    studies = tuple(study for study in _studies(records) if not only or study.name in only)
     # These reasons are programs' error messages, and end up in many tables.
     records = replace(records, missing={cell: literal(why) for cell, why in records.missing.items()})
     records = FinalRecords(**vars(records))
     experiments = {name: experiment for study in studies for name, experiment in study.by_id.items()}
     claims = [claim for study in studies for claim in judge_study(study, documents, records)]
     claims += not_measured(experiments, documents, claims)
-    return Material(records, documents, experiments, sorted(claims, key=lambda claim: claim.id), studies)
+    return Material(records, documents, experiments, sorted(claims, key=lambda claim: claim.id), studies, tuple(only))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
@@ -131,13 +132,13 @@ def _read_optimum(folder: Path, plan: dict[str, Any]) -> dict[str, Any] | None:
     return read_json(path, "pendulum_optimum") if path.is_file() else None
 
 
-def load_records(folder: Path) -> RecordSet:
+def load_records(folder: Path, read: Callable[[Path, str], Record] = read_measurement) -> RecordSet:
     """Reads what the plan names and nothing else. Raises RecordError for a torn or foreign file, by name."""
     with unpacked(records_in(folder)) as files:
-        return _load_folder(files)
+        return _load_folder(files, read)
 
 
-def _load_folder(folder: Path) -> RecordSet:
+def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet:
     if not (folder / "plan.json").is_file():
         raise RecordError(f"{folder}/plan.json is missing: no records there; run `make reproduce` first")
     plan = _with_stale_calibrations(read_json(folder / "plan.json", "plan"))
@@ -145,10 +146,11 @@ def _load_folder(folder: Path) -> RecordSet:
     for run in plan["runs"]:
         path = folder / run["record"]
         if path.exists():
-            runs.setdefault(run["cell"], {})[run["replicate"]] = read_measurement(path, run.get("kind", "train"))
+            runs.setdefault(run["cell"], {})[run["replicate"]] = read(path, run.get("kind", "train"))
     failed = _failed_cells(plan, runs)
     whole = {cell: of_cell for cell, of_cell in runs.items() if cell not in failed}
-    latest_calibration = read_json(folder / calibration.FILE_NAME, "calibration")
+    # Studies from outside the tree need no calibration.
+    latest_calibration = {} if plan.get("only_studies") else read_json(folder / calibration.FILE_NAME, "calibration")
     return RecordSet(
         plan=plan,
         calibration=plan.get("calibration") or latest_calibration,

@@ -53,12 +53,13 @@ def _differences(cell: Configuration, baseline: Configuration) -> set[str]:
 
 
 def _workers(cell: Configuration) -> int:
-    return _FEWEST_SWEPT_WORKERS if "{workers}" in cell.name else cell.workers
+    """The fewest, where it stands for a sweep."""
+    return min(cell.worker_counts, default=_FEWEST_SWEPT_WORKERS) if "{workers}" in cell.name else cell.workers
 
 
 def _is_serial(cell: Configuration) -> bool:
     defaults = {"collect": "serial", "learner-threads": "1", "threads-per-worker": "1"}
-    if cell.option("schedule", "sync") not in ("sync", "lock-step"):
+    if "{workers}" in cell.name or cell.option("schedule", "sync") not in ("sync", "lock-step"):
         return False
     return _workers(cell) == 1 and all(cell.option(key, value) == value for key, value in defaults.items())
 
@@ -70,7 +71,8 @@ def _baseline_of(cell: Configuration, group: list[Configuration]) -> str:
     candidates = [other for other in group if other.option("env") == cell.option("env")]
     serial = list(filter(_is_serial, candidates))
     if not serial:
-        return fill(min(candidates, key=_workers).name, {"workers": _FEWEST_SWEPT_WORKERS})
+        smallest = min(candidates, key=_workers)
+        return fill(smallest.name, {"workers": _workers(smallest)})
     if cell in serial:
         return serial[0].name
     return min(serial, key=lambda other: len(_differences(cell, other) - PLACING_OPTIONS)).name
@@ -95,12 +97,12 @@ def _declare(study: str, name: str, subjects: Sequence[Configuration], **keys: A
 
 def _of_each(study: str, group: list[Configuration]) -> Iterator[Declaration]:
     """What is estimated without a baseline. Runs that are not timed share the machine, so their times mean nothing."""
-    for name in ("throughput", *_PHASES):
-        yield _declare(
-            study, name, [cell for cell in group if cell.timed and {"speedup", "convergence"} & {*cell.shows}]
-        )
+    timed = [cell for cell in group if cell.timed]
+    yield _declare(study, "throughput", timed)
+    for name in _PHASES:
+        yield _declare(study, name, [cell for cell in timed if "speedup" in cell.shows])
     for name in _TRAFFIC:
-        yield _declare(study, name, [cell for cell in group if cell.timed and "communication" in cell.shows])
+        yield _declare(study, name, [cell for cell in timed if "communication" in cell.shows])
     learning = [cell for cell in group if "convergence" in cell.shows]
     yield _declare(study, "last_return", learning)
     yield _declare(study, "last_error", learning)

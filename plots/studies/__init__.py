@@ -5,12 +5,12 @@ A module has
     blocks(study, documents, records, stated) -> list[Block]     the section below its heading
     judge(study, documents, records) -> list[Judged]             the claims that it judges, none if there are none
 
-`stated` renders what an experiment said before its runs.
+`stated` renders what an experiment said before its runs. A study without a module gets the standard page.
 """
 
 from __future__ import annotations
 
-import importlib
+import importlib.util
 from collections.abc import Callable
 from typing import Protocol, cast
 
@@ -29,5 +29,12 @@ class Section(Protocol):
     def judge(self, study: Study, documents: Documents, records: RecordSet) -> list[Judged]: ...
 
 
+class StoredStudy(Study):
+    """A study from outside the tree. The report knows it only from the plan, so it has no cells or experiments here."""
+
+
 def section_of(study: Study) -> Section:
-    return cast(Section, importlib.import_module(f"plots.studies.{study.name}"))
+    module = f"plots.studies.{study.name}"
+    if isinstance(study, StoredStudy) or not importlib.util.find_spec(module):
+        module = "plots.standard.page"
+    return cast(Section, importlib.import_module(module))

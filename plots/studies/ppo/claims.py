@@ -235,7 +235,7 @@ _JUDGES = {
 
 def not_measured(experiments: dict[str, Experiment], documents: Documents, judged: Iterable[Judged]) -> list[Judged]:
     """The claims that nothing here can be run for, each with why."""
-    left = documents.claims.keys() - {claim.id for claim in judged}
+    left = (documents.claims.keys() & experiments.keys()) - {claim.id for claim in judged}
     return [conclude(experiments[name], documents, not_run(experiments[name].parameters["why"]), []) for name in sorted(left)]
 
 

@@ -1,0 +1,1 @@
+"""The standard study page: speedup, convergence and communication of any study (docs/estimates.md)."""

@@ -1,0 +1,164 @@
+"""A group's answer in sentences: what is fastest, where the time goes, and what learns soonest."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Iterator
+
+from plots.comparing.fastest import Fastest
+from plots.comparing.measured import Measured
+from plots.render.formats import inline, interval, number, percent, whole
+from plots.render.text import literal
+from plots.standard.groups import Cell, Group
+from plots.standard.notes import listed, titles, work_factor
+from plots.standard.tables import held_seeds
+from prl.measuring.decisions import Side, compared, side_of
+from prl.measuring.estimates import FEWEST
+
+# Less communication than this share of the time explains nothing.
+_NOTABLE_SHARE = 0.05
+
+
+def _figure(estimate: Measured) -> str:
+    return inline(number(estimate.value), interval(estimate))
+
+
+def _why_undecided(winner: Fastest) -> str:
+    if winner.speedup.faults:
+        return "the comparison failed a check"
+    if not winner.qualified:
+        return "there were more busy workers than cores"
+    if winner.speedup.n < FEWEST:
+        return f"that takes at least {FEWEST} runs of each"
+    return ""
+
+
+def _ties(group: Group, winner: Fastest) -> Iterator[str]:
+    if winner.tied:
+        yield f"It could not be told apart from {titles(group.known[name] for name in winner.tied)}."
+
+
+def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
+    cell = group.known[winner.speedup.subject]
+    baseline = group.known[winner.speedup.baseline]
+    name = literal(cell.title)
+    speed = f"{_figure(winner.speedup)} times the steps/s of {literal(baseline.title)}"
+    if winner.speedup.n < len(cell.runs.keys() & baseline.runs.keys()):
+        speed += f" in the {winner.speedup.n} runs after it was chosen"
+    rivals = [other for other in group.having("speedup") if other.baseline == baseline.name]
+    sides = {other.name: compared(other.estimates["speedup"]) for other in rivals if not other.oversubscribed}
+    among = f" of those compared with {literal(baseline.title)}" if len(group.baselines) > 1 else ""
+    if len(sides) < len(rivals):
+        among += " with a core for each worker"
+    if reason := _why_undecided(winner):
+        yield f"No configuration is named as the fastest, since {reason}. With {name}, training ran at {speed}."
+    elif compared(winner.speedup) is Side.ABOVE:
+        yield f"The fastest configuration{among} was **{name}**, at {speed}."
+        yield from _ties(group, winner)
+    elif set(sides.values()) == {Side.BELOW}:
+        yield f"The fastest configuration{among} was **{literal(baseline.title)}**. With {name}, training ran at {speed}."
+    else:
+        yield f"No configuration{among} was clearly the fastest. The best candidate was {name}, at {speed}."
+    if work_factor(cell, baseline) != 1:
+        yield f"The work differs: {name} made {number(work_factor(cell, baseline), 2)} times as many updates per step."
+    yield from _where_time_goes(baseline)
+    yield from _what_changed(cell, baseline)
+
+
+def _phases(cell: Cell) -> list[float]:
+    names = ("collecting_microseconds", "learning_microseconds")
+    return [cell.estimates[name].value for name in names] if cell.estimates.keys() >= set(names) else []
+
+
+def _where_time_goes(cell: Cell) -> Iterator[str]:
+    if phases := _phases(cell):
+        collecting, learning = (percent(phase / sum(phases)) for phase in phases)
+        yield f"With {literal(cell.title)}, collecting took {collecting} of the time and learning {learning}."
+
+
+def _what_changed(cell: Cell, baseline: Cell) -> Iterator[str]:
+    if not _phases(cell) or not _phases(baseline):
+        return
+    pairs = zip(_phases(baseline), _phases(cell), strict=True)
+    collecting, learning = (f"from {number(before)} to {number(after)}" for before, after in pairs)
+    yield f"With {literal(cell.title)}, collecting went {collecting} microseconds per step, and learning {learning}."
+    for comparison, what in (("transfer_share", "Transfers"), ("waiting_share", "Waiting for other workers")):
+        share = cell.estimates.get(comparison)
+        if share and share.value >= _NOTABLE_SHARE:
+            yield f"{what} took {percent(share.value)} of its time."
+
+
+def _uncompared(cells: Iterable[Cell], comparison: str) -> str:
+    return listed([f"{_figure(cell.estimates[comparison])} with {literal(cell.title)}" for cell in cells])
+
+
+def _speed(group: Group) -> Iterator[str]:
+    winners = group.winners("fastest")
+    for winner in winners:
+        yield from _fastest(group, winner)
+    if not winners and group.shows_speed and (cells := group.having("throughput")):
+        yield f"The steps/s were {_uncompared(cells, 'throughput')}."
+        yield from _where_time_goes(cells[0])
+
+
+def _held(cell: Cell) -> str:
+    seeds = held_seeds(cell.estimates["held_share"])
+    sentence = f"With {literal(cell.title)}, {seeds} seeds held a return of {cell.target:g}"
+    if math.isfinite(steps := cell.estimates["held_steps"].value):
+        sentence += f", after a median of {whole(steps)} steps"
+        if seconds := cell.estimates.get("held_seconds"):
+            sentence += f" and {number(seconds.value)} s"
+    return f"{sentence}."
+
+
+def _target(group: Group) -> Iterator[str]:
+    cells = group.having("held_share")
+    named = [cell for cell in cells if not cell.baseline or cell in group.baselines]
+    yield from map(_held, named)
+    for winner in group.winners("soonest"):
+        cell = group.known[winner.speedup.subject]
+        baseline = literal(group.known[winner.speedup.baseline].title)
+        if cell not in named:
+            named.append(cell)
+            yield _held(cell)
+        unit = winner.speedup.quantity.partition("_")[0]
+        if reason := _why_undecided(winner):
+            yield f"No configuration is named as the first to get there, since {reason}."
+        elif compared(winner.speedup) is Side.ABOVE:
+            yield f"The fewest {unit} were needed by **{literal(cell.title)}**."
+            yield from _ties(group, winner)
+        else:
+            yield f"No configuration was shown to need fewer {unit} than {baseline}."
+    if missing := [cell for cell in cells if cell not in named and cell.estimates["held_share"].value < 1]:
+        yield f"At least one seed missed the target with {titles(missing)}."
+
+
+def _final(group: Group, quantity: str) -> Iterator[str]:
+    name = f"last_{quantity}"
+    gain = f"{name}_gain"
+    if plain := [cell for cell in group.having(name) if gain not in cell.estimates]:
+        yield f"The mean final {quantity} was {_uncompared(plain, name)}."
+    for baseline in group.baselines:
+        cells = [cell for cell in group.having(gain) if cell.estimates[gain].baseline == baseline.name]
+        sides = {cell.name: side_of(cell.estimates[gain], 0, 0) for cell in cells if not cell.estimates[gain].faults}
+        for side, word in ((Side.ABOVE, "higher"), (Side.BELOW, "lower")):
+            if found := [cell for cell in cells if sides.get(cell.name) is side]:
+                yield f"It was {word} with {titles(found)} than with {literal(baseline.title)}."
+        if cells and not {Side.ABOVE, Side.BELOW} & set(sides.values()):
+            yield f"No configuration was shown to differ from {literal(baseline.title)} in it."
+
+
+def _learning(group: Group) -> Iterator[str]:
+    cells = group.having("held_share")
+    if any(cell.estimates["held_share"].value for cell in cells):
+        yield from _target(group)
+        return
+    if cells:
+        yield "No seed of any configuration held the target return."
+    yield from _final(group, "return")
+    yield from _final(group, "error")
+
+
+def answers(group: Group) -> list[str]:
+    """A paragraph on speed and one on learning, as far as the group measured them."""
+    return list(filter(None, (" ".join(_speed(group)), " ".join(_learning(group)))))

@@ -1,0 +1,181 @@
+"""A study's groups as the standard page sees them: their configurations with names, runs and estimates."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from dataclasses import dataclass, replace
+from typing import Any
+
+from experiments.criteria.quantities import hosts_of
+from experiments.planning.comparison import MODE_OPTIONS, Declaration
+from experiments.planning.standard_comparisons import SIZE_OPTIONS, STANDARD
+from plots.comparing.declared import declarations
+from plots.comparing.estimates import Estimates
+from plots.comparing.fastest import Fastest, fastest
+from plots.comparing.measured import Measured
+from plots.records import Record, RecordSet
+
+_NAMED_BY_MODE = frozenset({*MODE_OPTIONS, "schedule"})
+# How a mode's name gives each setting. Defaults are left out.
+_WORDS = {
+    "collect": {"mpi": "MPI", "gpu": "GPU"},
+    "agreement": {"none": "", "server": "parameter server"},
+    "schedule": {"lock-step": "", "sync": "", "free-running": "asynchronous", "async": "asynchronous"},
+    "inference": {"workers": "", "learner": "central inference"},
+}
+
+
+@dataclass(frozen=True)
+class Cell:
+    """One configuration. Its texts are plain, and need literal() on a page."""
+
+    name: str
+    label: str  # its parallel mode, or its name in the study where the mode does not tell it apart
+    workers: int
+    hosts: int
+    settings: dict[str, str]  # its options, without those of the mode and those that weak scaling grows
+    runs: dict[int, Record]
+    estimates: dict[str, Measured]  # by the id of the standard comparison
+    target: float | None
+
+    @property
+    def title(self) -> str:
+        hosts = f" on {self.hosts} hosts" if self.hosts > 1 else ""
+        return f"{self.label} ({self.workers} workers{hosts})" if self.workers > 1 else self.label
+
+    @property
+    def record(self) -> Record:
+        return next(iter(self.runs.values()), {})
+
+    @property
+    def configuration(self) -> dict[str, Any]:
+        return dict(self.record.get("configuration", {}))
+
+    @property
+    def oversubscribed(self) -> bool:
+        return any(run.get("oversubscribed") for run in self.runs.values())
+
+    @property
+    def baseline(self) -> str:
+        """Empty if it was compared with none."""
+        return next((estimate.baseline for estimate in self.estimates.values() if estimate.baseline), "")
+
+
+@dataclass(frozen=True)
+class Group:
+    study: str
+    name: str
+    title: str
+    scaling: str
+    timed: bool
+    cells: tuple[Cell, ...]
+    known: dict[str, Cell]  # all of the study by name, since a baseline may be another group's
+    declared: tuple[Declaration, ...]  # the standard comparisons of its cells
+    records: RecordSet
+
+    def having(self, *comparisons: str) -> list[Cell]:
+        """The cells with an estimate of any of these."""
+        return [cell for cell in self.cells if cell.estimates.keys() & comparisons]
+
+    @property
+    def measured(self) -> list[Cell]:
+        return [cell for cell in self.cells if cell.runs]
+
+    @property
+    def baselines(self) -> list[Cell]:
+        return [self.known[name] for name in dict.fromkeys(cell.baseline for cell in self.cells) if name]
+
+    @property
+    def shows_speed(self) -> bool:
+        """Groups that show only convergence have their steps/s, and nothing else on speed."""
+        return any(entry.quantity == "learning_microseconds" for entry in self.declared)
+
+    def winners(self, race: str) -> list[Fastest]:
+        """Of the race `fastest` or `soonest`, one for each baseline."""
+        races = [entry.id for entry in self.declared if entry.id.startswith(f"{self.study}.{race}_")]
+        return list(filter(None, (fastest(Estimates(self.records), name) for name in races)))
+
+
+def _mode(settings: dict[str, Any]) -> str:
+    parts = [words.get(settings[key], settings[key]) for key, words in _WORDS.items() if key in settings]
+    if settings.get("learner_threads", 1) > 1:
+        parts.append(f"{settings['learner_threads']} learner threads")
+    return " + ".join(filter(None, parts))
+
+
+def _cell(records: RecordSet, name: str, estimates: dict[str, Measured], target: float | None) -> Cell:
+    planned = records.plan["cells"][name]
+    options = dict(planned.get("options", {}))
+    runs = records.runs.get(name, {})
+    record = next(iter(runs.values()), {})
+    # The record also knows what an alias or a default stood for.
+    actual = options | planned | record.get("configuration", {})
+    implied = _NAMED_BY_MODE | SIZE_OPTIONS if planned.get("scaling") == "weak" else _NAMED_BY_MODE
+    settings = {key: value for key, value in options.items() if key not in implied}
+    hosts = hosts_of(record) if record else planned.get("hosts", 1)
+    return Cell(name, _mode(actual), actual.get("workers", 1), hosts, settings, runs, estimates, target)
+
+
+def _told_apart(cells: list[Cell], prefix: str) -> list[Cell]:
+    titles = Counter(cell.title for cell in cells)
+    usual = Counter(repr(cell.settings) for cell in cells).most_common(1)[0][0]
+    named = []
+    for cell in cells:
+        if titles[cell.title] > 1 or repr(cell.settings) != usual:
+            cell = replace(cell, label=cell.name.removeprefix(prefix))
+        named.append(cell)
+    # Without their numbers, the cells of one sweep make one curve.
+    short = [
+        replace(cell, label=cell.label.removesuffix(f"-{cell.workers}")) if cell.workers > 1 else cell for cell in named
+    ]
+    return short if len({cell.title for cell in short}) == len(short) else named
+
+
+def is_standard(declaration: Declaration) -> bool:
+    name = declaration.id.removeprefix(f"{declaration.study}.")
+    if declaration.fastest:
+        return declaration.optional and name.startswith(("fastest_", "soonest_"))
+    return STANDARD.get(name) == (declaration.quantity, declaration.estimator)
+
+
+def groups_of(records: RecordSet, study: str) -> list[Group]:
+    """In the order of the study's file. None for a study without the standard comparisons."""
+    declared = [entry for entry in declarations(records.plan) if entry.study == study and is_standard(entry)]
+    planned = {name: cell for name, cell in records.plan["cells"].items() if cell.get("study", study) == study}
+    # A study's own declarations only replace rows, so the optional ones say what is shown.
+    shown = dict.fromkeys(name for entry in declared if entry.optional for name, _ in entry.rows(planned))
+    if not shown:
+        return []
+    estimates: dict[str, dict[str, Measured]] = defaultdict(dict)
+    targets = {}
+    for entry in declared:
+        if entry.fastest:
+            continue
+        for row in Estimates(records).rows(entry):
+            estimates[row.subject][entry.id.removeprefix(f"{study}.")] = row
+        if "target" in entry.arguments:
+            targets |= {name: entry.arguments["target"] for name, _ in entry.rows(planned)}
+    baselines = [row.baseline for rows in estimates.values() for row in rows.values() if row.baseline]
+    known = {name: _cell(records, name, estimates[name], targets.get(name)) for name in (*shown, *baselines)}
+
+    groups = []
+    for group in dict.fromkeys(planned[name]["group"] for name in shown):
+        cells = _told_apart([known[name] for name in shown if planned[name]["group"] == group], f"{study}.{group}-")
+        labels = [cell.label for cell in cells]
+        cells.sort(key=lambda cell: (labels.index(cell.label), cell.hosts, cell.workers))
+        known.update((cell.name, cell) for cell in cells)
+        first = planned[cells[0].name]
+        groups.append(
+            Group(
+                study=study,
+                name=group,
+                title=first.get("title") or group,
+                scaling=first.get("scaling", "strong"),
+                timed=first.get("timed", False),
+                cells=tuple(cells),
+                known=known,
+                declared=tuple(entry for entry in declared if entry.rows(cell.name for cell in cells)),
+                records=records,
+            )
+        )
+    return groups

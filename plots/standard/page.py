@@ -1,0 +1,208 @@
+"""The section of a study that has no module: its question, its answer, each figure with its table, and the method."""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any
+
+from experiments.criteria.documents import Documents
+from experiments.planning.comparison import Declaration
+from experiments.planning.study import Study
+from plots.comparing.declared import declarations
+from plots.comparing.estimates import Estimates
+from plots.comparing.fastest import fastest
+from plots.evidence import Judged
+from plots.records import RecordSet
+from plots.render.blocks import Block, Bullets, Details, Heading, Paragraph, Table
+from plots.render.text import literal
+from plots.standard import figures, notes, tables
+from plots.standard.answer import answers
+from plots.standard.groups import Group, groups_of, is_standard
+from plots.studies import Stated
+
+_SCALING = {
+    "strong": "**Strong scaling** divides a fixed problem among the workers. Speedup is a configuration's steps/s over "
+    "its baseline's, in pairs of runs that took turns.",
+    "weak": "**Weak scaling** gives each worker the same number of environments, so the problem grows with the workers. "
+    "Scaled speedup is a configuration's steps/s over its baseline's. More steps/s need not reach a return sooner.",
+}
+
+
+def _paragraph(sentences: Iterable[str]) -> list[Block]:
+    text = " ".join(sentences)
+    return [Paragraph(text)] if text else []
+
+
+def _stored(records: RecordSet, study: str) -> dict[str, Any]:
+    return dict(records.plan.get("studies", {}).get(study, {}))
+
+
+def _source(records: RecordSet, study: str) -> dict[str, Any]:
+    try:
+        return tomllib.loads(_stored(records, study).get("source", ""))
+    except tomllib.TOMLDecodeError as error:
+        raise ValueError(f"plan.json: the stored file of the study {study} is not TOML: {error}") from error
+
+
+def _question(groups: Sequence[Group]) -> str:
+    parts = []
+    if any(group.having("throughput") for group in groups):
+        parts.append("how fast each configuration runs")
+    if any(group.having("last_return", "last_error") for group in groups):
+        parts.append("how well it learns" if parts else "how well each configuration learns")
+    if any(map(tables.communicating, groups)):
+        parts.append("what communication costs")
+    return (
+        f"This study asks {notes.listed(parts)}." if parts else "These records hold no standard results of this study."
+    )
+
+
+def _opening(study: str, records: RecordSet, groups: Sequence[Group]) -> list[Block]:
+    items = []
+    missing = []
+    for group in groups:
+        lead = f"**{literal(group.title)}:** " if len(groups) > 1 else ""
+        items += [lead + answer for answer in answers(group)]
+        if sentences := " ".join(notes.missing_runs(group)):
+            missing.append(Paragraph(lead + sentences))
+    question = literal(_source(records, study).get("question", "")) or _question(groups)
+    left_out = _paragraph(map(literal, _stored(records, study).get("left_out", ())))
+    return [Paragraph(question), *([Bullets(tuple(items))] if items else []), *missing, *left_out]
+
+
+def _folded(summary: str, inside: Sequence[Block]) -> list[Block]:
+    return [Details(summary, tuple(inside))] if inside else []
+
+
+def _group_blocks(group: Group) -> list[Block]:
+    speed: list[Block] = [*tables.speed_table(group), *_paragraph(notes.speed_notes(group))]
+    if group.shows_speed:
+        speed = [*figures.speed_figure(group), *speed, *figures.time_figure(group), *tables.time_table(group)]
+    parts: dict[str, list[Block]] = {
+        "Speed": speed if group.having("throughput") else [],
+        "Convergence": [
+            *figures.learning_figure(group),
+            *tables.target_tables(group),
+            *tables.final_tables(group),
+            *_paragraph(notes.learning_notes(group)),
+        ],
+        "Communication": [
+            *figures.communication_figure(group),
+            *tables.communication_table(group),
+            *_folded("Transfer time by kind", tables.transfer_table(group)),
+            *_paragraph(notes.communication_notes(group)),
+        ],
+    }
+    made: list[Block] = [Heading(3, literal(group.title)), *_paragraph(notes.setting(group))]
+    for heading, part in parts.items():
+        if part:
+            made += [Heading(4, heading), *part]
+    return made
+
+
+def _method(records: RecordSet, groups: Sequence[Group]) -> Iterator[str]:
+    if machine := records.plan.get("machine"):
+        yield f"The runs were started on {literal(machine['cpu'])} with {records.usable_cores} cores."
+    yield from (
+        _SCALING[scaling] for scaling in dict.fromkeys(group.scaling for group in groups if group.having("speedup"))
+    )
+    if any(group.having("efficiency") for group in groups):
+        yield (
+            "Efficiency is the steps/s per worker over the baseline's. "
+            "The fastest configuration is chosen in the first runs and measured in the later ones, if there are enough."
+        )
+    if any(group.timed for group in groups):
+        yield "A round is one training iteration. Times leave out start-up, warm-up rounds and evaluations."
+    if any(group.having("held_share") for group in groups):
+        yield (
+            f"A target is held from the first of {records.method.in_a_row} evaluations in a row that reach it. "
+            "A seed that misses it counts as infinite, so the median reads 'not held' if at least half of them do."
+        )
+    yield (
+        "n counts runs, or pairs of runs. An interval from few runs names its lower confidence, or is marked as rough. "
+        "`estimates.json` has every figure unrounded, with its interval and any physical bound."
+    )
+
+
+def standard_blocks(study: Study, records: RecordSet, special: Sequence[Block] = ()) -> list[Block]:
+    """A study's module may add `special` blocks, which stand before the method."""
+    groups = groups_of(records, study.name)
+    measured = [group for group in groups if group.measured]
+    made = _opening(study.name, records, groups)
+    for group in measured:
+        made += _group_blocks(group)
+    made += special
+    if measured:
+        made += [Heading(3, "Method"), Bullets(tuple(_method(records, measured)))]
+    return made
+
+
+def released_tables(*repeated: Table) -> Block:
+    """Tables that the standard ones repeat. They stay because programs read their CSV files."""
+    return Details("These results in the layout of earlier releases", repeated)
+
+
+def _comparison_blocks(estimates: Estimates, declaration: Declaration) -> Iterator[Block]:
+    prefix = f"{declaration.study}."
+    name = literal(declaration.id.removeprefix(prefix))
+    rows = estimates.rows(declaration)
+    what = f"{declaration.estimator} of {declaration.quantity.rpartition(':')[2]}".replace("_", " ")
+    what += "".join(f", {key} {value}" for key, value in declaration.arguments.items())
+    if declaration.inverse:
+        what += ", with the baseline first"
+    if rows:
+        yield tables.comparison_table(declaration.study, f"{name}: {literal(what)}", rows)
+    if declaration.fastest and (winner := fastest(estimates, declaration.id)):
+        unbeaten = [literal(cell.removeprefix(prefix)) for cell in (winner.speedup.subject, *winner.tied)]
+        yield Paragraph(f"No other of these configurations was shown to beat {notes.listed(unbeaten)}.")
+    planned = {subject for subject, _ in declaration.rows(estimates.records.plan["cells"])}
+    if absent := sorted(planned - {row.subject for row in rows}):
+        names = notes.listed([literal(cell.removeprefix(prefix)) for cell in absent])
+        yield Paragraph(f"The comparison {name} has no estimate for {names}: runs or their quantity are missing.")
+
+
+def _own_comparisons(study: Study, records: RecordSet) -> list[Block]:
+    declared = [entry for entry in declarations(records.plan) if entry.study == study.name]
+    made: list[Block] = []
+    for declaration in declared:
+        if not (declaration.optional and is_standard(declaration)):
+            made += _comparison_blocks(Estimates(records), declaration)
+    stored = {entry["id"] for entry in records.plan.get("comparisons", ()) if entry.get("study") == study.name}
+    if _stored(records, study.name):
+        for name in sorted(stored - {entry.id for entry in declared}):
+            made.append(
+                Paragraph(f"The comparison {literal(name)} is left out, since a report runs no code that a plan names.")
+            )
+    return [Heading(3, "The study's own comparisons"), *made] if made else []
+
+
+def _criteria(study: Study, records: RecordSet) -> list[Block]:
+    entries = _source(records, study.name).get("experiment") or list(map(vars, study.experiments))
+    if not entries:
+        return []
+    made: list[Block] = [
+        Heading(3, "The study's criteria"),
+        Paragraph("These are quoted from the study's file. No code checked them, so they have no verdict."),
+    ]
+    parts = {
+        "id": "Experiment",
+        "quantity": "Quantity",
+        "line": "Criterion",
+        "setting": "Setting",
+        "controls": "Controls",
+    }
+    for entry in entries:
+        made.append(
+            Bullets(tuple(f"**{name}:** {literal(entry[key])}" for key, name in parts.items() if entry.get(key)))
+        )
+    return made
+
+
+def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
+    return standard_blocks(study, records, [*_own_comparisons(study, records), *_criteria(study, records)])
+
+
+def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
+    """A criterion is prose, so only a study's own module can judge it."""
+    return []

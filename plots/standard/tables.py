@@ -1,0 +1,153 @@
+"""The standard page's tables. Each figure in them is a declared estimate."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+
+from experiments.criteria.quantities import TRAFFIC_KINDS
+from plots.comparing.measured import Measured
+from plots.render.blocks import Row, Table
+from plots.render.formats import NOTHING, interval, number, percent, percent_interval, whole
+from plots.render.text import literal
+from plots.standard.groups import Cell, Group
+
+Column = tuple[str, Callable[[Cell], str]]
+_INTERVAL = "95 % interval"
+
+
+def _column(heading: str, comparison: str, text: Callable[[Measured], str]) -> Column:
+    return heading, lambda cell: text(cell.estimates[comparison]) if comparison in cell.estimates else NOTHING
+
+
+def _value(estimate: Measured) -> str:
+    return "not held" if math.isinf(estimate.value) else number(estimate.value)
+
+
+def _bounds(estimate: Measured) -> str:
+    return NOTHING if math.isinf(estimate.value) else interval(estimate)
+
+
+def _with_interval(heading: str, comparison: str) -> list[Column]:
+    return [_column(heading, comparison, _value), _column(_INTERVAL, comparison, _bounds)]
+
+
+def _share(estimate: Measured) -> str:
+    return percent(estimate.value) if estimate.value >= 1e-3 else f"{100 * estimate.value:.2f} %"
+
+
+def _count(*comparisons: str) -> Column:
+    return "n", lambda cell: next(str(cell.estimates[name].n) for name in comparisons if name in cell.estimates)
+
+
+def _table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: Sequence[Column]) -> list[Table]:
+    """None without rows. A column that no row fills is left out."""
+    leading: list[Column] = []
+    if any(cell.workers > 1 for cell in cells):
+        leading.append(("workers", lambda cell: str(cell.workers)))
+    if any(cell.hosts > 1 for cell in cells):
+        leading.append(("hosts", lambda cell: str(cell.hosts)))
+    filled = [(heading, text) for heading, text in (*leading, *columns) if any(text(cell) != NOTHING for cell in cells)]
+    rows = []
+    for cell in cells:
+        mark = " (oversubscribed)" if cell.oversubscribed and group.timed else ""
+        rows.append(Row((literal(cell.label) + mark, *(text(cell) for _, text in filled))))
+    headings = ("configuration", *(heading for heading, _ in filled))
+    numeric = frozenset(range(1, len(headings)))
+    title = f"{title} ({literal(group.title)})"
+    return [Table(f"{group.study}.{group.name}.{name}", title, headings, tuple(rows), numeric)] if rows else []
+
+
+def baseline_words(group: Group) -> str:
+    return literal(group.baselines[0].title) if len(group.baselines) == 1 else "each row's baseline"
+
+
+def speed_table(group: Group) -> list[Table]:
+    cells = group.having("throughput")
+    columns = [_column("steps/s", "throughput", lambda estimate: whole(estimate.value))]
+    if not group.having("speedup"):
+        columns += [_column(_INTERVAL, "throughput", interval), _count("throughput")]
+        return _table(group, "speedup", "Environment steps per second", cells, columns)
+    title = f"Speedup over {baseline_words(group)}"
+    if group.scaling == "weak":
+        title = f"Scaled speedup over {baseline_words(group)}"
+        columns.insert(0, ("envs", lambda cell: str(cell.configuration.get("environments", NOTHING))))
+    columns += _with_interval("speedup", "speedup")
+    if any(cell.workers > 1 for cell in cells):
+        columns.append(_column("efficiency", "efficiency", _share))
+    return _table(group, "speedup", title, cells, [*columns, _count("speedup", "throughput")])
+
+
+def time_table(group: Group) -> list[Table]:
+    columns = [
+        *_with_interval("collecting", "collecting_microseconds"),
+        *_with_interval("learning", "learning_microseconds"),
+        _count("collecting_microseconds"),
+    ]
+    title = "Microseconds per environment step, by phase"
+    return _table(group, "time", title, group.having("collecting_microseconds"), columns)
+
+
+def held_seeds(share: Measured) -> str:
+    return f"{round(share.value * share.n)} of {share.n}"
+
+
+def target_tables(group: Group) -> list[Table]:
+    """Steps and seconds have a table each, since both intervals do not fit into one."""
+    tables = []
+    held = _column("seeds that held it", "held_share", lambda share: whole(share.value * share.n))
+    for unit in ("steps", "seconds"):
+        cells = group.having(f"held_{unit}")
+        for target in dict.fromkeys(cell.target for cell in cells):
+            title = f"Median {unit} until a return of {target:g} is held"
+            columns = [*_with_interval(unit, f"held_{unit}"), held, _count(f"held_{unit}")]
+            aiming = [cell for cell in cells if cell.target == target]
+            tables += _table(group, f"{unit}_to_target", title, aiming, columns)
+    return tables
+
+
+def final_tables(group: Group) -> list[Table]:
+    tables = []
+    for quantity in ("return", "error"):
+        name = f"last_{quantity}"
+        title = f"Mean final {quantity}"
+        if group.having(f"{name}_gain"):
+            title += f", and its difference from {baseline_words(group)}"
+        columns = [*_with_interval(quantity, name), *_with_interval("difference", f"{name}_gain"), _count(name)]
+        tables += _table(group, f"final_{quantity}", title, group.having(name), columns)
+    return tables
+
+
+def communicating(group: Group) -> list[Cell]:
+    return group.having(*(f"{kind}_bytes" for kind in TRAFFIC_KINDS))
+
+
+def communication_table(group: Group) -> list[Table]:
+    columns = [_column(kind, f"{kind}_bytes", lambda estimate: number(estimate.value / 1e3)) for kind in TRAFFIC_KINDS]
+    columns += [_column(time, f"{time}_share", _share) for time in ("transfer", "waiting")]
+    columns.append(("n", lambda cell: str(len(cell.runs))))
+    title = "Kilobytes per round by kind, and communication's shares of the time"
+    return _table(group, "communication", title, communicating(group), columns)
+
+
+def transfer_table(group: Group) -> list[Table]:
+    columns = [
+        _column(kind, f"{kind}_milliseconds", lambda estimate: f"{estimate.value:,.3f}") for kind in TRAFFIC_KINDS
+    ]
+    columns += [_column("share", "transfer_share", _share), _column(_INTERVAL, "transfer_share", percent_interval)]
+    title = "Milliseconds of transfer per round by kind, and their share of the time"
+    return _table(group, "transfer", title, communicating(group), columns)
+
+
+def comparison_table(study: str, title: str, estimates: Sequence[Measured]) -> Table:
+    """Of one of the study's own comparisons."""
+    rows = []
+    for estimate in estimates:
+        subject = literal(estimate.subject.removeprefix(f"{study}."))
+        if estimate.oversubscribed:
+            subject += " (oversubscribed)"
+        baseline = literal(estimate.baseline.removeprefix(f"{study}.")) or NOTHING
+        rows.append(Row((subject, baseline, number(estimate.value), interval(estimate), str(estimate.n))))
+    columns = ("configuration", "baseline", "estimate", _INTERVAL, "n")
+    table = Table(estimates[0].comparison, title, columns, tuple(rows), frozenset({2, 3, 4}))
+    return table if any(estimate.baseline for estimate in estimates) else table.without("baseline")
