@@ -25,6 +25,7 @@ from plots.comparing.export import estimates_document
 from plots.material import Material, gather
 from plots.pages.chosen import chosen_studies, first_page, page_for_terminal, relinked, study_names
 from plots.pages.headline import answered_tables
+from plots.pages.machines import write_comparison
 from plots.pages.overview import TITLE, claim_tables, overview_blocks
 from plots.pages.released import *  # noqa: F403
 from plots.pages.run import run_page
@@ -155,6 +156,8 @@ def _run(options: argparse.Namespace) -> str:
         return json.dumps(open_claims(options.records))
     latex = "latex" in options.format
     with figure_options(read_style(options.style) if options.style else None, pdf="pdf" in options.format):
+        if len(options.folders) > 1:
+            return write_comparison(options.folders, options.output, options.only, latex)
         choices = {"only": options.only, "print_only": options.print_only}
         return write_report(options.records, options.output, not options.tables_only, latex=latex, **choices)
 

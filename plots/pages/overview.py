@@ -61,7 +61,7 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     records, tables = material.records, answered_tables(material)
     speed, convergence, scaling, communication, reinforce = tables
     machine = literal(f"{records.usable_cores} cores of {records.plan['machine']['cpu']}")
-    studies = (Link(study.title.partition(":")[0], f"studies/{study.name}") for study in material.studies)
+    studies = (Link(literal(study.title.partition(":")[0]), f"studies/{study.name}") for study in material.studies)
     claims = claim_tables(material, amendments)
     failed = [Paragraph(f"**{len(failures)} runs failed.**")] if (failures := records.plan["failures"]) else []
     marks = any("‡" in str(row.cells[0]) for table in claims for row in table.rows)

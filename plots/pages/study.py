@@ -106,7 +106,7 @@ def study_page(material: Material, amendments: Amendments, study: Study) -> list
     claims = [claim for claim in material.claims if claim.id in study.by_id]
     section = study_section(material, amendments, study)
     return [
-        Heading(1, study.title),
+        Heading(1, literal(study.title)),
         Bullets((Link("Back to the overview", "../report"),)),
         *earlier_release(material),
         *stale_blocks(material.records, study.name),

@@ -26,7 +26,7 @@ BLACK, ORANGE, SKY, GREEN, BLUE, VERMILION, PURPLE, GREY = (
     *("#000000", "#e69f00", "#56b4e9", "#009e73", "#0072b2", "#d55e00", "#cc79a7", "#8c959f"),
 )
 # The colours of a user's style replace these, in this order.
-_PALETTE = (BLUE, ORANGE, GREEN, VERMILION, PURPLE, SKY)
+PALETTE = (BLUE, ORANGE, GREEN, VERMILION, PURPLE, SKY)
 
 _STYLE: dict[str, Any] = {
     "font.family": "DejaVu Sans",
@@ -111,7 +111,7 @@ def svg_bytes(drawing: Drawing) -> bytes:
     if settings := _user_style.get():
         resize(drawing, settings)
         if "axes.prop_cycle" in settings:
-            recolour(drawing, _PALETTE, settings["axes.prop_cycle"].by_key().get("color", []))
+            recolour(drawing, PALETTE, settings["axes.prop_cycle"].by_key().get("color", []))
     _allow_powers_on_ticks(drawing)
     # A hundredth of a point is finer than any screen, and further digits are a quarter of the file.
     svg = _COORDINATES.sub(lambda found: _EXTRA_DIGITS.sub(rb"\1", found[0]), _saved(drawing, "svg", {"Date": None}))

@@ -43,7 +43,7 @@ def _character(character: str) -> str:
     if _READ_BY_PDFLATEX.match(character):
         return character
     # XeLaTeX and LuaLaTeX take any character. pdfLaTeX would stop, so it shows the code point.
-    return rf"{{\ifdefined\Umathcode {character}\else[U+{ord(character):04X}]\fi}}"
+    return rf"{{\ifdefined\Umathcode {character}\else[U+{ord(character):04X}]\allowbreak\fi}}"
 
 
 def escaped(text: str) -> str:

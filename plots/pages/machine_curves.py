@@ -1,0 +1,87 @@
+"""The scaling curves of several result folders, matched by workload."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from plots.records import RecordSet
+from plots.standard.curves import Curve, scaling_curves
+
+# These fields of a record's configuration do not change the work of a round, and a time budget may choose them.
+_NOT_WORK = ("seed", "steps", "warmup_rounds", "solved_return")
+
+
+@dataclass(frozen=True)
+class Machine:
+    name: str
+    records: RecordSet
+
+    def settings(self, cell: str) -> dict[str, Any]:
+        """What the first run of a configuration says that it did."""
+        settings = dict(next(iter(self.records.runs[cell].values())).get("configuration", {}))
+        settings.update(settings.pop("hyperparameters", {}))
+        return {key: value for key, value in settings.items() if key not in _NOT_WORK}
+
+
+@dataclass(frozen=True)
+class Workload:
+    """One group of a study, with the same algorithm and environment on each machine."""
+
+    id: str
+    title: str
+    curves: list[tuple[Machine, Curve]]
+
+    @property
+    def machine_names(self) -> list[str]:
+        return list(dict.fromkeys(machine.name for machine, _ in self.curves))
+
+    def differences(self) -> dict[str, dict[str, Any]]:
+        """The settings in which the machines' runs of the same point differ, each with its value by machine."""
+        values: dict[tuple[str, int, str], dict[str, Any]] = defaultdict(dict)
+        for machine, curve in self.curves:
+            cells = {("baseline", 0): curve.baseline}
+            cells |= {(curve.mode, point.workers): point.speedup.subject for point in curve.points}
+            for (mode, workers), cell in cells.items():
+                for setting, value in machine.settings(cell).items():
+                    values[mode, workers, setting][machine.name] = value
+        different: dict[str, dict[str, Any]] = {}
+        for (_, _, setting), by_machine in values.items():
+            first, *others = by_machine.values()
+            if any(value != first for value in others):
+                different.setdefault(setting, by_machine)
+        return different
+
+
+def folder_names(folders: Sequence[Path]) -> list[str]:
+    """The shortest end of each path that no other has. Raises ValueError if a folder is given twice."""
+    paths = [folder.resolve() for folder in folders]
+    paths = [path.parent if path.name == "records" else path for path in paths]
+    names = []
+    for path in paths:
+        if paths.count(path) > 1:
+            raise ValueError(f"the folder {path} is given twice")
+        length = 1
+        while any(other != path and other.parts[-length:] == path.parts[-length:] for other in paths):
+            length += 1
+        names.append(str(Path(*path.parts[-length:])))
+    return names
+
+
+def workloads_of(machines: Sequence[Machine], studies: Sequence[str]) -> list[Workload]:
+    """Without `studies`, those of all studies."""
+    workloads: dict[tuple[Any, ...], Workload] = {}
+    for machine in machines:
+        for curve in scaling_curves(machine.records):
+            if not curve.points or (studies and curve.study not in studies):
+                continue
+            settings = machine.settings(curve.baseline)
+            # An environment's file may lie elsewhere on each machine. Its path is then listed as a difference.
+            environment = Path(str(settings.get("environment")).removeprefix("py:")).name
+            name = f"{curve.study}.{curve.group}"
+            key = (name, curve.scaling, settings.get("algorithm"), environment)
+            workloads.setdefault(key, Workload(name, curve.title, [])).curves.append((machine, curve))
+    return list(workloads.values())

@@ -1,0 +1,102 @@
+"""The page that compares how the machines of several result folders scale."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import ExitStack
+from pathlib import Path
+
+from plots.archive import records_in, unpacked
+from plots.lazy_record import read_lazily
+from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
+from plots.pages.machine_curves import Machine, Workload, folder_names, workloads_of
+from plots.pages.machines_figure import machines_figure
+from plots.pages.stale import stale_text
+from plots.records import load_records
+from plots.render.blocks import Block, Heading, Paragraph, Row, Table
+from plots.render.files import figure_and_table_files, page_files, write_files
+from plots.render.formats import NOTHING, inline, interval, number, percent, whole
+from plots.render.text import literal
+from prl.records import void_timings
+
+_PAGE = "machines"
+_TITLE = "Scaling on several machines"
+
+
+def _machines_table(machines: Sequence[Machine]) -> Table:
+    rows = []
+    for machine in machines:
+        records = machine.records
+        hardware = (records.plan["machine"]["cpu"], records.usable_cores)
+        build = (records.plan["build"].get(key, NOTHING) for key in ("instruction_set", "commit"))
+        rows.append(Row(tuple(map(literal, (machine.name, *hardware, *build, records.profile["name"])))))
+    columns = ("machine", "CPU", "cores", "instruction set", "commit", "profile")
+    return Table("machines", "The machines, named after their result folders", columns, tuple(rows), frozenset({2}))
+
+
+def _speedup_table(workload: Workload) -> Table:
+    points = [(curve.mode, point, machine) for machine, curve in workload.curves for point in curve.points]
+    rows = []
+    for mode, point, machine in sorted(points, key=lambda entry: (entry[0], entry[1].workers)):
+        speedup = point.speedup
+        cells = (
+            literal(mode) + (" (oversubscribed)" if speedup.oversubscribed else ""),
+            str(point.workers),
+            literal(machine.name),
+            whole(point.throughput.value),
+            inline(number(speedup.value), interval(speedup)),
+            percent(point.efficiency.value) if point.efficiency else NOTHING,
+            str(speedup.n),
+        )
+        rows.append(Row(cells))
+    title = f"Speedup over each machine's own baseline: {workload.title}"
+    for setting, by_machine in workload.differences().items():
+        values = " and ".join(f"{value} on {name}" for name, value in by_machine.items())
+        title += f". The setting {setting} differs: it is {values}"
+    columns = ("parallel mode", "workers", "machine", "steps/s", "speedup", "efficiency", "n")
+    return Table(workload.id, literal(title), columns, tuple(rows), frozenset({1, 3, 4, 5, 6}), frozenset({4}))
+
+
+def _warnings(machines: Sequence[Machine]) -> list[str]:
+    warnings = []
+    if len({machine.records.plan["build"].get("source_digest") for machine in machines}) > 1:
+        warnings.append("The machines ran different versions of prl, so a difference may come from the code.")
+    for machine in machines:
+        texts = void_timings(machine.records.plan["machine"]), stale_text(machine.records)
+        warnings += [literal(f"{machine.name}: {text}") for text in texts if text]
+    return warnings
+
+
+def _page(machines: Sequence[Machine], studies: Sequence[str]) -> list[Block]:
+    workloads = workloads_of(machines, studies)
+    shared = [workload for workload in workloads if len(workload.machine_names) > 1]
+    unmatched = []
+    for machine in machines:
+        if alone := [workload.id for workload in workloads if workload.machine_names == [machine.name]]:
+            unmatched.append(f"Only {machine.name} has the work of {', '.join(alone)}, so that is not compared.")
+        elif not any(machine.name in workload.machine_names for workload in shared):
+            unmatched.append(f"{machine.name} has no scaling curve to compare.")
+    if not shared:
+        reason = "no two folders timed the same group of a study with the same algorithm and environment."
+        raise ValueError(" ".join([reason, *unmatched]))
+    return [
+        Heading(1, _TITLE),
+        *map(Paragraph, [*_warnings(machines), *map(literal, unmatched)]),
+        _machines_table(machines),
+        machines_figure(shared),
+        *map(_speedup_table, shared),
+    ]
+
+
+def write_comparison(folders: Sequence[Path], output: Path, only: Sequence[str], latex: bool) -> str:
+    """Returns the tables for a terminal. Raises ValueError if the folders have no workload in common."""
+    with ExitStack() as archives:
+        machines = []
+        for name, folder in zip(folder_names(folders), folders, strict=True):
+            files = archives.enter_context(unpacked(records_in(folder)))
+            machines.append(Machine(name, load_records(files, read_lazily)))
+        known = [name for machine in machines for name in study_names(machine.records.plan)]
+        blocks = _page(machines, chosen_studies(only, known))
+    warning = " ".join(_warnings(machines))
+    write_files(output, page_files(_PAGE, _TITLE, blocks) | figure_and_table_files(_PAGE, blocks, latex, warning))
+    return f"{page_for_terminal(blocks)}\n\nreport: {output}/{_PAGE}.html, {output}/{_PAGE}.md"

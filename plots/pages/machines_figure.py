@@ -1,0 +1,70 @@
+"""Speedup by workers on several machines: a panel for each workload, a colour for each machine."""
+
+from __future__ import annotations
+
+import math
+import textwrap
+from collections.abc import Sequence
+from itertools import cycle
+from typing import Any
+
+from matplotlib import pyplot as plt
+from matplotlib.axes import Axes
+from matplotlib.lines import Line2D
+
+from plots.pages.machine_curves import Workload
+from plots.render.blocks import Figure
+from plots.render.drawing import BLACK, GREY, PALETTE, legend_label, style, svg_bytes
+
+_NAME = "machines"
+_MOST_PANELS_ACROSS = 3
+_MARKERS = "os^DvPX<>ph*"
+_DASHES = ("-", "--", "-.")
+Looks = dict[str, dict[str, Any]]
+
+
+def _draw_panel(axes: Axes, workload: Workload, machines: Looks, modes: Looks) -> None:
+    counts = set()
+    for machine, curve in workload.curves:
+        colour = machines[machine.name]["color"]
+        points = [point for point in curve.points if not point.speedup.faults]
+        workers = [curve.baseline_workers, *(point.workers for point in points)]
+        counts.update(workers)
+        speedups = [1.0, *(point.speedup.value for point in points)]
+        axes.plot(workers, speedups, color=colour, linestyle=modes[curve.mode]["linestyle"])
+        for point in points:
+            speedup = point.speedup
+            fill = "white" if speedup.oversubscribed else colour
+            axes.vlines(point.workers, speedup.low, speedup.high, color=colour, linewidth=1)
+            axes.plot(point.workers, speedup.value, modes[curve.mode]["marker"], color=colour, markerfacecolor=fill)
+    title = workload.title + (" (settings differ)" if workload.differences() else "")
+    axes.set_title(textwrap.fill(title, 36), fontsize=9.5)
+    axes.axhline(1, color=GREY, linewidth=0.8)
+    axes.set_xscale("log", base=2)
+    axes.set_xticks(sorted(counts), [str(count) for count in sorted(counts)])
+    axes.minorticks_off()
+    axes.set(xlabel="workers", ylabel="speedup")
+
+
+def machines_figure(workloads: Sequence[Workload]) -> Figure:
+    names = dict.fromkeys(name for workload in workloads for name in workload.machine_names)
+    colours = PALETTE if len(names) <= len(PALETTE) else plt.get_cmap("turbo", len(names))(range(len(names)))
+    machines: Looks = {name: {"color": colour} for name, colour in zip(names, colours, strict=False)}
+    modes: Looks = {}
+    mode_names = dict.fromkeys(curve.mode for workload in workloads for _, curve in workload.curves)
+    for mode, marker, dashes in zip(mode_names, cycle(_MARKERS), cycle(_DASHES)):
+        modes[mode] = {"color": BLACK, "marker": marker, "linestyle": dashes, "linewidth": 1}
+    across = min(len(workloads), _MOST_PANELS_ACROSS)
+    down = math.ceil(len(workloads) / across)
+    with style(_NAME):
+        drawing = plt.figure(figsize=(1.2 + 3.2 * across, 3.1 * down), layout="constrained")
+        for place, workload in enumerate(workloads, start=1):
+            _draw_panel(drawing.add_subplot(down, across, place), workload, machines, modes)
+        for looks, anchor, height in ((machines, "lower center", 1), (modes, "upper center", 0)):
+            handles = [Line2D([], [], label=legend_label(name), **look) for name, look in looks.items()]
+            drawing.legend(handles=handles, loc=anchor, bbox_to_anchor=(0.5, height), ncols=across + 1, fontsize=9)
+        caption = (
+            "Each speedup is relative to the baseline on the same machine, and bars are 95 % intervals. A hollow mark "
+            "had more busy workers than cores. An estimate that fails a check is only in the table."
+        )
+        return Figure(_NAME, svg_bytes(drawing), caption, "Speedup by workers, for each machine and parallel mode.")
