@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Sequence
 from functools import partial
 
+from experiments.criteria.quantities import communication_share as communication_share
 from plots.learning import held_from
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
@@ -61,11 +62,6 @@ def speedup(rules: Rules, cell: str, serial: str) -> tuple[str, str]:
 
 def round_bytes(purpose: str, record: Record) -> float:
     return float(record["communication"][purpose]["bytes"] / record["counts"]["rounds"])
-
-
-def communication_share(time: str, record: Record) -> float:
-    spent = sum(purpose[time] for purpose in record["communication"].values())
-    return float(spent / (record["seconds"]["collect"] + record["seconds"]["learn"]))
 
 
 def communication(rules: Rules, cell: str) -> list[str]:

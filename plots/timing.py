@@ -102,6 +102,10 @@ class Timing:
         assert definition is not None
         return int(definition["workers"])
 
+    def hosts(self, cell: str) -> int:
+        """How many real hosts its ranks span."""
+        return int((self._records.cell(f"{self.regime}.{cell}") or {}).get("hosts", 1))
+
     def oversubscribed(self, cell: str) -> bool:
         """More workers than usable cores, all of which want one. Workers that wait do not, unless they learn."""
         definition = self._records.cell(f"{self.regime}.{cell}")
@@ -110,7 +114,9 @@ class Timing:
         processes = int(definition["workers"])
         if cell.startswith(("torch-parallel", "torch-ray-vector")):
             processes += 1  # the main process, which chooses every action
-        return wanting and processes > self._records.usable_cores
+        if self.hosts(cell) > 1 and any(run.get("oversubscribed") for run in self.launches(cell).values()):
+            return True  # one host may be short of cores although all together are not
+        return wanting and processes > (definition.get("cores_of_hosts") or self._records.usable_cores)
 
     def speed(self, cell: str) -> Measured | None:
         return self.estimates.of("ppo.speed", cell)

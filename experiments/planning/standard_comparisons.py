@@ -84,7 +84,8 @@ def _may_differ(subjects: list[Configuration], baseline: Configuration) -> tuple
     if keys - PLACING_OPTIONS:
         # An option may set hyperparameters of other names, as a preset does.
         keys |= {"preset", "algorithm", "env"} if "config" in keys else {"preset"}
-    if "program" in keys or any(cell.hosts != baseline.hosts for cell in subjects):
+    if "program" in keys:
+        # It may give the run only some of the cores, as emulated hosts do.
         keys.add("the machine")
     return tuple(sorted(keys))
 
@@ -167,13 +168,15 @@ def standard_comparisons(
 ) -> tuple[Declaration, ...]:
     """Those that a study needs beside the ones that it has `declared`. Raises ValueError."""
     shown = [cell for cell in cells if cell.shows and not cell.control]
+    speedups = [declaration for declaration in declared if declaration.id == f"{study_name}.speedup"]
     found: list[Declaration] = []
     for group_name in dict.fromkeys(cell.group for cell in shown):
         group = [cell for cell in shown if cell.group == group_name]
         found += _of_each(study_name, group)
         by_baseline: dict[str, list[Configuration]] = {}
         for cell in group:
-            baseline = _baseline_of(cell, group)
+            chosen = [name for speedup in speedups for name in speedup.baselines_of(cell.name) if name]
+            baseline = chosen[0] if chosen else _baseline_of(cell, group)
             if baseline != cell.name:
                 by_baseline.setdefault(baseline, []).append(cell)
         for number, (baseline, subjects) in enumerate(by_baseline.items(), 1):

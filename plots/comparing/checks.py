@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from experiments.criteria.quantities import hosts_of
 from plots.records import Record
 from prl.measuring.estimates import FEWEST
 from prl.statistics import Estimate
@@ -63,7 +64,7 @@ def staleness_faults(plan: dict[str, Any], cells: Sequence[str]) -> list[str]:
     return []
 
 
-def _settings(record: Record, differs: set[str]) -> dict[str, Any]:
+def _settings(record: Record, differs: set[str], machine_keys: Sequence[str]) -> dict[str, Any]:
     """What the run says that it did, by option. What follows from an option that may differ is left out."""
     configuration = record.get("configuration", {})
     settings = {option: configuration.get(key) for key, option in _PROBLEM.items()}
@@ -72,7 +73,7 @@ def _settings(record: Record, differs: set[str]) -> dict[str, Any]:
             settings |= {option: configuration.get(key) for key, option in _SIZES.items()}
         settings |= {key.replace("_", "-"): value for key, value in configuration.get("hyperparameters", {}).items()}
     settings["the build"] = [record.get("provenance", {}).get(key) for key in _BUILD]
-    settings["the machine"] = [record.get("machine", {}).get(key) for key in ("cpu", "usable_cores")]
+    settings["the machine"] = [record.get("machine", {}).get(key) for key in machine_keys]
     return settings
 
 
@@ -85,7 +86,11 @@ def difference_faults(
     definitions: Sequence[dict[str, Any]], pairs: Iterable[tuple[Record, Record]], differs: set[str]
 ) -> list[str]:
     """Compares the two sides' entries in the plan, and what the records of each pair say of themselves."""
-    sides = [(_settings(subject, differs), _settings(baseline, differs)) for subject, baseline in pairs]
+    sides = []
+    for first, second in pairs:
+        # A run across hosts is meant to have other cores than one on a single host.
+        machine_keys = ("cpu", "usable_cores") if hosts_of(first) == hosts_of(second) == 1 else ("cpu",)
+        sides.append((_settings(first, differs, machine_keys), _settings(second, differs, machine_keys)))
     sides.append((_planned(definitions[0]), _planned(definitions[1])))
     different: set[str] = set()
     for subject, baseline in sides:

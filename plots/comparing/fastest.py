@@ -55,7 +55,9 @@ def _unbeaten(estimates: Estimates, declaration: Declaration, cells: list[str]) 
 def _qualifies(estimates: Estimates, declaration: Declaration, cell: str) -> bool:
     if not declaration.only_if:
         return True
-    condition = quantity_of(replace(declaration, quantity=declaration.only_if), estimates.method)
+    # Only a study's own function shares the quantity's arguments.
+    arguments = declaration.arguments if ":" in declaration.only_if else {}
+    condition = quantity_of(replace(declaration, quantity=declaration.only_if, arguments=arguments), estimates.method)
     runs = estimates.records.runs[cell].values()
     return 2 * sum(map(condition, runs)) > len(runs)
 

@@ -56,7 +56,8 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
         yield f"The fastest configuration{among} was **{name}**, at {speed}."
         yield from _ties(group, winner)
     elif set(sides.values()) == {Side.BELOW}:
-        yield f"The fastest configuration{among} was **{literal(baseline.title)}**. With {name}, training ran at {speed}."
+        yield f"The fastest configuration{among} was **{literal(baseline.title)}**."
+        yield f"With {name}, training ran at {speed}."
     else:
         yield f"No configuration{among} was clearly the fastest. The best candidate was {name}, at {speed}."
     if work_factor(cell, baseline) != 1:

@@ -152,7 +152,7 @@ def groups_of(records: RecordSet, study: str) -> list[Group]:
         if entry.fastest:
             continue
         for row in Estimates(records).rows(entry):
-            estimates[row.subject][entry.id.removeprefix(f"{study}.")] = row
+            estimates[row.subject].setdefault(entry.id.removeprefix(f"{study}."), row)
         if "target" in entry.arguments:
             targets |= {name: entry.arguments["target"] for name, _ in entry.rows(planned)}
     baselines = [row.baseline for rows in estimates.values() for row in rows.values() if row.baseline]

@@ -17,6 +17,7 @@ from experiments.criteria.quantities import (
 from plots.render.formats import number, whole
 from plots.render.text import literal
 from plots.standard.groups import Cell, Group
+from plots.standard.tables import communicating
 
 _MOST_NAMES = 8
 
@@ -165,6 +166,10 @@ def communication_notes(group: Group) -> Iterator[str]:
             "Threads and processes share memory. What they read in place counts as bytes and takes no transfer time, "
             "but gradients between threads are not counted."
         )
+    if any(cell.configuration.get("schedule") == "pipelined" for cell in group.measured):
+        yield "In a pipeline, waiting adds up the learner's and that of the thread that collects beside it."
+    if any(cell.configuration.get("environment", "").startswith(("gym:", "py:")) for cell in communicating(group)):
+        yield "What a worker exchanges with its own Python interpreter counts as collection time."
 
 
 def missing_runs(group: Group) -> Iterator[str]:

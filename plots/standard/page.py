@@ -24,7 +24,7 @@ from plots.studies import Stated
 _SCALING = {
     "strong": "**Strong scaling** divides a fixed problem among the workers. Speedup is a configuration's steps/s over "
     "its baseline's, in pairs of runs that took turns.",
-    "weak": "**Weak scaling** gives each worker the same number of environments, so the problem grows with the workers. "
+    "weak": "**Weak scaling** gives each worker the same number of environments, so the problem grows with them. "
     "Scaled speedup is a configuration's steps/s over its baseline's. More steps/s need not reach a return sooner.",
 }
 

@@ -14,6 +14,7 @@ from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Heading
 from plots.render.formats import number, percent, percent_interval, size, whole
 from plots.rules import Rules, steps_per_second
+from plots.standard.page import released_tables, standard_blocks
 from plots.studies import Stated
 from plots.studies.real_workloads.quantities import round_milliseconds
 
@@ -61,17 +62,16 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     speed, communication = map(study.experiment, ("atari.speed", "atari.communication"))
     serial, modes = speed.parameters["serial"], speed.parameters["modes"]
     by_algorithm = {"V-trace": modes, "PPO": communication.parameters["ppo"]}
-    return [
-        stated(speed),
-        tables.mode_table(
-            rules,
-            speed.id,
-            "V-trace on Pong: speed, and milliseconds of a round",
-            "parallel mode|steps/s|speedup|95 % interval|collecting, ms|learning, ms",
-            [([label], [cell, serial]) for cell, label in modes.items()],
-            _speed,
-        ),
-        Heading(3, "Communication"),
+    speed_table = tables.mode_table(
+        rules,
+        speed.id,
+        "V-trace on Pong: speed, and milliseconds of a round",
+        "parallel mode|steps/s|speedup|95 % interval|collecting, ms|learning, ms",
+        [([label], [cell, serial]) for cell, label in modes.items()],
+        _speed,
+    )
+    special = [
+        Heading(3, "The time that communication adds to a round"),
         stated(communication),
         tables.mode_table(
             rules,
@@ -87,6 +87,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
             partial(_communication, documents.tables["D4.communication"]["total_share"]),
         ),
     ]
+    return [*standard_blocks(study, records, special), stated(speed), released_tables(speed_table)]
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

@@ -9,9 +9,10 @@ from experiments.planning.study import Study
 from plots import mode_tables as tables
 from plots.evidence import Judged, conclude, evidence_of
 from plots.records import RecordSet
-from plots.render.blocks import Block, Heading
+from plots.render.blocks import Block, Heading, Table
 from plots.render.formats import number, whole
 from plots.rules import Rules
+from plots.standard.page import released_tables, standard_blocks
 from plots.studies import Stated
 from plots.studies.real_workloads.quantities import round_milliseconds
 from plots.verdicts import not_judged
@@ -37,32 +38,31 @@ def _learning(target: float, rules: Rules, cell: str, serial: str) -> list[str]:
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     rules, experiment = Rules(records, study.name), study.experiment("future.modes")
     planned = {cell.name.partition(".")[2] for cell in study.cells}
-    made: list[Block] = [stated(experiment)]
-    for group, work in experiment.parameters["groups"].items():
+    repeated: list[Table] = []
+    targets = {cell.group: cell.target_return for cell in study.cells if cell.target_return is not None}
+    for group, target in targets.items():
         labels = {f"{group}-{mode}": label for mode, label in experiment.parameters["modes"].items()}
         cells = [cell for cell in labels if cell in planned]
-        made += [
-            Heading(3, work["title"]),
+        repeated += [
             tables.mode_table(
                 rules,
                 f"future.{group}",
-                f"Speedup, and steps and seconds until a return of {work['target']:g} is held",
+                f"{group.upper()}: speedup, and steps and seconds until a return of {target:g} is held",
                 f"parallel mode|speedup|95 % interval|{tables.CONVERGENCE}",
                 [([labels[cell]], [cell, f"{group}-serial"]) for cell in cells],
-                partial(_learning, work["target"]),
+                partial(_learning, target),
             ),
             tables.mode_table(
                 rules,
                 f"future.{group}-bytes",
-                "Bytes a round between workers, and shares of worker 0's time",
+                f"{group.upper()}: bytes a round between workers, and shares of worker 0's time",
                 f"parallel mode|{tables.COMMUNICATION}",
                 [([labels[cell]], [cell]) for cell in cells if not cell.endswith("serial")],
                 tables.communication,
             ),
         ]
     cost = study.experiment("future.synchronisations")
-    return [
-        *made,
+    special = [
         Heading(3, "What TRPO's extra all-reduces cost"),
         stated(cost),
         tables.mode_table(
@@ -74,6 +74,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
             _synchronisations,
         ),
     ]
+    return [*standard_blocks(study, records, special), stated(experiment), released_tables(*repeated)]
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

@@ -6,11 +6,12 @@ from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.comparing.pairing import pairs_of
 from plots.evidence import Judged
-from plots.mode_tables import declared_speedup, setting_sentence
+from plots.mode_tables import declared_speedup
 from plots.records import RecordSet
-from plots.render.blocks import Block, Heading, Paragraph, Row, Table
+from plots.render.blocks import Block, Row, Table
 from plots.render.formats import NOTHING, whole
 from plots.rules import Rules, steps_per_second
+from plots.standard.page import released_tables, standard_blocks
 from plots.studies import Stated
 from plots.what_pays import what_pays_blocks
 
@@ -36,11 +37,8 @@ def sweep_table(study: Study, records: RecordSet) -> Table:
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
-    sweep: list[Block] = [stated(study.experiment("workers.sweep")), sweep_table(study, records)]
-    for group in study.experiment("workers.sweep").parameters["workloads"]:
-        if setting := setting_sentence(records, f"{study.name}.{group}-serial"):
-            sweep.append(Paragraph(setting))
-    return [*what_pays_blocks(records), Heading(3, "Up to the physical cores"), *sweep]
+    sweep = [stated(study.experiment("workers.sweep")), released_tables(sweep_table(study, records))]
+    return [*standard_blocks(study, records, what_pays_blocks(records)), *sweep]
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
+from plots.host_column import with_hosts
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, milliseconds, number, percent, percent_interval, size, whole
@@ -65,7 +66,9 @@ def judged_table(experiment: Experiment, documents: Documents, records: RecordSe
     rows = [_judged_row(experiment, timing, row) for timing in timings for row in document_rows(documents)]
     columns = ("regime", "communication", "doc. ms", "doc. share", "ms per round", "share", "95 % interval", "n", "verdict")
     title = f"{documents.tables[experiment.id]['title']}: MPI with 4 workers against the document"
-    return Table(experiment.id, title, columns, tuple(rows), frozenset(range(2, 8)))
+    table = Table(experiment.id, title, columns, tuple(rows), frozenset(range(2, 8)))
+    cell = experiment.parameters["judged_cell"]
+    return with_hosts(table, [timing.hosts(cell) for timing in timings for _ in document_rows(documents)], 2)
 
 
 def _detail_row(timing: Timing, label: str, cell: str) -> Row:
@@ -99,7 +102,8 @@ def detail_table(experiment: Experiment, records: RecordSet, regime: str) -> Tab
         *("bytes", "messages", "n"),
     )
     title = f"A round by number of workers, {REGIME_NAMES[regime]}; (o): more workers than cores"
-    return Table(experiment.id, title, columns, tuple(rows), frozenset(range(1, 11)))
+    table = Table(experiment.id, title, columns, tuple(rows), frozenset(range(1, 11)))
+    return with_hosts(table, [timing.hosts(row.cell) for row in experiment.rows if timing.exists(row.cell)], 2)
 
 
 def communication_tables(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Table]:

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.definitions import Row as Definition
 from experiments.criteria.documents import Documents
+from plots.host_column import with_hosts
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, whole
@@ -28,6 +29,7 @@ class SpeedRow:
     speed: Estimate | None
     speedup: Estimate | None
     verdict: Verdict
+    hosts: int = 1
 
 
 def regime_title(records: RecordSet, regime: str) -> str:
@@ -88,14 +90,14 @@ def speed_rows(experiment: Experiment, documents: Documents, records: RecordSet,
         speed = timing.speed(row.cell)
         if speed is None:
             verdict = not_run(timing.why_missing(row.cell))
-            rows.append(SpeedRow(row, workers, *figures, None, None, verdict))
+            rows.append(SpeedRow(row, workers, *figures, None, None, verdict, timing.hosts(row.cell)))
             continue
         speedup = Estimate(1.0, 1.0, 1.0, speed.n) if row.baseline else timing.estimates.of("ppo.speedup", row.cell, baseline)
         if speedup is None:
             verdict = not_run(f"no serial launch to hold it against: {timing.why_missing(baseline)}")
         else:
             verdict = _verdict(timing, row, workers, baseline, figures[1])
-        rows.append(SpeedRow(row, workers, *figures, speed, speedup, verdict))
+        rows.append(SpeedRow(row, workers, *figures, speed, speedup, verdict, timing.hosts(row.cell)))
     return rows
 
 
@@ -113,7 +115,8 @@ def _cells(row: SpeedRow) -> Row:
 
 def speed_table(experiment: Experiment, title: str, rows: list[SpeedRow]) -> Table:
     columns = ("configuration", "W", "doc. steps/s", "doc. speedup", "steps/s", "speedup", "95 % interval", "n", "verdict")
-    return Table(experiment.id, title, columns, tuple(map(_cells, rows)), frozenset(range(1, 8)))
+    table = Table(experiment.id, title, columns, tuple(map(_cells, rows)), frozenset(range(1, 8)))
+    return with_hosts(table, [row.hosts for row in rows], 2)
 
 
 def speed_tables(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Table]:

@@ -42,6 +42,14 @@ def _doubling_axis(axes: Axes) -> None:
     axes.set_xlabel("workers W")
 
 
+def _across(timing: Timing, pattern: str) -> str:
+    """What a curve's label adds where its cells span hosts."""
+    hosts = sorted({timing.hosts(pattern.format(workers)) for workers in _WORKERS} - {1})
+    if not hosts:
+        return ""
+    return f", {hosts[0]} hosts" if len(hosts) == 1 else f", {hosts[0]} to {hosts[-1]} hosts"
+
+
 def _speedup_line(axes: Axes, timing: Timing, family: tuple[str, str, str, str, str, float]) -> None:
     label, pattern, baseline, colour, marker, size = family
     points = []
@@ -57,7 +65,7 @@ def _speedup_line(axes: Axes, timing: Timing, family: tuple[str, str, str, str, 
             [workers], [speedup.value], yerr=None if np.isnan(speedup.low) else bars, fmt=marker, color=colour,
             markerfacecolor="white" if over else colour, markersize=size, capsize=3, zorder=3,
         )  # fmt: skip
-    axes.plot([], [], color=colour, marker=marker, label=label)
+    axes.plot([], [], color=colour, marker=marker, label=label + _across(timing, pattern))
 
 
 def speedup_figure(documents: Documents, records: RecordSet) -> Figure | None:
@@ -102,8 +110,9 @@ def communication_figure(experiment: Experiment, documents: Documents, records: 
         drawing, panels = plt.subplots(1, 2, figsize=(8.6, 3.9), sharey=True, gridspec_kw={"wspace": 0.08})
         for axes, regime in zip(panels, ("as_is", "wait"), strict=True):
             timing = Timing(records, regime)
+            link = _across(timing, "mpi-{}") or ", shared memory"
             for purpose, colour, row in purposes:
-                for mode, label, marker in (("torch-ray", "Ray", "D"), ("mpi", "prl (MPI, shared memory)", "o")):
+                for mode, label, marker in (("torch-ray", "Ray", "D"), ("mpi", f"prl (MPI{link})", "o")):
                     cells = [(w, f"{mode}-{w}") for w in _WORKERS[1:] if timing.launches(f"{mode}-{w}")]
                     shares = [100 * timing.typical(cell, partial(share, purposes=(purpose,))) for _, cell in cells]
                     over = [timing.oversubscribed(cell) for _, cell in cells]

@@ -23,9 +23,9 @@ from plots.render.blocks import Block, Bullets, Heading, Paragraph
 from plots.render.formats import number, whole
 from plots.render.text import Link
 from plots.rules import Rules, final_return, steps_per_second
+from plots.standard.page import released_tables, standard_blocks
 from plots.studies import Stated
 from plots.studies.real_workloads import quantities as quantity
-from plots.studies.real_workloads.figures import convergence_figure, phases_figure
 
 
 def _speed(rules: Rules, cell: str, serial: str) -> list[str]:
@@ -52,17 +52,18 @@ def _returns(rules: Rules, cell: str) -> list[str]:
     ]
 
 
-def _speed_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
-    experiment = study.experiment("real.speedup")
-    workloads, modes = experiment.parameters["workloads"], experiment.parameters["modes"]
-    rows = [((name, label), group, mode) for group, name in workloads.items() for mode, label in modes.items()]
-    planned = {cell.name.partition(".")[2] for cell in study.cells}
-    figure = phases_figure(rules, workloads, modes)
-    return [
-        Heading(3, "Speedup and communication"),
-        Paragraph("These timings cover the first rounds of training, with an untrained policy and without start-up."),
-        Bullets((Link("Whole trainings to a target return, with start-up", "whole_training"),)),
-        stated(experiment),
+def _mode_rows(study: Study) -> list[tuple[tuple[str, str], str, str]]:
+    """The labels, the group and the mode of each."""
+    parameters = study.experiment("real.speedup").parameters
+    modes = parameters["modes"].items()
+    return [((name, label), group, mode) for group, name in parameters["workloads"].items() for mode, label in modes]
+
+
+def _released(study: Study, rules: Rules) -> Block:
+    rows = _mode_rows(study)
+    learning = study.experiment("real.convergence").parameters
+    modes = study.experiment("real.speedup").parameters["modes"]
+    return released_tables(
         mode_table(
             rules,
             "real.speedup",
@@ -71,7 +72,6 @@ def _speed_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
             [(labels, [f"{group}-{mode}", f"{group}-serial"]) for labels, group, mode in rows],
             _speed,
         ),
-        *([figure] if figure else []),
         mode_table(
             rules,
             "real.communication",
@@ -80,10 +80,21 @@ def _speed_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
             [(labels, [f"{group}-{mode}"]) for labels, group, mode in rows if mode != "serial"],
             communication,
         ),
-        Paragraph(
-            "What a worker exchanges with its own Python interpreter counts as collection time. "
-            "In a pipeline, waiting adds up the learner's and that of the thread that collects beside it."
+        mode_table(
+            rules,
+            "real.convergence",
+            f"PPO on InvertedPendulum-v5: steps and seconds until a return of {learning['target']:g} is held",
+            f"parallel mode|{CONVERGENCE}",
+            [([modes[mode]], [f"pendulum-{mode}"]) for mode in learning["modes"]],
+            partial(convergence, learning["target"]),
         ),
+    )
+
+
+def _special_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
+    planned = {cell.name.partition(".")[2] for cell in study.cells}
+    returns = study.experiment("real.returns")
+    return [
         Heading(3, "Does a synthetic step cost predict the simulator?"),
         stated(study.experiment("real.prediction")),
         mode_table(
@@ -93,31 +104,11 @@ def _speed_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
             "environment|parallel mode|T, us|predicted speedup|real speedup|steps/s, predicted over real|95 % interval",
             [
                 (labels, [f"{group}-{name}" for name in (f"busy-{mode}", mode, "serial")])
-                for labels, group, mode in rows
+                for labels, group, mode in _mode_rows(study)
                 if f"{group}-busy-{mode}" in planned
             ],
             _prediction,
         ),
-    ]
-
-
-def _learning_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
-    learning, returns = study.experiment("real.convergence"), study.experiment("real.returns")
-    target, labels = learning.parameters["target"], study.experiment("real.speedup").parameters["modes"]
-    modes = {f"pendulum-{mode}": labels[mode] for mode in learning.parameters["modes"]}
-    figure = convergence_figure(rules, modes, target)
-    return [
-        Heading(3, "Convergence"),
-        stated(learning),
-        mode_table(
-            rules,
-            "real.convergence",
-            f"PPO on InvertedPendulum-v5: steps and seconds until a return of {target:g} is held",
-            f"parallel mode|{CONVERGENCE}",
-            [([label], [cell]) for cell, label in modes.items()],
-            partial(convergence, target),
-        ),
-        *([figure] if figure else []),
         Heading(3, "Returns beside published ones"),
         stated(returns),
         mode_table(
@@ -133,7 +124,14 @@ def _learning_blocks(study: Study, rules: Rules, stated: Stated) -> list[Block]:
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     rules = Rules(records, study.name)
-    return [*_speed_blocks(study, rules, stated), *_learning_blocks(study, rules, stated)]
+    return [
+        *standard_blocks(study, records, _special_blocks(study, rules, stated)),
+        Paragraph("The speedups cover the first rounds of training, with an untrained policy."),
+        Bullets((Link("Whole trainings to a target return, with start-up", "whole_training"),)),
+        stated(study.experiment("real.speedup")),
+        stated(study.experiment("real.convergence")),
+        _released(study, rules),
+    ]
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import math
-
+from experiments.criteria.quantities import LAST_EPISODES as LAST_EPISODES
+from experiments.criteria.quantities import last_training_return as last_training_return
 from plots.records import Record
 
-LAST_EPISODES = 100
 _MICROSECONDS = {"us": 1.0, "ms": 1e3, "s": 1e6}
 
 
@@ -23,13 +22,3 @@ def step_cost_microseconds(record: Record) -> float:
 def predicted_speedup(record: Record) -> float:
     """Of a record of experiments/programs/stand_in.py."""
     return float(record["steps_per_second"] / record["serial_steps_per_second"])
-
-
-def last_training_return(record: Record) -> float:
-    """The mean over the episodes of the last rounds, as many rounds as make LAST_EPISODES."""
-    total, episodes = 0.0, 0
-    for point in reversed(record["curve"]):
-        if point["training_episodes"] and episodes < LAST_EPISODES:
-            total += point["training_return"] * point["training_episodes"]
-            episodes += point["training_episodes"]
-    return total / episodes if episodes else math.nan

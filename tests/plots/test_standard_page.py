@@ -1,0 +1,189 @@
+"""The standard page, on records of a model machine whose speedups follow Amdahl's law."""
+
+import math
+from dataclasses import asdict
+from pathlib import Path
+from unittest import mock
+
+import pytest
+import synthetic
+
+from experiments.machine.build import Build
+from experiments.planning.study import load_study
+from plots.comparing.export import declared_estimates
+from plots.records import RecordSet
+from plots.render.blocks import Bullets, Paragraph, Table
+from plots.render.terminal import WIDTH, render_table
+from plots.render.text import plain, spans
+from plots.standard import page
+from plots.standard.answer import answers
+from plots.standard.curves import scaling_curves
+from plots.standard.groups import groups_of
+
+MACHINE = synthetic.MACHINE | {"usable_cores": 64, "physical_cores": 64}
+COLLECT_SECONDS = 9e-5
+LEARN_SECONDS = 1e-5
+STEPS = 10_000
+SWEEP = """
+target_return = 5
+[groups.g]
+options = { workers = "{workers}" }
+cells.serial = {}
+cells."threads-{workers}" = { collect = "threads" }
+cells."mpi-{workers}" = { collect = "mpi", agreement = "all-reduce" }
+"""
+
+
+def curve(returns):
+    return [{"steps": 1000 * at, "seconds": at, "evaluation_return": value} for at, value in enumerate(returns, 1)]
+
+
+def model_record(cell, seed):
+    workers = cell["workers"]
+    collect = STEPS * COLLECT_SECONDS / workers
+    learn = STEPS * LEARN_SECONDS / (workers**0.9 if cell["agreement"] == "all-reduce" else 1)
+    configuration = {key: cell[key] for key in ("collect", "workers", "agreement", "environment")}
+    configuration |= {"environments": cell.get("environments", 64), "step_cost": "none", "seed": seed}
+    configuration["hyperparameters"] = {"epochs": cell["options"].get("n-epochs")}
+    traffic = {"bytes": 40_000 * (workers - 1), "transfer_seconds": collect / 10, "waiting_seconds": 0.0}
+    return {
+        "configuration": configuration,
+        "machine": MACHINE,
+        "counts": {"rounds": 10, "environment_steps": STEPS, "updates": 100},
+        "steps_per_second": STEPS / (collect + learn),
+        "seconds": {"collect": collect, "learn": learn},
+        "communication": {"weights": traffic, "gradients": traffic},
+        "curve": curve(range(1, 11)),
+    }
+
+
+def study_and_records(source, seeds=6):
+    study = load_study(Path("mine.toml"), outside=True, source=source)
+    cells = {cell.name: cell.as_dict() for cell in study.cells_on(Build(Path("prl"), synthetic.BUILD, MACHINE, ()))}
+    plan = {"cells": cells, "machine": MACHINE, "comparisons": list(map(asdict, study.comparisons))}
+    plan["studies"] = {"mine": {"source": source, "left_out": ["No time for gossip."]}}
+    runs = {name: {seed: model_record(cell, seed) for seed in range(1, seeds + 1)} for name, cell in cells.items()}
+    return study, RecordSet(plan, {}, runs, {}, None)
+
+
+def change(records, cell, **fields):
+    for run in records.runs[f"mine.g-{cell}"].values():
+        run.update(fields)
+
+
+def estimates_of(records, cell):
+    return groups_of(records, "mine")[0].known[f"mine.g-{cell}"].estimates
+
+
+def named_as_best(records):
+    (group,) = groups_of(records, "mine")
+    return [text for style, text in spans(answers(group)[0]) if style == "bold"]
+
+
+def page_of(study, records):
+    """Its text, and its tables by id."""
+    with mock.patch("matplotlib.figure.Figure.savefig"):
+        blocks = page.blocks(study, None, records, None)
+    texts = [block.text for block in blocks if isinstance(block, Paragraph)]
+    texts += [item for block in blocks if isinstance(block, Bullets) for item in block.items]
+    return plain(" ".join(texts)), {block.id: block for block in blocks if isinstance(block, Table)}
+
+
+def test_strong_scaling_follows_amdahls_law_and_is_exported():
+    _, records = study_and_records(SWEEP)
+    exported = declared_estimates(records, ["mine"])
+    threads, _ = scaling_curves(records)
+    assert [point.workers for point in threads.points] == [2, 4, 8, 16, 32, 64]
+    for point in threads.points:
+        assert point.speedup.value == pytest.approx(1 / (0.1 + 0.9 / point.workers))
+        assert point.efficiency.value == pytest.approx(point.speedup.value / point.workers)
+        assert point.speedup.bound == point.workers
+        assert point.speedup in exported and point.efficiency in exported
+    assert not any(row.faults for row in exported)
+    assert estimates_of(records, "threads-4")["weights_bytes"].value == 12_000
+
+
+def test_weak_scaling_has_a_bound_only_where_the_environments_grow_in_proportion():
+    source = SWEEP.replace("options = {", 'scaling = "weak"\noptions = { envs = "{4*workers}",')
+    _, records = study_and_records(source + 'cells.more = { collect = "threads", workers = 2, envs = 64 }', seeds=1)
+    speedup = estimates_of(records, "threads-8")["speedup"]
+    assert (speedup.bound, speedup.faults) == (8, ())
+    assert estimates_of(records, "more")["speedup"].bound is None
+
+
+def test_a_speedup_above_its_bound_fails_unless_the_mode_saves_updates():
+    _, records = study_and_records(SWEEP, seeds=3)
+    change(records, "threads-2", steps_per_second=1e7, seconds={})
+    assert estimates_of(records, "threads-2")["speedup"].faults
+    assert "64" in named_as_best(records)[0]
+    change(records, "threads-2", counts={"environment_steps": STEPS, "updates": 25})
+    assert not estimates_of(records, "threads-2")["speedup"].faults
+    assert "0.25" in answers(groups_of(records, "mine")[0])[0]
+
+
+def test_oversubscribed_rows_and_single_runs_are_never_the_fastest():
+    _, records = study_and_records(SWEEP, seeds=3)
+    change(records, "mpi-64", oversubscribed=True)
+    assert "32" in named_as_best(records)[0]
+    change(records, "serial", steps_per_second=1e7, seconds={})
+    assert named_as_best(records) == ["serial"]
+    assert not named_as_best(study_and_records(SWEEP, seeds=1)[1])
+
+
+def test_a_target_is_held_and_seeds_that_miss_it_count():
+    _, records = study_and_records("target_return = 5\ngroups.g.cells.serial = {}")
+    assert estimates_of(records, "serial")["held_steps"].value == 5000
+    for seed in (1, 2, 3, 4):
+        records.runs["mine.g-serial"][seed]["curve"] = curve([9, 0] * 5)
+    estimates = estimates_of(records, "serial")
+    assert estimates["held_share"].value == pytest.approx(2 / 6)
+    assert (estimates["held_steps"].value, estimates["held_steps"].n) == (math.inf, 6)
+    change(records, "serial", curve=curve([9, 9]))
+    assert "held_share" not in estimates_of(records, "serial")
+
+
+def test_each_cell_gets_the_serial_run_of_its_own_problem_or_else_the_fewest_workers():
+    _, records = study_and_records("""
+        [groups.g.cells]
+        long = { n-epochs = 8 }
+        short = { n-epochs = 2 }
+        short-threads = { n-epochs = 2, collect = "threads", workers = 2 }
+        eight = { env = "Acrobot-v1", collect = "threads", workers = 8 }
+        two = { env = "Acrobot-v1", collect = "threads", workers = 2 }
+    """)
+    for cell, baseline, bound in (("short", "long", None), ("short-threads", "short", 2), ("eight", "two", None)):
+        speedup = estimates_of(records, cell)["speedup"]
+        assert (speedup.baseline, speedup.bound, speedup.faults) == (f"mine.g-{baseline}", bound, ())
+    assert estimates_of(records, "eight")["efficiency"].value == pytest.approx(speedup.value / 4)
+
+
+def test_hosts_get_a_column_a_curve_and_a_bound_from_all_their_cores():
+    study, records = study_and_records(SWEEP + 'cells.far = { collect = "mpi", workers = 128, hosts = 2 }', seeds=3)
+    ranks = [{"host": host, "cpus": [cpu]} for host in "ab" for cpu in range(64)]
+    change(records, "far", hosts=["a", "b"], ranks=ranks, machine=MACHINE | {"usable_cores": 1})
+    (point,) = scaling_curves(records)[-1].points
+    assert (point.hosts, point.speedup.bound, point.speedup.faults) == (2, 128, ())
+    for table in page_of(study, records)[1].values():
+        assert table.rows[-1].cells[table.columns.index("hosts")] == "2"
+        assert max(map(len, render_table(table).splitlines())) <= WIDTH
+
+
+def test_own_entries_and_missing_runs_reach_the_page_as_text():
+    study, records = study_and_records("""
+        groups.g.cells = { serial = {}, "`a` $b$" = { n-epochs = 2 } }
+        comparison = [{ id = "rate", quantity = "steps_per_second", subjects = "g-*" }]
+        experiment = [{ id = "mine.c1", quantity = "speed", line = "above **2**", setting = "any" }]
+    """)
+    del records.runs["mine.g-serial"]
+    records.missing["mine.g-serial"] = "the simulator crashed"
+    text, tables = page_of(study, records)
+    for part in ("`a` $b$", "above **2**", "the simulator crashed", "No time for gossip."):
+        assert part in text
+    assert "10,000" in tables["mine.rate"].rows[0].cells
+    assert "speedup" not in tables["mine.g.speedup"].columns
+    assert page.judge(study, None, records) == []
+
+
+def test_a_standard_id_cannot_get_another_meaning():
+    with pytest.raises(ValueError, match="speedup"):
+        study_and_records(SWEEP + '[[comparison]]\nid = "speedup"\nquantity = "wall_seconds"\nsubjects = "g-*"')
