@@ -11,8 +11,8 @@ from typing import Any
 from plots.records import RecordSet
 from plots.standard.curves import Curve, scaling_curves
 
-# These fields of a record's configuration do not change the work of a round, and a time budget may choose them.
-_NOT_WORK = ("seed", "steps", "warmup_rounds", "solved_return")
+# These fields of a record's configuration do not change the work that is timed.
+_NOT_WORK = ("seed", "solved_return")
 
 
 @dataclass(frozen=True)
@@ -43,11 +43,11 @@ class Workload:
         """The settings in which the machines' runs of the same point differ, each with its value by machine."""
         values: dict[tuple[str, int, str], dict[str, Any]] = defaultdict(dict)
         for machine, curve in self.curves:
-            cells = {("baseline", 0): curve.baseline}
-            cells |= {(curve.mode, point.workers): point.speedup.subject for point in curve.points}
-            for (mode, workers), cell in cells.items():
+            cells = {0: curve.baseline}
+            cells |= {point.workers: point.speedup.subject for point in curve.points}
+            for workers, cell in cells.items():
                 for setting, value in machine.settings(cell).items():
-                    values[mode, workers, setting][machine.name] = value
+                    values[curve.mode, workers, setting][machine.name] = value
         different: dict[str, dict[str, Any]] = {}
         for (_, _, setting), by_machine in values.items():
             first, *others = by_machine.values()
@@ -83,5 +83,8 @@ def workloads_of(machines: Sequence[Machine], studies: Sequence[str]) -> list[Wo
             environment = Path(str(settings.get("environment")).removeprefix("py:")).name
             name = f"{curve.study}.{curve.group}"
             key = (name, curve.scaling, settings.get("algorithm"), environment)
-            workloads.setdefault(key, Workload(name, curve.title, [])).curves.append((machine, curve))
+            title = f"{curve.title} ({settings.get('algorithm')}, {environment})" if settings else curve.title
+            if curve.scaling == "weak" and "weak" not in title.lower():
+                title += ", weak scaling"
+            workloads.setdefault(key, Workload(name, title, [])).curves.append((machine, curve))
     return list(workloads.values())

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
@@ -11,7 +12,6 @@ from plots.lazy_record import read_lazily
 from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
 from plots.pages.machine_curves import Machine, Workload, folder_names, workloads_of
 from plots.pages.machines_figure import machines_figure
-from plots.pages.stale import stale_text
 from plots.records import load_records
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.files import figure_and_table_files, page_files, write_files
@@ -39,8 +39,9 @@ def _speedup_table(workload: Workload) -> Table:
     rows = []
     for mode, point, machine in sorted(points, key=lambda entry: (entry[0], entry[1].workers)):
         speedup = point.speedup
+        label = literal(mode) if speedup.basis == "native" else literal(f"{mode}, {speedup.basis}")
         cells = (
-            literal(mode) + (" (oversubscribed)" if speedup.oversubscribed else ""),
+            f"{label}, oversubscribed" if speedup.oversubscribed else label,
             str(point.workers),
             literal(machine.name),
             whole(point.throughput.value),
@@ -57,18 +58,24 @@ def _speedup_table(workload: Workload) -> Table:
     return Table(workload.id, literal(title), columns, tuple(rows), frozenset({1, 3, 4, 5, 6}), frozenset({4}))
 
 
-def _warnings(machines: Sequence[Machine]) -> list[str]:
+def _warnings(machines: Sequence[Machine], workloads: Sequence[Workload]) -> list[str]:
     warnings = []
     if len({machine.records.plan["build"].get("source_digest") for machine in machines}) > 1:
         warnings.append("The machines ran different versions of prl, so a difference may come from the code.")
     for machine in machines:
-        texts = void_timings(machine.records.plan["machine"]), stale_text(machine.records)
-        warnings += [literal(f"{machine.name}: {text}") for text in texts if text]
-    return warnings
+        if void := void_timings(machine.records.plan["machine"]):
+            warnings.append(f"{machine.name}: {void}")
+    stale = defaultdict(set)
+    for workload in workloads:
+        for machine, curve in workload.curves:
+            if reason := machine.records.stale.get(curve.baseline):
+                stale[machine.name, reason].add(curve.study)
+    for (name, reason), studies in stale.items():
+        warnings.append(f"In {name}, records of {', '.join(sorted(studies))} were {reason}.")
+    return list(map(literal, warnings))
 
 
-def _page(machines: Sequence[Machine], studies: Sequence[str]) -> list[Block]:
-    workloads = workloads_of(machines, studies)
+def _page(machines: Sequence[Machine], workloads: Sequence[Workload]) -> list[Block]:
     shared = [workload for workload in workloads if len(workload.machine_names) > 1]
     unmatched = []
     for machine in machines:
@@ -81,7 +88,7 @@ def _page(machines: Sequence[Machine], studies: Sequence[str]) -> list[Block]:
         raise ValueError(" ".join([reason, *unmatched]))
     return [
         Heading(1, _TITLE),
-        *map(Paragraph, [*_warnings(machines), *map(literal, unmatched)]),
+        *map(Paragraph, [*_warnings(machines, workloads), *map(literal, unmatched)]),
         _machines_table(machines),
         machines_figure(shared),
         *map(_speedup_table, shared),
@@ -96,7 +103,8 @@ def write_comparison(folders: Sequence[Path], output: Path, only: Sequence[str],
             files = archives.enter_context(unpacked(records_in(folder)))
             machines.append(Machine(name, load_records(files, read_lazily)))
         known = [name for machine in machines for name in study_names(machine.records.plan)]
-        blocks = _page(machines, chosen_studies(only, known))
-    warning = " ".join(_warnings(machines))
+        workloads = workloads_of(machines, chosen_studies(only, known))
+        blocks = _page(machines, workloads)
+    warning = " ".join(_warnings(machines, workloads))
     write_files(output, page_files(_PAGE, _TITLE, blocks) | figure_and_table_files(_PAGE, blocks, latex, warning))
     return f"{page_for_terminal(blocks)}\n\nreport: {output}/{_PAGE}.html, {output}/{_PAGE}.md"

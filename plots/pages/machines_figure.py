@@ -18,26 +18,31 @@ from plots.render.drawing import BLACK, GREY, PALETTE, legend_label, style, svg_
 
 _NAME = "machines"
 _MOST_PANELS_ACROSS = 3
-_MARKERS = "os^DvPX<>ph*"
+_SPREAD = 0.14  # of the points at one number of workers, as a share of that number
+# The two lengths have no common factor, so that pairs repeat late.
+_MARKERS = "os^DvPX<>pd*h"
 _DASHES = ("-", "--", "-.")
 Looks = dict[str, dict[str, Any]]
 
 
 def _draw_panel(axes: Axes, workload: Workload, machines: Looks, modes: Looks) -> None:
     counts = set()
-    for machine, curve in workload.curves:
+    for index, (machine, curve) in enumerate(workload.curves):
+        shift = 1 + _SPREAD * ((index + 0.5) / len(workload.curves) - 0.5)
         colour = machines[machine.name]["color"]
         points = [point for point in curve.points if not point.speedup.faults]
-        workers = [curve.baseline_workers, *(point.workers for point in points)]
-        counts.update(workers)
+        counts.update([curve.baseline_workers, *(point.workers for point in points)])
+        workers = [curve.baseline_workers, *(point.workers * shift for point in points)]
         speedups = [1.0, *(point.speedup.value for point in points)]
-        axes.plot(workers, speedups, color=colour, linestyle=modes[curve.mode]["linestyle"])
-        for point in points:
+        axes.plot(workers, speedups, color=colour, linewidth=1.2, linestyle=modes[curve.mode]["linestyle"])
+        for place, point in zip(workers[1:], points, strict=True):
             speedup = point.speedup
             fill = "white" if speedup.oversubscribed else colour
-            axes.vlines(point.workers, speedup.low, speedup.high, color=colour, linewidth=1)
-            axes.plot(point.workers, speedup.value, modes[curve.mode]["marker"], color=colour, markerfacecolor=fill)
-    title = workload.title + (" (settings differ)" if workload.differences() else "")
+            axes.vlines(place, speedup.low, speedup.high, color=colour, linewidth=1)
+            axes.plot(place, speedup.value, modes[curve.mode]["marker"], color=colour, markerfacecolor=fill)
+    title = workload.title
+    if different := workload.differences().keys():
+        title += "; run lengths differ" if different <= {"steps", "warmup_rounds"} else "; settings differ"
     axes.set_title(textwrap.fill(title, 36), fontsize=9.5)
     axes.axhline(1, color=GREY, linewidth=0.8)
     axes.set_xscale("log", base=2)
@@ -65,6 +70,7 @@ def machines_figure(workloads: Sequence[Workload]) -> Figure:
             drawing.legend(handles=handles, loc=anchor, bbox_to_anchor=(0.5, height), ncols=across + 1, fontsize=9)
         caption = (
             "Each speedup is relative to the baseline on the same machine, and bars are 95 % intervals. A hollow mark "
-            "had more busy workers than cores. An estimate that fails a check is only in the table."
+            "had more busy workers than cores. Marks are shifted sideways to keep their bars apart. "
+            "An estimate that fails a check is only in the table."
         )
         return Figure(_NAME, svg_bytes(drawing), caption, "Speedup by workers, for each machine and parallel mode.")

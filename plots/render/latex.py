@@ -110,5 +110,5 @@ def render_latex(table: Table, label: str) -> str:
             r"\end{tabular}}",
             rf"\end{{{environment}}}",
         ]
-        caption = rf"\tablename~\ref{{tab:{label}}}, continued\par"
+        caption = r"\tablename~\thetable, continued\par"
     return "\n".join(lines) + "\n"
