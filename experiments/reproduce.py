@@ -1,13 +1,14 @@
 """Regenerates the documents' tables and claims: runs what has no fresh record, then writes the report.
 
     python -m experiments.reproduce --profile smoke|default|full
+    python -m experiments.reproduce --study FILE
+    python -m experiments.reproduce --env NAME [OPTIONS OF prl train]
 
 Exit status: 0, 1 if a planned run failed (its row reads 'not run'), 2 on bad input, 130 after Ctrl-C.
 """
 
 from __future__ import annotations
 
-import argparse
 import fcntl
 import json
 import os
@@ -16,53 +17,33 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from dataclasses import asdict, replace
-from importlib.util import find_spec
+from contextlib import chdir, contextmanager
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from experiments.command_line import load_task as load_task
+from experiments.command_line import parse_arguments as parse_arguments
 from experiments.costs import calibration
 from experiments.running import optimum
-from experiments.machine.build import BuildError, describe_build
+from experiments.machine.build import BuildError
+from experiments.machine.hosts import check_hosts
 from experiments.criteria.documents import load_documents
 from experiments.planning.estimate import slowness, wall_seconds
 from experiments.running.earlier_plan import EarlierPlan
 from experiments.running.execution import Execution, budget_key
 from experiments.running.freshness import RecordError, is_fresh, read_json, read_measurement, read_run_record, write_json
-from experiments.planning.runs import Run, Stage, plan_document
-from experiments.planning.profile import load_profile, profile_names
+from experiments.planning.runs import Run, Stage
+from experiments.running.plan_file import plan_of, postponed_text
 from experiments.running.progress import Progress, clock
 from experiments.running.settling import BUDGET_SECONDS, OpenClaims, Settling
-from experiments.planning.study import load_studies
+from experiments.planning.study import load_studies, load_study
 from experiments.planning.task import Costs, Task, chosen_names
+from experiments.subjects.local_ray import namespace_warning
+from prl.errors import Error
 from prl.launcher import Child, stop_by_signals
 
 ROOT = Path(__file__).resolve().parent.parent
-
-
-def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="reproduce", description=__doc__.splitlines()[0])
-    parser.add_argument("--profile", default="default", help=f"one of {', '.join(profile_names())} (default: default)")
-    parser.add_argument("--prl", type=Path, default=ROOT / "build" / "prl", help="the runner (default: build/prl)")
-    parser.add_argument("--output", type=Path, help="folder of records and report (default: results/PROFILE)")
-    parser.add_argument("--only", default="", metavar="NAME,...", help="run only these studies, or groups as STUDY.GROUP")
-    parser.add_argument("--list", action="store_true", help="list the studies; run nothing")
-    parser.add_argument("--dry-run", action="store_true", help="say what would be run and how long it takes; run nothing")
-    return parser.parse_args(arguments)
-
-
-def load_task(options: argparse.Namespace) -> Task:
-    """Raises ValueError or BuildError."""
-    profile, studies = load_profile(options.profile), load_studies()
-    for study in studies:
-        if find_spec(f"plots.studies.{study.name}") is None:
-            raise ValueError(f"study {study.name} has no plots/studies/{study.name}.py, which makes its section: write it first")
-    only = chosen_names(getattr(options, "only", ""), studies)
-    build = describe_build(options.prl)
-    assumed = f"-as-{build.usable_cores}-cores" * ("real_cores" in build.machine)
-    output = options.output or ROOT / "results" / (profile.name + assumed)
-    return Task(profile, build, (), output, build.program.with_name(optimum.PROGRAM), studies=studies, only=only)
 
 
 @contextmanager
@@ -91,6 +72,8 @@ def run_calibration(run: Run, execution: Execution) -> None:
 
 def calibrate(task: Task, execution: Execution) -> Costs:
     """Measured unless there are fresh records of them. Raises ValueError if they can't be had."""
+    if not task.calibrates:
+        return Costs()
     run = task.calibration_run()
     run_calibration(run, execution)
     path = task.records / run.record
@@ -102,7 +85,7 @@ def calibrate(task: Task, execution: Execution) -> Costs:
         document |= {"design_record": trial.record, "design_step_cost_seconds": calibration.design_step_cost(record, target)}
     write_json(task.records / calibration.FILE_NAME, document)
     of_reinforce: dict[str, Any] = {}
-    if task.has("reinforce"):
+    if task.calibrates_reinforce:
         run = task.reinforce_calibration_run()
         run_calibration(run, execution)
         of_reinforce = task.reinforce_calibration(run)
@@ -134,17 +117,28 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
     stages = [stage for stage in stages if task.chosen(stage)]
     runs = [run for stage in stages for run in stage.runs]
     machine = task.build.machine
+    unknown = {run.record for run in runs if run.record in due and not run.estimate_seconds}
+    to_go = "the first runs will tell how long it takes" if unknown else f"about {clock(progress.seconds_left())} to go"
     print(
         f"profile {task.profile.name} on {machine['cpu']}, {machine['usable_cores']} usable cores: {len(runs)} runs, "
-        f"{sum(run.record not in due for run in runs)} up to date, about {clock(progress.seconds_left())} to go"
+        f"{sum(run.record not in due for run in runs)} up to date, {to_go}"
     )
+    if len(task.hosts) > 1:
+        hosts = ", ".join(f"{host.name} ({host.cores} cores)" for host in task.hosts)
+        print(f"hosts: {hosts}; {sum(bool(run.hosts) for run in runs)} runs span several, and the others stay on the first")
     width = max((len(stage.title) for stage in stages), default=0)
     for stage in stages:
         to_do = [run for run in stage.runs if run.record in due]
         seconds = progress.seconds_left({budget_key(stage), *(run.record for run in to_do)})
         more = ", with further runs for open questions" * bool(to_do and stage.budget_seconds)
-        print(f"  {stage.title:{width}} {len(stage.runs):4} runs, {len(to_do):4} to do, about {clock(seconds)}{more}")
-    if due and task.profile.budget_factor:
+        duration = "" if any(run.record in unknown for run in to_do) else f", about {clock(seconds)}"
+        print(f"  {stage.title:{width}} {len(stage.runs):4} runs, {len(to_do):4} to do{duration}{more}")
+    if task.outside:
+        for sentence in task.outside.left_out:
+            print(f"  {sentence}")
+        for cell, reason in task.outside.reasons(task.build).items():
+            print(f"  {cell} is not run: {reason}")
+    elif due and task.profile.budget_factor:
         print(f"  after that, each claim with a close verdict gets further runs for about {clock(BUDGET_SECONDS * task.profile.budget_factor)} at most")
     sys.stdout.flush()
 
@@ -164,33 +158,35 @@ def estimates(task: Task, stages: list[Stage], due: set[str], slower: float = 1.
     return left
 
 
+def _check_launchers(task: Task, due: list[Run]) -> None:
+    """Raises ValueError if the hosts cannot be used."""
+    if any(run.hosts for run in due):
+        check_hosts(task.hosts, task.build)
+    if any({"ray", "ray-vector"} & set(run.arguments) for run in due) and (warning := namespace_warning()):
+        print(warning, file=sys.stderr)
+
+
 def execute(
     task: Task, show_headline: Callable[[Task], None] | None = None, open_claims: Callable[[Task], OpenClaims] | None = None
 ) -> dict[str, str]:
     """Runs all that is due and writes plan.json. Returns the failures. `show_headline` is called between two stages, where it
     disturbs no timing. The claims that `open_claims` names get further runs."""
     earlier = EarlierPlan(task.records)
-    execution = Execution(task.build, task.records, kept=earlier.records)
+    execution = Execution(task.build, task.records, kept=earlier.records, trusts_estimates=not task.outside)
     execution.prepare()
     optimum.remove_if_torn(task.optimum_record())
     costs = calibrate(task, execution)
+    execution.deadline = task.deadline
     stages = task.stages(costs)
     due = {run.record for stage in stages for run in stage.runs if task.chosen(stage) and execution.due(run)}
     progress = Progress(estimates(task, stages, due, slowness(costs)))
     describe_plan(task, stages, due, progress)
+    _check_launchers(task, [run for stage in stages for run in stage.runs if run.record in due])
     settling = Settling(execution, stages)
-    claim_budget = BUDGET_SECONDS * task.profile.budget_factor
+    claim_budget = 0.0 if task.outside else BUDGET_SECONDS * task.profile.budget_factor
 
     def write_plan() -> None:
-        document = plan_document(task.profile, task.build, [], list(map(settling.with_further_runs, stages)), execution.failures)
-        document["optimum"] = task.optimum_record().name
-        document["reinforce"] = costs.reinforce
-        document["calibration"] = read_json(task.records / calibration.FILE_NAME, "calibration")
-        document["comparisons"] = [asdict(declared) for study in task.all_studies for declared in study.comparisons]
-        for study in task.all_studies:
-            for part, entries in study.plan(task.build).items():
-                document[part].update(entries)
-        earlier.replace_by(document)
+        earlier.replace_by(plan_of(task, list(map(settling.with_further_runs, stages)), execution, costs))
 
     def judged() -> OpenClaims:
         write_plan()
@@ -218,8 +214,12 @@ def execute(
             show_headline(task)
         execution.run_stages(chosen, due, progress)
         progress.close()
+        if execution.postponed:
+            print(postponed_text(execution))
         if due:
-            print(f"the runs took {clock(time.monotonic() - started)}; the estimate was {clock(announced)}\n", flush=True)
+            known = all(run.estimate_seconds for stage in chosen for run in stage.runs)
+            estimate = f"; the estimate was {clock(announced)}" if known else ""
+            print(f"the runs took {clock(time.monotonic() - started)}{estimate}\n", flush=True)
         if claim_budget:
             settling.settle(chosen, claim_budget, judged)
     finally:
@@ -245,7 +245,7 @@ def dry_run(task: Task) -> None:
         target = calibration.target_steps_per_second(load_documents())
         record = read_run_record(task.records / run.record)
         costs = Costs(calibration.step_costs(read_json(path, "calibration") | calibration.calibrate(record, path, target)))
-    if task.has("reinforce") and (task.records / (run := task.reinforce_calibration_run()).record).is_file():
+    if task.calibrates_reinforce and (task.records / (run := task.reinforce_calibration_run()).record).is_file():
         costs = replace(costs, reinforce=task.reinforce_calibration(run))
     stages = task.stages(costs)
     chosen = [run for stage in stages for run in stage.runs if task.chosen(stage)]
@@ -254,7 +254,8 @@ def dry_run(task: Task) -> None:
     for stage in stages:
         for run in stage.runs:
             if run.record in due:
-                print(f"  {run.title}: {shlex.join(execution.words(run))}")
+                where = f", on {len(run.hosts)} hosts" if run.hosts else ""
+                print(f"  {run.title}{where}: {shlex.join(execution.words(run))}")
 
 
 def failed_cells(failures: dict[str, str]) -> dict[str, str]:
@@ -267,7 +268,7 @@ def _output_of_report(task: Task, *options: str) -> str:
     words = ["--records", str(task.records), "--output", str(task.output), *options]
     paths = os.pathsep.join(filter(None, [str(ROOT), os.environ.get("PYTHONPATH")]))
     written = subprocess.run(
-        [sys.executable, "-m", "plots.report", *words], env={**os.environ, "PYTHONPATH": paths}, capture_output=True, text=True
+        [sys.executable, "-P", "-m", "plots.report", *words], env={**os.environ, "PYTHONPATH": paths}, capture_output=True, text=True
     )
     if written.returncode != 0:
         error = RecordError if written.returncode == 2 else OSError
@@ -277,7 +278,10 @@ def _output_of_report(task: Task, *options: str) -> str:
 
 def report(task: Task, with_claims: bool = True) -> None:
     """Writes report.md and report.html from the records and prints the tables."""
-    print(_output_of_report(task, *([] if with_claims else ["--tables-only"])), end="", flush=True)
+    options = [] if with_claims else ["--tables-only"]
+    if task.only and with_claims and not task.outside:
+        options += ["--print-only", ",".join(task.only)]
+    print(_output_of_report(task, *options), end="", flush=True)
 
 
 def open_claims_of(task: Task) -> OpenClaims:
@@ -295,18 +299,20 @@ def main(arguments: list[str] | None = None) -> int:
     stop_by_signals()
     try:
         if options.list:
-            studies = load_studies()
-            chosen_names(options.only, studies)
+            studies = (load_study(options.study, outside=True),) if options.study else load_studies()
+            chosen_names("" if options.problem else options.only, studies)
             print("\n".join(f"{study.name:18} {study.title}" for study in studies))
             return 0
         task = load_task(options)
-        if options.dry_run:
-            dry_run(task)
-            return 0
-        with sole_user(task.records):
-            failures = execute(task, report_headline, open_claims_of)
-            report(task)
-    except (ValueError, BuildError, RecordError) as error:
+        directory = task.outside.directory if task.outside else None
+        with chdir(directory or "."):
+            if options.dry_run:
+                dry_run(task)
+                return 0
+            with sole_user(task.records):
+                failures = execute(task, report_headline, open_claims_of)
+                report(task)
+    except (ValueError, BuildError, RecordError, Error) as error:
         print(f"reproduce: {error}", file=sys.stderr)
         return 2
     except BrokenPipeError:

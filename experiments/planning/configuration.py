@@ -6,6 +6,7 @@ import importlib
 import re
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass
+from decimal import Decimal
 from typing import Any
 
 from experiments.costs.calibration import StepCosts
@@ -13,7 +14,12 @@ from experiments.machine.build import Build
 from experiments.machine.software import missing_software
 
 Amounts = Mapping[str, Any]
-_LENGTHS = ("steps", "rounds", "trials")
+LENGTHS = ("steps", "rounds", "trials")
+REPEATED = "env-arg"  # this option is given once for each line of its value
+SHOWN = ("speedup", "convergence", "communication")
+ALL_HOSTS = 0
+PLACEHOLDER = re.compile(r"\{(?:(?P<factor>\d+) ?\* ?)?(?P<name>\w+)\}")
+_FACTORS = {"": 1, "k": 10**3, "m": 10**6, "g": 10**9}
 
 
 def named_function(name: str) -> Any:
@@ -23,8 +29,24 @@ def named_function(name: str) -> Any:
 
 
 def fill(text: str, values: Amounts) -> str:
-    """Replaces each {name} that `values` has. Other braces stay, since an option may hold JSON."""
-    return re.sub(r"\{(\w+)\}", lambda found: str(values.get(found[1], found[0])), text)
+    """Replaces each {name} or {4*name} that `values` has. Other braces stay, since an option may hold JSON."""
+
+    def filled(found: re.Match[str]) -> str:
+        if found["name"] not in values:
+            return found[0]
+        value = values[found["name"]]
+        return str(int(found["factor"]) * int(value) if found["factor"] else value)
+
+    return PLACEHOLDER.sub(filled, text)
+
+
+def whole_number(text: str) -> int | None:
+    """Of 100000, 100_000, 100k or 1e5, as `prl train` reads them."""
+    found = re.fullmatch(r"(\d[\d_]*\.?\d*(?:e\+?\d\d?)?)([kmg]?)", text.strip().lower())
+    if not found:
+        return None
+    number = Decimal(found[1]) * _FACTORS[found[2]]
+    return int(number) if number == int(number) else None
 
 
 @dataclass(frozen=True)
@@ -53,6 +75,13 @@ class Configuration:
     fixed_seeds: bool = False  # the profile's seed_offset is not added
     warm: str = ""  # cells with the same name here share a process that stays alive between their runs
     control: bool = False
+    scaling: str = "strong"
+    target_return: float | None = None
+    baseline: str = ""  # the full name of a cell; empty for the group's serial one
+    shows: tuple[str, ...] = SHOWN
+    worker_counts: tuple[int, ...] = ()  # for {workers} in its name; none: those of the machine
+    hosts: int = 1  # that its MPI ranks span; Study.cells_on replaces ALL_HOSTS by their number
+    cores_of_hosts: int = 0  # that its ranks can use, where it spans several
 
     def option(self, name: str, default: str = "") -> str:
         return dict(self.options).get(name, default)
@@ -63,12 +92,23 @@ class Configuration:
         return max(map(int, re.findall(r"\d+", self.option("workers"))), default=1)
 
     @property
+    def ranks(self) -> int:
+        """Of an MPI run. An asynchronous learner or server has ranks beside the workers."""
+        schedule, agreement = self.option("schedule"), self.option("agreement", "none")
+        if not schedule and self.option("algorithm").lower() in ("impala", "ape-x"):
+            schedule = "free-running"
+        if schedule != "free-running":
+            return self.workers
+        return self.workers + {"none": 1, "server": int(self.option("server-shards", "1"))}.get(agreement, 0)
+
+    @property
     def regime(self) -> str:
         return self.option("step-cost", "none").partition(":")[0].replace("none", "as_is")
 
     def oversubscribed(self, usable_cores: int) -> bool:
         """Workers whose steps block need no core, unless they also learn."""
-        return self.workers > usable_cores and (self.regime != "wait" or self.option("agreement", "none") != "none")
+        cores = self.cores_of_hosts or usable_cores
+        return self.workers > cores and (self.regime != "wait" or self.option("agreement", "none") != "none")
 
     def count(self, amounts: Amounts, usable_cores: int) -> int:
         """How many launches or seeds are run."""
@@ -79,23 +119,29 @@ class Configuration:
 
     def length(self, amounts: Amounts) -> int:
         """Steps or rounds, before the profile's `percent`."""
-        return int(fill(self.option("steps") or self.option("rounds", "1"), amounts))
+        return whole_number(fill(self.option("steps") or self.option("rounds", "1"), amounts)) or 0
 
     def arguments(self, amounts: Amounts, replicate: int, costs: StepCosts) -> list[str]:
         seed = self.first_seed + replicate - 1
         options = {key: fill(value, {**amounts, "replicate": seed}) for key, value in self.options}
         offset = 0 if self.fixed_seeds else amounts.get("seed_offset", 0)
         options["seed"] = str(int(options.get("seed", seed)) + offset)
-        for key in options.keys() & _LENGTHS:
-            options[key] = str(max(1, round(int(options[key]) * (amounts.get("percent", 100) / 100))))
+        for key in options.keys() & LENGTHS:
+            length = whole_number(options[key])
+            if length is None:
+                raise ValueError(f"{self.name}: the option '{key}' cannot be '{options[key]}': give a whole number")
+            options[key] = str(max(1, round(length * (amounts.get("percent", 100) / 100))))
         if "step-cost" in options:
             options["step-cost"] = costs.fill(options["step-cost"], self.workers)
-        words = [word for key, value in options.items() for word in (f"--{key}", value)]
+        words = []
+        for key, text in options.items():
+            for value in text.splitlines() if key == REPEATED else [text]:
+                words += [f"--{key}", value]
         return words if self.program else ["train", *words]
 
     def reason_unavailable(self, build: Build) -> str:
         """Why it cannot be run here; empty if it can."""
-        cores = build.physical_cores
+        cores = self.cores_of_hosts or build.physical_cores
         if cores < self.needs_cores:
             return f"its group needs {self.needs_cores} cores, and this machine has {cores} cores"
         if self.when_oversubscribed == 0 and self.oversubscribed(cores):

@@ -19,6 +19,8 @@ _COMPUTING_SHARE_WITH_COST = 0.25
 _AROUND_A_TIMED_RUN_SECONDS = 0.06
 # Shorter runs of another profile still start Python or MPI.
 _START_UP_SECONDS = 0.5
+# For a cell without `seconds`. The progress corrects it once a run of its group has ended.
+_UNKNOWN_SECONDS = 5.0
 
 
 def slowness(costs: Costs) -> float:
@@ -33,7 +35,7 @@ def wall_seconds(stage: Stage, run: Run, slower: float) -> float:
     """What the run adds to the time of its stage."""
     waits = any(mark in word for word in run.arguments for mark in ("wait:", "busy:", "mbit"))
     computing = _COMPUTING_SHARE_WITH_COST if waits else 1.0
-    seconds = max(run.estimate_seconds, _START_UP_SECONDS if run.program or "mpi" in run.arguments else 0.0)
+    seconds = max(run.estimate_seconds or _UNKNOWN_SECONDS, _START_UP_SECONDS if run.program or "mpi" in run.arguments else 0.0)
     seconds *= 1 + computing * (slower - 1)
     if stage.slots > 1:
         return seconds / min(stage.slots, len(stage.runs))

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
 from experiments.machine.build import Build
+from experiments.machine.hosts import Host
 from experiments.running.freshness import SCHEMA_VERSION, record_name
 from experiments.planning.profile import Profile
 from prl.measuring.series import order_of_pass
@@ -41,6 +42,8 @@ class Run:
     estimate_seconds: float
     program: tuple[str, ...] = ()  # none: the runner
     record_kind: str = "train"
+    hosts: tuple[Host, ...] = ()  # where its MPI ranks span several
+    ranks: int = 1
 
     @property
     def title(self) -> str:

@@ -1,33 +1,40 @@
 """Studies: sections of the report that bring along all that is their own, cells, amounts, experiments and tables.
 
-A study is a file studies/NAME.toml (docs/writing-a-study.md has its form) and a module plots/studies/NAME.py. Its cells are
-options of `prl train`, or of another program that leaves a record: a command of the runner, a program beside it, or a
-Python module of this repository.
+A study is a TOML file (docs/writing-a-study.md has its form). One in studies/ may have a module plots/studies/NAME.py; any
+other gets the standard page. Its cells are options of `prl train`, or of another program that leaves a record: a command of
+the runner, a program beside it, or a Python module of this repository.
 """
 
 from __future__ import annotations
 
+import re
 import tomllib
+from collections import Counter
+from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from experiments.machine.build import Build
+from experiments.machine.hosts import Host
+from experiments.planning.cells import check_design, check_placeholders, configurations_of, prefix_of
 from experiments.costs.calibration import StepCosts
 from experiments.planning.comparison import Declaration, load_comparisons
-from experiments.planning.configuration import Amounts, Configuration, fill, named_function
+from experiments.planning.configuration import ALL_HOSTS, Amounts, Configuration, fill, named_function
 from experiments.criteria.definitions import Experiment, experiment_of
 from experiments.running.freshness import digest_of_sources
 from experiments.running.inputs import Inputs
 from experiments.planning.runs import Comparison, Run, Stage, interleave, planned_run
 from experiments.planning.profile import Profile, load_profile, profile_names
+from experiments.planning.standard_comparisons import standard_comparisons
+from experiments.planning.study_file import check_form, listed
 from experiments.planning.worker_counts import sweep_sizes, worker_counts
 
 ROOT = Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "experiments" / "studies"
-# Keys of a group that one of its cells may override. All other keys of a cell are options.
-_OWN_KEYS: tuple[str, ...] = ("seconds", "replicates", "program", "near_cores", "when_oversubscribed", "omit_in")
-_OWN_KEYS += ("record_kind", "unavailable", "sources", "headline_replicates", "warm")
+_LAST = 1000  # the order of a study that gives none
+# For the groups of a study from outside the tree.
+_OUTSIDE_DEFAULTS = {"timed": True, "hosts": "all", "first_seed": 1}
 
 
 class StudyCell(Configuration):
@@ -53,6 +60,13 @@ class Study:
     budgets: dict[str, float] = field(default_factory=dict)  # by group: seconds for those, in profile default
     on_request_in: tuple[str, ...] = ()  # profiles that run it only when --only names it
     comparisons: tuple[Declaration, ...] = ()
+    standard: bool = False  # it has the standard comparisons
+    left_out: tuple[str, ...] = ()  # sentences for its page
+    path: Path | None = None
+    source: str = field(default="", repr=False)  # the text of its file
+    directory: Path | None = None  # where the runs of a study from outside the tree start
+    hosts: tuple[Host, ...] = ()  # that its MPI cells may span
+    refused: dict[str, str] = field(default_factory=dict)  # by cell: why the runner does not take its options
 
     def experiment(self, name: str) -> Experiment:
         return next(experiment for experiment in self.experiments if experiment.id == name)
@@ -67,17 +81,39 @@ class Study:
 
     def cells_on(self, build: Build) -> list[StudyCell]:
         """A cell with {workers} in its name stands for one cell for each worker count of the machine."""
-        cells, cores = [], build.physical_cores
+        cells = []
+        most_cores = max((self._cores_for(cell, build) for cell in self.cells), default=1)
         for cell in self.cells:
-            for workers in worker_counts(cores) if "{workers}" in cell.name else [1]:
-                values = {**sweep_sizes(cores), "workers": workers}
+            counts = cell.worker_counts or worker_counts(self._cores_for(cell, build))
+            for workers in counts if "{workers}" in cell.name else [1]:
+                values = {**sweep_sizes(most_cores), "workers": workers}
                 options = tuple((key, fill(value, values)) for key, value in cell.options)
-                cells.append(replace(cell, name=fill(cell.name, values), options=options))
+                cells.append(self._placed(replace(cell, name=fill(cell.name, values), options=options)))
+        if twice := [name for name, count in Counter(cell.name for cell in cells).items() if count > 1]:
+            raise ValueError(f"{self.path}: two cells are named '{twice[0]}' once {{workers}} is filled in: rename one")
         return cells
+
+    def _cores_for(self, cell: StudyCell, build: Build) -> int:
+        hosts = self.hosts if cell.hosts == ALL_HOSTS else self.hosts[: cell.hosts]
+        return sum(host.cores for host in hosts) if len(hosts) > 1 else build.physical_cores
+
+    def _placed(self, cell: StudyCell) -> StudyCell:
+        if cell.hosts == 1:
+            return cell
+        count = max(1, min(len(self.hosts), cell.ranks)) if cell.hosts == ALL_HOSTS else cell.hosts
+        cores = sum(host.cores for host in self.hosts[:count]) if count > 1 else 0
+        return replace(cell, hosts=count, cores_of_hosts=cores)
+
+    def _reason(self, cell: StudyCell, build: Build) -> str:
+        if cell.hosts > max(1, len(self.hosts)):
+            return f"it needs {cell.hosts} hosts: give --hostfile, or run it in a Slurm allocation"
+        if cell.hosts > 1 and cell.hosts > cell.ranks:
+            return f"{cell.ranks} ranks cannot span {cell.hosts} hosts"
+        return self.refused.get(cell.name) or cell.reason_unavailable(build)
 
     def reasons(self, build: Build) -> dict[str, str]:
         """Why cells can't be run here, by cell."""
-        reasons = {cell.name: cell.reason_unavailable(build) for cell in self.cells_on(build)}
+        reasons = {cell.name: self._reason(cell, build) for cell in self.cells_on(build)}
         return {name: reason for name, reason in reasons.items() if reason}
 
     def stages(self, profile: Profile, build: Build, costs: StepCosts) -> list[Stage]:
@@ -103,9 +139,10 @@ class Study:
         """With the cells that are run here, and have a core for each worker."""
         planned = {run.cell.name for run in runs}
         planned -= {cell.name for cell in self.cells_on(build) if cell.oversubscribed(build.physical_cores)}
+        counts = sorted({*worker_counts(build.physical_cores), *(getattr(run.cell, "workers", 1) for run in runs)} - {1})
         asked = []
         for question in self.questions.get(group, ()):
-            names = (fill(name, {"workers": count}) for name in question.cells for count in worker_counts(build.physical_cores))
+            names = (fill(name, {"workers": count}) for name in question.cells for count in counts)
             asked.append(replace(question, cells=tuple(name for name in dict.fromkeys(names) if name in planned)))
         return tuple(question for question in asked if question.cells and question.against in planned)
 
@@ -118,8 +155,14 @@ class Study:
         self, cell: StudyCell, amounts: Amounts, replicate: int, build: Build, costs: StepCosts, inputs: Inputs | None = None
     ) -> Run:
         arguments, seconds = cell.arguments(amounts, replicate, costs), self.seconds(cell, amounts)
-        sources = cell.sources_digest() + (inputs or Inputs()).digest(cell.program, arguments)
-        return planned_run(cell, replicate, arguments, seconds, build, cell.program, cell.record_kind, sources)
+        sources = digest_of_sources(self.directory, cell.sources) if self.directory else cell.sources_digest()
+        sources += (inputs or Inputs()).digest(cell.program, arguments)
+        if cell.hosts <= 1:
+            return planned_run(cell, replicate, arguments, seconds, build, cell.program, cell.record_kind, sources)
+        # Without the hosts' names, so that a requeued job resumes on other nodes.
+        sources += f"{cell.hosts} hosts, {cell.cores_of_hosts} cores"
+        run = planned_run(cell, replicate, arguments, seconds, build, sources=sources)
+        return replace(run, hosts=self.hosts[: cell.hosts], ranks=cell.ranks)
 
     def plan(self, build: Build) -> dict[str, Any]:
         """What the plan's document says of it: all cells, and why some of them are not run."""
@@ -127,15 +170,11 @@ class Study:
         return {"cells": cells, "unavailable": self.reasons(build)}
 
 
-def _prefix(study: str, group: str, content: dict[str, Any]) -> str:
-    return str(content.get("prefix", f"{study}.{group}-"))
-
-
 def _comparisons(prefix: str, content: dict[str, Any]) -> tuple[Comparison, ...]:
     """Raises ValueError for a question that names no cell, or that its group cannot answer."""
     found = []
     for question in content.get("questions", ()):
-        sets = [[name] for name in _listed(question["each"])] if "each" in question else [_listed(question["fastest"])]
+        sets = [[name] for name in listed(question["each"])] if "each" in question else [listed(question["fastest"])]
         if unknown := {question["against"]}.union(*sets) - content["cells"].keys():
             raise ValueError(f"a question names '{min(unknown)}', which is no cell of its group")
         if not content.get("timed") or content.get("shared_launch"):
@@ -146,69 +185,105 @@ def _comparisons(prefix: str, content: dict[str, Any]) -> tuple[Comparison, ...]
 
 
 def cells_of(study: str, groups: dict[str, Any]) -> tuple[StudyCell, ...]:
-    return tuple(
-        _cell(_prefix(study, group, content) + name, group, content, own)
-        for group, content in groups.items()
-        for name, own in content["cells"].items()
-    )
+    return tuple(StudyCell(**vars(cell)) for cell in configurations_of(study, groups))
 
 
-def _cell(name: str, group: str, content: dict[str, Any], own: dict[str, Any]) -> StudyCell:
-    options = {**content.get("options", {}), **own}
-    content = {**content, **{key: options.pop(key) for key in _OWN_KEYS if key in options}}
-    program = tuple(content.get("program", ()))
-    optional: tuple[str, ...] = ("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch")
-    optional += ("headline_replicates", "warm", "control")
-    return StudyCell(
+def has_module(name: str) -> bool:
+    module = FOLDER.parents[1] / "plots" / "studies" / name
+    return (module / "__init__.py").is_file() or module.with_name(f"{name}.py").is_file()
+
+
+def _name_of(path: Path, outside: bool) -> str:
+    """It begins the names of cells and files, in which a dot separates the parts."""
+    name = re.sub(r"[^\w-]+", "_", path.stem).lstrip("-")[:60] or "study"
+    if outside and (has_module(name) or (FOLDER / f"{name}.toml").is_file()):
+        return f"my_{name}"
+    return name
+
+
+def _groups(data: dict[str, Any], outside: bool) -> dict[str, Any]:
+    """Each with what it inherits from the study."""
+    inherited: dict[str, Any] = dict(_OUTSIDE_DEFAULTS) if outside else {}
+    if "target_return" in data:
+        inherited["target_return"] = data["target_return"]
+    return {
+        name: inherited | group | {"options": data.get("options", {}) | group.get("options", {})}
+        for name, group in data.get("groups", {}).items()
+    }
+
+
+def _parse(path: Path, source: str, outside: bool) -> Study:
+    data = tomllib.loads(source)
+    check_form(data)
+    name, groups = _name_of(path, outside), _groups(data, outside)
+    directory = (path.resolve().parent / Path(data.get("directory", "")).expanduser()).resolve() if outside else None
+    if directory and not directory.is_dir():
+        raise ValueError(f"directory: there is no folder {directory}")
+    if "directory" in data and not outside:
+        raise ValueError("the key 'directory' is for a study that --study names")
+    amounts = data.get("profiles", {profile: {} for profile in profile_names()})
+    if function := data.get("amounts", ""):
+        amounts = {profile: named_function(function)(load_profile(profile)) for profile in profile_names()}
+    cells = cells_of(name, groups)
+    amount_names = set().union(*amounts.values())
+    for cell in cells:
+        check_placeholders(cell, amount_names)
+    digest_of_sources(directory or ROOT, {pattern for cell in cells for pattern in cell.sources})
+    standard = data.get("standard", False) or not has_module(name)
+    comparisons = load_comparisons(name, data.get("comparison", []), [cell.name for cell in cells])
+    if outside:
+        check_design(cells)
+        for declared in comparisons:
+            if ":" in f"{declared.quantity}{declared.bound}{declared.only_if}":
+                raise ValueError(f"comparison {declared.id}: only a study in the tree can name a module:function")
+    if standard:
+        comparisons += standard_comparisons(name, cells, comparisons)
+    return Study(
         name=name,
-        group=group,
-        title=content["title"],
-        replicates=content["replicates"],
-        timed=content.get("timed", False),
-        seconds=float(content["seconds"]),
-        options=tuple((key, str(value).lower() if isinstance(value, bool) else str(value)) for key, value in options.items()),
-        program=program,
-        record_kind=content.get("record_kind", "train") if program else "train",
-        sources=_listed(content.get("sources", ())),
-        omit_in=_listed(content.get("omit_in", ())),
-        fixed_seeds="first_seed" in content,
-        **{key: content[key] for key in optional if key in content},
+        title=data.get("title", path.stem),
+        order=data.get("order", _LAST),
+        amounts=amounts,
+        cells=cells,
+        experiments=tuple(experiment_of(entry) for entry in data.get("experiment", ())),
+        tables=tuple(data.get("tables", ())),
+        amounts_function=function,
+        headline=data.get("headline", False) and not outside,
+        on_request_in=() if outside else listed(data.get("on_request_in", ())),
+        questions={group: _comparisons(prefix_of(name, group, keys), keys) for group, keys in groups.items()},
+        budgets={group: float(keys["budget"]) for group, keys in groups.items() if "questions" in keys},
+        comparisons=comparisons,
+        standard=standard,
+        left_out=tuple(data.get("left_out", ())),
+        path=path,
+        source=source,
+        directory=directory,
     )
 
 
-def _listed(value: Any) -> tuple[str, ...]:
-    return (value,) if isinstance(value, str) else tuple(value)
-
-
-def load_study(path: Path) -> Study:
-    """Raises ValueError, with the file's name, for one that is no study."""
+def load_study(path: Path, outside: bool = False, source: str | None = None) -> Study:
+    """`source` stands for the file's text. Raises ValueError, with the file's name, for one that is no study."""
     try:
-        data = tomllib.loads(path.read_text(encoding="utf-8-sig"))
-        function, groups = data.get("amounts", ""), data.get("groups", {})
-        if "comparisons" in data:
-            raise ValueError("the heading of a comparison is [[comparison]], not [[comparisons]]")
-        cells = cells_of(path.stem, groups)
-        study = Study(
-            name=path.stem,
-            title=data["title"],
-            order=data["order"],
-            amounts={n: named_function(function)(load_profile(n)) for n in profile_names()} if function else data["profiles"],
-            cells=cells,
-            experiments=tuple(experiment_of(entry) for entry in data.get("experiment", ())),
-            tables=tuple(data.get("tables", ())),
-            amounts_function=function,
-            headline=data.get("headline", False),
-            on_request_in=_listed(data.get("on_request_in", ())),
-            questions={name: _comparisons(_prefix(path.stem, name, own), own) for name, own in groups.items()},
-            budgets={name: float(own["budget"]) for name, own in groups.items() if "questions" in own},
-            comparisons=load_comparisons(path.stem, data.get("comparison", []), [cell.name for cell in cells]),
-        )
-        digest_of_sources(ROOT, {pattern for cell in study.cells for pattern in cell.sources})
+        return _parse(path, path.read_text(encoding="utf-8-sig") if source is None else source, outside)
     except KeyError as error:
         raise ValueError(f"{path}: the key {error} is missing") from error
+    except UnicodeError as error:
+        raise ValueError(f"{path} is not in UTF-8, which TOML requires: save it in that encoding") from error
+    except OSError as error:
+        raise ValueError(f"{error.filename or path} cannot be read: {error.strerror}") from error
     except (ValueError, TypeError, ImportError, AttributeError) as error:
         raise ValueError(f"{path}: {error}") from error
-    return study
+
+
+def check_distinct(studies: Iterable[Study]) -> None:
+    """Raises ValueError for the second use of a name, which would replace the first one in the report."""
+    files: dict[str, Path | None] = {}
+    for study in studies:
+        names = [f"the study's name '{study.name}'"]
+        names += [f"the experiment's id '{experiment.id}'" for experiment in study.experiments]
+        for name in names:
+            if name in files:
+                raise ValueError(f"{study.path}: {name} is also used in {files[name]}: choose another")
+            files[name] = study.path
 
 
 def study_named(name: str) -> Study:
@@ -217,5 +292,6 @@ def study_named(name: str) -> Study:
 
 def load_studies(folder: Path = FOLDER) -> tuple[Study, ...]:
     """In the report's order."""
-    studies = [load_study(path) for path in folder.glob("*.toml")]
+    studies = [load_study(path) for path in sorted(folder.glob("[!.]*.toml"))]
+    check_distinct(studies)
     return tuple(sorted(studies, key=lambda study: (study.order, study.name)))

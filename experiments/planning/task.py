@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -11,6 +12,7 @@ from experiments.costs import calibration, reinforce_cost
 from experiments.costs.calibration import StepCosts
 from experiments.criteria.documents import load_documents
 from experiments.machine.build import Build
+from experiments.machine.hosts import Host
 from experiments.planning.profile import Profile
 from experiments.planning.runs import Run, Stage
 from experiments.planning.study import Study, study_named
@@ -46,6 +48,29 @@ class Task:
     reinforce: Sequence[View] = ()
     studies: tuple[Study, ...] = ()
     only: tuple[str, ...] = ()  # studies, or STUDY.GROUP; none: everything
+    deadline: float = math.inf  # by time.monotonic(): no run goes on after it
+
+    @property
+    def outside(self) -> Study | None:
+        """The study from outside the tree, which then is the only one."""
+        return next((study for study in self.studies if study.directory), None)
+
+    @property
+    def hosts(self) -> tuple[Host, ...]:
+        return self.studies[0].hosts if self.studies else ()
+
+    def uses_cost(self, *names: str) -> bool:
+        """Whether a study from outside the tree has one of these calibrated step costs."""
+        cells = self.outside.cells if self.outside else ()
+        return any(f"{{{name}}}" in cell.option("step-cost") for cell in cells for name in names)
+
+    @property
+    def calibrates(self) -> bool:
+        return not self.outside or self.uses_cost(*(cost.name for cost in fields(StepCosts)))
+
+    @property
+    def calibrates_reinforce(self) -> bool:
+        return self.has("reinforce") or self.uses_cost("reinforce")
 
     @property
     def all_studies(self) -> list[Study]:
@@ -80,7 +105,7 @@ class Task:
 
     def design_calibration_run(self) -> Run | None:
         """None where the document's own program is not run with a step cost."""
-        for study in self.all_studies:
+        for study in [study_named("ppo")] if self.uses_cost("design") else self.all_studies:
             amounts = study.amounts_of(self.profile)
             for cell in study.cells:
                 if (
@@ -102,6 +127,8 @@ class Task:
         return reinforce_cost.calibrate(record, run.record, reinforce_cost.target_seconds(load_documents()))
 
     def optimum_due(self) -> bool:
+        if self.outside:
+            return False
         return (not self.only or "ppo" in self.only) and not self.optimum_record().is_file()
 
     def optimum_record(self) -> Path:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import os
 import sys
 import time
@@ -16,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from experiments.machine.build import Build
+from experiments.machine.hosts import command_across
 from experiments.running.freshness import RecordError, check_provenance, is_fresh, read_measurement, remove_stale
 from experiments.planning.runs import THEN, Run, Stage
 from experiments.running.progress import Progress
@@ -46,6 +48,10 @@ class Execution:
     failed_cells: dict[str, str] = field(default_factory=dict)  # by cell name
     _settled: set[str] = field(default_factory=set)  # records of the runs that were done or dropped
     kept: set[str] = field(default_factory=set)  # records that the earlier report needs, which no new one removes
+    deadline: float = math.inf  # by time.monotonic()
+    trusts_estimates: bool = True  # a run that takes far longer than its estimate is taken to hang
+    postponed: dict[str, str] = field(default_factory=dict)  # by record: the cell of a run that the deadline has cut
+    _taken: dict[str, float] = field(default_factory=dict)  # by cell: the seconds of its last run
 
     @property
     def running(self) -> Path:
@@ -73,7 +79,8 @@ class Execution:
 
     def command(self, run: Run) -> list[str]:
         silent = () if run.program else ("--progress", "none")
-        return [*self.words(run), *silent, "--record", os.path.relpath(self.running / run.record)]
+        command = [*self.words(run), *silent, "--record", os.path.relpath(self.running / run.record)]
+        return command_across(run.hosts, run.ranks, command) if run.hosts else command
 
     def words(self, run: Run) -> list[str]:
         """The run as a command without a record."""
@@ -132,11 +139,13 @@ class Execution:
             runs = planned[cell]
             run = runs[index] if index < len(runs) or not stage.further else stage.further(runs[0].cell, index + 1)
             if cell not in self.failed_cells and index >= len(runs) and self.due(run):
-                progress.added(run.record, run.estimate_seconds, budget_key(stage))
+                if self._too_late_for(run):
+                    return None
+                progress.added(run.record, run.estimate_seconds or self._taken.get(cell, 0.0), budget_key(stage))
                 self._run_alone(run, progress)
             elif run.record in due and run.record not in self._settled and not self._dropped(run, progress):
                 self._run_alone(run, progress)
-            if cell not in self.failed_cells:
+            if cell not in self.failed_cells and run.record not in self.postponed:
                 return run
             for later in runs[index + 1 :]:
                 if later.record in due and later.record not in self._settled:
@@ -153,13 +162,20 @@ class Execution:
             for one in stage.questions
             if stage.budget_seconds
         ]
-        return Series(take, least, questions, stage.budget_seconds, {cell: runs[0].estimate_seconds for cell, runs in planned.items()})
+        seconds = {cell: runs[0].estimate_seconds for cell, runs in planned.items() if runs[0].estimate_seconds}
+        return Series(take, least, questions, stage.budget_seconds, seconds)
+
+    def _too_late_for(self, run: Run) -> bool:
+        return time.monotonic() + self._taken.get(run.cell.name, 0.0) >= self.deadline
 
     def _dropped(self, run: Run, progress: Progress) -> bool:
-        """Whether the run is left out because another one of its cell has failed."""
-        if run.cell.name not in self.failed_cells:
+        """Whether the run is left out: another one of its cell has failed, or it would not end before the deadline."""
+        if run.cell.name in self.failed_cells:
+            self.failures[run.record] = self.failed_cells[run.cell.name]
+        elif self._too_late_for(run):
+            self.postponed[run.record] = run.cell.name
+        else:
             return False
-        self.failures[run.record] = self.failed_cells[run.cell.name]
         self._settled.add(run.record)
         progress.dropped(run.record)
         return True
@@ -172,7 +188,7 @@ class Execution:
                 while waiting and len(active) < slots:
                     run = waiting.pop(0)
                     if not self._dropped(run, progress):
-                        active.append((run, Child(self.command(run), self._timeout(run))))
+                        active.append((run, Child(self.command(run), self._allowed_seconds(run))))
                 time.sleep(_POLL_SECONDS)
                 progress.running([f"{run.title} ({child.seconds:.0f} s)" for run, child in active])
                 for run, child in [pair for pair in active if pair[1].poll() is not None]:
@@ -189,8 +205,8 @@ class Execution:
         command = self.command(runs[0])
         for run in runs[1:]:
             command += [THEN, *self.command(run)[len(run.program) :]]
-        estimate = sum(run.estimate_seconds for run in runs)
-        with Child(command, sum(map(self._timeout, runs))) as child:
+        estimate = sum(run.estimate_seconds for run in runs) or 1.0
+        with Child(command, self._allowed_seconds(*runs)) as child:
             status = child.finish(lambda: progress.running([f"{runs[0].title} and {len(runs) - 1} more ({child.seconds:.0f} s)"]))
             for run in runs:
                 reason = child.reason() if status and not (self.running / run.record).exists() else self._accept(run, None)
@@ -206,11 +222,11 @@ class Execution:
 
         if warm := getattr(run.cell, "warm", ""):
             try:
-                self._warm[warm].turn(command, command[len(run.program) :], self._timeout(run), run.cell.name, tick)
+                self._warm[warm].turn(command, command[len(run.program) :], self._allowed_seconds(run), run.cell.name, tick)
             except BenchmarkError as error:
                 reason = str(error)
         else:
-            with Child(command, self._timeout(run)) as child:
+            with Child(command, self._allowed_seconds(run)) as child:
                 reason = child.reason() if child.finish(tick) else ""
                 seen["wall_seconds"] = child.seconds
         if before.round_trip_seconds:
@@ -221,6 +237,12 @@ class Execution:
     def _timeout(run: Run) -> float:
         return max(_TIMEOUT_AT_LEAST_SECONDS, _TIMEOUT_FACTOR * run.estimate_seconds)
 
+    def _allowed_seconds(self, *runs: Run) -> float:
+        left = self.deadline - time.monotonic()
+        if not (self.trusts_estimates and all(run.estimate_seconds for run in runs)):
+            return left
+        return min(left, sum(map(self._timeout, runs)))
+
     def _finish(self, run: Run, child: Child, share: float, progress: Progress) -> None:
         """`share`: the part of the machine that the run had."""
         seconds = child.seconds
@@ -230,6 +252,9 @@ class Execution:
 
     def _note(self, run: Run, reason: str, seconds: float, share: float, progress: Progress) -> None:
         """`reason`: why the run failed; empty if it did not."""
+        if reason and time.monotonic() >= self.deadline and self._dropped(run, progress):
+            return
+        self._taken[run.cell.name] = seconds
         self._settled.add(run.record)
         if reason:
             self.failures[run.record] = self.failed_cells[run.cell.name] = reason
@@ -243,6 +268,8 @@ class Execution:
             check_provenance(written, record, self.build.identity())
         except RecordError as error:
             return str(error)
+        if run.hosts and len(record.get("hosts", run.hosts)) != len(run.hosts):
+            return f"its ranks were to span {len(run.hosts)} hosts, but ran on {len(record['hosts'])}"
         if seen:
             written.write_text(json.dumps({**record, **seen}, indent=1) + "\n", encoding="utf-8")
         final = self.records / run.record

@@ -106,10 +106,12 @@ _PLAN = _fields(
     runs=[_fields("replicate", "cell record kind command")],
     unavailable=_fields(texts="*"),
     failures=_fields(texts="*"),
+    studies={"*": _fields(texts="title source file", left_out=[_TEXT])},
+    only_studies=[_TEXT],
     stale=[_ORIGIN | {"cells": [_TEXT]}],
 )
 _SHAPES: dict[str, dict[str, Any]] = {
-    "train": _TRAINING,
+    "train": _TRAINING | {"hosts": [_TEXT], "ranks": [_fields("rank", "host", cpus=[_NUMBER])]},
     "subject": _TRAINING,
     "hosts": _TRAINING | {"link?": _LINK, "measured_link?": _LINK, "cores_of_hosts": [_NUMBER]},
     "exchanges": {"exchanges": [_EXCHANGE], "link?": _LINK, "measured_link?": _LINK},

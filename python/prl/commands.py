@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import argparse
 import os
 import sys
 from importlib import import_module
@@ -28,19 +27,14 @@ def _run_suite(command: str, words: list[str]) -> NoReturn:
     """In a process of its own, whose results go below the working folder."""
     if not (_SUITE / "experiments" / "studies").is_dir():
         raise Error(f"prl {command} needs the studies, which come with a checkout or with pip install")
-    parser = argparse.ArgumentParser(prog=f"prl {command}", add_help=False)
-    parser.add_argument("--profile", default="default")
-    parser.add_argument("--output", type=Path)
-    known, _ = parser.parse_known_args(words)
-    output = known.output or Path("results", known.profile)
     if command == "reproduce":
-        own = ["experiments.reproduce", f"--prl={program()}"]
+        module = ["experiments.reproduce", f"--prl={program()}", "--results=results"]
     else:
-        own = ["plots.report", f"--records={output / 'records'}"]
+        module = ["plots.report", "--installed"]
     # The safe path keeps a user's own folders `experiments` and `plots` from standing in for the suite's.
     paths = os.pathsep.join(filter(None, [str(_SUITE), os.environ.get("PYTHONPATH")]))
     variables = {**os.environ, "PYTHONPATH": paths, "PYTHONSAFEPATH": "1"}
-    os.execve(sys.executable, [sys.executable, "-m", *own, f"--output={output}", *words], variables)
+    os.execve(sys.executable, [sys.executable, "-m", *module, *words], variables)
 
 
 def main() -> None:

@@ -17,11 +17,9 @@ import pytest
 from program import ROOT
 from small_task import FAKE_RUNNER, FEW_CELLS, FinishedChild, small_task
 
-from experiments import reproduce
 from experiments.running.execution import Execution
 from experiments.running.progress import Progress
 from experiments.reproduce import Costs, estimates, execute, failed_cells, main, report
-from experiments.planning.study import load_studies
 from plots.records import load_records
 from prl.launcher import processes_of_session
 
@@ -278,13 +276,6 @@ def test_bad_input_is_one_line(arguments: list[str], says: str, capsys: pytest.C
     assert main(arguments) == 2
     errors = capsys.readouterr().err
     assert says in errors and errors.count("\n") == 1
-
-
-def test_a_study_without_a_section_is_refused_before_the_runs(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
-    unwritten = replace(load_studies()[0], name="unwritten")
-    monkeypatch.setattr(reproduce, "load_studies", lambda: (unwritten,))
-    assert main(["--profile", "smoke", "--prl", str(FAKE_RUNNER), "--dry-run"]) == 2
-    assert "plots/studies/unwritten.py" in capsys.readouterr().err
 
 
 def test_dry_run_starts_nothing(tmp_path: Path, log: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -1,0 +1,174 @@
+"""The options of `prl reproduce`, and the task that they describe."""
+
+from __future__ import annotations
+
+import argparse
+import math
+import os
+import sys
+import time
+from contextlib import chdir
+from dataclasses import replace
+from pathlib import Path
+
+from experiments.machine.build import describe_build
+from experiments.machine.hosts import Host, find_hosts
+from experiments.planning.profile import load_profile, profile_names
+from experiments.planning.runner_check import checked, with_default_options
+from experiments.planning.study import ROOT, Study, check_distinct, load_studies, load_study
+from experiments.planning.study_file import nearest_name
+from experiments.planning.task import Task, chosen_names
+from experiments.problem.request import FILE_NAME, Request
+from experiments.problem.study_text import options_of
+from experiments.running import optimum
+from experiments.running.freshness import write_whole
+from experiments.running.output_folder import check_output, has_results_of
+from prl.advice.command import seconds_of
+from prl.advice.problem import Budget
+from prl.modes import worker_counts
+from prl.options import typed
+
+_BUDGET = "10m"
+_REPORT_SECONDS = 20.0  # of a budget, kept for the report
+_DESCRIPTION = "Measures speedup, convergence and communication: of the built-in studies, your study, or your problem."
+_EXAMPLES = """With --env, all other options are those of prl train. Examples:
+  prl reproduce --profile smoke --only workers
+  prl reproduce --study my_study.toml --output out
+  prl reproduce --env py:my_env.py:MyEnv --preset cleanrl --target-return 200 --output out"""
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser("reproduce", description=_DESCRIPTION, epilog=_EXAMPLES)
+    parser.formatter_class = argparse.RawDescriptionHelpFormatter
+    add = parser.add_argument
+    add("--profile", default="default", help=f"one of {', '.join(profile_names())} (default: default)")
+    add("--prl", type=Path, default=ROOT / "build" / "prl", help="the runner (default: build/prl)")
+    add("--output", type=Path, help="folder of records and report (default: results/PROFILE or results/studies/NAME)")
+    add("--only", default="", metavar="NAME,...", help="run only these studies, or groups as STUDY.GROUP")
+    add("--list", action="store_true", help="list the studies; run nothing")
+    add("--dry-run", action="store_true", help="say what would be run and how long it takes; write nothing")
+    add("--hostfile", type=Path, metavar="FILE", help="MPI rows span these hosts (default: a Slurm allocation's)")
+    add("--study", type=Path, metavar="FILE", help="run only the study in this TOML file")
+    add("--env", metavar="NAME", help="write a study of this environment into the output folder, and run it")
+    add("--target-return", "--target_return", type=float, metavar="X", help="with --env: the return to reach")
+    add("--workers", metavar="N,...", help="with --env: the worker counts (default: up to the cores)")
+    add("--budget", metavar="TIME", help=f"the longest that --study or --env may take (default with --env: {_BUDGET})")
+    add("--results", type=Path, default=ROOT / "results", help=argparse.SUPPRESS)
+    return parser
+
+
+def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
+    """Its `problem` has the options of `prl train`."""
+    words = list(sys.argv[1:] if arguments is None else arguments)
+    if "--target-return" in words[:-1]:
+        # argparse would take a number like -1e3 for an option.
+        index = words.index("--target-return")
+        words[index : index + 2] = [f"--target-return={words[index + 1]}"]
+    parser = _parser()
+    has_problem = bool(typed(words).keys() & {"--env", "--config"})
+    parser.allow_abbrev = not has_problem
+    options, problem = parser.parse_known_args(words)
+    names = [f"--{name.replace('_', '-')}" for name in vars(options) if name != "env"]
+    for word in typed(problem):
+        if nearest := nearest_name(word, names, 0.85):
+            parser.error(f"{word} is unknown; the nearest is {nearest}")
+    if not has_problem and problem:
+        parser.error(f"unrecognized arguments: {' '.join(problem)}; options of prl train need --env")
+    if not has_problem and (options.workers or options.target_return is not None):
+        parser.error("--target-return and --workers need --env; a study has the keys target_return and worker_counts")
+    if has_problem and options.study:
+        parser.error("--env writes a study and --study runs yours: give one of them")
+    if options.budget and not (has_problem or options.study):
+        parser.error("--budget needs --env or --study; --profile sets the length of the built-in studies")
+    if not math.isfinite(options.target_return or 0):
+        parser.error("--target-return must be a finite number")
+    options.problem = problem if options.env is None else ["--env", options.env, *problem]
+    return options
+
+
+def load_task(options: argparse.Namespace) -> Task:
+    """Raises ValueError, BuildError or prl's Error."""
+    options = argparse.Namespace(**(vars(parse_arguments([])) | vars(options)))
+    profile = load_profile(options.profile)
+    build = describe_build(options.prl)
+    hosts = find_hosts(build, options.hostfile)
+    folder = profile.name
+    if "real_cores" in build.machine:
+        folder += f"-as-{build.usable_cores}-cores"
+    output = options.output or options.results / folder
+    task = Task(profile, build, (), output, build.program.with_name(optimum.PROGRAM))
+    if options.problem:
+        return _problem_task(task, options, hosts)
+    if options.study:
+        return _study_task(task, options, hosts)
+    return _suite_task(task, options, hosts)
+
+
+def _suite_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]) -> Task:
+    studies = [replace(study, hosts=hosts) for study in load_studies()]
+    only = chosen_names(options.only, studies)
+    check_output(task.output, None)
+    for index, study in enumerate(studies):
+        uses_defaults = study.standard and not all(cell.seconds for cell in study.cells)
+        if uses_defaults:
+            studies[index] = with_default_options(study, task.profile, task.build)
+        if uses_defaults or (options.dry_run and study.name in only):
+            studies[index] = checked(studies[index], task.profile, task.build, task.records)
+    return replace(task, studies=tuple(studies), only=only)
+
+
+def _running_seconds(budget_seconds: float) -> float:
+    return budget_seconds - min(_REPORT_SECONDS, budget_seconds / 4)
+
+
+def _study_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]) -> Task:
+    if options.budget:
+        task = replace(task, deadline=time.monotonic() + _running_seconds(seconds_of("--budget", options.budget)))
+    path = options.study.expanduser().absolute()
+    study = replace(load_study(path, outside=True), hosts=hosts)
+    default = path.parent if has_results_of(path.parent, study) else options.results / "studies" / study.name
+    return _with_study(replace(task, output=(options.output or default).resolve()), study, options.only)
+
+
+def _problem_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]) -> Task:
+    seconds = seconds_of("--budget", options.budget or _BUDGET)
+    budget = Budget(_running_seconds(seconds))
+    counts = [] if options.workers is None else worker_counts(options.workers)
+    request = Request(options_of(options.problem), seconds, options.target_return, counts, hosts)
+    request.check()
+    output = (options.output or options.results / "studies" / request.folder_name).resolve()
+    task = replace(task, output=output, deadline=time.monotonic() + budget.left())
+    path = output / FILE_NAME
+    check_output(output, load_study(path, source=""))
+    if path.exists():
+        request.check_same(path)
+        print(f"resuming {path} as it stands, with any edits")
+        return _with_study(task, replace(load_study(path, outside=True), hosts=hosts), options.only)
+    text = request.text(task.build, output, budget)
+    study = replace(load_study(path, outside=True, source=text), hosts=hosts)
+    task = replace(task, studies=(study,), only=chosen_names(options.only, [study]))
+    if options.dry_run:
+        print(f"{path} would be:\n\n{text}")
+    else:
+        output.mkdir(parents=True, exist_ok=True)
+        write_whole(path, text)
+        print(f"wrote {path}, which you may edit")
+    return task
+
+
+def _with_study(task: Task, study: Study, only: str) -> Task:
+    names = chosen_names(only, [study])
+    check_output(task.output, study)
+    if study.experiments:
+        check_distinct([*load_studies(), study])
+    # The runs start in the study's folder, and must find the same modules there.
+    paths = [os.path.abspath(path) for path in os.environ.get("PYTHONPATH", "").split(os.pathsep) if path]
+    if any(cell.program for cell in study.cells):
+        paths.append(str(ROOT))
+    if paths:
+        os.environ["PYTHONPATH"] = os.pathsep.join(paths)
+    print(f"checking the options in {study.path}", flush=True)
+    with chdir(study.directory or "."):
+        study = with_default_options(study, task.profile, task.build)
+        study = checked(study, task.profile, task.build, task.records)
+    return replace(task, studies=(study,), only=names)

@@ -1,0 +1,148 @@
+"""Makes configurations of the groups in a study's file, with defaults for the keys that it omits."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import fields
+from typing import Any
+
+from experiments.costs.calibration import StepCosts
+from experiments.planning.configuration import ALL_HOSTS, PLACEHOLDER, REPEATED, SHOWN, Configuration
+from experiments.planning.study_file import Table, check_names, listed, option_text, split_cell
+from experiments.planning.worker_counts import sweep_sizes
+from prl.modes import TABULAR
+
+REPLICATES = 6
+_TAKEN_AS_GIVEN = (
+    *("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch"),
+    *("headline_replicates", "warm", "control", "scaling", "target_return"),
+)
+# The runner's matrix would only say that it has no such mode, and the cell would not be planned.
+_MODES = {
+    "collect": ("serial", "threads", "processes", "mpi", "gpu"),
+    "inference": ("workers", "learner"),
+    "schedule": ("sync", "pipelined", "async", "lock-step", "free-running"),
+}
+_AGREEMENTS = ("none", "all-reduce", "hogwild", "server", "gossip")  # of networks
+
+
+def prefix_of(study: str, group: str, content: Table) -> str:
+    return str(content.get("prefix", f"{study}.{group}-"))
+
+
+def _training_options(name: str, given: dict[str, Any]) -> dict[str, str]:
+    options = {}
+    for spelling, value in given.items():
+        # With its underscore, target_entropy is another option of `prl train`.
+        key = spelling if spelling == "target_entropy" else spelling.removeprefix("--").replace("_", "-")
+        if key in ("record", "progress"):
+            raise ValueError(f"the option '{key}' is set for each run: leave it out")
+        options[key] = option_text(key, value)
+        if key in _MODES and "{" not in options[key]:
+            check_names(key, "value", [options[key]], _MODES[key])
+    agreement = options.get("agreement", "none")
+    if options.get("algorithm") not in TABULAR and "config" not in options and "{" not in agreement:
+        check_names("agreement", "value", [agreement], _AGREEMENTS)
+    sweeps_threads = "{workers}" in (options.get("learner-threads"), options.get("threads-per-worker"))
+    if "{workers}" in name and options.get("collect", "serial") != "serial" and not sweeps_threads:
+        options.setdefault("workers", "{workers}")
+    return options
+
+
+def _configuration(prefix: str, name: str, group: str, content: Table) -> Configuration:
+    overridden, given = split_cell(content, content["cells"][name])
+    keys = {**content, **overridden}
+    program = tuple(keys.get("program", ()))
+    if program:
+        options = {key: str(value).lower() if isinstance(value, bool) else str(value) for key, value in given.items()}
+    else:
+        options = _training_options(name, given)
+    hosts = keys.get("hosts", 1)
+    if program or options.get("collect") != "mpi" or options.get("spawn-actors") == "true":
+        if overridden.get("hosts", 1) != 1:
+            raise ValueError("'hosts' needs collect = \"mpi\", without spawn-actors")
+        hosts = 1
+    return Configuration(
+        name=prefix + name,
+        group=group,
+        title=keys.get("title", group),
+        replicates=keys.get("replicates", REPLICATES),
+        timed=keys.get("timed", "seconds" not in keys),
+        seconds=float(keys.get("seconds", 0)),
+        options=tuple(options.items()),
+        program=program,
+        record_kind=keys.get("record_kind", "train") if program else "train",
+        sources=listed(keys.get("sources", ())),
+        omit_in=listed(keys.get("omit_in", ())),
+        fixed_seeds="first_seed" in keys,
+        baseline=keys.get("baseline", ""),
+        shows=listed(keys.get("shows", SHOWN)),
+        worker_counts=tuple(sorted(set(keys.get("worker_counts", ())))),
+        hosts=ALL_HOSTS if hosts == "all" else hosts,
+        **{key: keys[key] for key in _TAKEN_AS_GIVEN if key in keys},
+    )
+
+
+def _baseline(study: str, group: str, groups: Table) -> str:
+    """The full name. The file may omit the study's name, and the group's for one of its own cells."""
+    given = groups[group].get("baseline")
+    if given is None:
+        return ""
+    names = [prefix_of(study, name, content) + cell for name, content in groups.items() for cell in content["cells"]]
+    for prefix in (prefix_of(study, group, groups[group]), f"{study}.", ""):
+        for name in names:
+            if re.fullmatch(re.escape(name).replace(r"\{workers\}", r"(\d+|\{workers\})"), prefix + given):
+                return str(prefix + given)
+    check_names(f"groups.{group}.baseline", "cell", [given], [*groups[group]["cells"], *names])
+    return ""
+
+
+def configurations_of(study: str, groups: Table) -> list[Configuration]:
+    """Raises ValueError, which names the cell."""
+    cells: dict[str, Configuration] = {}
+    for group, content in groups.items():
+        prefix = prefix_of(study, group, content)
+        keys = {**content, "baseline": _baseline(study, group, groups)}
+        for name in content["cells"]:
+            try:
+                if prefix + name in cells:
+                    raise ValueError(f"another cell has the full name '{prefix + name}' too")
+                cells[prefix + name] = _configuration(prefix, name, group, keys)
+            except ValueError as error:
+                raise ValueError(f"groups.{group}.cells.{name}: {error}") from error
+    return list(cells.values())
+
+
+def place_of(cell: Configuration) -> str:
+    """Its key in the study's file."""
+    return f"groups.{cell.group}.cells.{cell.name.split(f'.{cell.group}-', 1)[-1]}"
+
+
+def check_placeholders(cell: Configuration, amounts: Iterable[str]) -> None:
+    """Raises ValueError for a name that is neither built in nor one of `amounts`."""
+    place = place_of(cell)
+    if isinstance(cell.replicates, str):
+        if cell.replicates.isdecimal():
+            raise ValueError(f"{place}: replicates cannot be '{cell.replicates}': write the number without quotes")
+        check_names(f"{place}: replicates", "amount", [cell.replicates], amounts)
+    sweep = ["workers", *sweep_sizes(1)]
+    check_names(place, "placeholder", [found["name"] for found in PLACEHOLDER.finditer(cell.name)], sweep)
+    for key, value in cell.options:
+        # An environment or another program may have its own use for braces.
+        if "{" not in value or key == REPEATED or cell.program:
+            continue
+        known = [*amounts, *sweep, "replicate", "seed_offset"]
+        if key == "step-cost":
+            known += [cost.name for cost in fields(StepCosts)]
+        check_names(f"{place}: {key}", "placeholder", [found["name"] for found in PLACEHOLDER.finditer(value)], known)
+
+
+def check_design(cells: Sequence[Configuration]) -> None:
+    """Raises ValueError where the standard page would describe the runs as something that they are not."""
+    for cell in cells:
+        if cell.option("seed").isdecimal() and "convergence" in cell.shows and cell.replicates != 1:
+            raise ValueError(f"{place_of(cell)}: with the option 'seed' all replicates are one run: use first_seed")
+        sizes = {other.option("envs") + other.option("n-envs") for other in cells if other.group == cell.group}
+        if cell.scaling == "weak" and len(sizes) == 1 and "workers}" not in min(sizes) and not cell.program:
+            raise ValueError(f'groups.{cell.group}: weak scaling needs environments that grow: envs = "{{4*workers}}"')

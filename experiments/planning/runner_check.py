@@ -1,0 +1,132 @@
+"""Asks the runner about a study's options before anything is measured.
+
+`prl profile` reads the options of `prl train`, loads the environment and takes a few steps, but starts no workers.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from experiments.costs.calibration import StepCosts
+from experiments.machine.build import Build
+from experiments.planning.cells import place_of
+from experiments.planning.configuration import fill
+from experiments.planning.profile import Profile
+from experiments.planning.runs import Run
+from experiments.planning.study import Study, StudyCell
+from experiments.planning.study_file import CELL_KEYS, nearest_name
+from prl.advice.problem import Problem
+from prl.errors import Error
+from prl.modes import TABULAR
+from prl.options import given
+from prl.records import Record
+
+EVALUATIONS = 25  # of a learning curve
+EVALUATION_EPISODES = 8
+FINAL_EPISODES = 32
+
+
+class Refused(ValueError):
+    """The runner's own words."""
+
+    def __init__(self, error: Error):
+        super().__init__(str(error).replace("prl advise", "prl train"))
+
+
+def ask_runner(build: Build, words: Sequence[str], seconds: float = math.inf) -> Record:
+    """Empty for a tabular algorithm, whose options are only parsed. Raises Refused and OutOfTime."""
+    try:
+        return Problem(build.program, tuple(words)).launch("", seconds, "profile")
+    except Error as error:
+        if given(words).get("--algorithm", "").lower() in TABULAR and "no steps to profile" in str(error):
+            return {}
+        raise Refused(error) from None
+
+
+def evaluation_options(rounds: int) -> dict[str, str]:
+    return {
+        "evaluate-every": str(max(1, rounds // EVALUATIONS)),
+        "evaluation-episodes": str(EVALUATION_EPISODES),
+        "final-episodes": str(FINAL_EPISODES),
+    }
+
+
+def _first_runs(study: Study, profile: Profile, build: Build) -> list[tuple[StudyCell, Run]]:
+    """Of the cells that are runs of `prl train`. Raises ValueError if the study plans nothing."""
+    stages = study.stages(profile, build, StepCosts())
+    if not stages and study.directory:
+        reasons = [f"{cell}: {reason}" for cell, reason in study.reasons(build).items()]
+        if not study.cells:
+            reasons.append("add a heading like [groups.speed.cells], and below it a cell like serial = {}")
+        reasons.append(f"no cell has replicates in the profile '{profile.name}'")
+        raise ValueError(f"{study.path} plans no run: {reasons[0]}")
+    runs = [run for stage in stages for run in stage.runs if run.replicate == 1 and not run.program]
+    return [(run.cell, run) for run in runs if isinstance(run.cell, StudyCell)]
+
+
+def _mistake(study: Study, cell: StudyCell, refusal: Refused) -> ValueError:
+    message = f"{study.path}: {place_of(cell)}: {refusal}"
+    for key, _ in cell.options:
+        if f"no option '--{key}'" in message and (nearest := nearest_name(key, CELL_KEYS, 0.8)):
+            message += f"; the nearest key of a cell is '{nearest}'"
+    return ValueError(message)
+
+
+def _default_options(study: Study, cell: StudyCell, run: Run, build: Build) -> dict[str, str]:
+    """A learning curve needs evaluations, and a timing needs a warm-up that fills any replay buffer."""
+    options = given(run.arguments)
+    learns = "convergence" in cell.shows
+    if ("--evaluate-every" if learns else "--warmup-rounds") in options:
+        return {}
+    try:
+        answer = ask_runner(build, run.arguments[1:])
+    except Refused as refusal:
+        raise _mistake(study, cell, refusal) from None
+    if not answer:
+        return {}
+    if learns:
+        defaults = evaluation_options(answer["rounds"])
+        return {key: value for key, value in defaults.items() if f"--{key}" not in options}
+    configuration = answer["configuration"]
+    idle_steps = configuration["hyperparameters"].get("learning_starts", 0)
+    return {"warmup-rounds": str(1 + math.ceil(idle_steps / configuration["steps_per_round"]))}
+
+
+def with_default_options(study: Study, profile: Profile, build: Build) -> Study:
+    """They are those of each group's first cell, so that its cells stay comparable. Raises ValueError."""
+    by_group: dict[str, dict[str, str]] = {}
+    for cell, run in _first_runs(study, profile, build):
+        if cell.group not in by_group:
+            by_group[cell.group] = _default_options(study, cell, run, build)
+    cells = []
+    for cell in study.cells:
+        defaults = {} if cell.program else by_group.get(cell.group, {})
+        added = [(key, value) for key, value in defaults.items() if not cell.option(key)]
+        cells.append(replace(cell, options=(*cell.options, *added)))
+    return replace(study, cells=tuple(cells))
+
+
+def checked(study: Study, profile: Profile, build: Build, records: Path) -> Study:
+    """Raises ValueError for options that the runner refuses. A sweep only loses the worker counts that it refuses."""
+    first_runs = _first_runs(study, profile, build)
+    refused: dict[str, Refused] = {}
+    for template in study.cells:
+        sweep = [(cell, run) for cell, run in first_runs if _stems_from(cell, template)]
+        for cell, run in sweep:
+            if (records / run.record).is_file():
+                continue
+            try:
+                ask_runner(build, run.arguments[1:])
+            except Refused as refusal:
+                refused[cell.name] = refusal
+        if sweep and all(cell.name in refused for cell, _ in sweep):
+            raise _mistake(study, template, refused[sweep[0][0].name])
+    return replace(study, refused={name: str(refusal) for name, refusal in refused.items()})
+
+
+def _stems_from(cell: StudyCell, template: StudyCell) -> bool:
+    counts = [value for _, value in cell.options if value.isdecimal()]
+    return cell.name in {template.name, *(fill(template.name, {"workers": count}) for count in counts)}

@@ -1,0 +1,193 @@
+"""The form of a study's file: its keys, their types, and the values of options. docs/writing-a-study.md describes it.
+
+Every check raises ValueError, which names the key.
+"""
+
+from __future__ import annotations
+
+import difflib
+import math
+import re
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from experiments.planning.configuration import LENGTHS, REPEATED, SHOWN, whole_number
+from experiments.planning.profile import profile_names
+
+Table = Mapping[str, Any]
+_SCHEDULES = {"sync": "lock-step", "async": "free-running"}
+
+
+@dataclass(frozen=True)
+class _Kind:
+    description: str
+    accepts: Callable[[Any], bool]
+
+
+def _list_of(kind: _Kind, description: str) -> _Kind:
+    return _Kind(description, lambda value: isinstance(value, list) and all(map(kind.accepts, value)))
+
+
+def _either(first: _Kind, second: _Kind) -> _Kind:
+    description = f"{first.description}, or {second.description}"
+    return _Kind(description, lambda value: first.accepts(value) or second.accepts(value))
+
+
+_TEXT = _Kind("text in quotes", lambda value: isinstance(value, str))
+_FLAG = _Kind("true or false", lambda value: isinstance(value, bool))
+_TABLE = _Kind("a table", lambda value: isinstance(value, dict))
+_NUMBER = _Kind("a number", lambda value: type(value) in (int, float) and math.isfinite(value))
+_SECONDS = _Kind("a number of seconds", lambda value: _NUMBER.accepts(value) and value >= 0)
+_COUNT = _Kind("a whole number from 0", lambda value: type(value) is int and value >= 0)
+_POSITIVE = _Kind("a whole number from 1", lambda value: type(value) is int and value >= 1)
+_TEXTS = _list_of(_TEXT, "a list of texts")
+_NAMES = _either(_TEXT, _TEXTS)
+_TABLES = _list_of(_TABLE, "a list of tables, as under headings with two brackets")
+
+# Keys of a group that one of its cells may override. All other keys of a cell are options.
+CELL_KEYS = {
+    "seconds": _SECONDS,
+    "replicates": _either(_COUNT, _Kind("the name of an amount", _TEXT.accepts)),
+    "program": _TEXTS,
+    "hosts": _either(_POSITIVE, _Kind('"all"', lambda value: value == "all")),
+    "worker_counts": _list_of(_POSITIVE, "a list of whole numbers from 1"),
+    "near_cores": _FLAG,
+    **dict.fromkeys(("when_oversubscribed", "headline_replicates"), _COUNT),
+    **dict.fromkeys(("omit_in", "sources", "shows"), _NAMES),
+    **dict.fromkeys(("record_kind", "unavailable", "warm"), _TEXT),
+}
+_GROUP_KEYS = {
+    **CELL_KEYS,
+    **dict.fromkeys(("title", "prefix", "kind", "scaling", "baseline"), _TEXT),
+    **dict.fromkeys(("options", "cells"), _TABLE),
+    **dict.fromkeys(("timed", "shared_launch", "control"), _FLAG),
+    **dict.fromkeys(("needs_cores", "first_seed"), _COUNT),
+    "target_return": _NUMBER,
+    "budget": _SECONDS,
+    "questions": _TABLES,
+}
+_STUDY_KEYS = {
+    **dict.fromkeys(("title", "question", "amounts", "directory"), _TEXT),
+    **dict.fromkeys(("order", "target_return"), _NUMBER),
+    **dict.fromkeys(("options", "groups", "profiles"), _TABLE),
+    **dict.fromkeys(("tables", "left_out"), _TEXTS),
+    **dict.fromkeys(("headline", "standard"), _FLAG),
+    "on_request_in": _NAMES,
+    "experiment": _TABLES,
+    "comparison": _either(_TABLES, _TABLE),  # load_comparisons explains a single table
+}
+_QUESTION_KEYS = {"each": _NAMES, "fastest": _NAMES, "against": _TEXT, "threshold": _NUMBER}
+_EXPERIMENT_KEYS = {
+    **dict.fromkeys(("id", "quantity", "line", "setting", "decides", "summary", "controls"), _TEXT),
+    "depends_on_machine": _FLAG,
+    "parameters": _TABLE,
+    "row": _TABLES,
+}
+_ROW_KEYS = {
+    **dict.fromkeys(("label", "cell"), _TEXT),
+    "document": _list_of(_either(_TEXT, _NUMBER), "a list"),
+    "baseline": _FLAG,
+    "regimes": _TEXTS,
+}
+
+
+def listed(value: Any) -> tuple[str, ...]:
+    return (value,) if isinstance(value, str) else tuple(value)
+
+
+def nearest_name(name: str, known: Iterable[str], likeness: float = 0.6) -> str:
+    """Empty if none is so alike."""
+    return next(iter(difflib.get_close_matches(name.lower(), list(known), n=1, cutoff=likeness)), "")
+
+
+def check_names(place: str, what: str, names: Iterable[str], known: Iterable[str]) -> None:
+    choices = sorted(set(known))
+    for name in names:
+        if name in choices:
+            continue
+        message = f"{place}: the {what} '{name}' is unknown".removeprefix(": ")
+        if nearest := nearest_name(name, choices):
+            message += f"; the nearest is '{nearest}'"
+        elif choices:
+            message += f"; give one of {', '.join(choices)}"
+        raise ValueError(message)
+
+
+def _check_table(place: str, table: Any, kinds: Mapping[str, _Kind], required: Iterable[str] = ()) -> None:
+    if not isinstance(table, dict):
+        raise ValueError(f"{place} cannot be {table!r}: give a table")
+    check_names(place, "key", table, kinds)
+    for key, value in table.items():
+        if not kinds[key].accepts(value):
+            raise ValueError(f"{place}.{key} cannot be {value!r}: give {kinds[key].description}".removeprefix("."))
+    for key in required:
+        if key not in table:
+            raise ValueError(f"{place}: the key '{key}' is missing")
+    check_names(f"{place}.shows", "value", listed(table.get("shows", ())), SHOWN)
+    for key in ("omit_in", "on_request_in"):
+        check_names(f"{place}.{key}".removeprefix("."), "profile", listed(table.get(key, ())), profile_names())
+
+
+def split_cell(group: Table, cell: Table) -> tuple[dict[str, Any], dict[str, Any]]:
+    """The keys that a cell overrides, and its options with those of its group."""
+    options = {**group.get("options", {}), **cell}
+    keys = set(CELL_KEYS)
+    if options.get("program", group.get("program")):
+        keys.remove("hosts")  # another program may have an option of this name
+    return {key: options.pop(key) for key in sorted(keys) if key in options}, options
+
+
+def _check_group(name: str, group: Any) -> None:
+    place = f"groups.{name}"
+    _check_table(place, group, _GROUP_KEYS, ["cells"])
+    check_names(f"{place}.scaling", "value", listed(group.get("scaling", ())), ("strong", "weak"))
+    if not group["cells"]:
+        raise ValueError(f"{place}.cells is empty: add a cell, like serial = {{}}")
+    for part in (name, group.get("prefix", ""), *group["cells"]):
+        if re.search(r"[/*\x00-\x1f]", part):
+            raise ValueError(f"{place}: {part!r} becomes part of a file's name, so it cannot contain / or *")
+    for cell_name, cell in group["cells"].items():
+        if not isinstance(cell, dict):
+            raise ValueError(f"{place}.cells.{cell_name} cannot be {cell!r}: a cell is a table of options, like {{}}")
+        _check_table(f"{place}.cells.{cell_name}", split_cell(group, cell)[0], CELL_KEYS)
+    for question in group.get("questions", ()):
+        subjects = "fastest" if "fastest" in question else "each"
+        _check_table(f"{place}.questions", question, _QUESTION_KEYS, ["against", subjects])
+
+
+def check_form(study: Table) -> None:
+    if "comparisons" in study:
+        raise ValueError("the heading of a comparison is [[comparison]], not [[comparisons]]")
+    _check_table("", study, _STUDY_KEYS)
+    check_names("profiles", "profile", study.get("profiles", {}), profile_names())
+    _check_table("profiles", study.get("profiles", {}), dict.fromkeys(profile_names(), _TABLE))
+    for name, amounts in study.get("profiles", {}).items():
+        kinds = dict.fromkeys(amounts, _either(_NUMBER, _TEXT)) | {"percent": _NUMBER}
+        _check_table(f"profiles.{name}", amounts, kinds)
+    for name, group in study.get("groups", {}).items():
+        _check_group(name, group)
+    for experiment in study.get("experiment", ()):
+        _check_table("experiment", experiment, _EXPERIMENT_KEYS, ["id", "quantity", "line", "setting"])
+        for row in experiment.get("row", ()):
+            _check_table("experiment.row", row, _ROW_KEYS, ["label", "cell"])
+
+
+def option_text(key: str, value: Any) -> str:
+    """An option's value as on a command line, in the spelling that records use."""
+    if key == REPEATED and isinstance(value, dict):
+        value = [f"{name}={argument!r}" for name, argument in value.items()]
+    if isinstance(value, dict):
+        raise ValueError(f"the option '{key}' cannot be a table; a cell holds its options directly")
+    if isinstance(value, list):
+        separator = "\n" if key == REPEATED else ","
+        return separator.join(map(str, value))
+    text = str(value).lower() if isinstance(value, bool) else str(value)
+    if key in (*LENGTHS, "seed") and "{" not in text:
+        number = whole_number(text)
+        if number is None or (number == 0 and key != "seed"):
+            raise ValueError(f"the option '{key}' cannot be {value!r}: give a whole number, like 100000 or \"100k\"")
+        return str(number)
+    if key == "schedule":
+        return _SCHEDULES.get(text, text)
+    return text

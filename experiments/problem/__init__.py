@@ -1,0 +1,1 @@
+"""The study that `prl reproduce --env` writes for a user's problem."""

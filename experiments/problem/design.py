@@ -1,0 +1,171 @@
+"""Chooses the groups and cells of a problem's study, and says what it leaves out."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Sequence
+
+from experiments.machine.build import Build
+from experiments.machine.hosts import Host
+from experiments.machine.software import missing_software
+from experiments.planning.configuration import fill
+from experiments.planning.runner_check import Refused, ask_runner
+from experiments.problem.modes import Mode, candidates, weak_scaling_options
+from experiments.problem.probe import Probe
+from experiments.problem.sizing import Timings, Trainings, fit_timings, fit_trainings, training_modes
+from experiments.problem.study_text import Group, Options, words_of
+from prl.advice.problem import Budget
+
+# The rest of the budget is for runs that take longer than guessed.
+_PLANNED_SHARE = 0.9
+_TIMING_SHARE = 0.4
+
+
+def _counts_by_name(modes: Sequence[Mode]) -> dict[str, list[int]]:
+    counts = defaultdict(list)
+    for mode in modes:
+        counts[mode.name].append(mode.workers)
+    return counts
+
+
+def _named(modes: Sequence[Mode]) -> str:
+    parts = []
+    for weak in (False, True):
+        names = defaultdict(list)
+        for name, counts in _counts_by_name([mode for mode in modes if mode.weak == weak]).items():
+            names[", ".join(map(str, counts))].append(name)
+        scaling = "weak scaling of " if weak else ""
+        parts += [f"{scaling}{', '.join(names[counts])} with {counts} workers" for counts in names]
+    return "; ".join(parts)
+
+
+def _group(name: str, comment: str, keys: Options, modes: list[Mode], seconds: Callable[[Mode], float]) -> Group:
+    counts = _counts_by_name(modes)
+    usual = max(counts.values(), key=list(counts.values()).count, default=[])
+    cells: dict[str, Options] = {"serial": {}}
+    for mode in modes:
+        cell = mode.options
+        if mode.asynchronous:
+            cell["schedule"] = "async"
+        if counts[mode.name] != usual:
+            cell["worker_counts"] = counts[mode.name]
+        cells[f"{mode.name}-{{workers}}"] = cell
+    guesses = [seconds(mode) for mode in (Mode(weak=keys.get("scaling") == "weak"), *modes)]
+    return Group(
+        name, comment, keys | {"worker_counts": usual, "seconds": round(sum(guesses) / len(guesses), 1)}, cells
+    )
+
+
+def _timing_group(timings: Timings, weak: bool, launches: int) -> Group:
+    options = {"rounds": timings.rounds(weak), **timings.probe.steady_options}
+    modes = [mode for mode in timings.modes if mode.weak == weak]
+    scaling = "weak" if weak else "strong"
+    comment = "The workers share one problem. Each replicate is a short timing, taken in turns with the serial run."
+    if weak:
+        comment = "Each worker gets as many environments and samples as the serial run has."
+        options |= weak_scaling_options(timings.probe.configuration)
+    keys = {
+        "title": f"{scaling} scaling",
+        "scaling": scaling,
+        "shows": ["speedup", "communication"],
+        "options": options,
+        "replicates": launches,
+    }
+    return _group(scaling, comment, keys, modes, timings.seconds)
+
+
+def _training_group(trainings: Trainings) -> Group:
+    steps = trainings.rounds * trainings.probe.configuration["steps_per_round"]
+    keys = {
+        "title": "whole trainings",
+        "shows": ["convergence"],
+        "options": {"steps": steps, **trainings.evaluation},
+        "replicates": trainings.seeds,
+    }
+    comment = "Each replicate is a whole training with its own seed. Raise `steps` if the curves are still rising."
+    return _group("learning", comment, keys, trainings.modes, trainings.seconds)
+
+
+class Design:
+    def __init__(self, build: Build, hosts: Sequence[Host], probe: Probe, budget: Budget):
+        self._build = build
+        self._probe = probe
+        self._budget = budget
+        self._mpi_cores = build.physical_cores
+        self._main_place = "processes" if probe.workload.in_python else "threads"
+        if len(hosts) > 1:
+            self._mpi_cores = sum(host.cores for host in hosts)
+            self._main_place = "mpi"
+        self._refusals: dict[Mode, str] = {}  # empty for a mode that the runner has accepted
+        self.left_out = list(probe.notes)
+
+    def groups(self, counts: Sequence[int]) -> list[Group]:
+        """Raises ValueError if no parallel mode can run the problem, and OutOfTime."""
+        environments = self._probe.workload.environments
+        modes = candidates(environments, self._build.physical_cores, self._mpi_cores, counts)
+        for mode in modes:
+            options = {"algorithm": self._probe.configuration["algorithm"], **mode.options}
+            if reason := self._build.reason_refused(options) or missing_software(options):
+                self._refusals[mode] = reason
+        timings = self._timings(modes)
+        launches = timings.launches(self._timing_seconds())
+        groups = [_timing_group(timings, weak, launches) for weak in sorted({mode.weak for mode in timings.modes})]
+        if cut := [mode for mode in self._usable(modes) if mode not in timings.modes]:
+            self.left_out.append(f"The budget has no room for these timings: {_named(cut)}.")
+        if self._probe.episode_seconds is not None:
+            groups += self._training_groups(modes, launches * timings.pass_seconds)
+        if environments < self._mpi_cores and not counts:
+            self.left_out.append(
+                f"Strong scaling ends at one worker for each environment, and --envs is {environments}."
+            )
+        for reason in dict.fromkeys(filter(None, self._refusals.values())):
+            refused = [mode for mode in modes if self._refusals.get(mode) == reason]
+            self.left_out.append(f"prl train cannot run {_named(refused)}: {reason}.")
+        return groups
+
+    def _usable(self, modes: list[Mode]) -> list[Mode]:
+        return [mode for mode in modes if not self._refusals.get(mode)]
+
+    def _timing_seconds(self) -> float:
+        share = 1.0 if self._probe.episode_seconds is None else _TIMING_SHARE
+        return share * self._budget.left(_PLANNED_SHARE)
+
+    def _ask_about(self, modes: list[Mode]) -> bool:
+        """Whether any of them was new. Asking loads the environment, so it is done only for modes that are chosen."""
+        new = [mode for mode in modes if mode not in self._refusals]
+        for mode in new:
+            options = self._probe.options | mode.options | {"workers": mode.workers}
+            if mode.weak:
+                sizes = weak_scaling_options(self._probe.configuration)
+                options |= {key: fill(size, {"workers": mode.workers}) for key, size in sizes.items()}
+            try:
+                ask_runner(self._build, words_of(options), self._budget.left())
+                self._refusals[mode] = ""
+            except Refused as refusal:
+                self._refusals[mode] = str(refusal)
+        return bool(new)
+
+    def _timings(self, modes: list[Mode]) -> Timings:
+        while usable := self._usable(modes):
+            timings = fit_timings(self._probe, usable, self._main_place, self._timing_seconds())
+            if not self._ask_about(timings.modes):
+                return timings
+        raise ValueError(f"no parallel mode can run this problem: {self._refusals[modes[0]]}")
+
+    def _training_groups(self, modes: list[Mode], timing_seconds: float) -> list[Group]:
+        wanted = training_modes(self._usable(modes), self._main_place)
+        while self._ask_about(wanted):
+            wanted = training_modes(self._usable(modes), self._main_place)
+        trainings = fit_trainings(self._probe, wanted, self._budget.left(_PLANNED_SHARE) - timing_seconds)
+        if trainings is None:
+            self.left_out.append("The budget has no room for whole trainings, so convergence is not measured.")
+            return []
+        if cut := wanted[len(trainings.modes) :]:
+            self.left_out.append(f"The budget has no room for whole trainings of {_named(cut)}.")
+        if trainings.rounds < self._probe.rounds:
+            size = self._probe.configuration["steps_per_round"]
+            self.left_out.append(
+                f"The budget shortens each training from {size * self._probe.rounds:,} "
+                f"to {size * trainings.rounds:,} steps."
+            )
+        return [_training_group(trainings)]

@@ -1,0 +1,92 @@
+"""The parallel modes and worker counts that a problem's study may have."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from experiments.planning.worker_counts import worker_counts
+from experiments.problem.study_text import Options, options_of
+from prl.advice.workload import Workload
+from prl.modes import ALL_REDUCE, FORMS, PLACES, SYNCHRONOUS, Form
+from prl.records import Record
+
+# Each is tried in one place only.
+RARER_FORMS = {
+    Form("central-inference", "--inference learner", "the learner chooses all actions"): "processes",
+    Form("hogwild", "--agreement hogwild --schedule free-running", "learners share parameters"): "threads",
+    Form("server", "--agreement server", "a server averages the learners' parameters"): "mpi",
+    Form("gossip", "--agreement gossip", "neighbours average their parameters"): "mpi",
+}
+_MPI_START_SECONDS = 0.5
+
+
+@dataclass(frozen=True)
+class Mode:
+    place: str = "serial"
+    form: Form = SYNCHRONOUS
+    workers: int = 1
+    weak: bool = False
+
+    @property
+    def name(self) -> str:
+        return self.place if self.form == SYNCHRONOUS else f"{self.place}-{self.form.workers}"
+
+    @property
+    def options(self) -> Options:
+        return {"collect": self.place, **options_of(self.form.options.split())}
+
+    @property
+    def asynchronous(self) -> bool:
+        return self.options.get("schedule") == "free-running"
+
+    def seconds(self, workload: Workload, rounds: float) -> float:
+        """A cautious guess for a launch: W workers make what they share faster by the root of W."""
+        gain = math.sqrt(self.workers)
+        learning = workload.learn_seconds
+        if "agreement" in self.options:
+            learning /= gain
+        round_seconds = workload.collect_seconds / gain + learning
+        if self.weak:
+            round_seconds *= self.workers
+        start_up = max(0.1, workload.start_up_seconds - workload.seconds)
+        if self.place == "mpi":
+            start_up = 1.5 * start_up + _MPI_START_SECONDS
+        return start_up + rounds * round_seconds
+
+
+def weak_scaling_options(configuration: Record) -> Options:
+    """Each worker gets the serial run's environments and samples. Minibatches grow too, so their number stays."""
+    settings = configuration["hyperparameters"]
+    sizes = {"envs": configuration["environments"]}
+    if "episodes" in settings:
+        sizes["episodes"] = settings["episodes"]
+    else:
+        sizes["steps-per-round"] = configuration["steps_per_round"]
+    if "minibatch" in settings:
+        sizes["minibatch"] = settings["minibatch"]
+    return {key: f"{{{size}*workers}}" for key, size in sizes.items()}
+
+
+def _strong_counts(cores: int, environments: int) -> list[int]:
+    most = max(2, min(cores, environments))
+    # Workers that learn, or run asynchronously, need equal parts.
+    even = max(count for count in range(1, most + 1) if environments % count == 0)
+    return sorted({*worker_counts(most), *worker_counts(even)})
+
+
+def candidates(environments: int, cores: int, mpi_cores: int, counts: Sequence[int] = ()) -> list[Mode]:
+    modes = []
+    for place in PLACES:
+        there = mpi_cores if place == "mpi" else cores
+        for form in (*FORMS, *(form for form in RARER_FORMS if RARER_FORMS[form] == place)):
+            modes += [Mode(place, form, workers) for workers in counts or _strong_counts(there, environments)]
+        for form in (SYNCHRONOUS, ALL_REDUCE):
+            modes += [Mode(place, form, workers, weak=True) for workers in counts or worker_counts(there)]
+    return modes
+
+
+def with_most_workers(modes: Sequence[Mode]) -> list[Mode]:
+    """`modes` have rising worker counts."""
+    return list({(mode.name, mode.weak): mode for mode in modes}.values())

@@ -1,0 +1,83 @@
+"""Short serial runs of a user's problem, which tell how long the runs of its study will take."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from experiments.machine.build import Build
+from experiments.planning.runner_check import EVALUATION_EPISODES, Refused, ask_runner
+from experiments.problem.study_text import Options, options_of, words_of
+from prl.advice.problem import Budget, OutOfTime, Problem
+from prl.advice.workload import Workload, measure
+from prl.errors import Error
+from prl.options import given
+from prl.records import Record
+
+_MOST_ADDED_ENVIRONMENTS = 16
+# These imply a parallel mode, which the study varies.
+_SHORTHANDS = ("a3c", "impala", "ape-x", "apex", "ape_x")
+
+
+@dataclass(frozen=True)
+class Probe:
+    options: Options  # of every run, without a length
+    workload: Workload
+    rounds: int  # of the user's training
+    length_is_given: bool
+    episode_seconds: float | None  # of an evaluation; None if there could be none
+    notes: list[str]
+
+    @property
+    def configuration(self) -> Record:
+        return dict(self.workload.profile["configuration"])
+
+    @property
+    def steady_options(self) -> Options:
+        """With these, the first timed round is like any later one."""
+        return options_of(self.workload.steady.split())
+
+
+def _in_plain_terms(options: Options, configuration: Record) -> Options:
+    """Replaces the options that would contradict a group's sizes or a cell's mode."""
+    plain = dict(options)
+    if plain.get("algorithm", "").lower() in _SHORTHANDS:
+        plain |= {"algorithm": configuration["algorithm"], "preset": configuration["preset"]}
+    settings = configuration["hyperparameters"]
+    sizes = {"n-envs", "train-freq"} if "n_step" in settings else {"n-envs", "train-freq", "n-steps"}
+    if sizes & plain.keys():
+        plain = {key: value for key, value in plain.items() if key not in sizes}
+        plain["envs"] = configuration["environments"]
+        if "episodes" not in settings:
+            plain["steps-per-round"] = configuration["steps_per_round"]
+    if "minibatch" in settings and plain.pop("batch-size", None):
+        plain["minibatch"] = settings["minibatch"]
+    return plain
+
+
+def probe(build: Build, options: Options, cores: int, budget: Budget) -> Probe:
+    """Raises ValueError for options that the runner refuses, and OutOfTime."""
+    notes = []
+    named = given(words_of(options))
+    profile = ask_runner(build, words_of(options), budget.left())
+    if profile["configuration"]["environments"] == 1 and not named.keys() & {"--envs", "--n-envs"}:
+        environments = max(2, min(cores, _MOST_ADDED_ENVIRONMENTS))
+        options = options | {"n-envs": environments}
+        profile = ask_runner(build, words_of(options), budget.left())
+        notes.append(f"Workers cannot share the preset's single environment, so the study uses {environments}.")
+    options = _in_plain_terms(options, profile["configuration"])
+    options = {key: value for key, value in options.items() if key not in ("steps", "rounds")}
+    problem = Problem(build.program, tuple(words_of(options)))
+    try:
+        workload = measure(problem, budget, profile)
+    except Error as error:
+        raise Refused(error) from None
+    episode_seconds = None
+    try:
+        record = problem.launch(f"--rounds 1 --evaluate-every 0 --final-episodes {EVALUATION_EPISODES}", budget.left())
+        episode_seconds = record["seconds"]["evaluate"] / EVALUATION_EPISODES
+    except Error as error:
+        notes.append(f"Whole trainings are left out, because an evaluation failed: {error}.")
+    except OutOfTime:
+        notes.append("Whole trainings are left out, because an evaluation takes too long for the budget.")
+    length_is_given = bool(named.keys() & {"--steps", "--rounds"})
+    return Probe(options, workload, profile["rounds"], length_is_given, episode_seconds, notes)

@@ -1,0 +1,104 @@
+"""From the command line of `prl reproduce --env` to the study's file in the output folder.
+
+The file's first line holds the request. The same request runs the file as it stands, with any edits.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from experiments.machine.build import Build
+from experiments.machine.hosts import Host
+from experiments.planning.study_file import option_text
+from experiments.problem.design import Design
+from experiments.problem.probe import probe
+from experiments.problem.study_text import Options, options_of, study_text, words_of
+from prl.advice.problem import Budget, OutOfTime
+from prl.modes import MODE_OPTIONS, TABULAR
+from prl.options import given
+
+FILE_NAME = "study.toml"
+_FIRST_WORDS = "# Written for: "
+_ADVICE = "# Edit it, and give the same command again. Only the runs that you change are repeated.\n"
+_PROBING_SHARE = 0.4
+_OF_ONE_RUN = (
+    *("--save-policy", "--save-best-policy", "--checkpoint", "--resume", "--trace", "--tensorboard"),
+    *("--stop-after", "--stop-at-return", "--record", "--progress"),
+)
+
+
+@dataclass(frozen=True)
+class Request:
+    options: Options  # of `prl train`
+    budget_seconds: float
+    target_return: float | None
+    worker_counts: Sequence[int]
+    hosts: Sequence[Host]
+
+    def check(self) -> None:
+        named = given(words_of(self.options))
+        for name in named:
+            if name in _OF_ONE_RUN:
+                raise ValueError(f"{name} is for a single training, and a study has many: leave it out")
+            if name in (*MODE_OPTIONS, "--workers"):
+                raise ValueError(f"the study varies {name}: leave it out, and edit the study to choose modes")
+        if named.get("--algorithm", "").lower() in TABULAR:
+            raise ValueError("a tabular algorithm has other modes: give one with a network, or write a study")
+
+    @property
+    def folder_name(self) -> str:
+        named = given(words_of(self.options))
+        environment = named.get("--env", "problem").rpartition(":")[2]
+        return re.sub(r"[^\w-]+", "_", f"{environment}-{named.get('--algorithm', 'ppo')}")
+
+    @property
+    def line(self) -> str:
+        options = dict(sorted(self.options.items())) | {"budget": f"{self.budget_seconds:g}s"}
+        if self.target_return is not None:
+            options["target-return"] = self.target_return
+        if self.worker_counts:
+            options["workers"] = ",".join(map(str, self.worker_counts))
+        line = " ".join(shlex.join(words_of(options)).splitlines())
+        return f"{line}, on {len(self.hosts)} hosts" if len(self.hosts) > 1 else line
+
+    def check_same(self, path: Path) -> None:
+        """Raises ValueError unless the study in `path` was written for this request."""
+        lines = path.read_text(encoding="utf-8-sig", errors="replace").splitlines()
+        earlier = [line.removeprefix(_FIRST_WORDS).strip() for line in lines if line.startswith(_FIRST_WORDS)]
+        if self.line not in earlier:
+            origin = f"was written for other options ({earlier[0]})" if earlier else "was not written by this command"
+            raise ValueError(f"{path} {origin}: give another --output, delete the file, or run it with --study")
+
+    def text(self, build: Build, output: Path, budget: Budget) -> str:
+        """Probes the problem and sizes its study. Raises ValueError."""
+        options = dict(self.options)
+        if "zoo" in options:
+            from prl.zoo import expanded  # it needs PyYAML
+
+            options = options_of(expanded(words_of(options)))
+        seed = given(words_of(options)).get("--seed")
+        options.pop("seed", None)
+        seeds = {} if seed is None else {"first_seed": int(option_text("seed", seed))}
+        cores = sum(host.cores for host in self.hosts)
+        try:
+            print("timing a few serial rounds, to fit the study into the budget", flush=True)
+            probed = probe(build, options, cores, Budget(budget.left(_PROBING_SHARE)))
+            print(f"a round takes {probed.workload.seconds:.2g} s; checking which modes can run it", flush=True)
+            design = Design(build, self.hosts, probed, budget)
+            groups = design.groups(self.worker_counts)
+        except OutOfTime:
+            raise ValueError(
+                f"a budget of {self.budget_seconds:g} s is too short to time this problem: "
+                "raise --budget, or lower --steps-per-round"
+            ) from None
+        keys: Options = {"title": probed.workload.title, "directory": os.path.relpath(Path.cwd(), output) + "/"}
+        if self.target_return is not None:
+            keys["target_return"] = self.target_return
+        groups = [replace(group, keys=group.keys | seeds) for group in groups]
+        body = study_text(keys | {"options": probed.options}, design.left_out, groups)
+        return f"{_FIRST_WORDS}{self.line}\n{_ADVICE}{body}"

@@ -1,0 +1,125 @@
+"""How many modes, rounds and replicates fit into a budget. Fewer rows that mean something go before many that don't."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+
+from experiments.planning.cells import REPLICATES
+from experiments.planning.runner_check import evaluation_options
+from experiments.problem.modes import RARER_FORMS, Mode, with_most_workers
+from experiments.problem.probe import Probe
+from experiments.problem.study_text import Options, words_of
+from prl.modes import ALL_REDUCE, ASYNCHRONOUS, FEWEST_LAUNCHES, PIPELINED, SYNCHRONOUS
+from prl.options import given
+
+_TIMED_SECONDS = 0.4
+_FEWEST_ROUNDS = 2
+# A rollout that was queued before the clock started must be a small part of a timing.
+_FEWEST_ASYNCHRONOUS_ROUNDS = 8
+_MOST_REPLICATES = 10
+_SEEDS = 5
+_FEWEST_TRAINING_ROUNDS = 10
+# A training of no given length is at most so many times as long as that of `prl train`.
+_MOST_LENGTHENING = 10
+# The probe's policy is untrained, and a trained one often has longer episodes.
+_EPISODE_GROWTH = 4
+
+
+@dataclass(frozen=True)
+class Timings:
+    probe: Probe
+    modes: list[Mode]
+
+    def rounds(self, weak: bool) -> int:
+        asynchronous = any(mode.asynchronous for mode in self.modes if mode.weak == weak)
+        fewest = _FEWEST_ASYNCHRONOUS_ROUNDS if asynchronous else _FEWEST_ROUNDS
+        return max(fewest, math.ceil(_TIMED_SECONDS / self.probe.workload.seconds))
+
+    def seconds(self, mode: Mode) -> float:
+        warm_up = int(self.probe.steady_options["warmup-rounds"])
+        return mode.seconds(self.probe.workload, warm_up + self.rounds(mode.weak))
+
+    @property
+    def pass_seconds(self) -> float:
+        baselines = {Mode(weak=mode.weak) for mode in self.modes}
+        return sum(map(self.seconds, [*baselines, *self.modes]))
+
+    def launches(self, seconds: float) -> int:
+        return max(1, min(_MOST_REPLICATES, int(seconds / self.pass_seconds)))
+
+
+def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float) -> Timings:
+    largest = with_most_workers(modes)
+    # Each cut is made while there is time for fewer launches than it names.
+    cuts: list[tuple[int, Callable[[Mode], bool]]] = [
+        (REPLICATES, lambda mode: mode.form in RARER_FORMS),
+        (REPLICATES, lambda mode: mode.place != main_place and mode.weak),
+        (REPLICATES, lambda mode: mode.place != main_place and mode not in largest),
+        (REPLICATES, lambda mode: mode.place != main_place and mode.form in (PIPELINED, ASYNCHRONOUS)),
+        (FEWEST_LAUNCHES, lambda mode: mode.asynchronous),
+        (FEWEST_LAUNCHES, lambda mode: mode.place != main_place),
+        (FEWEST_LAUNCHES, lambda mode: mode not in largest),
+        (FEWEST_LAUNCHES, lambda mode: mode.weak),
+        (FEWEST_LAUNCHES, lambda mode: mode.form != SYNCHRONOUS),
+    ]
+    for launches, is_cut in cuts:
+        if Timings(probe, modes).launches(seconds) < launches:
+            modes = [mode for mode in modes if not is_cut(mode)] or modes
+    return Timings(probe, modes)
+
+
+@dataclass(frozen=True)
+class Trainings:
+    probe: Probe
+    modes: list[Mode]  # beside the serial one
+    rounds: int
+    seeds: int
+
+    @property
+    def evaluation(self) -> Options:
+        named = given(words_of(self.probe.options))
+        return {key: named.get(f"--{key}", value) for key, value in evaluation_options(self.rounds).items()}
+
+    def seconds(self, mode: Mode) -> float:
+        every, episodes, final_episodes = map(int, self.evaluation.values())
+        evaluations = self.rounds // every if every else 0
+        episode_seconds = _EPISODE_GROWTH * (self.probe.episode_seconds or 0.0)
+        # A round of whole episodes grows with them, up to its most steps.
+        growth = (1 + self.probe.configuration["steps_per_round"] / self.probe.workload.steps) / 2
+        training = mode.seconds(self.probe.workload, growth * self.rounds)
+        return training + (evaluations * episodes + final_episodes) * episode_seconds
+
+    @property
+    def total_seconds(self) -> float:
+        return self.seeds * sum(map(self.seconds, [Mode(), *self.modes]))
+
+
+def training_modes(modes: list[Mode], main_place: str) -> list[Mode]:
+    """Where the workers run does not change what they learn, so one place stands for all. The last is cut first."""
+    largest = [mode for mode in with_most_workers(modes) if mode.place == main_place and not mode.weak]
+    forms = (ALL_REDUCE, ASYNCHRONOUS, SYNCHRONOUS, PIPELINED)
+    return [mode for form in forms for mode in largest if mode.form == form]
+
+
+def fit_trainings(probe: Probe, modes: list[Mode], seconds: float) -> Trainings | None:
+    """Seeds give way first, then modes, and the length last. None if no training of a useful length fits."""
+    trainings = Trainings(probe, modes, probe.rounds, _SEEDS)
+    if not probe.length_is_given:
+        trainings = replace(trainings, rounds=max(_FEWEST_TRAINING_ROUNDS, _MOST_LENGTHENING * probe.rounds))
+    usual = probe.rounds if probe.length_is_given else max(_FEWEST_TRAINING_ROUNDS, 2 * probe.rounds)
+    while trainings.total_seconds > seconds:
+        shorter = int(0.95 * trainings.rounds)
+        if shorter >= usual:
+            trainings = replace(trainings, rounds=shorter)
+        elif trainings.seeds > FEWEST_LAUNCHES:
+            trainings = replace(trainings, seeds=trainings.seeds - 1)
+        elif len(trainings.modes) > 1:
+            trainings = replace(trainings, modes=trainings.modes[:-1])
+        elif shorter >= _FEWEST_TRAINING_ROUNDS:
+            trainings = replace(trainings, rounds=shorter)
+        else:
+            return None
+    seeds = int(trainings.seeds * seconds / trainings.total_seconds)
+    return replace(trainings, seeds=min(_MOST_REPLICATES, seeds))

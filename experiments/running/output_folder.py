@@ -1,0 +1,50 @@
+"""A folder has one plan and one report, so it holds either the suite's results or those of one study from outside."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from experiments.planning.study import Study
+from experiments.running.freshness import RecordError, read_json
+
+_WRITTEN = ("report.*", "estimates.json", "records/*.tar.xz")
+
+
+def _plan_in(output: Path) -> dict[str, Any]:
+    try:
+        return read_json(output / "records" / "plan.json", "plan")
+    except RecordError:
+        return {}
+
+
+def has_results_of(output: Path, study: Study) -> bool:
+    return _plan_in(output).get("only_studies") == [study.name]
+
+
+def check_output(output: Path, study: Study | None) -> None:
+    """Raises ValueError if `study`, or without one the suite, would replace other results there."""
+    if output.exists() and not output.is_dir():
+        raise ValueError(f"--output {output} is a file: give a folder")
+    if other := _other_results(output, study):
+        raise ValueError(f"{output} holds {other}, which this run would replace: give another --output")
+
+
+def _other_results(output: Path, study: Study | None) -> str:
+    plan = _plan_in(output)
+    for name in plan.get("only_studies", ()):
+        if study is None or name != study.name:
+            return f"the results of the study '{name}'"
+        # A study whose file has only been moved is still the same study.
+        earlier = (output / plan["studies"][name].get("file", "")).resolve()
+        if earlier.is_file() and study.path and earlier != study.path.resolve():
+            return f"the results of {earlier}"
+        return ""
+    if study is None:
+        return ""
+    if plan:
+        return "the results of the built-in studies"
+    if any(path.name.startswith(f"{study.name}.") for path in output.glob("records/*.json")):
+        return ""  # its own plan is damaged
+    found = [path for pattern in _WRITTEN for path in output.glob(pattern) if path.suffix != ".toml"]
+    return str(found[0].relative_to(output)) if found else ""

@@ -1,0 +1,48 @@
+"""The content of plan.json, which tells the report what was to be run and why a run is missing."""
+
+from __future__ import annotations
+
+import os
+from dataclasses import asdict
+from pathlib import Path
+from typing import Any
+
+from experiments.costs import calibration
+from experiments.planning.runs import Stage, plan_document
+from experiments.planning.study import Study
+from experiments.planning.task import Costs, Task
+from experiments.running.execution import Execution
+from experiments.running.freshness import read_json
+
+
+def _study_entry(study: Study, output: Path, left_out: list[str]) -> dict[str, Any]:
+    """All that the report needs of a study from outside the tree."""
+    file = os.path.relpath(study.path or output, output)
+    return {"title": study.title, "source": study.source, "left_out": [*study.left_out, *left_out], "file": file}
+
+
+def postponed_text(execution: Execution) -> str:
+    return (
+        f"The budget ended before {len(execution.postponed)} of the planned runs. The same command continues with them."
+    )
+
+
+def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs) -> dict[str, Any]:
+    document = plan_document(task.profile, task.build, [], stages, execution.failures)
+    document["optimum"] = "" if task.outside else task.optimum_record().name
+    document["reinforce"] = costs.reinforce
+    document["calibration"] = read_json(task.records / calibration.FILE_NAME, "calibration") if task.calibrates else {}
+    document["comparisons"] = [asdict(declared) for study in task.all_studies for declared in study.comparisons]
+    for study in task.all_studies:
+        for part, entries in study.plan(task.build).items():
+            document[part].update(entries)
+    if len(task.hosts) > 1:
+        document["hosts"] = [{"name": host.name, "cores": host.cores} for host in task.hosts]
+    document["runs"] = [run for run in document["runs"] if run["record"] not in execution.postponed]
+    for cell in set(execution.postponed.values()) - {run["cell"] for run in document["runs"]}:
+        document["unavailable"][cell] = "the budget ended before its first run"
+    if task.outside:
+        left_out = [postponed_text(execution)] if execution.postponed else []
+        document["studies"] = {task.outside.name: _study_entry(task.outside, task.output, left_out)}
+        document["only_studies"] = [task.outside.name]
+    return document
