@@ -1,11 +1,19 @@
-"""The column that a released table gets only where its rows span several hosts."""
+"""What a released table or a curve adds where its rows span several hosts."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from plots.render.blocks import Table
+
+
+def hosts_suffix(hosts: Iterable[int]) -> str:
+    """For the label of a curve whose points have these numbers of hosts."""
+    counts = sorted(set(hosts) - {1})
+    if not counts:
+        return ""
+    return f", {counts[0]} hosts" if len(counts) == 1 else f", {counts[0]} to {counts[-1]} hosts"
 
 
 def with_hosts(table: Table, hosts: Sequence[int], position: int, heading: str = "hosts") -> Table:

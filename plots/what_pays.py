@@ -69,6 +69,8 @@ def _situation(records: RecordSet, stated: dict[str, Any]) -> Situation:
     for cell, label, entry in stated_modes(records, stated["ways"]):
         gain = Estimates(records).of(stated["comparison"], cell, stated["base"])
         if gain and not gain.oversubscribed:
+            if (hosts := (records.cell(cell) or {}).get("hosts", 1)) > 1:
+                label += f" on {hosts} hosts"
             way, rules = Way(label, gain), Rules(records, cell.partition(".")[0])
             ways.append(_with_learning(way, rules, *entry["learning"]) if "learning" in entry else way)
     return Situation(stated["when"], stated["against"], tuple(sorted(ways, key=lambda way: -way.gain.value)))

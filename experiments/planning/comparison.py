@@ -11,6 +11,7 @@ import itertools
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from functools import cache
 from typing import Any
 
 from experiments.criteria.quantities import BOUNDS, QUANTITIES
@@ -88,10 +89,13 @@ class Declaration:
 
 
 def _match(pattern: str, name: str) -> re.Match[str] | None:
-    if not name.startswith(pattern.partition("*")[0].partition("{")[0]):
-        return None
+    return _expression(pattern).fullmatch(name)
+
+
+@cache
+def _expression(pattern: str) -> re.Pattern[str]:
     expression = re.escape(pattern).replace(r"\*", ".*")
-    return re.fullmatch(expression.replace(r"\{workers\}", r"(?P<workers>\d+|\{workers\})", 1), name)
+    return re.compile(expression.replace(r"\{workers\}", r"(?P<workers>\d+|\{workers\})", 1))
 
 
 def _unknown_name(what: str, name: str, known: Iterable[str]) -> ValueError:

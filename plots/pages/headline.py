@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from plots.host_column import with_hosts
 from plots.learning import HELD, Learning
 from plots.material import Material
 from plots.render.blocks import Block, Paragraph, Row, Table
@@ -22,6 +23,7 @@ from plots.verdicts import Kind, Verdict, not_judged
 from prl.statistics import Estimate
 
 _DESIGN = "PyTorch"
+_HOSTS = "hosts, prl"
 Columns = list[tuple[str, list[str]]]
 
 
@@ -80,6 +82,7 @@ def _speeds(material: Material, name: str, title: str) -> Answered:
     by_row = {(figure.label, figure.workers): figure for figure in judged}
     our_cells = {row["design"]: row["ours"] for row in experiment.parameters["speedups"]}
     rates, gains, verdicts = [], [], []
+    hosts = []
     figures = {}
     for row in theirs:
         kind = "parallel" if row.get("configuration", "").startswith("parallel") else "distributed"
@@ -94,6 +97,7 @@ def _speeds(material: Material, name: str, title: str) -> Answered:
             cells = (experiment.parameters["single"], "serial")
             verdicts.append(not_judged("the baseline"))
         rates.append([whole(speed.value) if speed else NOTHING for speed in map(timing.speed, cells)])
+        hosts.append(timing.hosts(cells[1]))
         gains.append([timing.speedup(cell) for cell in cells])
     columns: Columns = [
         *([("configuration", [row["configuration"].partition(" (")[0] for row in theirs])] if name == "speed" else []),
@@ -108,9 +112,11 @@ def _speeds(material: Material, name: str, title: str) -> Answered:
     answer = findings.speedup_answer(timing, theirs[-1]["workers"], theirs[-1]["speedup"])
     if name == "speed":
         notes = _notes(findings.vector_loop_text(records), findings.networks_text(records))
-        return Answered("Speedup", answer, _table("speedup", title, columns, verdicts), figures, notes)
+        table = with_hosts(_table("speedup", title, columns, verdicts), hosts, 2, _HOSTS)
+        return Answered("Speedup", answer, table, figures, notes)
     notes = _notes(findings.scaling_text(material.documents, judged, timing.regime))
-    return Answered("Scaling", answer, _table(name, title, columns, verdicts, texts=0), figures, notes)
+    table = with_hosts(_table(name, title, columns, verdicts, texts=0), hosts, 1, _HOSTS)
+    return Answered("Scaling", answer, table, figures, notes)
 
 
 def _convergence(material: Material) -> Answered:
@@ -171,7 +177,9 @@ def communication_table(material: Material) -> Table:
         ("% of a round, prl", [_shown(one.ours and one.ours.scaled(100), 2) for one in shares]),
     ]
     verdicts = [_of_rays_share(share.verdict) for share in shares]
-    return _table("communication", "Communication in a round of distributed PPO", columns, verdicts)
+    table = _table("communication", "Communication in a round of distributed PPO", columns, verdicts)
+    hosts = [Timing(material.records, time.regime).hosts(f"mpi-{time.workers}") for time in times]
+    return with_hosts(table, hosts, 1, _HOSTS)
 
 
 def _communication(material: Material) -> Answered:

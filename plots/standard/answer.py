@@ -9,8 +9,8 @@ from plots.comparing.fastest import Fastest
 from plots.comparing.measured import Measured
 from plots.render.formats import inline, interval, number, percent, whole
 from plots.render.text import literal
-from plots.standard.groups import Cell, Group
-from plots.standard.notes import listed, titles, work_factor
+from plots.standard.groups import Cell, Group, work_factor
+from plots.standard.notes import listed, titles
 from plots.standard.tables import held_seeds
 from prl.measuring.decisions import Side, compared, side_of
 from prl.measuring.estimates import FEWEST
@@ -26,7 +26,7 @@ def _figure(estimate: Measured) -> str:
 def _why_undecided(winner: Fastest) -> str:
     if winner.speedup.faults:
         return "the comparison failed a check"
-    if not winner.qualified:
+    if winner.speedup.oversubscribed and winner.speedup.quantity != "steps_to_target":
         return "there were more busy workers than cores"
     if winner.speedup.n < FEWEST:
         return f"that takes at least {FEWEST} runs of each"
@@ -46,10 +46,8 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
     if winner.speedup.n < len(cell.runs.keys() & baseline.runs.keys()):
         speed += f" in the {winner.speedup.n} runs after it was chosen"
     rivals = [other for other in group.having("speedup") if other.baseline == baseline.name]
-    sides = {other.name: compared(other.estimates["speedup"]) for other in rivals if not other.oversubscribed}
+    sides = {other.name: compared(other.estimates["speedup"]) for other in rivals if _competes(other)}
     among = f" of those compared with {literal(baseline.title)}" if len(group.baselines) > 1 else ""
-    if len(sides) < len(rivals):
-        among += " with a core for each worker"
     if reason := _why_undecided(winner):
         yield f"No configuration is named as the fastest, since {reason}. With {name}, training ran at {speed}."
     elif compared(winner.speedup) is Side.ABOVE:
@@ -59,11 +57,24 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
         yield f"The fastest configuration{among} was **{literal(baseline.title)}**."
         yield f"With {name}, training ran at {speed}."
     else:
-        yield f"No configuration{among} was clearly the fastest. The best candidate was {name}, at {speed}."
+        yield f"No configuration{among} was clearly the fastest. With {name}, training ran at {speed}."
+        if faster := [other for other in rivals if sides.get(other.name) is Side.ABOVE]:
+            yield f"Over all runs, the interval of the speedup lies above 1 for {titles(faster)}."
+    if cell.emulated:
+        yield "That figure is emulated."
     if work_factor(cell, baseline) != 1:
         yield f"The work differs: {name} made {number(work_factor(cell, baseline), 2)} times as many updates per step."
     yield from _where_time_goes(baseline)
     yield from _what_changed(cell, baseline)
+    best = max(1.0, winner.speedup.value)
+    ahead = [other for other in rivals if not _competes(other) and other.estimates["speedup"].value > best]
+    if ahead and not reason:
+        yield f"The table has a higher speedup for {titles(ahead)}."
+        yield "Rows that are oversubscribed or fail a check do not compete."
+
+
+def _competes(cell: Cell) -> bool:
+    return not cell.oversubscribed and not cell.estimates["speedup"].faults
 
 
 def _phases(cell: Cell) -> list[float]:
@@ -98,7 +109,7 @@ def _speed(group: Group) -> Iterator[str]:
     for winner in winners:
         yield from _fastest(group, winner)
     if not winners and group.shows_speed and (cells := group.having("throughput")):
-        yield f"The steps/s were {_uncompared(cells, 'throughput')}."
+        yield f"The speed in steps/s was {_uncompared(cells, 'throughput')}."
         yield from _where_time_goes(cells[0])
 
 
@@ -129,7 +140,7 @@ def _target(group: Group) -> Iterator[str]:
             yield f"The fewest {unit} were needed by **{literal(cell.title)}**."
             yield from _ties(group, winner)
         else:
-            yield f"No configuration was shown to need fewer {unit} than {baseline}."
+            yield f"The seeds do not show that {literal(cell.title)} needs fewer {unit} than {baseline}."
     if missing := [cell for cell in cells if cell not in named and cell.estimates["held_share"].value < 1]:
         yield f"At least one seed missed the target with {titles(missing)}."
 
@@ -145,17 +156,20 @@ def _final(group: Group, quantity: str) -> Iterator[str]:
         for side, word in ((Side.ABOVE, "higher"), (Side.BELOW, "lower")):
             if found := [cell for cell in cells if sides.get(cell.name) is side]:
                 yield f"It was {word} with {titles(found)} than with {literal(baseline.title)}."
-        if cells and not {Side.ABOVE, Side.BELOW} & set(sides.values()):
-            yield f"No configuration was shown to differ from {literal(baseline.title)} in it."
+        if cells and max(cell.estimates[gain].n for cell in cells) < FEWEST:
+            yield "There are too few seeds to compare the other configurations with that."
+        elif cells and not {Side.ABOVE, Side.BELOW} & set(sides.values()):
+            yield f"No configuration was shown to end with another {quantity} than {literal(baseline.title)}."
 
 
 def _learning(group: Group) -> Iterator[str]:
     cells = group.having("held_share")
     if any(cell.estimates["held_share"].value for cell in cells):
         yield from _target(group)
+    elif cells:
+        yield "No seed held the target return."
+    if cells and all(math.isfinite(cell.estimates["held_steps"].value) for cell in cells if not cell.baseline):
         return
-    if cells:
-        yield "No seed of any configuration held the target return."
     yield from _final(group, "return")
     yield from _final(group, "error")
 

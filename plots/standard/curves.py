@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from plots.comparing.declared import declarations
 from plots.comparing.measured import Measured
+from plots.host_column import hosts_suffix
 from plots.records import RecordSet
 from plots.standard.groups import Group, groups_of
 
@@ -32,28 +33,32 @@ class Curve:
     points: tuple[Point, ...]  # by ascending workers, without the baseline
 
 
+def _by_hosts(points: list[Point]) -> list[list[Point]]:
+    """A sweep that takes more hosts as it grows is one curve. Rows on one host always have a curve of their own."""
+    spanning = [point for point in points if point.hosts > 1]
+    grows = len({point.workers for point in spanning}) == len(spanning)
+    lines = defaultdict(list)
+    for point in sorted(points, key=lambda point: point.workers):
+        lines[point.hosts > 1 if grows else point.hosts].append(point)
+    return list(lines.values())
+
+
 def curves_of(group: Group) -> list[Curve]:
-    points = defaultdict(list)
+    by_mode = defaultdict(list)
     for cell in group.having("throughput"):
         if speedup := cell.estimates.get("speedup"):
-            mode = f"{cell.label}, {cell.hosts} hosts" if cell.hosts > 1 else cell.label
-            point = Point(
-                cell.workers, cell.hosts, speedup, cell.estimates.get("efficiency"), cell.estimates["throughput"]
+            efficiency = cell.estimates.get("efficiency")
+            point = Point(cell.workers, cell.hosts, speedup, efficiency, cell.estimates["throughput"])
+            by_mode[cell.label, speedup.baseline].append(point)
+    curves = []
+    for (label, baseline), points in by_mode.items():
+        first = group.known[baseline].workers
+        for line in _by_hosts(points):
+            mode = label + hosts_suffix(point.hosts for point in line)
+            curves.append(
+                Curve(group.study, group.name, group.title, group.scaling, mode, baseline, first, tuple(line))
             )
-            points[mode, speedup.baseline].append(point)
-    return [
-        Curve(
-            group.study,
-            group.name,
-            group.title,
-            group.scaling,
-            mode,
-            baseline,
-            group.known[baseline].workers,
-            tuple(line),
-        )
-        for (mode, baseline), line in points.items()
-    ]
+    return curves
 
 
 def scaling_curves(records: RecordSet) -> list[Curve]:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import math
 from collections import Counter, defaultdict
 from dataclasses import dataclass, replace
+from statistics import median
 from typing import Any
 
-from experiments.criteria.quantities import hosts_of
+from experiments.criteria.quantities import SAME_WORK, hosts_of, updates_per_step
 from experiments.planning.comparison import MODE_OPTIONS, Declaration
 from experiments.planning.standard_comparisons import SIZE_OPTIONS, STANDARD
 from plots.comparing.declared import declarations
@@ -56,6 +58,10 @@ class Cell:
         return any(run.get("oversubscribed") for run in self.runs.values())
 
     @property
+    def emulated(self) -> bool:
+        return any(estimate.basis == "emulated" for estimate in self.estimates.values())
+
+    @property
     def baseline(self) -> str:
         """Empty if it was compared with none."""
         return next((estimate.baseline for estimate in self.estimates.values() if estimate.baseline), "")
@@ -94,6 +100,13 @@ class Group:
         """Of the race `fastest` or `soonest`, one for each baseline."""
         races = [entry.id for entry in self.declared if entry.id.startswith(f"{self.study}.{race}_")]
         return list(filter(None, (fastest(Estimates(self.records), name) for name in races)))
+
+
+def work_factor(cell: Cell, baseline: Cell) -> float:
+    """Its updates a step over the baseline's. It is 1 where they hardly differ, or are not recorded."""
+    ours, theirs = (median(map(updates_per_step, side.runs.values())) for side in (cell, baseline))
+    factor = ours / theirs if theirs else math.nan
+    return factor if factor > SAME_WORK or factor < 1 / SAME_WORK else 1.0
 
 
 def _mode(settings: dict[str, Any]) -> str:

@@ -2,21 +2,18 @@
 
 from __future__ import annotations
 
-import math
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from statistics import median
 
 from experiments.criteria.quantities import (
     LAST_EPISODES,
-    SAME_WORK,
     counted_workers,
     evaluation_returns,
     updates_per_step,
 )
 from plots.render.formats import number, whole
 from plots.render.text import literal
-from plots.standard.groups import Cell, Group
+from plots.standard.groups import Cell, Group, work_factor
 from plots.standard.tables import communicating
 
 _MOST_NAMES = 8
@@ -42,13 +39,6 @@ def _gathered(facts: Iterable[tuple[Cell, str]], everyone: Sequence[Cell] = ()) 
         yield "all configurations" if len(cells) == len(everyone) > 1 else titles(cells), fact
 
 
-def work_factor(cell: Cell, baseline: Cell) -> float:
-    """Its updates a step over the baseline's. It is 1 where they hardly differ, or are not recorded."""
-    ours, theirs = (median(map(updates_per_step, side.runs.values())) for side in (cell, baseline))
-    factor = ours / theirs if theirs else math.nan
-    return factor if factor > SAME_WORK or factor < 1 / SAME_WORK else 1.0
-
-
 def setting(group: Group) -> Iterator[str]:
     """What all its runs have in common."""
     phrases = {
@@ -66,7 +56,7 @@ def setting(group: Group) -> Iterator[str]:
             common.append("one environment" if (key, value) == ("environments", 1) else literal(phrase.format(value)))
     if common:
         yield f"All runs have {listed(common)}."
-    emulated = [cell for cell in group.measured if any(row.basis != "native" for row in cell.estimates.values())]
+    emulated = [cell for cell in group.measured if cell.emulated]
     for names, _ in _gathered(((cell, "") for cell in emulated), group.measured):
         yield f"The figures of {names} are **emulated**: a step cost or a network link was injected."
     if not group.timed:
@@ -94,12 +84,13 @@ def _differences(group: Group) -> Iterator[str]:
 
 def speed_notes(group: Group) -> Iterator[str]:
     pairs = [(cell, group.known[cell.baseline]) for cell in group.having("speedup")]
-    if parallel := [baseline for baseline in group.baselines if baseline.workers > 1]:
+    if parallel := [baseline for baseline in group.baselines if pairs and baseline.workers > 1]:
         yield f"Speedup and efficiency are relative to {titles(parallel)}, and not to a serial run."
     factors = [(cell, work_factor(cell, baseline)) for cell, baseline in pairs]
     if unequal := [(cell, number(factor, 2)) for cell, factor in factors if factor != 1]:
-        parts = [f"{factor} times for {names}" for names, factor in _gathered(unequal)]
-        yield f"The rows do **different work**. The updates per step are those of the baseline {'; '.join(parts)}."
+        parts = [f"{factor} for {names}" for names, factor in _gathered(unequal)]
+        yield "The rows do **different work**."
+        yield f"Relative to the baseline, the number of updates per step is {'; '.join(parts)}."
     if group.scaling == "weak":
         uneven = [cell for cell, baseline in pairs if _worker_environments(cell) != _worker_environments(baseline)]
         if uneven:
@@ -107,7 +98,7 @@ def speed_notes(group: Group) -> Iterator[str]:
     if threaded := [cell for cell in group.having("efficiency") if counted_workers(cell.record) > cell.workers]:
         yield f"The efficiency of {titles(threaded)} also counts the threads that run beside the workers."
     if any(cell.oversubscribed for cell in group.cells):
-        yield "Oversubscribed rows had more busy workers than cores, and say nothing about scaling."
+        yield "The rows marked (o) are oversubscribed, so they say nothing about scaling."
     if idle := [cell for cell in group.measured if updates_per_step(cell.record) == 0]:
         yield f"The runs of {titles(idle)} **made no update**, so their speed is only that of collecting."
 
@@ -177,7 +168,7 @@ def missing_runs(group: Group) -> Iterator[str]:
     # The reasons are literal already.
     absent = [(cell, records.missing.get(cell.name, "no record")) for cell in group.cells if not cell.runs]
     for names, reason in _gathered(absent, group.cells):
-        yield f"Not run: {names}. The reason is: {reason.rstrip('.')}."
+        yield f"Results are missing for {names}: {reason.rstrip('.')}."
     planned = Counter(run["cell"] for run in records.plan.get("runs", ()))
     short = [cell for cell in group.measured if len(cell.runs) < planned[cell.name]]
     for names, done in _gathered(((cell, f"{len(cell.runs)} of {planned[cell.name]}") for cell in short), group.cells):

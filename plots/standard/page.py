@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 import tomllib
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 from experiments.criteria.documents import Documents
 from experiments.planning.comparison import Declaration
-from experiments.planning.study import Study
+from experiments.planning.study import Study, has_module
 from plots.comparing.declared import declarations
 from plots.comparing.estimates import Estimates
 from plots.comparing.fastest import fastest
 from plots.evidence import Judged
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Details, Heading, Paragraph, Table
+from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Table
 from plots.render.text import literal
 from plots.standard import figures, notes, tables
 from plots.standard.answer import answers
@@ -75,20 +75,23 @@ def _folded(summary: str, inside: Sequence[Block]) -> list[Block]:
     return [Details(summary, tuple(inside))] if inside else []
 
 
-def _group_blocks(group: Group) -> list[Block]:
+def _group_blocks(group: Group, with_figures: bool) -> list[Block]:
+    def drawn(figure: Callable[[Group], list[Figure]]) -> list[Figure]:
+        return figure(group) if with_figures else []
+
     speed: list[Block] = [*tables.speed_table(group), *_paragraph(notes.speed_notes(group))]
     if group.shows_speed:
-        speed = [*figures.speed_figure(group), *speed, *figures.time_figure(group), *tables.time_table(group)]
+        speed = [*drawn(figures.speed_figure), *speed, *drawn(figures.time_figure), *tables.time_table(group)]
     parts: dict[str, list[Block]] = {
         "Speed": speed if group.having("throughput") else [],
         "Convergence": [
-            *figures.learning_figure(group),
+            *drawn(figures.learning_figure),
             *tables.target_tables(group),
             *tables.final_tables(group),
             *_paragraph(notes.learning_notes(group)),
         ],
         "Communication": [
-            *figures.communication_figure(group),
+            *drawn(figures.communication_figure),
             *tables.communication_table(group),
             *_folded("Transfer time by kind", tables.transfer_table(group)),
             *_paragraph(notes.communication_notes(group)),
@@ -130,8 +133,11 @@ def standard_blocks(study: Study, records: RecordSet, special: Sequence[Block] =
     groups = groups_of(records, study.name)
     measured = [group for group in groups if group.measured]
     made = _opening(study.name, records, groups)
+    # The smoke runs of the built-in studies are too short to show anything, and that profile must stay quick.
+    is_smoke = records.plan.get("profile", {}).get("name") == "smoke"
+    with_figures = not (is_smoke and has_module(study.name))
     for group in measured:
-        made += _group_blocks(group)
+        made += _group_blocks(group, with_figures)
     made += special
     if measured:
         made += [Heading(3, "Method"), Bullets(tuple(_method(records, measured)))]

@@ -10,10 +10,13 @@ from plots.comparing.measured import Measured
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, percent_interval, whole
 from plots.render.text import literal
-from plots.standard.groups import Cell, Group
+from plots.standard.groups import Cell, Group, work_factor
 
 Column = tuple[str, Callable[[Cell], str]]
 _INTERVAL = "95 % interval"
+# A table carries its caveats, since a terminal or a paper shows it without the page's notes.
+_MARKS = {"o": "more busy workers than cores", "e": "an emulated cost", "u": "more or fewer updates per step"}
+_WITHOUT_TIMES = ("steps_to_target", "final_return", "final_error")
 
 
 def _column(heading: str, comparison: str, text: Callable[[Measured], str]) -> Column:
@@ -40,6 +43,14 @@ def _count(*comparisons: str) -> Column:
     return "n", lambda cell: next(str(cell.estimates[name].n) for name in comparisons if name in cell.estimates)
 
 
+def _marks(group: Group, table: str, cell: Cell) -> list[str]:
+    if table in _WITHOUT_TIMES:
+        return []
+    other_work = table == "speedup" and cell.baseline and work_factor(cell, group.known[cell.baseline]) != 1
+    applies = {"o": cell.oversubscribed, "e": cell.emulated, "u": other_work}
+    return [letter for letter in _MARKS if applies[letter]]
+
+
 def _table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: Sequence[Column]) -> list[Table]:
     """None without rows. A column that no row fills is left out."""
     leading: list[Column] = []
@@ -48,18 +59,29 @@ def _table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: 
     if any(cell.hosts > 1 for cell in cells):
         leading.append(("hosts", lambda cell: str(cell.hosts)))
     filled = [(heading, text) for heading, text in (*leading, *columns) if any(text(cell) != NOTHING for cell in cells)]
+    marks = [_marks(group, name, cell) for cell in cells]
     rows = []
-    for cell in cells:
-        mark = " (oversubscribed)" if cell.oversubscribed and group.timed else ""
+    for cell, letters in zip(cells, marks, strict=True):
+        mark = f" ({', '.join(letters)})" if letters else ""
         rows.append(Row((literal(cell.label) + mark, *(text(cell) for _, text in filled))))
     headings = ("configuration", *(heading for heading, _ in filled))
     numeric = frozenset(range(1, len(headings)))
-    title = f"{title} ({literal(group.title)})"
+    title = f"{literal(group.title)}: {title}"
+    for letter, meaning in _MARKS.items():
+        if any(letter in letters for letters in marks):
+            title += f"; ({letter}) marks {meaning}"
     return [Table(f"{group.study}.{group.name}.{name}", title, headings, tuple(rows), numeric)] if rows else []
 
 
 def baseline_words(group: Group) -> str:
     return literal(group.baselines[0].title) if len(group.baselines) == 1 else "each row's baseline"
+
+
+def _with_baseline(group: Group, column: Column, unity: str) -> Column:
+    """A baseline's ratio to itself holds by definition, so it is no estimate."""
+    heading, text = column
+    baselines = {cell.name for cell in group.baselines if not cell.baseline}
+    return heading, lambda cell: unity if cell.name in baselines else text(cell)
 
 
 def speed_table(group: Group) -> list[Table]:
@@ -72,9 +94,10 @@ def speed_table(group: Group) -> list[Table]:
     if group.scaling == "weak":
         title = f"Scaled speedup over {baseline_words(group)}"
         columns.insert(0, ("envs", lambda cell: str(cell.configuration.get("environments", NOTHING))))
-    columns += _with_interval("speedup", "speedup")
-    if any(cell.workers > 1 for cell in cells):
-        columns.append(_column("efficiency", "efficiency", _share))
+    speedup, bounds = _with_interval("speedup", "speedup")
+    columns += [_with_baseline(group, speedup, "1.00"), bounds]
+    if len({cell.workers for cell in (*cells, *group.baselines)}) > 1:
+        columns.append(_with_baseline(group, _column("efficiency", "efficiency", _share), "100 %"))
     return _table(group, "speedup", title, cells, [*columns, _count("speedup", "throughput")])
 
 

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from experiments.criteria.definitions import Experiment
+from experiments.criteria.quantities import hosts_of
 from plots.comparing.estimates import Estimates
 from plots.comparing.measured import faults_of
 from plots.exchanges import crowded, measured_seconds
@@ -69,7 +70,8 @@ def _machine_checks(experiment: Experiment, records: RecordSet) -> Iterator[Chec
         for workers, seconds in exchange_seconds(simulated).items():
             cell = f"{regime}.mpi-{workers}{suffix}"
             fits = form == "central" or workers <= records.usable_cores
-            if cell in records.runs and fits:
+            on_one_host = all(hosts_of(run) == 1 for run in records.runs.get(cell, {}).values())
+            if cell in records.runs and fits and on_one_host:
                 predicted = round_seconds(form, work, workers, seconds, int(experiment.parameters["updates"]))
                 what = "split gradients" if suffix else "central learner"
                 measured = [_STEPS / run["steps_per_second"] for run in records.runs[cell].values()]

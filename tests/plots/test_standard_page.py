@@ -8,8 +8,9 @@ from unittest import mock
 import pytest
 import synthetic
 
+from experiments.criteria.documents import load_documents
 from experiments.machine.build import Build
-from experiments.planning.study import load_study
+from experiments.planning.study import load_study, study_named
 from plots.comparing.export import declared_estimates
 from plots.records import RecordSet
 from plots.render.blocks import Bullets, Paragraph, Table
@@ -19,6 +20,9 @@ from plots.standard import page
 from plots.standard.answer import answers
 from plots.standard.curves import scaling_curves
 from plots.standard.groups import groups_of
+from plots.studies.ppo.communication_tables import communication_tables
+from plots.studies.ppo.speed_tables import speed_tables
+from plots.timing import Timing
 
 MACHINE = synthetic.MACHINE | {"usable_cores": 64, "physical_cores": 64}
 COLLECT_SECONDS = 9e-5
@@ -168,6 +172,13 @@ def test_hosts_get_a_column_a_curve_and_a_bound_from_all_their_cores():
         assert max(map(len, render_table(table).splitlines())) <= WIDTH
 
 
+def test_a_sweep_that_takes_more_hosts_as_it_grows_is_one_curve():
+    _, records = study_and_records(SWEEP, seeds=1)
+    for workers in (2, 4, 8, 16, 32, 64):
+        change(records, f"mpi-{workers}", hosts=list("abcdefgh")[:workers])
+    assert [point.hosts for point in scaling_curves(records)[-1].points] == [2, 4, 8, 8, 8, 8]
+
+
 def test_own_entries_and_missing_runs_reach_the_page_as_text():
     study, records = study_and_records("""
         groups.g.cells = { serial = {}, "`a` $b$" = { n-epochs = 2 } }
@@ -182,6 +193,20 @@ def test_own_entries_and_missing_runs_reach_the_page_as_text():
     assert "10,000" in tables["mine.rate"].rows[0].cells
     assert "speedup" not in tables["mine.g.speedup"].columns
     assert page.judge(study, None, records) == []
+
+
+@pytest.mark.parametrize("hosts", [1, 2])
+def test_the_ppo_tables_count_the_cores_of_all_hosts_and_keep_their_columns_on_one(hosts):
+    cell = {"workers": 4, "agreement": "none", "hosts": hosts, "cores_of_hosts": 2 * hosts}
+    records = RecordSet(
+        {"cells": {"as_is.mpi-4": cell}, "machine": synthetic.MACHINE}, {"step_cost_seconds": 1}, {}, {}, None
+    )
+    experiments = study_named("ppo").by_id
+    documents = load_documents()
+    scaling = speed_tables(experiments["D4.scaling"], documents, records)[0]
+    for table in (scaling, *communication_tables(experiments["D4.communication"], documents, records)[:2]):
+        assert dict(zip(table.columns, table.rows[0].cells, strict=True)).get("hosts") == {2: "2"}.get(hosts)
+    assert Timing(records, "as_is").oversubscribed("mpi-4") == (hosts == 1)
 
 
 def test_a_standard_id_cannot_get_another_meaning():

@@ -132,7 +132,13 @@ def convergence_text(learning: Learning, cell: str) -> str:
 
 def _native_ranks(records: RecordSet) -> int:
     """The most that have a core each, up to the 8 that the report's figures imply."""
-    return max((ranks for ranks in (4, 8) if ranks <= records.usable_cores), default=2)
+    cores = (records.cell("as_is.mpi-8") or {}).get("cores_of_hosts") or records.usable_cores
+    return max((ranks for ranks in (4, 8) if ranks <= cores), default=2)
+
+
+def _transports(timing: Timing, ranks: int) -> dict[str, str]:
+    hosts = timing.hosts(f"mpi-{ranks}")
+    return _TRANSPORTS | {"mpi": f"across {hosts} hosts"} if hosts > 1 else _TRANSPORTS
 
 
 def communication_answer(records: RecordSet, time: Comparison, share: Comparison) -> str:
@@ -146,7 +152,7 @@ def communication_answer(records: RecordSet, time: Comparison, share: Comparison
         text += f", or {percent(share.design.value)}"
     timing, ranks = Timing(records, "as_is"), _native_ranks(records)
     parts = []
-    for mode, transport in _TRANSPORTS.items():
+    for mode, transport in _transports(timing, ranks).items():
         cell = f"{mode}-{ranks}"
         seconds, part, waiting, _ = (sound(timing.estimates.of(name, cell)) for name, _ in _COMMUNICATION.values())
         if seconds and part and waiting and not timing.oversubscribed(cell):
@@ -157,7 +163,8 @@ def communication_answer(records: RecordSet, time: Comparison, share: Comparison
     if parts:
         return f"{text}. At native cost, {ranks} ranks of prl take {' and '.join(parts)}."
     if spent := sound(time.ours):
-        return f"{text}. {time.workers} ranks of prl take {number(spent.value, 2)} ms in shared memory."
+        transport = _transports(Timing(records, time.regime), time.workers)["mpi"]
+        return f"{text}. {time.workers} ranks of prl take {number(spent.value, 2)} ms {transport}."
     return f"{text}." if time.design else f"{text}. It was not measured here."
 
 
@@ -165,7 +172,7 @@ def _transports_table(records: RecordSet, reported: Comparison) -> Table:
     rows = []
     for regime, ranks in dict.fromkeys([("as_is", _native_ranks(records)), (reported.regime, reported.workers)]):
         timing = Timing(records, regime)
-        for mode, transport in _TRANSPORTS.items():
+        for mode, transport in _transports(timing, ranks).items():
             cell = f"{mode}-{ranks}"
             steps = "native cost" if regime == "as_is" else "emulated"
             if timing.launches(cell) and timing.oversubscribed(cell):

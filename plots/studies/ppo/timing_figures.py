@@ -12,6 +12,7 @@ from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
+from plots.host_column import hosts_suffix
 from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
@@ -43,11 +44,7 @@ def _doubling_axis(axes: Axes) -> None:
 
 
 def _across(timing: Timing, pattern: str) -> str:
-    """What a curve's label adds where its cells span hosts."""
-    hosts = sorted({timing.hosts(pattern.format(workers)) for workers in _WORKERS} - {1})
-    if not hosts:
-        return ""
-    return f", {hosts[0]} hosts" if len(hosts) == 1 else f", {hosts[0]} to {hosts[-1]} hosts"
+    return hosts_suffix(timing.hosts(pattern.format(workers)) for workers in _WORKERS)
 
 
 def _speedup_line(axes: Axes, timing: Timing, family: tuple[str, str, str, str, str, float]) -> None:
