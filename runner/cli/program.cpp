@@ -31,6 +31,7 @@
 #include "runner/io/run_record.hpp"
 #include "runner/launch/interrupt.hpp"
 #include "runner/launch/mpi_launch.hpp"
+#include "runner/launch/slurm_job.hpp"
 #include "runner/tabular/tabular_command.hpp"
 #include "runner/tune/tune_options.hpp"
 
@@ -187,6 +188,8 @@ int run(std::vector<std::string> arguments) {
     fmt::print("prl {} (commit {})\n", PRL_VERSION, build_json().at("commit").get<std::string>());
     return 0;
   }
+  hand_over_to_mpi_daemon(arguments);
+  leave_interactive_step();
   hand_over_to_python(arguments);
   const bool profiles = !arguments.empty() && arguments.front() == "profile";
   if (profiles) arguments.front() = "train";

@@ -17,8 +17,8 @@ inline constexpr std::array<PythonCommand, 6> kPythonCommands = {{
     {"diagnose", "Find out why your own training script is slow."},
     {"plot", "Draw learning curves of records, or the timeline of a trace."},
     {"export", "Write a saved policy as safetensors."},
-    {"reproduce", "Run the studies and write the report."},
-    {"report", "Write the report again from its records."},
+    {"reproduce", "Run the suite's studies, or make the tables for your --env or --study."},
+    {"report", "Redraw a report, also as PDF and LaTeX, or compare several machines."},
 }};
 
 // Replaces this process by Python if `arguments` name such a command, or a --zoo file for it to read.

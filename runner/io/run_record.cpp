@@ -8,6 +8,7 @@
 #include "build_info.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
+#include "runner/io/placement.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/trainers/resident_rounds.hpp"
 
@@ -231,7 +232,9 @@ Json configuration_json(const RunConfiguration& c) {
 
 Json warnings_json(bool oversubscribed, int workers, const Machine& machine) {
   Json json = Json::array();
-  if (oversubscribed) {
+  if (oversubscribed && ranks_span_hosts()) {
+    json.push_back("a host has more busy workers than usable cores: no verdict on scaling");
+  } else if (oversubscribed) {
     json.push_back(fmt::format("{} workers on {} usable cores: no verdict on scaling", workers, machine.cores_of_job));
   }
   return json;
@@ -249,6 +252,7 @@ Json record_header(const std::string& command, Json configuration, const Machine
 Json record_json(const std::string& command, const RunConfiguration& c, const Machine& machine,
                  const TrainingResult& result) {
   Json json = record_header(command, configuration_json(c), machine);
+  add_placement(json, c.collect == CollectMode::kMpi);
   if (c.network.masked) json["configuration"]["action_masks"] = true;
   if (!c.environment_options.ignored_keys.empty())
     json["configuration"]["ignore_keys"] = c.environment_options.ignored_keys;

@@ -30,6 +30,7 @@
 #include "runner/io/checkpoint.hpp"
 #include "runner/launch/cell_parts.hpp"
 #include "runner/launch/interrupt.hpp"
+#include "runner/launch/mpi_launch.hpp"
 #include "runner/launch/mpi_learner_cells.hpp"
 #include "runner/launch/parameter_cells.hpp"
 #include "runner/launch/rank_errors.hpp"
@@ -248,6 +249,7 @@ bool run_in_ranks(const CellParts& parts, const LearnerMain& learner_main) {
   const bool answers = c.gossips() && c.free_running();
   MpiSession session(beside, answers ? RankThreads::kTogether : RankThreads::kInTurn);
   tell_errors_of_rank(session.rank(), [&] {
+    check_joined_ranks(session.size());
     if (c.cut_stragglers && session.ranks_on_host() != session.size()) {
       throw std::runtime_error(
           "--cut-stragglers: the ranks need shared memory and are on several hosts; start them on one, or omit it");

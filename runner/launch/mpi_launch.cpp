@@ -14,6 +14,7 @@
 #include "runner/io/checkpoint_file.hpp"
 #include "runner/launch/mpirun_process.hpp"
 #include "runner/launch/processor_level.hpp"
+#include "runner/launch/slurm_job.hpp"
 
 namespace prl {
 namespace {
@@ -107,6 +108,15 @@ void check_launched_ranks(CollectMode collect, int workers, int ranks) {
   }
 }
 
+void check_joined_ranks(int joined) {
+  if (joined > 1 || launched_ranks() <= 1) return;
+  const std::string version = open_mpi_version();
+  throw std::runtime_error(fmt::format(
+      "the launcher started {} ranks, but each is alone in MPI: the launcher does not match prl's MPI library{}; put "
+      "that library's mpirun first on the PATH, or use srun --mpi=pmix",
+      launched_ranks(), version.empty() ? "" : ", Open MPI " + version));
+}
+
 void require_recovering_mpi() {
   if (open_mpi_major() == 4) return;
   throw UsageError(
@@ -133,6 +143,9 @@ void prepare_to_start_ranks() {
       {"OMPI_MCA_orte_enable_recovery", "1"},
       {"OMPI_MCA_rmaps_base_oversubscribe", "1"},
       {"OMPI_MCA_hwloc_base_binding_policy", "none"},
+      // Spawned actors share the cores of the learner's host, also in a batch job.
+      {"OMPI_MCA_ras", "^slurm,tm,lsf,gridengine"},
+      {"OMPI_MCA_plm", "^slurm,tm,lsf"},
       // Its own words about a death would hide the learner's one line.
       {"OMPI_MCA_orte_execute_quiet", "1"},
   };
@@ -153,6 +166,7 @@ void start_under_mpirun(int ranks, const std::vector<std::string>& arguments, co
   if (::geteuid() == 0) words.emplace_back("--allow-run-as-root");
   const std::vector<std::string> command = own_command(arguments);
   words.insert(words.end(), command.begin(), command.end());
+  shelter_mpi_daemons();
   const CheckpointWatch watch(checkpoint);
   MpirunEnd end;
   try {

@@ -28,6 +28,9 @@ int cores_of_job(int usable_cores);
 // own. `workers` is what was given for that many ranks.
 void check_launched_ranks(CollectMode collect, int workers, int ranks);
 
+// Throws std::runtime_error where a launcher has started several ranks and MPI_Init has `joined` none to this one.
+void check_joined_ranks(int joined);
+
 // Runs `mpirun -n ranks <this program> arguments...` in this process's place, which ends with its exit status. Adds what
 // mpirun needs to run as root, to run more ranks than it counts cores, and not to bind all ranks to one core. If a rank is
 // killed, the last line names it and the run's `checkpoint`, where it has written one. Throws UsageError if there is no

@@ -1,5 +1,7 @@
 #include "runner/tabular/tabular_record.hpp"
 
+#include "runner/io/placement.hpp"
+
 namespace prl {
 namespace {
 
@@ -86,9 +88,15 @@ Json tabular_record_json(const std::string& command, const TabularConfiguration&
   if (result.faults) json["faults"] = {{"ended", result.faults->ended}, {"replaced", result.faults->replaced}};
   json["reached"] = result.reached;
   json["values_digest"] = result.values_digest;
-  json["oversubscribed"] = c.oversubscribed(machine.cores_of_job);
+  add_placement(json, c.collect == CollectMode::kMpi);
+  const auto busy_threads = [&](int rank) {
+    return rank < c.workers && c.step_cost.kind != StepCost::Kind::kWait ? 1 : 0;
+  };
+  const bool oversubscribed =
+      ranks_span_hosts() ? overloads_a_host(busy_threads) : c.oversubscribed(machine.cores_of_job);
+  json["oversubscribed"] = oversubscribed;
   json["interrupted"] = result.interrupted;
-  json["warnings"] = warnings_json(c.oversubscribed(machine.cores_of_job), c.workers, machine);
+  json["warnings"] = warnings_json(oversubscribed, c.workers, machine);
   return json;
 }
 

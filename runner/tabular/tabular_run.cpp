@@ -13,6 +13,7 @@
 #include "parallel/tabular/free_team.hpp"
 #include "parallel/tabular/partitioned_sweeps.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
+#include "runner/launch/mpi_launch.hpp"
 #include "runner/launch/rank_errors.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
 #include "runner/tabular/tabular_free_ranks.hpp"
@@ -264,6 +265,7 @@ std::optional<TabularResult> run_tabular(const TabularConfiguration& c, const st
   const bool answers = c.gossips() && c.has_free_ranks();
   MpiSession session(std::nullopt, answers ? RankThreads::kTogether : RankThreads::kInTurn);
   tell_errors_of_rank(session.rank(), [&] {
+    check_joined_ranks(session.size());
     result = run_here(c, stop, listener, &session);
     if (session.rank() == 0) keep(*result);
   });

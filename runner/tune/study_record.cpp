@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "runner/cli/return_decimals.hpp"
+#include "runner/io/placement.hpp"
 
 namespace prl {
 namespace {
@@ -125,6 +126,7 @@ Json study_json(const std::string& command, const Study& study, const std::strin
                            {"space", space_json(plan.space)}};
   json["provenance"] = build_json();
   json["machine"] = machine_json(machine);
+  add_placement(json, place == "mpi");
   json["counts"] = {{"runs", results.size()},
                     {"failed", count_failed(results)},
                     {"environment_steps", sum_of_steps(results)},

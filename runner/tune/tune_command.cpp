@@ -181,6 +181,7 @@ int run_tune(const TuneOptions& options, const std::vector<std::string>& argumen
   MpiSession session;
   int status = 0;
   tell_errors_of_rank(session.rank(), [&] {
+    check_joined_ranks(session.size());
     if (session.rank() > 0) return serve_trials(session);
     TrialRanks place(session);
     status = run_on(place, study, options, arguments);

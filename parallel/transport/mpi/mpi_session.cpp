@@ -15,6 +15,7 @@
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
 #include "parallel/transport/mpi/mpi_leaks.hpp"
+#include "parallel/transport/mpi/mpi_rank_places.hpp"
 #include "parallel/transport/mpi/mpi_spawner.hpp"
 #include "parallel/transport/stop_signals.hpp"
 #include "parallel/transport/usable_cores.hpp"
@@ -62,6 +63,9 @@ MpiSession::MpiSession(std::optional<JobBeside> beside, RankThreads threads)
   const LeaksOfMpi of_its_start;
   int level = MPI_THREAD_SINGLE;
   if (beside_) limit_mpi_start();
+  // The session's window is shared memory. Open MPI 5 tries UCX for it, which prints an error on each rank. The variable
+  // replaces Debian's setting, so it repeats its exclusion of pt2pt.
+  setenv("OMPI_MCA_osc", "^ucx,pt2pt", 0);
   const bool together = threads == RankThreads::kTogether;
   const int wanted = beside_ || together ? MPI_THREAD_MULTIPLE : MPI_THREAD_SERIALIZED;
   if (outermost_session == nullptr) {
@@ -85,6 +89,7 @@ MpiSession::MpiSession(std::optional<JobBeside> beside, RankThreads threads)
     ignore_stop_signals();
   }
   look_at_host();
+  gather_rank_places(rank_, size_);
   share_memory_on_host();
   Doorbell& own_bell = bells_[static_cast<std::size_t>(host_rank_of_[static_cast<std::size_t>(rank_)])];
   if (beside_) {

@@ -20,6 +20,8 @@ def test_ranks_that_mpirun_binds_count_all_their_cores(tmp_path):
         pytest.skip("needs two cores")
     record = train(tmp_path, *MPI, launcher=["mpirun", "--allow-run-as-root", "-n", "2"])
     assert record["machine"]["physical_cores"] == 2 and not record["oversubscribed"]
+    first, second = (set(rank["cpus"]) for rank in record["ranks"])
+    assert first and second and not first & second and faults_of(record, "train") == []
 
 
 def test_two_workers_on_the_hardware_threads_of_one_core_are_oversubscribed(tmp_path):
@@ -33,6 +35,47 @@ def test_srun_without_pmi_is_refused(tmp_path, task):
     step = {"SLURM_NTASKS": "2", "SLURM_STEP_ID": "0", "SLURM_PROCID": task}
     outcome = run(["train", *MPI], tmp_path, environment=step)
     assert outcome.status == 2 and "--mpi=pmix" in outcome.errors
+
+
+STEP = {"SLURM_NTASKS": "2", "SLURM_STEP_ID": "0", "SLURM_STEP_NUM_TASKS": "2", "SLURM_PROCID": "0"}
+
+
+def test_tasks_of_srun_may_be_independent_runs(tmp_path):
+    record = train(tmp_path, "--collect threads --workers 2 --rounds 1", environment=STEP)
+    assert record["hosts"] == [os.uname().nodename] and "ranks" not in record
+
+
+def test_a_command_in_the_shell_of_srun_is_no_task(tmp_path):
+    step = {**STEP, "SLURM_PTY_PORT": "1", "PMIX_RANK": "0"}
+    keyboard, terminal = os.openpty()
+    with subprocess.Popen(["cat"], stdin=terminal, stderr=subprocess.DEVNULL) as shell, open(keyboard), open(terminal):
+        typed = {**step, "SLURM_TASK_PID": str(shell.pid)}
+        train(tmp_path, "--rounds 1", environment=typed)
+        assert len(train(tmp_path, *MPI, environment=typed)["ranks"]) == 2
+    # The task of a further srun inherits the port, but has no terminal.
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as task:
+        assert (
+            run(["train", "--rounds", "1"], tmp_path, environment={**step, "SLURM_TASK_PID": str(task.pid)}).status == 2
+        )
+
+
+@pytest.mark.parametrize("words", ["--rounds 1", "--algorithm q-learning --experience model"])
+def test_a_launcher_of_another_library_is_named_as_the_cause(tmp_path, words):
+    foreign = {"MV2_COMM_WORLD_SIZE": "2", "MV2_COMM_WORLD_RANK": "0"}
+    outcome = run(["train", "--collect", "mpi", "--workers", "2", *words.split()], tmp_path, environment=foreign)
+    assert outcome.status == 1 and "does not match" in outcome.errors
+
+
+def test_the_daemons_of_a_slurm_job_outlive_sigterm(tmp_path):
+    scripts = {
+        "mpirun": "exec env --default-signal=TERM $OMPI_MCA_orte_launch_agent",
+        "orted": "kill -TERM $$; echo alive",
+    }
+    for name, text in scripts.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
+        (tmp_path / name).chmod(0o755)
+    job = {"SLURM_JOB_ID": "7", "PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    assert run(["train", *MPI], tmp_path, environment=job).output.split() == ["alive"]
 
 
 @pytest.mark.skipif(open_mpi_version() == 4, reason="this library can spawn actors")

@@ -1,0 +1,57 @@
+#include "runner/io/placement.hpp"
+
+#include <algorithm>
+#include <map>
+
+#include "parallel/transport/mpi/mpi_rank_places.hpp"
+
+namespace prl {
+namespace {
+
+std::vector<std::string> hosts_of_ranks() {
+  std::vector<std::string> hosts;
+  for (const RankPlace& place : rank_places()) {
+    const std::string host = place.host.data();
+    if (std::ranges::find(hosts, host) == hosts.end()) hosts.push_back(host);
+  }
+  return hosts;
+}
+
+Json cpus_json(const cpu_set_t& cpus) {
+  Json numbers = Json::array();
+  for (std::size_t cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
+    if (CPU_ISSET(cpu, &cpus)) numbers.push_back(cpu);
+  }
+  return numbers;
+}
+
+}  // namespace
+
+void add_placement(Json& record, bool with_ranks) {
+  if (!with_ranks) {
+    record["hosts"] = Json::array({std::string(current_place().host.data())});
+    return;
+  }
+  Json ranks = Json::array();
+  for (const RankPlace& place : rank_places()) {
+    ranks.push_back({{"rank", ranks.size()}, {"host", place.host.data()}, {"cpus", cpus_json(place.cpus)}});
+  }
+  record["hosts"] = hosts_of_ranks();
+  record["ranks"] = ranks;
+}
+
+bool ranks_span_hosts() { return hosts_of_ranks().size() > 1; }
+
+bool overloads_a_host(const std::function<int(int rank)>& busy_threads) {
+  const int assumed = assumed_cores();
+  std::map<std::string, int> threads_by_host;
+  int rank = 0;
+  for (const RankPlace& place : rank_places()) {
+    int& threads = threads_by_host[place.host.data()];
+    threads += busy_threads(rank++);
+    if (threads > (assumed > 0 ? assumed : place.cores_of_host)) return true;
+  }
+  return false;
+}
+
+}  // namespace prl

@@ -1,0 +1,19 @@
+// What a record says of the hosts that its run used.
+#pragma once
+
+#include <functional>
+
+#include "runner/io/run_record.hpp"
+
+namespace prl {
+
+// Adds `hosts`, and for an MPI run `ranks`.
+void add_placement(Json& record, bool with_ranks);
+
+bool ranks_span_hosts();
+
+// Whether the ranks of some host have more busy threads than it has physical cores. Another host's idle cores do not
+// help them.
+bool overloads_a_host(const std::function<int(int rank)>& busy_threads);
+
+}  // namespace prl
