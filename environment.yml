@@ -21,3 +21,4 @@ dependencies:
   - cli11
   - tomlplusplus
   - fmt
+  - valgrind  # the regression check counts instructions with it

@@ -2,7 +2,8 @@
 
     python -m experiments.reference --records results/default/records --output results/reference/MACHINE/records
 
-The copies have the same content in fewer bytes, rounds as tables (python/prl/row_tables.py). Exit status: 0, 2 on bad input.
+The copies have the same content in fewer bytes, rounds as tables (python/prl/row_tables.py). Hosts are renamed host1, host2
+and so on. Exit status: 0, 2 on bad input.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import argparse
 import io
 import json
 import lzma
+import re
 import sys
 import tarfile
 from pathlib import Path
@@ -59,6 +61,35 @@ def thinned(record: dict[str, Any]) -> dict[str, Any]:
     return {**record, "thinned": True, "diagnostics": [], "curve": curve, "seconds": {**record["seconds"], "rounds": []}}
 
 
+def rename_hosts(document: Any, aliases: dict[str, str]) -> None:
+    """In a record or plan, and in the records that it holds. `aliases` gains the hosts that are new."""
+
+    def alias(name: str) -> str:
+        return aliases.setdefault(name, f"host{len(aliases) + 1}")
+
+    if isinstance(document, list):
+        for member in document:
+            rename_hosts(member, aliases)
+    if not isinstance(document, dict):
+        return
+    if "machine" in document and isinstance(hosts := document.get("hosts"), list):
+        document["hosts"] = [alias(host) if isinstance(host, str) else {**host, "name": alias(host["name"])} for host in hosts]
+        for rank in document.get("ranks", []):
+            rank["host"] = alias(rank["host"])
+    rename_hosts(list(document.values()), aliases)
+
+
+def rename_hosts_in_failures(plan: dict[str, Any], aliases: dict[str, str]) -> None:
+    """mpirun's messages name hosts, with or without their domain."""
+    by_short_name = {name.partition(".")[0]: alias for name, alias in aliases.items() if not name[:1].isdigit()}
+
+    def renamed(word: re.Match[str]) -> str:
+        return aliases.get(word[0]) or by_short_name.get(word[0].partition(".")[0], word[0])
+
+    for record, reason in plan.get("failures", {}).items():
+        plan["failures"][record] = re.sub(r"[\w-]+(\.[\w-]+)*", renamed, reason)
+
+
 def write_archive(path: Path, files: dict[str, str]) -> None:
     with tarfile.open(path, "w:xz", preset=9 | lzma.PRESET_EXTREME) as archive:
         for name, text in sorted(files.items()):
@@ -90,12 +121,16 @@ def main(arguments: list[str] | None = None) -> int:
         print(f"reference: --thin names {', '.join(sorted(unknown))}, of which the plan has no run", file=sys.stderr)
         return 2
     by_study: dict[str, dict[str, str]] = {}
-    for name in ["plan.json", *names_in(plan, options.records)]:
+    aliases: dict[str, str] = {}
+    for name in [*names_in(plan, options.records), "plan.json"]:  # the plan last, when all hosts are known
         try:
             document = read_with_tables((options.records / name).read_text(encoding="utf-8"))
         except ValueError as error:
             print(f"reference: {options.records / name} is torn or no record ({error})", file=sys.stderr)
             return 2
+        rename_hosts(document, aliases)
+        if name == "plan.json":
+            rename_hosts_in_failures(document, aliases)
         study = studies.get(name, "plan")
         copy = thinned(document) if study in thin else document
         # The report reads gpu.sh's document as plain JSON.

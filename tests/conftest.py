@@ -15,6 +15,10 @@ sys.path.insert(0, str(ROOT / "python"))
 sys.path.insert(0, str(ROOT / "tests" / "support"))
 # The stand-in for the runner starts with `env python3`: this one, without whatever finds others.
 os.environ["PATH"] = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
+# Inside a Slurm job the tests stay on this host, and plan for it alone.
+for name in list(os.environ):
+    if name.startswith(("SLURM", "PMI_", "PMIX_")):
+        del os.environ[name]
 
 _parse_toml = tomllib.loads
 

@@ -25,6 +25,7 @@ from experiments.machine.build import Build, BuildError, describe_build
 from experiments.running.freshness import SCHEMA_VERSION, write_json
 from experiments.hosts import isolation, run
 from experiments.hosts.link import Link, measure, parse_bandwidth, parse_delay, two_hosts
+from prl.launcher import one_host_environment
 
 MODULE = "experiments.hosts.exchanges"
 PROGRAM = "exchange_seconds"
@@ -87,7 +88,8 @@ def on_one_machine(options: argparse.Namespace) -> int:
 
     def launch(ranks: int, arguments: list[str]) -> int:
         words = ["mpirun", "--allow-run-as-root", "--bind-to", "none", "--oversubscribe", "-n", str(ranks)]
-        return subprocess.run([*words, str(program), *arguments], timeout=_TIMEOUT_SECONDS, check=False).returncode
+        words += [str(program), *arguments]
+        return subprocess.run(words, env=one_host_environment(), timeout=_TIMEOUT_SECONDS, check=False).returncode
 
     with tempfile.TemporaryDirectory(prefix="prl-exchanges-") as folder:
         status, entries = _measured(options, Path(folder), launch)

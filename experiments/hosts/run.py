@@ -25,6 +25,7 @@ from experiments.machine.build import Build, BuildError
 from experiments.running.freshness import write_json
 from experiments.hosts import isolation
 from experiments.hosts.link import NETWORK, HostB, Link, LinkError, measure, parse_bandwidth, parse_delay, sent_bytes, two_hosts
+from prl.launcher import one_host_environment
 
 ROOT = Path(__file__).resolve().parents[2]
 MODULE = "experiments.hosts.run"
@@ -76,7 +77,7 @@ def run_on(host_b: HostB, folder: str, program: Path, ranks: int, arguments: lis
     cores_a, cores_b = cores_of_hosts()
     names = {"HOST_B_PID": str(host_b.pid), "HOST_A_CORES": cores_a, "HOST_B_CORES": cores_b, "HOSTS_FOLDER": folder, "TMPDIR": folder}
     command = mpirun_command(program.resolve(), ranks, arguments)
-    with subprocess.Popen(command, env={**os.environ, **names}) as job:
+    with subprocess.Popen(command, env={**one_host_environment(), **names}) as job:
         try:
             return job.wait(timeout_seconds)
         except subprocess.TimeoutExpired as error:

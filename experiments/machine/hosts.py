@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 import socket
 import sys
 from collections.abc import Sequence
@@ -170,14 +171,18 @@ def command_across(hosts: Sequence[Host], ranks: int, command: Sequence[str]) ->
     # mpirun starts its daemons by srun. They need all of their node's CPUs, also those of an interactive shell's step.
     for name in (*ONE_HOST_SETTINGS, "SLURM_CPUS_PER_TASK", "SRUN_CPUS_PER_TASK", "SLURM_TRES_PER_TASK"):
         words += ["-u", name]
-    words += ["SLURM_OVERLAP=1", "mpirun", "--bind-to", "none", "--oversubscribe"]
+    words.append("SLURM_OVERLAP=1")
+    # Called by its whole path, mpirun looks for Open MPI in the same place on the other hosts.
+    words += [shutil.which("mpirun") or "mpirun", "--bind-to", "none", "--oversubscribe"]
     if os.geteuid() == 0:
         words.append("--allow-run-as-root")
     variables = [f"{name}={value}" for name, value in sorted(os.environ.items()) if _FORWARDED.fullmatch(name)]
+    # mpirun's own --wdir may fall back to the home folder without a word.
+    rank_command = ["env", *variables, "sh", "-c", 'cd "$1" && shift && exec "$@"', "sh", str(Path.cwd()), *command]
     for host, count in zip(hosts, ranks_by_host(hosts, ranks), strict=True):
         if host.hostfile is not None:
             words += ["--hostfile", str(host.hostfile)]
-        words += ["--host", host.name, "-n", str(count), "env", "-C", str(Path.cwd()), *variables, *command, ":"]
+        words += ["--host", host.name, "-n", str(count), *rank_command, ":"]
     return words[:-1]
 
 

@@ -89,7 +89,7 @@ def train(options: argparse.Namespace) -> Document:
     torch.set_num_threads(1)
     if options.collect == "serial":
         return _epochs(options, None)
-    with multiprocessing.Pool(options.workers) as pool:
+    with multiprocessing.get_context("fork").Pool(options.workers) as pool:
         return _epochs(options, pool)
 
 

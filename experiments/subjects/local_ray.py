@@ -22,6 +22,21 @@ from experiments.hosts.isolation import loopback_prefix, remedy
 _MARK = "PRL_RAY_CONFINED"
 # Ray reads these when it is imported.
 _SETTINGS = {"RAY_USAGE_STATS_ENABLED": "0", "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0"}
+# Ray puts its sockets 76 bytes below the temporary folder, and a socket's path has at most 107.
+_LONGEST_TEMPORARY_FOLDER = 30
+
+
+def namespace_warning() -> str:
+    """What to tell the user before Ray starts; empty if it will run in the namespace."""
+    if loopback_prefix():
+        return ""
+    return f"warning: Ray runs with its reporting off, but in no network namespace: {remedy()}"
+
+
+def short_temporary_folder() -> str:
+    """Batch systems often set a TMPDIR that is too long for Ray."""
+    folder = tempfile.gettempdir()
+    return folder if len(os.fsencode(folder)) <= _LONGEST_TEMPORARY_FOLDER else "/tmp"
 
 
 def confine() -> None:
@@ -34,7 +49,7 @@ def confine() -> None:
         return
     prefix = loopback_prefix()
     if not prefix:
-        print(f"warning: Ray runs with its reporting off, but in no network namespace: {remedy()}", file=sys.stderr)
+        print(namespace_warning(), file=sys.stderr)
     sys.stdout.flush()
     sys.stderr.flush()
     command = [*prefix, sys.executable, *sys.orig_argv[1:]]
@@ -47,7 +62,7 @@ def local_ray(cpus: int) -> Iterator[None]:
     confine()
     import ray
 
-    with tempfile.TemporaryDirectory(prefix="ray", ignore_cleanup_errors=True) as home:
+    with tempfile.TemporaryDirectory(prefix="ray", dir=short_temporary_folder(), ignore_cleanup_errors=True) as home:
         Path(home, "ray_bootstrap_config.yaml").write_text("provider: {type: local}\n", encoding="utf-8")
         # Workers must still find what `pip install --user` has put below the real home folder.
         with mock.patch.dict(os.environ, HOME=home, PYTHONUSERBASE=site.getuserbase()):

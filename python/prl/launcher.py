@@ -43,26 +43,16 @@ def one_host_environment() -> dict[str, str]:
 
 
 def _last_message(lines: list[str]) -> str:
-    """The last line, or the first sentence of the notice that mpirun has put between rows of dashes."""
-    outside: list[str] = []
-    notices: list[str] = []
-    in_notice = False
-    for line in lines:
-        if line.startswith("-" * 16):
-            in_notice = not in_notice
-            if in_notice:
-                notices.append("")
-        elif in_notice:
-            notices[-1] += line + " "
-        else:
-            outside.append(line)
-    if in_notice:  # a single row of dashes is none of mpirun's
-        return next((line for line in reversed(lines) if line.strip("-")), "it said nothing")
+    """The last line. Where that closes a notice, which mpirun puts between rows of dashes, the sentence with the cause."""
+    text = "\n".join(line for line in lines if not re.search("help message|help / error messages", line))
+    parts = [part.strip() for part in re.split(r"^-{16,}$", text, flags=re.MULTILINE)]
+    if parts[-1]:
+        return parts[-1].splitlines()[-1]
+    last_lines = [part.splitlines()[-1] for part in parts[::2] if part]
+    notices = [" ".join(part.split()).partition(". ")[0] for part in parts[1::2] if part]
     # A notice that a rank has failed says less than the rank's own last line.
     causes = [notice for notice in notices if not re.search("non-zero|MPI_ABORT|^WARNING", notice)]
-    if causes or (notices and not outside):
-        return (causes or notices)[0].partition(". ")[0]
-    return outside[-1] if outside else "it said nothing"
+    return (causes or last_lines[-1:] or notices or ["it said nothing"])[0]
 
 
 def processes_of_session(session: int) -> list[int]:

@@ -36,3 +36,16 @@ def test_only_what_the_plan_names_is_copied(tmp_path: Path) -> None:
     assert reference.main(["--records", str(records), "--output", str(kept)]) == 0
     assert sorted(path.name for path in kept.iterdir()) == ["a.1.json", "calibration.json", "o.json", "plan.json"]
     assert reference.main(["--records", str(records), "--output", str(kept)]) == 2
+
+
+def test_no_real_host_name_is_copied(tmp_path: Path) -> None:
+    hosts = ["secret-a.example", "secret-b"]
+    record = {"machine": {}, "hosts": hosts, "ranks": [{"rank": 0, "host": hosts[0]}, {"rank": 1, "host": hosts[1]}]}
+    plan = {"kind": "plan", "schema_version": 1, "machine": {}, "runs": [{"record": "a.json"}], "optimum": "o.json"}
+    plan |= {"hosts": [{"name": "secret-b", "cores": 2}], "failures": {"b.json": "[secret-a:7] lost secret-b.example."}}
+    for name, document in {"a.json": record, "o.json": {"runs": [record]}, "plan.json": plan}.items():
+        (tmp_path / name).write_text(json.dumps(document))
+    assert reference.main(["--records", str(tmp_path), "--output", str(tmp_path / "kept")]) == 0
+    assert not any("secret" in path.read_text() for path in (tmp_path / "kept").iterdir())
+    copy = read_with_tables((tmp_path / "kept/a.json").read_text())
+    assert copy["hosts"] == [rank["host"] for rank in copy["ranks"]] == ["host1", "host2"]

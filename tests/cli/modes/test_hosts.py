@@ -47,8 +47,23 @@ def test_two_hosts_end_with_the_bits_of_one(tmp_path: Path, agreement: str) -> N
         for count in ("bytes", "messages"):
             assert there["communication"][purpose][count] == here["communication"][purpose][count]
     assert there["kind"] == "hosts"
+    assert there["hosts"] == [rank["host"] for rank in there["ranks"]] == ["hosta", "hostb"]
+    assert here["hosts"] == [os.uname().nodename] and [rank["rank"] for rank in here["ranks"]] == [0, 1]
     assert not there["oversubscribed"] and not there["warnings"], "each host has a core for its worker"
     assert there["link"] == {"bits_per_second": 100e6, "delay_seconds": 0.0}
+
+
+def test_a_small_second_host_is_oversubscribed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Each host has two ranks. The first has all CPUs, and the second has one. This runs in a Slurm job that has neither host."""
+    for name, value in {"SLURM_JOBID": "7", "SLURM_NODELIST": "localhost", "SLURM_TASKS_PER_NODE": "1"}.items():
+        monkeypatch.setenv(name, value)
+    cpus = [str(cpu) for cpu in os.sched_getaffinity(0)]
+    pinned = tmp_path / "pinned"
+    pinned.write_text(f'#!/bin/sh\ncpus={",".join(cpus)}\n[ $(hostname) = hostb ] && cpus={cpus[0]}\nexec taskset -c $cpus "{PRL}" "$@"\n')
+    pinned.chmod(0o755)
+    record = two_hosts(tmp_path, *TRAINING, "--workers", "4", "--prl", str(pinned))
+    assert record["oversubscribed"]
+    assert record["ranks"][3] == {"rank": 3, "host": "hostb", "cpus": [int(cpus[0])]}
 
 
 def test_weights_take_as_long_as_the_link_needs_for_them(tmp_path: Path) -> None:
