@@ -221,7 +221,7 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
         raise ValueError(f"directory: there is no folder {directory}")
     if "directory" in data and not outside:
         raise ValueError("the key 'directory' is for a study that --study names")
-    amounts = data.get("profiles", {profile: {} for profile in profile_names()})
+    amounts = data.get("profiles") or {profile: {} for profile in profile_names()}
     if function := data.get("amounts", ""):
         amounts = {profile: named_function(function)(load_profile(profile)) for profile in profile_names()}
     cells = cells_of(name, groups)

@@ -16,6 +16,7 @@ from experiments.planning.configuration import LENGTHS, REPEATED, SHOWN, whole_n
 from experiments.planning.profile import profile_names
 
 Table = Mapping[str, Any]
+_PROFILES = profile_names()
 _SCHEDULES = {"sync": "lock-step", "async": "free-running"}
 
 
@@ -126,7 +127,7 @@ def _check_table(place: str, table: Any, kinds: Mapping[str, _Kind], required: I
             raise ValueError(f"{place}: the key '{key}' is missing")
     check_names(f"{place}.shows", "value", listed(table.get("shows", ())), SHOWN)
     for key in ("omit_in", "on_request_in"):
-        check_names(f"{place}.{key}".removeprefix("."), "profile", listed(table.get(key, ())), profile_names())
+        check_names(f"{place}.{key}".removeprefix("."), "profile", listed(table.get(key, ())), _PROFILES)
 
 
 def split_cell(group: Table, cell: Table) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -160,8 +161,8 @@ def check_form(study: Table) -> None:
     if "comparisons" in study:
         raise ValueError("the heading of a comparison is [[comparison]], not [[comparisons]]")
     _check_table("", study, _STUDY_KEYS)
-    check_names("profiles", "profile", study.get("profiles", {}), profile_names())
-    _check_table("profiles", study.get("profiles", {}), dict.fromkeys(profile_names(), _TABLE))
+    check_names("profiles", "profile", study.get("profiles", {}), _PROFILES)
+    _check_table("profiles", study.get("profiles", {}), dict.fromkeys(_PROFILES, _TABLE))
     for name, amounts in study.get("profiles", {}).items():
         kinds = dict.fromkeys(amounts, _either(_NUMBER, _TEXT)) | {"percent": _NUMBER}
         _check_table(f"profiles.{name}", amounts, kinds)
