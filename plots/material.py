@@ -129,6 +129,7 @@ def gather(folder: Path, only: Sequence[str] = ()) -> Material:
     With `only`, it has only the studies of these names. Records are then read on first use, from an unpacked folder.
     """
     records = load_records(folder, read_lazily) if only else load_records(folder)
+    only = only or records.plan.get("only_studies", ())
     documents = load_documents()
     studies = tuple(study for study in _studies(records) if not only or study.name in only)
     # These reasons are programs' error messages, and end up in many tables.

@@ -43,7 +43,9 @@ def verdict_data(material: Material, amendments: Amendments) -> dict[str, Any]:
         }
 
     figures = []
-    for row in summary_table(material.experiments, material.documents, material.records).rows:
+    # The documents' figures need all built-in studies.
+    rows = () if material.only else summary_table(material.experiments, material.documents, material.records).rows
+    for row in rows:
         table, what, document, text, _, n, _, where = map(str, row.cells)
         bounds, _, verdict = row.cells[4:7]
         assert isinstance(bounds, str) and isinstance(verdict, Verdict)

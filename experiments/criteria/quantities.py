@@ -107,7 +107,8 @@ def _threads(record: Record) -> int:
     workers = int(configuration["workers"] * configuration.get("threads_per_worker", 1))
     learners = int(configuration.get("learner_threads", 1))
     if configuration.get("agreement", "none") != "none":
-        return workers * learners
+        # Threads that all-reduce are themselves the learner threads of their record.
+        return workers if configuration.get("collect") == "threads" else workers * learners
     if configuration.get("schedule", "lock-step") != "lock-step":
         return workers + learners
     return max(workers, learners)
@@ -163,7 +164,9 @@ def _weak_scaling_bound(subject: Record, baseline: Record) -> float:
         configuration["environments"] == configuration["workers"] * baseline["configuration"]["environments"]
     )
     saves_updates = updates_per_step(subject) * configuration["workers"] * SAME_WORK < updates_per_step(baseline)
-    same_workload = _divides_serial_work(subject, baseline, ("environments", "steps_per_round", "minibatch"))
+    same_workload = _divides_serial_work(
+        subject, baseline, ("environments", "steps_per_round", "minibatch", "episodes")
+    )
     if saves_updates or not in_proportion or not same_workload:
         return math.nan
     return _threads(subject)

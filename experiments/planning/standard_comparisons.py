@@ -14,7 +14,7 @@ from experiments.planning.configuration import Configuration, fill
 # These say where and when the work is done. Any other option may change the work itself.
 PLACING_OPTIONS = frozenset({*MODE_OPTIONS, "schedule", "threads-per-worker", "all-reduce", "broadcast"})
 # These may grow with the workers under weak scaling.
-SIZE_OPTIONS = frozenset({"envs", "steps-per-round", "minibatch", "steps", "rounds"})
+SIZE_OPTIONS = frozenset({"envs", "steps-per-round", "minibatch", "episodes", "steps", "rounds"})
 _FEWEST_SWEPT_WORKERS = 2
 
 _PHASES = ("collecting_microseconds", "learning_microseconds")

@@ -61,7 +61,7 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
         if faster := [other for other in rivals if sides.get(other.name) is Side.ABOVE]:
             yield f"Over all runs, the interval of the speedup lies above 1 for {titles(faster)}."
     if cell.emulated:
-        yield "That figure is emulated."
+        yield f"The speed of {name} is emulated."
     if work_factor(cell, baseline) != 1:
         yield f"The work differs: {name} made {number(work_factor(cell, baseline), 2)} times as many updates per step."
     yield from _where_time_goes(baseline)

@@ -111,7 +111,7 @@ def work_factor(cell: Cell, baseline: Cell) -> float:
 
 def _mode(settings: dict[str, Any]) -> str:
     parts = [words.get(settings[key], settings[key]) for key, words in _WORDS.items() if key in settings]
-    if settings.get("learner_threads", 1) > 1:
+    if settings.get("learner_threads", 1) > 1 and settings.get("agreement", "none") == "none":
         parts.append(f"{settings['learner_threads']} learner threads")
     return " + ".join(filter(None, parts))
 
@@ -160,7 +160,7 @@ def groups_of(records: RecordSet, study: str) -> list[Group]:
     if not shown:
         return []
     estimates: dict[str, dict[str, Measured]] = defaultdict(dict)
-    targets = {}
+    targets: dict[str, float] = {}
     for entry in declared:
         if entry.fastest:
             continue

@@ -67,7 +67,7 @@ def _opening(study: str, records: RecordSet, groups: Sequence[Group]) -> list[Bl
         if sentences := " ".join(notes.missing_runs(group)):
             missing.append(Paragraph(lead + sentences))
     question = literal(_source(records, study).get("question", "")) or _question(groups)
-    left_out = _paragraph(map(literal, _stored(records, study).get("left_out", ())))
+    left_out = [Paragraph(literal(sentence)) for sentence in _stored(records, study).get("left_out", ())]
     return [Paragraph(question), *([Bullets(tuple(items))] if items else []), *missing, *left_out]
 
 

@@ -107,6 +107,14 @@ def test_strong_scaling_follows_amdahls_law_and_is_exported():
     assert estimates_of(records, "threads-4")["weights_bytes"].value == 12_000
 
 
+def test_all_reduce_threads_count_once_although_their_records_also_call_them_learner_threads():
+    _, records = study_and_records(SWEEP, seeds=1)
+    records.runs["mine.g-threads-4"][1]["configuration"] |= {"agreement": "all-reduce", "learner_threads": 4}
+    estimates = estimates_of(records, "threads-4")
+    assert estimates["speedup"].bound == 4
+    assert estimates["efficiency"].value == pytest.approx(estimates["speedup"].value / 4)
+
+
 def test_weak_scaling_has_a_bound_only_where_the_environments_grow_in_proportion():
     source = SWEEP.replace("options = {", 'scaling = "weak"\noptions = { envs = "{4*workers}",')
     _, records = study_and_records(source + 'cells.more = { collect = "threads", workers = 2, envs = 64 }', seeds=1)
