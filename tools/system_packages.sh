@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Brings the system packages that the build needs.
 #
-# usage: tools/system_packages.sh LOG [isolation]
+# usage: tools/system_packages.sh LOG [isolation|regress]
 #
 # With `isolation` it also brings the tools without which the tests of Ray's and of two hosts' networks are skipped.
+# With `regress` it also brings Valgrind, with which the regression check counts instructions.
 #
 # Debian and Ubuntu: what is missing is installed through apt-get, as root or with sudo. Where neither is possible,
 # the one line to run is printed and the exit status is 1. Other systems: what is missing is named, exit status 1.
@@ -29,7 +30,8 @@ nlohmann-json3-dev  header  nlohmann/json.hpp
 libcli11-dev        header  CLI/CLI.hpp
 libtomlplusplus-dev header  toml++/toml.h
 libfmt-dev          header  fmt/format.h
-'"$([[ ${2-} != isolation ]] || printf '%s\n' 'iproute2 command ip' 'strace command strace')"
+'"$([[ ${2-} != isolation ]] || printf '%s\n' 'iproute2 command ip' 'strace command strace')
+$([[ ${2-} != regress ]] || echo 'valgrind command valgrind')"
 
 package_installed() { # PACKAGE
   [[ $(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null) == installed ]]

@@ -94,6 +94,9 @@ jobs:
           key: ccache-regress-${{ github.sha }}
           restore-keys: ccache-
 
+      - name: Install Valgrind, which counts instructions on a runner without counters
+        run: tools/system_packages.sh build/setup.log regress
+
       # Not through make, which turns every failure into the same status: 1 is a regression, 2 that it could not be run.
       - name: Compare with the merge base
         env:

@@ -5,8 +5,8 @@
     python -m benchmarks.regress --write-counts      declares this tree's counts in that file
 
 The base is the merge base with main, any commit, or the record of an earlier run; head is this tree. Red is a benchmark
-that is slower by more than the threshold in two batches (decision.py), or a count that changed and is not declared
-(counts.py). Writes OUTPUT/record.json and OUTPUT/report.md.
+that is slower by more than the threshold in two batches (decision.py), a count that changed and is not declared, more
+instructions or memory (counts.py), or more steps to target (learning.py). Writes OUTPUT/record.json and OUTPUT/report.md.
 
 Exit status: 0 no regression; 1 a regression; 2 it could not be run: bad input, a side that does not build, a benchmark
 that fails; 130 after Ctrl-C.
@@ -15,6 +15,7 @@ that fails; 130 after Ctrl-C.
 from __future__ import annotations
 
 import argparse
+import os
 import shlex
 import sys
 import traceback
@@ -25,6 +26,7 @@ from benchmarks.regress.batches import MeasureSetting
 from benchmarks.regress.building import BuildSetting
 from benchmarks.regress.check import Request, check_counts, declare_counts, run_check
 from benchmarks.regress.decision import LEAST_ROUNDS
+from benchmarks.regress.intended import parse_acceptance
 from benchmarks.regress.revisions import ROOT
 from prl.launcher import stop_by_signals
 
@@ -57,7 +59,17 @@ def parse_arguments(words: list[str] | None = None) -> argparse.Namespace:
     parser.add_argument(
         "--history", action="store_true", help="add head's medians to results/history; head is then a commit"
     )
-    parser.add_argument("--no-counts", action="store_true", help="times alone")
+    parser.add_argument(
+        "--time-all", action="store_true", help="time every row for all rounds, also where the code is the same"
+    )
+    parser.add_argument(
+        "--accept",
+        action="append",
+        default=[],
+        metavar="ROWS=REASON",
+        help="let these rows be slower; * matches any text; may be repeated",
+    )
+    parser.add_argument("--no-counts", action="store_true", help="times alone: no counts, memory or learning")
     parser.add_argument("--counts-only", action="store_true", help="counts alone, against counts.json; builds nothing")
     parser.add_argument(
         "--write-counts", action="store_true", help="declare this tree's counts in counts.json; builds nothing"
@@ -83,17 +95,25 @@ def request_of(arguments: argparse.Namespace) -> Request:
         raise BenchmarkError(f"--threshold is {arguments.threshold:g}: give per cent above 0, such as 10")
     if not 0 < arguments.min_time <= 60:
         raise BenchmarkError(f"--min-time is {arguments.min_time:g}: give seconds above 0, such as 0.05")
+    thrifty = not (arguments.time_all or arguments.history)
     return Request(
         base=arguments.base,
         head=arguments.head,
         pattern=arguments.filter,
-        measure=MeasureSetting(arguments.rounds, arguments.min_time, arguments.threshold / 100),
+        measure=MeasureSetting(arguments.rounds, arguments.min_time, arguments.threshold / 100, stop_early=thrifty),
         build=BuildSetting(shlex.split(arguments.cmake_arguments), max(1, arguments.jobs)),
         head_build=arguments.build.resolve(),
         counts=not arguments.no_counts,
         history=arguments.history,
         output=arguments.output,
+        accepted=[parse_acceptance(text) for text in arguments.accept],
+        skip_same_code=thrifty,
     )
+
+
+def keep_mpi_local() -> None:
+    """All ranks are on this host, so Open MPI need not search for network hardware at each launch."""
+    os.environ.setdefault("OMPI_MCA_pml", "ob1")
 
 
 def main(words: list[str] | None = None) -> int:
@@ -107,6 +127,7 @@ def main(words: list[str] | None = None) -> int:
 
 if __name__ == "__main__":
     stop_by_signals()
+    keep_mpi_local()
     try:
         sys.exit(main())
     except BenchmarkError as error:

@@ -2,15 +2,25 @@
 
 from __future__ import annotations
 
+import math
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from statistics import median
 
-from benchmarks.regress.decision import Comparison, compare, compare_apart, confirmed, suspects, undecided
-from benchmarks.regress.interleaving import Sides, measure
+from benchmarks.regress.decision import Comparison, compare, compare_apart, confirmed, is_cleared, suspects, undecided
+from benchmarks.regress.interleaving import Sides, Turns
+from benchmarks.regress.verdicts import Finding
+from prl.machine_load import speed_note
+from prl.statistics import Estimate
 from experiments.running.progress import clock
 
 _TELL_EVERY = 5
-LOOKS = 4  # at each batch
+LOOKS = 4  # at each batch, and one more before them where it may stop early
+_LEAST_LEAD = 5
+_FEWEST_FOR_A_LOOK = 10
+# For the rounds of a batch beyond those that were asked for: 90 s at the default of 20 rounds.
+_FURTHER_SECONDS_A_ROUND = 4.5
 
 
 @dataclass(frozen=True)
@@ -19,6 +29,15 @@ class MeasureSetting:
     min_time_seconds: float
     threshold: float  # 0.1: 10 %
     judged_together: int | None = None  # that the first batch is corrected for; its own number where None
+    stop_early: bool = False  # whether rows that are clear get fewer than `rounds`
+
+    @property
+    def looks(self) -> list[int]:
+        """The numbers of rounds after which a row can be found slower."""
+        looks = [self.rounds * 2**look for look in range(LOOKS)]
+        if self.stop_early and self.rounds // 2 >= _FEWEST_FOR_A_LOOK:
+            looks.insert(0, self.rounds // 2)
+        return looks
 
 
 @dataclass
@@ -30,6 +49,8 @@ class Batches:
     second: dict[str, list[list[float]]] = field(default_factory=dict)
     again: dict[str, Comparison] = field(default_factory=dict)
     regressions: list[str] = field(default_factory=list)
+    cleared: list[str] = field(default_factory=list)  # by the signs of their rounds (decision.py)
+    unpaired: list[Finding] = field(default_factory=list)
 
 
 def judge(
@@ -45,33 +66,94 @@ def judge(
     return comparisons
 
 
+def _without_interval(pairs: Sequence[Sequence[float]]) -> Comparison:
+    """Between two looks no interval holds."""
+    base = median(pair[0] for pair in pairs)
+    ratio = median(pair[1] / pair[0] for pair in pairs)
+    return Comparison(base, base * ratio, Estimate(ratio, math.nan, math.nan, len(pairs)))
+
+
+def _clear(batch: Batches, names: Sequence[str], setting: MeasureSetting) -> list[str]:
+    """Returns the rows that go on. One that seems faster does, since only a look can show that."""
+    lead = max(_LEAST_LEAD, setting.rounds // 4)
+    going_on = []
+    for name in names:
+        ratios = [head / base for base, head in batch.first[name]]
+        seems_faster = median(ratios) < 1 / (1 + setting.threshold) and len(ratios) < setting.rounds
+        if is_cleared(ratios, setting.threshold, lead) and not seems_faster:
+            batch.cleared.append(name)
+            batch.comparisons[name] = _without_interval(batch.first[name])
+        else:
+            going_on.append(name)
+    return going_on
+
+
+def _open_after_look(comparisons: Mapping[str, Comparison], rounds: int, setting: MeasureSetting) -> list[str]:
+    if not setting.stop_early:
+        return undecided(comparisons, setting.threshold)
+    limit = 1 + setting.threshold
+    names = []
+    for name, comparison in comparisons.items():
+        ratio = comparison.ratio
+        may_be_faster = rounds < setting.rounds and ratio.value < 1 / limit <= ratio.high
+        if may_be_faster or ratio.low <= limit < ratio.high:
+            names.append(name)
+    return names
+
+
+def _run_batch(
+    title: str, sides: Sides, setting: MeasureSetting, recorded: Mapping[str, Sequence[float]], benchmarks: int
+) -> Batches:
+    """Without a `title` it prints nothing."""
+    turns = Turns(sides, setting.min_time_seconds)
+    batch = Batches({}, {}, unpaired=turns.unpaired)
+    names = sides.names
+    started = time.monotonic()
+    deadline = math.inf
+    for rounds in range(1, setting.looks[-1] + 1):
+        taken = turns.take(names)
+        for name, seconds in taken.items():
+            batch.first.setdefault(name, []).append(seconds)
+        names = list(taken)
+        out_of_time = time.monotonic() > deadline
+        if rounds in setting.looks or out_of_time:
+            looked = judge({name: batch.first[name] for name in names}, recorded, len(setting.looks) * benchmarks)
+            batch.comparisons |= looked
+            names = _open_after_look(looked, rounds, setting)
+        if setting.stop_early and sides.base:
+            names = _clear(batch, names, setting)
+        if not names or out_of_time:
+            break
+        if setting.stop_early and rounds == setting.rounds:
+            deadline = time.monotonic() + _FURTHER_SECONDS_A_ROUND * setting.rounds
+        if title and (rounds == 1 or rounds % _TELL_EVERY == 0):
+            gone = clock(time.monotonic() - started)
+            print(f"regress: {title}, round {rounds}: {len(names)} of {len(sides.head)} rows go on; {gone} gone", flush=True)
+    return batch
+
+
 def run_batches(
     sides: Sides, setting: MeasureSetting, recorded: Mapping[str, Sequence[float]], quiet: bool = False
 ) -> Batches:
-    """Raises BenchmarkError."""
-
-    def timed(title: str, part: Sides, rounds: int) -> dict[str, list[list[float]]]:
-        def tell(done: int, seconds: float) -> None:
-            if not quiet and (done == rounds or done % _TELL_EVERY == 0):
-                left = seconds / done * (rounds - done)
-                print(f"regress: {title}, {len(part.head)} benchmarks: round {done} of {rounds}; "
-                      f"{clock(seconds)} gone, about {clock(left)} left", flush=True)  # fmt: skip
-
-        return measure(part, rounds, setting.min_time_seconds, tell)
-
-    def batch(title: str, part: Sides, benchmarks: int) -> tuple[dict[str, list[list[float]]], dict[str, Comparison]]:
-        samples = timed(title, part, setting.rounds)
-        comparisons = judge(samples, recorded, LOOKS * benchmarks)
-        for look in range(LOOKS - 1):
-            if not (longer := undecided(comparisons, setting.threshold)):
-                break
-            for name, rounds in timed(f"{title}, undecided ones go on", sides.only(longer), setting.rounds * 2**look).items():
-                samples[name] += rounds
-            comparisons |= judge({name: samples[name] for name in longer}, recorded, LOOKS * benchmarks)
-        return samples, comparisons
-
-    found = Batches(*batch("first batch", sides, setting.judged_together or len(sides.names)))
+    """A row that fails or cannot run is in `unpaired`, and nowhere else."""
+    found = _run_batch("" if quiet else "first batch", sides, setting, recorded, setting.judged_together or len(sides.names))
     if names := suspects(found.comparisons, setting.threshold):
-        found.second, found.again = batch("second batch, suspects again", sides.only(names), len(names))
-        found.regressions = confirmed(found.comparisons, found.again, setting.threshold)
+        second = _run_batch("" if quiet else "second batch", sides.only(names), setting, recorded, len(names))
+        found.second = second.first
+        found.again = second.comparisons
+        found.unpaired += second.unpaired
+    for finding in found.unpaired:
+        for by_name in (found.first, found.comparisons, found.second, found.again):
+            by_name.pop(finding.name, None)
+    found.regressions = confirmed(found.comparisons, found.again, setting.threshold)
     return found
+
+
+def shared_drift(batches: Batches) -> str | None:
+    """A note on the machine's changing speed, if each side shows it. The scatter of one side alone is that side's."""
+    paired = {name: rounds for name, rounds in batches.first.items() if len(rounds[0]) == 2}
+    for side in (0, 1):
+        alone = {name: [[pair[side]] for pair in rounds] for name, rounds in paired.items()}
+        if not alone or speed_note(alone) is None:
+            return None
+    return speed_note(paired)

@@ -17,6 +17,7 @@ from benchmarks.regress.revisions import ROOT
 
 PRESET = "release"
 FOLDER = ROOT / "build" / "regress"  # worktrees and logs
+STEADY_LOOPS = "benchmarks/steady/steady_loops"
 
 
 @dataclass(frozen=True)
@@ -42,7 +43,7 @@ class Side:
 
     @property
     def steady_loops(self) -> Path:
-        return self.build / "benchmarks" / "steady" / "steady_loops"
+        return self.build / STEADY_LOOPS
 
 
 @dataclass(frozen=True)
@@ -67,7 +68,7 @@ def build_side(side: Side, setting: BuildSetting, programs: Sequence[str] | None
 
 
 def _is_measured(program: str) -> bool:
-    return program == "prl" or program.startswith("benchmarks/")
+    return program in ("prl", STEADY_LOOPS) or Path(program).parent == Path("benchmarks")
 
 
 def _noted_arguments(side: Side) -> Path:
@@ -79,7 +80,9 @@ def _is_configured(side: Side, setting: BuildSetting) -> bool:
     if not (side.build / "build.ninja").exists():
         return False
     noted = _noted_arguments(side)
-    return side.source == ROOT or (noted.exists() and noted.read_text(encoding="utf-8") == repr(setting.cmake_arguments))
+    if side.source == ROOT and side.title == "head":
+        return True
+    return noted.exists() and noted.read_text(encoding="utf-8") == repr(list(setting.cmake_arguments))
 
 
 def _configure(side: Side, setting: BuildSetting) -> None:
@@ -96,7 +99,7 @@ def _configure(side: Side, setting: BuildSetting) -> None:
             *setting.cmake_arguments,
         ],
     )
-    _noted_arguments(side).write_text(repr(setting.cmake_arguments), encoding="utf-8")
+    _noted_arguments(side).write_text(repr(list(setting.cmake_arguments)), encoding="utf-8")
 
 
 def _programs_of(side: Side) -> set[str]:

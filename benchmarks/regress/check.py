@@ -2,24 +2,34 @@
 
 from __future__ import annotations
 
+import time
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 from statistics import median
 from typing import Any
 
-from benchmarks.programs import BenchmarkError, find_benchmarks
-from benchmarks.regress.batches import Batches, MeasureSetting, run_batches
-from benchmarks.regress.building import FOLDER, BuildSetting, Side, build_side
+from benchmarks.programs import BenchmarkError
+from benchmarks.regress.batches import Batches, MeasureSetting, run_batches, shared_drift
+from benchmarks.regress.building import FOLDER, STEADY_LOOPS, BuildSetting, Side, build_side
 from benchmarks.regress.counting import count_side, count_tree
-from benchmarks.regress.counts import EXPECTED, CountRow, compare_counts, read_expected, write_expected
+from benchmarks.regress.counts import EXPECTED, CountRow, compare_counts, is_cost, read_expected, write_expected
 from benchmarks.regress.decision import LEAST_ROUNDS
 from benchmarks.regress.history import append_line, file_of
-from prl.machine_load import Load, LoadWatch, speed_note
+from benchmarks.regress.intended import Intention, in_force, read_intended
+from benchmarks.regress.interleaving import Sides
+from benchmarks.regress.quick_set import GATED_PROGRAMS
+from prl.machine_load import Load, LoadWatch
 from benchmarks.regress.record import Check, SavedBase, read_base, write_record
-from benchmarks.regress.report import Outcome, as_markdown, as_text
-from benchmarks.regress.revisions import ROOT, Revision, check_out, default_base, git, is_modified, named_base, named_head
-from benchmarks.regress.selection import Selection, against_record, chosen, paired
+from benchmarks.regress.report import Outcome, as_markdown, as_text, headline
+from benchmarks.regress.revisions import (
+    ROOT, Revision, check_out, commit_of, default_base, git, is_modified, named_base, named_head, tree_commit,
+)
+from benchmarks.regress.same_code import same_programs
+from benchmarks.regress.selection import Selection, edited_programs, rows_of, select_rows, wanted_rows, worth_timing
+from benchmarks.regress.untimed import compare_untimed
+from benchmarks.regress.verdicts import ACCEPTED, FAILED, Finding
 from experiments.machine.build import BuildError, describe_build
 from experiments.running.freshness import write_whole
 
@@ -37,6 +47,8 @@ class Request:
     counts: bool
     history: bool
     output: Path
+    accepted: Sequence[Intention] = ()
+    skip_same_code: bool = False
 
 
 def say(text: str) -> None:
@@ -47,21 +59,24 @@ def base_of(request: Request) -> Revision | SavedBase:
     if request.base is None:
         return default_base(head=request.head)
     if Path(request.base).is_file():
-        return read_base(Path(request.base))
+        saved = read_base(Path(request.base))
+        if saved.same_as and commit_of(saved.same_as):
+            return Revision(saved.same_as, "in place of the record, which did not time every row")
+        return saved
     return named_base(request.base)
 
 
 def make_head(request: Request) -> Side:
     """Builds it. Raises BenchmarkError."""
     if request.head is None:
-        commit = git("rev-parse", "HEAD") + ("-modified" if is_modified() else "")
+        commit = tree_commit()
         side = Side("head", commit, ROOT, request.head_build)
     else:
         commit = named_head(request.head).commit
         side = Side("head", commit, FOLDER / "head", FOLDER / "head" / "build")
         check_out(commit, side.source)
     say(f"building head, {commit[:12]} (output: {side.log})")
-    build_side(side, request.build)
+    build_side(side, request.build, ["prl", STEADY_LOOPS, *GATED_PROGRAMS] if request.pattern is None else None)
     return side
 
 
@@ -86,12 +101,16 @@ def describe(side: Side) -> dict[str, Any]:
 
 
 def select(request: Request, head: Side, base: Revision | SavedBase) -> tuple[Selection, Side | None]:
-    wanted = chosen(find_benchmarks(head.programs), request.pattern)
+    rows = rows_of(head)
     if isinstance(base, SavedBase):
-        return against_record(wanted, list(base.seconds)), None
-    programs = sorted({f"benchmarks/{b.program.name}" for b in wanted})
-    side = make_base(base, ["prl", "benchmarks/steady/steady_loops", *programs], request)
-    return paired(wanted, find_benchmarks(side.programs)), side
+        return select_rows(rows, base, request.pattern), None
+    programs = {"prl", *(str(row.program.relative_to(head.build)) for row in wanted_rows(rows, request.pattern))}
+    if request.counts:
+        programs.add(STEADY_LOOPS)
+    check_out(base.commit, FOLDER / "base")
+    built = sorted(programs.union(edited_programs(FOLDER / "base", head.source)))
+    side = make_base(base, built, request)
+    return select_rows(rows, side, request.pattern, built), side
 
 
 def check_history(request: Request) -> None:
@@ -137,7 +156,10 @@ def notes_of(
     request: Request, base: dict[str, Any], head: dict[str, Any], title: str, new: tuple[str, ...]
 ) -> list[str]:
     setting = request.measure
-    notes = [f"base {base['commit'][:12]} ({title}), head {head['commit'][:21]}; {setting.rounds} rounds a batch"]
+    commit, dash, modified = head["commit"].partition("-")
+    notes = [f"base {base['commit'][:12]} ({title}), head {commit[:12]}{dash}{modified}; {setting.rounds} rounds a batch"]
+    if setting.stop_early:
+        notes.append("clear rows stop early; a timed row without an interval stopped because it was not slower")
     if setting.rounds < LEAST_ROUNDS:
         notes.append(f"fewer than {LEAST_ROUNDS} rounds: to try, not to judge by")
     for key in ("compiler", "flags", "libraries"):
@@ -149,60 +171,94 @@ def notes_of(
 
 
 def run_check(request: Request) -> bool:
-    """Whether there is a regression. Raises BenchmarkError."""
+    """Whether there is a regression. Raises BenchmarkError, for a row that failed only after the report is written."""
     (request.output / "report.md").unlink(missing_ok=True)  # else the last check's would speak for one that fails
     check_history(request)
     if request.head is not None:
         named_head(request.head)
     base = base_of(request)
     head_side = make_head(request)
-    head = describe(head_side)
     if isinstance(base, SavedBase):
-        check_machine(base, head)
+        check_machine(base, describe(head_side))
     selection, base_side = select(request, head_side, base)
-    if base_side is None:
-        assert isinstance(base, SavedBase)
-        described, title, recorded = (
-            {"commit": base.commit, "machine": dict(base.machine)},
-            "a record, not measured again",
-            base.seconds,
-        )
+    outcome, check = compare_built(request, base, base_side, head_side, selection)
+    red = finish(request, outcome, check)
+    if failed := outcome.named(FAILED):
+        raise BenchmarkError(f"{', '.join(failed)} failed; the report says why, and judges the other rows")
+    return red
+
+
+def compare_built(
+    request: Request, base: Revision | SavedBase, base_side: Side | None, head_side: Side, selection: Selection
+) -> tuple[Outcome, Check]:
+    """The check itself, once both sides are built. Raises BenchmarkError."""
+    started = time.monotonic()
+    check = Check({}, describe(head_side), {**vars(request.measure), "filter": request.pattern})
+    check.intended = read_intended(head_side.source)
+    check.findings = list(selection.left_out)
+    same: set[Path] = set()
+    if isinstance(base, SavedBase):
+        check.base = {"commit": base.commit, "machine": dict(base.machine)}
+        title = "a record, not measured again"
+        intended = in_force(list(base.intended), check.intended)
     else:
-        assert isinstance(base, Revision)
-        described, title, recorded = describe(base_side), base.title, {}
-    check = Check(described, head, {**vars(request.measure), "filter": request.pattern})
-    notes = notes_of(request, described, head, title, selection.new)
+        assert base_side is not None
+        check.base = describe(base_side)
+        title = base.title
+        intended = in_force(read_intended(base_side.source), check.intended)
+        # Whoever checks a commit against itself wants its timings.
+        if request.skip_same_code and base_side.commit != head_side.commit:
+            programs = {head_side.prl, head_side.steady_loops, *(row.program for row in selection.sides.head)}
+            same = same_programs(base_side, head_side, programs)
+    notes = notes_of(request, dict(check.base), dict(check.head), title, ())
     rows: list[CountRow] = []
     counted = 0
     if request.counts:
-        rows, counted, said = compare_sides(base_side, base, head_side, check)
-        notes += said
+        both_same = {head_side.prl, head_side.steady_loops} <= same
+        rows, counted, said = compare_sides(head_side if both_same else base_side, base, head_side, check)
+        notes += said + compare_untimed(check, base_side, head_side, same, request.build)
+    sides, skipped = worth_timing(selection.sides, same, intended)
+    check.findings += skipped
+    batches = _time_rows(request, sides, base, check, notes) if sides.head else None
+    outcome = Outcome(batches, request.measure.threshold, rows, counted, notes, check.findings, [*intended, *request.accepted])
+    for entry in outcome.intended:
+        if entry.kind == ACCEPTED and not any(map(entry.covers, outcome.named(ACCEPTED))):
+            notes.append(f"a slowdown of `{entry.rows}` is accepted, but no such row was slower")
+    check.findings = outcome.rows
+    check.regressions = outcome.slower
+    check.seconds = time.monotonic() - started
+    return outcome, check
+
+
+def _time_rows(request: Request, sides: Sides, base: Revision | SavedBase, check: Check, notes: list[str]) -> Batches:
     watch = LoadWatch()
-    batches = run_batches(selection.sides, request.measure, recorded)
+    batches = run_batches(sides, request.measure, base.seconds if isinstance(base, SavedBase) else {})
     load = watch.load()
     notes.append(load.text())
-    if speed := speed_note(batches.first):
+    check.first, check.second, check.load = batches.first, batches.second, load.document()
+    if speed := shared_drift(batches):
         notes.append(speed)
-    check.first, check.second, check.regressions = batches.first, batches.second, batches.regressions
-    check.load = load.document()
-    if request.history:
-        notes.append(f"a line was added to {keep_history(head, check.base['commit'], batches, request.measure, load)}")
-    return finish(request, Outcome(batches, request.measure.threshold, rows, counted, notes), check)
+    if request.history and batches.first:
+        notes.append(f"a line was added to {keep_history(dict(check.head), base.commit, batches, request.measure, load)}")
+    return batches
 
 
 def compare_sides(
     base_side: Side | None, base: Revision | SavedBase, head_side: Side, check: Check
 ) -> tuple[list[CountRow], int, list[str]]:
     say("counting bytes, messages, updates, allocations")
-    head = count_side(head_side, strict=True)
+    head = count_side(head_side, strict=False)
+    check.findings += [Finding(name, FAILED, f"in head: {why}") for name, why in head.failures.items()]
     if base_side is not None:
-        before = count_side(base_side, strict=False)
+        before = head if base_side is head_side else count_side(base_side, strict=False)
         counts, said = before.counts, before.notes
     else:
         assert isinstance(base, SavedBase)
         counts, said = dict(base.counts), []
     check.counts = {"base": dict(counts), "head": dict(head.counts)}
     rows, new = without_new(compare_counts(counts, head.counts, declared_by(head_side)))
+    # Costs get findings of their own, and the counts of a run that failed are not gone.
+    rows = [row for row in rows if not is_cost(row.name) and (row.head is not None or not head.failures)]
     notes = [*head.notes, *(f"of the base: {note}" for note in said if note not in head.notes)]
     if new:
         notes.append(f"{new} counts that the base does not have, not compared")
@@ -246,5 +302,5 @@ def finish(request: Request, outcome: Outcome, check: Check) -> bool:
         record = record.with_name("record-against-base.json")  # the same call again has to find the same base
     write_record(record, check)
     write_whole(request.output / "report.md", as_markdown(outcome))
-    print(f"\n{as_text(outcome)}\nregress: samples and table in {request.output}", flush=True)
+    print(f"\n{headline(outcome)}\n\n{as_text(outcome)}\nregress: samples and table in {request.output}", flush=True)
     return outcome.red

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 
 from benchmarks.programs import BenchmarkError
@@ -17,32 +19,31 @@ class Counted:
 
     counts: dict[str, float] = field(default_factory=dict)
     notes: list[str] = field(default_factory=list)
+    failures: dict[str, str] = field(default_factory=dict)
 
 
 def count_side(side: Side, strict: bool) -> Counted:
-    """`strict`: whether what can't be counted is a failure to run, as in head, or left out, as in a base that is too
-    old to have it. Raises BenchmarkError."""
+    """`strict`: whether what can't be counted raises BenchmarkError, or is left out and noted."""
     counted = Counted()
-    for cell in CELLS:
+
+    def local_loops() -> dict[str, float]:
+        loops = count_loops(side.steady_loops)
+        if loops.why:
+            counted.notes.append(loops.why)
+            return dict(loops.allocations)
+        return {**loops.allocations, **loops.instructions}
+
+    parts: dict[str, Callable[[], Mapping[str, float]]] = {f"run: {cell}": partial(count_run, side.prl, cell) for cell in CELLS}
+    parts["allocations: one process"] = local_loops
+    parts["allocations: MPI ranks"] = partial(count_rank_loops, side.steady_loops)
+    for name, count in parts.items():
         try:
-            counted.counts |= count_run(side.prl, cell)
+            counted.counts.update(count())
         except BenchmarkError as error:
             if strict:
                 raise
+            counted.failures[name] = str(error)
             counted.notes.append(f"not counted: {error}")
-    if not side.steady_loops.exists() and not strict:
-        counted.notes.append("allocations not counted: it has no program steady_loops")
-        return counted
-    loops = count_loops(side.steady_loops)
-    counted.counts |= {**loops.allocations, **loops.instructions}
-    if loops.why:
-        counted.notes.append(f"instructions not counted: {loops.why}")
-    try:
-        counted.counts |= count_rank_loops(side.steady_loops)
-    except BenchmarkError as error:
-        if strict:
-            raise
-        counted.notes.append(f"not counted: {error}")
     return counted
 
 

@@ -2,6 +2,7 @@
 
   bytes, messages, steps, updates, allocations   equal, or it is a regression: fewer is a change of what is done, too
   instructions                                   at most 2 % more
+  peak memory                                    at most 10 % or 3 MiB more
 
 counts.json beside this file is what the commit says its counts are. A change that is meant changes the file as well
 (`python -m benchmarks.regress --write-counts`), where the review sees it: what differs from the base and is as
@@ -18,10 +19,13 @@ from pathlib import Path
 
 from benchmarks.programs import BenchmarkError
 from benchmarks.regress.loop_counts import MOST_ALLOCATIONS
+from benchmarks.regress.verdicts import FASTER, NOT_SLOWER, SLOWER, Finding
 from experiments.running.freshness import write_json
 
 EXPECTED = Path(__file__).with_name("counts.json")
 INSTRUCTIONS_LIMIT = 0.02
+MEMORY_LIMIT = 0.1
+_MEMORY_SLACK_BYTES = 3 * 2**20  # A huge page comes and goes with the addresses that a run is given.
 _KIND = "expected counts"
 
 
@@ -64,8 +68,32 @@ def _is_allocation(name: str) -> bool:
     return name.startswith("allocations: ")
 
 
-def _is_instructions(name: str) -> bool:
-    return name.startswith("instructions: ")
+def is_cost(name: str) -> bool:
+    """Whether less of this count is better. Any other has to stay as declared."""
+    return name.startswith(("instructions: ", "peak memory: "))
+
+
+def _most_allowed(name: str, cost: float) -> float:
+    if name.startswith("instructions: "):
+        return cost * (1 + INSTRUCTIONS_LIMIT)
+    return cost + max(cost * MEMORY_LIMIT, _MEMORY_SLACK_BYTES)
+
+
+def cost_findings(base: Mapping[str, float], head: Mapping[str, float]) -> list[Finding]:
+    """Of the instructions and peak memory that both sides have."""
+    findings = []
+    for name in head:
+        if not is_cost(name) or not base.get(name):
+            continue
+        verdict = NOT_SLOWER
+        if head[name] > _most_allowed(name, base[name]):
+            verdict = SLOWER
+        elif base[name] > _most_allowed(name, head[name]):
+            verdict = FASTER
+        change = f"{100 * (head[name] / base[name] - 1):+.1f} %"
+        unit = "instructions" if name.startswith("instructions: ") else "bytes"
+        findings.append(Finding(name, verdict, f"{change}, from {base[name]:,.0f} to {head[name]:,.0f} {unit}"))
+    return findings
 
 
 def _judge(name: str, base: float | None, head: float | None, declared: Mapping[str, int] | None) -> CountRow | None:
@@ -74,8 +102,8 @@ def _judge(name: str, base: float | None, head: float | None, declared: Mapping[
         return CountRow(name, base, head, True, "a hot loop allocates")
     if base is None:
         return CountRow(name, base, head, False, "new")
-    if _is_instructions(name):
-        if head is None or head <= base * (1 + INSTRUCTIONS_LIMIT):
+    if is_cost(name):
+        if head is None or head <= _most_allowed(name, base):
             return None
         return CountRow(name, base, head, True, f"{100 * (head / base - 1):+.1f} %")
     if head == base:

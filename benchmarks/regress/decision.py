@@ -13,9 +13,12 @@ chance that any of the m lower ends lies above its true ratio is at most alpha, 
 other, which they do, because they share the machine. Holm's or Hochberg's steps would be a little sharper but give no
 interval a reader could hold against the threshold.
 
-A batch has up to four looks. Benchmarks whose ratio lies beyond the threshold while their interval does not are measured
-for as many rounds again and judged by all of them. Each look is corrected for 4 m benchmarks, so that the chance stays
-alpha / m for all together.
+A batch has several looks, each after twice the rounds of the last. Each is corrected for the number of looks too, so that
+the chance stays alpha / m for all together.
+
+A benchmark is cleared, and no longer timed, once its rounds within the threshold lead those beyond it by k (Wald's
+sequential test on signs). Clearing cannot cause a false alarm. A slower benchmark, whose rounds fall within the threshold
+with probability p < 1/2, is cleared by mistake with at most (p / (1 - p))^k: 0.4 % for p = 1/4 and the default k = 5.
 
 The second batch is measured anew, for the suspects of the first alone, and corrected for their number. It is
 independent of why they became suspects, so a benchmark whose true slowdown is the threshold itself turns red with a
@@ -107,6 +110,13 @@ def compare_apart(base: Sequence[float], head: Sequence[float], benchmarks: int)
     tail = tail_of(benchmarks)
     ratio = bootstrap([base, head], ratio_of_apart, tail, _resamples_for(tail, min(len(base), len(head))), positive=True)
     return Comparison(float(np.median(base)), float(np.median(head)), ratio)
+
+
+def is_cleared(ratios: Sequence[float], threshold: float, lead: int) -> bool:
+    """Of head's time over the base's in each round so far."""
+    beyond = sum(ratio > 1 + threshold for ratio in ratios)
+    within = len(ratios) - beyond
+    return within - beyond >= lead
 
 
 def suspects(comparisons: Mapping[str, Comparison], threshold: float) -> list[str]:

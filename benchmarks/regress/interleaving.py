@@ -15,13 +15,15 @@ import re
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
 from itertools import groupby
+from typing import Any
 
 from benchmarks.programs import Benchmark, BenchmarkError, launches, run_launch
+from benchmarks.regress.footprint import START_UP, start_up_seconds
+from benchmarks.regress.verdicts import FAILED, GONE, NEW, NOT_RUN, Finding
 from benchmarks.repetitions import REPETITIONS, fastest, repeated
-from benchmarks.table import SECONDS, short_name
-from prl.measuring.series import Series, order_of_pass
+from benchmarks.table import SECONDS, short_name, was_not_run
+from prl.measuring.series import order_of_pass
 
 _TIMEOUT_SECONDS = 600.0
 # Google Benchmark's names say so where wall time decides: of several threads, or where the benchmark times itself.
@@ -68,36 +70,114 @@ def seconds_of(result: dict[str, object]) -> float:
     return float(str(result[clock])) * SECONDS[str(result["time_unit"])]
 
 
-def launch(benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitions: int) -> Times:
-    """The repetitions share the time. Raises BenchmarkError, also where one of the benchmarks is missing from what the
-    program wrote."""
+def _judged_seconds(result: dict[str, Any]) -> float:
+    """Never less than the wall time, since a change can make any code wait."""
+    return max(seconds_of(result), float(result["real_time"]) * SECONDS[result["time_unit"]])
+
+
+def _results(benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitions: int) -> dict[str, float | Finding]:
+    results: dict[str, float | Finding] = {}
+    if benchmarks[0].name in START_UP:
+        for row in benchmarks:
+            seconds = [start_up_seconds(row.program, row.name)]
+            while len(seconds) < repetitions and sum(seconds) < min_time_seconds:
+                seconds.append(start_up_seconds(row.program, row.name))
+            results[row.name] = min(seconds)
+        return results
     options = repeated(benchmarks, repetitions, min_time_seconds / repetitions)
-    results = fastest(run_launch(benchmarks, options, _TIMEOUT_SECONDS)["benchmarks"], seconds_of)
-    times = {short_name(str(result["name"])): seconds_of(result) for result in results}
-    for benchmark in benchmarks:
-        if not times.get(short_name(benchmark.name), 0.0) > 0.0:
-            raise BenchmarkError(f"{benchmark.program} gave no time for {short_name(benchmark.name)}")
+    for result in fastest(run_launch(benchmarks, options, _TIMEOUT_SECONDS)["benchmarks"], _judged_seconds):
+        name = short_name(str(result["name"]))
+        if result.get("error_occurred"):
+            why = str(result.get("error_message")).removeprefix(f"{NOT_RUN}: ")
+            results[name] = Finding(name, NOT_RUN if was_not_run(result) else FAILED, why)
+        elif _judged_seconds(result) > 0:
+            results[name] = _judged_seconds(result)
+        else:
+            results[name] = Finding(name, FAILED, "it gave no time")
+    return results
+
+
+def _try_launch(benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitions: int) -> dict[str, float | Finding]:
+    """Each row's seconds, or why it has none. After a crash each row runs alone, to find the one that caused it."""
+    try:
+        return _results(benchmarks, min_time_seconds, repetitions)
+    except BenchmarkError as error:
+        crashed = [Finding(short_name(benchmark.name), FAILED, str(error)) for benchmark in benchmarks]
+    results: dict[str, float | Finding] = {}
+    if len(benchmarks) > 1:
+        for benchmark in benchmarks:
+            results |= _try_launch([benchmark], min_time_seconds, repetitions)
+    if any(isinstance(result, Finding) and result.verdict == FAILED for result in results.values()):
+        return results
+    return {finding.name: finding for finding in crashed}
+
+
+def launch(benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitions: int) -> Times:
+    """The repetitions share the time. Raises BenchmarkError where a benchmark gives none."""
+    times = {}
+    for name, result in _results(benchmarks, min_time_seconds, repetitions).items():
+        if isinstance(result, Finding):
+            raise BenchmarkError(f"{name}: {result.detail}")
+        times[name] = result
     return times
+
+
+def _why_unpaired(base: float | Finding | None, head: float | Finding) -> Finding | None:
+    if isinstance(head, Finding):
+        if head.verdict == FAILED:
+            in_both = isinstance(base, Finding) and base.verdict == FAILED
+            return Finding(head.name, FAILED, f"in {'base and head' if in_both else 'head'}: {head.detail}")
+        return head if isinstance(base, Finding) else Finding(head.name, GONE, f"not run in head: {head.detail}")
+    if isinstance(base, Finding):
+        return Finding(base.name, NEW, f"{base.verdict} in the base: {base.detail}")
+    return None
+
+
+class Turns:
+    """Takes rounds of any of the rows. A row that one side cannot time goes to `unpaired`, and the others go on."""
+
+    def __init__(self, sides: Sides, min_time_seconds: float):
+        self.unpaired: list[Finding] = []
+        self._sides = sides
+        self._min_time_seconds = min_time_seconds
+        self._rounds = 0
+        # The MPI rounds of older commits cannot be repeated in a process.
+        self._run_once = {short_name(benchmark.name) for benchmark in sides.head if benchmark.ranks}
+
+    def take(self, names: Sequence[str]) -> dict[str, list[float]]:
+        """One round's seconds by benchmark: [base, head], or [head] without a base."""
+        taken: dict[str, list[float]] = {}
+        for group in groups_of(self._sides.only(names).head):
+            taken |= self._take_group(self._sides.only([short_name(benchmark.name) for benchmark in group]))
+        self._rounds += 1
+        return taken
+
+    def _take_group(self, group: Sides) -> dict[str, list[float]]:
+        repetitions = 1 if self._run_once.intersection(group.names) else REPETITIONS
+        results = {}
+        for side in sides_in_turn(self._rounds):
+            benchmarks = group.base if side == "base" else group.head
+            results[side] = _try_launch(benchmarks, self._min_time_seconds, repetitions) if benchmarks else {}
+        taken: dict[str, list[float]] = {}
+        for name in group.names:
+            pair = results["base"].get(name), results["head"][name]
+            if finding := _why_unpaired(*pair):
+                self.unpaired.append(finding)
+                continue
+            taken[name] = [seconds for seconds in pair if isinstance(seconds, float)]
+            if name not in START_UP and max(taken[name]) > REPETITIONS * self._min_time_seconds:
+                self._run_once.add(name)
+        return taken
 
 
 def run_rounds(sides: Sides, rounds: int, min_time_seconds: float) -> Iterator[dict[str, list[float]]]:
     """Yields each round's seconds by benchmark: [base, head], or [head] without a base. Raises BenchmarkError."""
-    groups = {side: groups_of(own) for side, own in (("base", sides.base), ("head", sides.head)) if own}
-    repetitions = [1 if group[0].ranks else REPETITIONS for group in groups["head"]]
-
-    def take(position: int, side: str, _: int) -> Times:
-        return launch(groups[side][position], min_time_seconds, repetitions[position])
-
-    programs = [Series(partial(take, position)) for position in range(len(repetitions))]
-    for index in range(rounds):
-        taken: dict[str, dict[str, float]] = {side: {} for side in groups}
-        for position, series in enumerate(programs):
-            series.run_pass(groups)
-            for side in order_of_pass(list(groups), index):
-                taken[side].update(times := series.by_pass[side][index])
-            if max(times.values()) > REPETITIONS * min_time_seconds:
-                repetitions[position] = 1
-        yield {name: [own[name] for own in taken.values()] for name in sides.names}
+    turns = Turns(sides, min_time_seconds)
+    for _ in range(rounds):
+        taken = turns.take(sides.names)
+        if turns.unpaired:
+            raise BenchmarkError(f"{turns.unpaired[0].name}: {turns.unpaired[0].detail}")
+        yield taken
 
 
 def measure(

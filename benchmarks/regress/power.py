@@ -1,9 +1,11 @@
 """How often the check is right: red where a kernel was made slower, green where nothing was.
 
+    python -m benchmarks.regress.power goals [--commit COMMIT] [--build-only] [--only TRIAL ...]
     python -m benchmarks.regress.power runs --kernel gae --percent 10 15 25 --runs 10
     python -m benchmarks.regress.power runs --kernel none --runs 3
     python -m benchmarks.regress.power samples FILE [FILE ...]
 
+`goals` measures the tables of docs/regressions.md, and resumes where it was stopped (goals.py).
 `runs` builds HEAD, and again with the slowdown planted, and makes whole checks of the kernel's program, corrected for
 as many benchmarks as the quick set has. With `none` the whole quick set runs against itself. Every run leaves its
 samples in OUTPUT. `samples` takes those of `none` and multiplies head's times, so that every benchmark's power comes from the
@@ -23,13 +25,15 @@ from benchmarks.programs import BenchmarkError, find_benchmarks
 from benchmarks.regress.batches import LOOKS, Batches, MeasureSetting, run_batches
 from benchmarks.regress.building import FOLDER, BuildSetting, Side, build_side
 from benchmarks.regress.decision import LEAST_ROUNDS, compare
+from benchmarks.regress.goals import TRIALS, measure_goals
 from benchmarks.regress.interleaving import Sides
 from prl.machine_load import Load, LoadWatch
 from benchmarks.regress.planted import PLANTS, plant_slowdown
 from benchmarks.regress.quick_set import QUICK_SET
 from benchmarks.regress.record import Check, read_record, write_record
-from benchmarks.regress.revisions import ROOT, check_out, git
+from benchmarks.regress.revisions import ROOT, check_out, commit_of, git
 from benchmarks.regress.selection import chosen, paired
+from benchmarks.regress.verdicts import FAILED
 from benchmarks.table import short_name
 
 THRESHOLD = 0.1
@@ -41,6 +45,11 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="benchmarks.regress.power", description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--output", type=Path, default=ROOT / "results" / "regress" / "power", metavar="DIR")
     parts = parser.add_subparsers(dest="part", required=True)
+    goals = parts.add_parser("goals", help="one trial of each planted fault, and whole checks of harmless changes")
+    goals.add_argument("--commit", default="HEAD", help="default: HEAD")
+    goals.add_argument("--build-only", action="store_true", help="build the trees, which needs no quiet machine")
+    goals.add_argument("--only", nargs="+", default=["*"], metavar="TRIAL", help=f"* matches any text: {', '.join(TRIALS)}")
+    goals.add_argument("--percent", type=int, default=25, help="by which the parts are slowed down (default: 25)")
     runs = parts.add_parser("runs", help="whole checks, of a planted slowdown or of nothing")
     runs.add_argument("--kernel", choices=("none", *PLANTS), required=True)
     runs.add_argument("--percent", type=int, nargs="+", default=list(LEVELS), metavar="PERCENT")
@@ -77,6 +86,9 @@ def checked_run(
     watch = LoadWatch()
     batches = run_batches(sides, setting, {}, quiet=quiet)
     load = watch.load()
+    for row in batches.unpaired:
+        if row.verdict == FAILED:
+            raise BenchmarkError(f"{row.name} failed {row.detail}")
     output.mkdir(parents=True, exist_ok=True)
     number = len(list(output.glob(f"{stem}_*.json"))) + 1
     base = {"commit": commit}
@@ -92,7 +104,7 @@ def planted_runs(arguments: argparse.Namespace) -> list[str]:
     commit = git("rev-parse", "HEAD")
     programs = [f"benchmarks/{plant.program}"]
     base = build_at("base", FOLDER / "base", commit, programs)
-    setting = MeasureSetting(arguments.rounds, arguments.min_time, THRESHOLD, len(QUICK_SET))
+    setting = MeasureSetting(arguments.rounds, arguments.min_time, THRESHOLD, len(QUICK_SET), stop_early=True)
     table = []
     for percent in arguments.percent:
         head = build_at("planted", FOLDER / "planted", commit, programs, arguments.kernel, percent)
@@ -145,7 +157,7 @@ def sampled(arguments: argparse.Namespace) -> list[str]:
     for path in arguments.records:
         for name, rounds in read_record(path)["first"].items():
             pooled.setdefault(name, []).extend(rounds)
-    if min(map(len, pooled.values())) < 2 * LEAST_ROUNDS:
+    if min(map(len, pooled.values()), default=0) < 2 * LEAST_ROUNDS:
         raise BenchmarkError(
             f"the records have fewer than {2 * LEAST_ROUNDS} rounds together, which two batches need: give more"
         )
@@ -164,7 +176,12 @@ def sampled(arguments: argparse.Namespace) -> list[str]:
 
 def main() -> int:
     arguments = parse_arguments()
-    if arguments.part == "samples":
+    if arguments.part == "goals":
+        commit = commit_of(arguments.commit)
+        if commit is None:
+            raise BenchmarkError(f"--commit '{arguments.commit}' is no commit: see `git log`")
+        table = measure_goals(commit, arguments.output, arguments.only, arguments.percent, arguments.build_only)
+    elif arguments.part == "samples":
         table = sampled(arguments)
     else:
         table = equal_runs(arguments) if arguments.kernel == "none" else planted_runs(arguments)

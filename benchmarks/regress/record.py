@@ -5,14 +5,16 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
 from benchmarks.programs import BenchmarkError
+from benchmarks.regress.intended import Intention
+from benchmarks.regress.verdicts import SAME_CODE, Finding
 from experiments.running.freshness import write_json
 
-SCHEMA_VERSION = 1
+SCHEMA_VERSION = 2  # Version 1 has timings of every row, and none of the fields from `findings` on.
 KIND = "regression check"
 
 
@@ -24,6 +26,9 @@ class SavedBase:
     machine: Mapping[str, Any]
     seconds: Mapping[str, Sequence[float]]
     counts: Mapping[str, float]
+    intended: Sequence[Intention] = ()
+    untimed: Sequence[str] = ()  # rows that had the same code as that check's base
+    same_as: str = ""  # a commit with the code of all rows, if some are untimed and one is known
 
 
 @dataclass
@@ -38,10 +43,14 @@ class Check:
     counts: dict[str, dict[str, float]] = field(default_factory=dict)  # by side
     load: Mapping[str, Any] = field(default_factory=dict)
     regressions: list[str] = field(default_factory=list)
+    findings: list[Finding] = field(default_factory=list)
+    steps_to_target: dict[str, dict[str, list[float | None]]] = field(default_factory=dict)  # by task and side
+    intended: list[Intention] = field(default_factory=list)  # all that head declares
+    seconds: float = 0.0  # that the check took, once both sides were built
 
 
 def write_record(path: Path, check: Check) -> None:
-    write_json(path, {"schema_version": SCHEMA_VERSION, "kind": KIND, **vars(check)})
+    write_json(path, {"schema_version": SCHEMA_VERSION, "kind": KIND, **asdict(check)})
 
 
 def read_record(path: Path) -> dict[str, Any]:
@@ -54,8 +63,8 @@ def read_record(path: Path) -> dict[str, Any]:
         raise BenchmarkError(f"--base {path} is torn or no record ({error})") from error
     if not isinstance(document, dict) or document.get("kind") != KIND:
         raise BenchmarkError(f"--base {path} is a foreign file: expected a JSON record of kind '{KIND}'")
-    if document.get("schema_version") != SCHEMA_VERSION:
-        raise BenchmarkError(f"--base {path} has schema {document.get('schema_version')!r}, expected {SCHEMA_VERSION}")
+    if document.get("schema_version") not in (1, SCHEMA_VERSION):
+        raise BenchmarkError(f"--base {path} has schema {document.get('schema_version')!r}, expected 1 or {SCHEMA_VERSION}")
     return document
 
 
@@ -65,6 +74,10 @@ def read_base(path: Path) -> SavedBase:
     try:
         seconds = {name: [pair[-1] for pair in rounds] for name, rounds in document["first"].items()}
         head = document["head"]
-        return SavedBase(head["commit"], head["machine"], seconds, document["counts"].get("head", {}))
-    except (KeyError, IndexError, AttributeError) as error:
+        intended = [Intention(**entry) for entry in document.get("intended", [])]
+        untimed = [row["name"] for row in document.get("findings", []) if row["verdict"] == SAME_CODE]
+        same_as = document["head" if seconds else "base"]["commit"] if untimed else ""
+        counts = document["counts"].get("head", {})
+        return SavedBase(head["commit"], head["machine"], seconds, counts, intended, untimed, same_as)
+    except (KeyError, IndexError, AttributeError, TypeError) as error:
         raise BenchmarkError(f"--base {path} lacks what a base needs ({error!r}): make it anew") from error

@@ -2,12 +2,29 @@
 
 from __future__ import annotations
 
+import math
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 from benchmarks.regress.batches import Batches
 from benchmarks.regress.counts import CountRow
 from benchmarks.regress.decision import Comparison
+from benchmarks.regress.intended import Intention, reason_for
+from benchmarks.regress.verdicts import (
+    ACCEPTED,
+    FAILED,
+    FASTER,
+    GONE,
+    NEW,
+    NOT_RUN,
+    NOT_SLOWER,
+    SAME_CODE,
+    SAME_DIGEST,
+    SLOWER,
+    UNDECIDED,
+    Finding,
+)
 from benchmarks.table import time_text
 from plots.render.blocks import Paragraph, Row, Table
 from plots.render.formats import NOTHING, number
@@ -15,10 +32,10 @@ from plots.render.markdown import render_markdown
 from prl.statistics import Estimate
 from prl.text_table import text_table
 
-SLOWER = "slower"
 UNCONFIRMED = "slower once, not again"
-FASTER = "faster"
-_ORDER = {SLOWER: 0, UNCONFIRMED: 1, FASTER: 2, "": 3}
+_ALWAYS_COUNTED = (SLOWER, FASTER, UNDECIDED, NEW, GONE, FAILED)
+_UNREMARKABLE = (NOT_SLOWER, SAME_CODE, SAME_DIGEST)
+_ORDER = (SLOWER, FAILED, ACCEPTED, UNCONFIRMED, UNDECIDED, GONE, FASTER, NEW, NOT_RUN, *_UNREMARKABLE, "")
 
 
 @dataclass(frozen=True)
@@ -30,6 +47,22 @@ class Outcome:
     counts: Sequence[CountRow]
     counted: int
     notes: Sequence[str]
+    findings: Sequence[Finding] = ()  # of all rows but those that were timed
+    intended: Sequence[Intention] = ()
+
+    @property
+    def rows(self) -> list[Finding]:
+        """The final verdict on every row, the worst first."""
+        rows = []
+        for row in [*_timed_findings(self.batches or Batches({}, {}), self.threshold), *self.findings]:
+            reason = reason_for(row.name, ACCEPTED, self.intended)
+            if reason and row.verdict in (SLOWER, UNDECIDED):
+                row = Finding(row.name, ACCEPTED, f"{row.detail}: {reason}")
+            rows.append(row)
+        return sorted(rows, key=lambda row: _ORDER.index(row.verdict))
+
+    def named(self, verdict: str) -> list[str]:
+        return [row.name for row in self.rows if row.verdict == verdict]
 
     @property
     def red(self) -> bool:
@@ -37,7 +70,7 @@ class Outcome:
 
     @property
     def slower(self) -> list[str]:
-        return self.batches.regressions if self.batches else []
+        return self.named(SLOWER)
 
 
 def change_text(ratio: Estimate) -> str:
@@ -46,6 +79,8 @@ def change_text(ratio: Estimate) -> str:
 
 
 def interval_text(ratio: Estimate) -> str:
+    if math.isnan(ratio.low):
+        return ""
     return f"[{100 * (ratio.low - 1):+.1f}, {100 * (ratio.high - 1):+.1f}]"
 
 
@@ -54,10 +89,20 @@ def verdict_of(name: str, comparison: Comparison, batches: Batches, threshold: f
         return SLOWER
     if comparison.slower_than(threshold):
         return UNCONFIRMED
+    if name not in batches.cleared and comparison.ratio.high > 1 + threshold:
+        return UNDECIDED
     return FASTER if comparison.faster_than(threshold) else ""
 
 
-def _times(batches: Batches, threshold: float) -> list[tuple[str, ...]]:
+def _timed_findings(batches: Batches, threshold: float) -> list[Finding]:
+    findings = list(batches.unpaired)
+    for name, comparison in batches.comparisons.items():
+        verdict = verdict_of(name, comparison, batches, threshold) or NOT_SLOWER
+        findings.append(Finding(name, UNDECIDED if verdict == UNCONFIRMED else verdict, change_text(comparison.ratio)))
+    return findings
+
+
+def _times(batches: Batches, threshold: float, accepted: Sequence[str]) -> list[tuple[str, ...]]:
     rows = []
     for name, comparison in batches.comparisons.items():
         again = batches.again.get(name)
@@ -69,10 +114,10 @@ def _times(batches: Batches, threshold: float) -> list[tuple[str, ...]]:
                 change_text(comparison.ratio),
                 interval_text(comparison.ratio),
                 f"{change_text(again.ratio)} {interval_text(again.ratio)}" if again else "",
-                verdict_of(name, comparison, batches, threshold),
+                ACCEPTED if name in accepted else verdict_of(name, comparison, batches, threshold),
             )
         )
-    return sorted(rows, key=lambda row: _ORDER[row[-1]])
+    return sorted(rows, key=lambda row: _ORDER.index(row[-1]))
 
 
 _TIME_HEADER = ("benchmark", "base", "head", "change", "interval (%)", "again", "")
@@ -89,42 +134,78 @@ def _counts(rows: Sequence[CountRow]) -> list[tuple[str, ...]]:
     return [(r.name, _count(r.base), _count(r.head), f"{r.remark}{' (regression)' if r.red else ''}") for r in rows]
 
 
+def _status(outcome: Outcome) -> str:
+    if outcome.red:
+        return "REGRESSION"
+    if outcome.named(FAILED):
+        return "FAILED"
+    return UNDECIDED if outcome.named(UNDECIDED) else "no regression"
+
+
+def headline(outcome: Outcome) -> str:
+    """The report's first line: how many rows got each verdict."""
+    rows = Counter(row.verdict for row in outcome.rows)
+    rows["with a changed count"] = sum(row.red for row in outcome.counts)
+    always = ", ".join(f"{rows[verdict]} {verdict}" for verdict in _ALWAYS_COUNTED)
+    others = ", ".join(f"{count} {verdict}" for verdict, count in rows.items() if count and verdict not in _ALWAYS_COUNTED)
+    return f"{_status(outcome)}: {always}" + (f"; {others}" if others else "")
+
+
 def summary(outcome: Outcome) -> str:
-    """One line: what there is to know."""
+    """One line that names the rows to look at."""
     parts = []
+    slower = []
     if outcome.batches:
-        slower = outcome.slower
+        slower = [name for name in outcome.slower if name in outcome.batches.regressions]
         limit = f"{100 * outcome.threshold:g} %"
-        parts.append(
-            f"slower by more than {limit}: {', '.join(slower)}" if slower else f"nothing was found to be slower by more than {limit}"
-        )
+        if slower:
+            parts.append(f"slower by more than {limit}: {', '.join(slower)}")
+        elif not outcome.slower and not outcome.batches.regressions:
+            parts.append(f"nothing was found to be slower by more than {limit}")
+    if costlier := [name for name in outcome.slower if name not in slower]:
+        parts.append(f"worse than the base: {', '.join(costlier)}")
+    parts += [f"{verdict}: {', '.join(outcome.named(verdict))}" for verdict in (FAILED, ACCEPTED) if outcome.named(verdict)]
     if outcome.counted:
         red = [row.name for row in outcome.counts if row.red]
         parts.append(f"counts changed: {', '.join(red)}" if red else f"{outcome.counted} counts as they should be")
-    return f"{'REGRESSION' if outcome.red else 'no regression'}: {'; '.join(parts)}"
+    status = "no regression" if _status(outcome) == UNDECIDED else _status(outcome)
+    return f"{status}: {'; '.join(parts) or 'nothing was timed'}"
+
+
+def _other_rows(outcome: Outcome) -> list[tuple[str, ...]]:
+    timed = outcome.batches.comparisons if outcome.batches else {}
+    rows: list[tuple[str, ...]] = []
+    for row in outcome.rows:
+        learned_otherwise = row.name.startswith("learning/") and row.verdict == NOT_SLOWER
+        remarkable = row.name not in timed and row.verdict not in _UNREMARKABLE
+        if remarkable or learned_otherwise or row.verdict == ACCEPTED:
+            rows.append((row.name, row.verdict, row.detail))
+    return rows
+
+
+def _tables(outcome: Outcome) -> list[tuple[str, Sequence[str], list[tuple[str, ...]], range]]:
+    """Title, header, rows and the columns of numbers, of each table that has rows."""
+    times = _times(outcome.batches, outcome.threshold, outcome.named(ACCEPTED)) if outcome.batches else []
+    tables = (
+        ("Time of an iteration", _TIME_HEADER, times, range(1, 6)),
+        ("Counts that differ", _COUNT_HEADER, _counts(outcome.counts), range(1, 3)),
+        ("Other findings", ("row", "verdict", "why"), _other_rows(outcome), range(0)),
+    )
+    return [(title, header, rows, right) for title, header, rows, right in tables if rows]
 
 
 def as_text(outcome: Outcome) -> str:
-    blocks = []
-    if outcome.batches:
-        blocks.append(text_table([_TIME_HEADER, *_times(outcome.batches, outcome.threshold)], range(1, 6)))
-    if outcome.counts:
-        blocks.append(text_table([_COUNT_HEADER, *_counts(outcome.counts)], range(1, 3)))
+    blocks = [text_table([header, *rows], right) for _, header, rows, right in _tables(outcome)]
     return "\n\n".join([*blocks, "\n".join([*outcome.notes, summary(outcome)])])
 
 
 def _table(title: str, header: Sequence[str], rows: Sequence[Sequence[str]], right: range) -> Table:
-    made = tuple(Row(tuple(row), strong=SLOWER == row[-1] or "regression" in row[-1]) for row in rows)
+    made = tuple(Row(tuple(row), strong=SLOWER in row or FAILED in row or row[-1].endswith("(regression)")) for row in rows)
     return Table("make regress", title, tuple(header), made, frozenset(right))
 
 
 def as_markdown(outcome: Outcome) -> str:
-    blocks: list[Paragraph | Table] = [Paragraph(f"**{summary(outcome)}**")]
-    if outcome.batches:
-        blocks.append(
-            _table("Time of an iteration", _TIME_HEADER, _times(outcome.batches, outcome.threshold), range(1, 6))
-        )
-    if outcome.counts:
-        blocks.append(_table("Counts that differ", _COUNT_HEADER, _counts(outcome.counts), range(1, 3)))
+    blocks: list[Paragraph | Table] = [Paragraph(f"**{headline(outcome)}**"), Paragraph(summary(outcome))]
+    blocks += [_table(*table) for table in _tables(outcome)]
     blocks += [Paragraph(note) for note in outcome.notes]
     return render_markdown(blocks)

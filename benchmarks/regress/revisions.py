@@ -52,37 +52,58 @@ def is_modified(root: Path = ROOT) -> bool:
     return git("status", "--porcelain", "--", ".", ":!results/history", root=root) != ""
 
 
+def tree_commit(root: Path = ROOT) -> str:
+    """What a report calls the tree. It may have no history, as when it was unpacked from an archive."""
+    commit = commit_of("HEAD", root)
+    if commit is None:
+        return "unknown"
+    return f"{commit}-modified" if is_modified(root) else commit
+
+
+def _missing_history(root: Path) -> str:
+    """Why commits that should be there are not; empty if the history is whole."""
+    try:
+        shallow = git("rev-parse", "--is-shallow-repository", root=root) == "true"
+    except BenchmarkError as error:
+        return f"this tree's history cannot be read, so only a saved record can be the base ({error})"
+    return "this clone is shallow: run `git fetch --unshallow`, or check out with `fetch-depth: 0`" if shallow else ""
+
+
 def default_base(root: Path = ROOT, head: str | None = None) -> Revision:
     """Of the tree, or of the commit `head`: the merge base with main; where that is the tree itself, unmodified, or `head`, the
     commit before. Raises BenchmarkError."""
     main = next((name for name in MAIN_BRANCHES if commit_of(name, root)), None)
     if main is None:
         raise BenchmarkError(
-            f"there is none of the branches {', '.join(MAIN_BRANCHES)} to compare with: name a base with --base"
+            _missing_history(root)
+            or f"there is none of the branches {', '.join(MAIN_BRANCHES)} to compare with: name a base with --base"
         )
     own = head or "HEAD"
-    base = git("merge-base", own, main, root=root)
+    try:
+        base = git("merge-base", own, main, root=root)
+    except BenchmarkError as error:
+        remedy = _missing_history(root) or "name a base with --base"
+        raise BenchmarkError(f"{own} and {main} have no commit in common; {remedy}") from error
     if base != commit_of(own, root) or (head is None and is_modified(root)):
         return Revision(base, f"merge base with {main}")
     before = commit_of(f"{own}^", root)
     if before is None:
-        raise BenchmarkError("this is the first commit, unmodified: name a base with --base")
+        raise BenchmarkError(_missing_history(root) or "this is the first commit, unmodified: name a base with --base")
     return Revision(before, f"the commit before, as {own} is on {main}")
 
 
 def named_base(name: str, root: Path = ROOT) -> Revision:
     commit = commit_of(name, root)
     if commit is None:
-        raise BenchmarkError(
-            f"--base '{name}' is neither a commit nor a saved record's file: see `git log` and results/regress"
-        )
+        remedy = _missing_history(root) or "see `git log` and results/regress"
+        raise BenchmarkError(f"--base '{name}' is neither a commit nor a saved record's file: {remedy}")
     return Revision(commit, name)
 
 
 def named_head(name: str, root: Path = ROOT) -> Revision:
     commit = commit_of(name, root)
     if commit is None:
-        raise BenchmarkError(f"--head '{name}' is no commit: see `git log`")
+        raise BenchmarkError(f"--head '{name}' is no commit: {_missing_history(root) or 'see `git log`'}")
     return Revision(commit, name)
 
 

@@ -9,6 +9,11 @@
 
 namespace prl {
 
+// Checked here, since no test can make a counter pause.
+static_assert(instructions_between({100, 50, 20}, {400, 90, 60}) == 300U);
+static_assert(!instructions_between({100, 50, 50}, {400, 90, 89}));
+static_assert(!instructions_between({}, {}));
+
 InstructionCounter::InstructionCounter() {
   perf_event_attr attributes{};
   attributes.size = sizeof(attributes);
@@ -16,6 +21,7 @@ InstructionCounter::InstructionCounter() {
   attributes.config = PERF_COUNT_HW_INSTRUCTIONS;
   attributes.exclude_kernel = 1;
   attributes.exclude_hv = 1;
+  attributes.read_format = PERF_FORMAT_TOTAL_TIME_ENABLED | PERF_FORMAT_TOTAL_TIME_RUNNING;
   const long opened = ::syscall(SYS_perf_event_open, &attributes, 0, -1, -1, 0UL);
   if (opened < 0) {
     reason_ = std::string("the processor's counter can't be read here (") + std::strerror(errno) + ")";
@@ -34,9 +40,10 @@ InstructionCounter::~InstructionCounter() {
   if (descriptor_ >= 0) ::close(descriptor_);
 }
 
-std::uint64_t InstructionCounter::read() const {
-  std::uint64_t value = 0;
-  return ::read(descriptor_, &value, sizeof(value)) == static_cast<ssize_t>(sizeof(value)) ? value : 0;
+CounterReading InstructionCounter::reading() const {
+  if (!available()) return {};
+  CounterReading value;
+  return ::read(descriptor_, &value, sizeof(value)) == static_cast<ssize_t>(sizeof(value)) ? value : CounterReading{};
 }
 
 }  // namespace prl

@@ -7,12 +7,14 @@
 #include <variant>
 #include <vector>
 
+#include "algorithms/descriptor.hpp"
 #include "algorithms/optimisers/optimiser.hpp"
 #include "algorithms/returns/discounted_returns.hpp"
 #include "algorithms/returns/generalised_advantage.hpp"
 #include "algorithms/returns/vtrace.hpp"
 #include "benchmarks/micro/support/learned_round.hpp"
 #include "benchmarks/micro/support/made_up_trajectory.hpp"
+#include "benchmarks/steady/brief_loops.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
 #include "parallel/schedule/own_updates.hpp"
 
@@ -28,10 +30,20 @@ void learn(Learner& learner, const SegmentView& segment) {
   take_own_updates(learner);
 }
 
+void shorten(RulePreset& preset) {
+  for (const SettingField& field : fields_of(preset.setting)) {
+    if (field.name == "epochs") *std::get<int*>(field.value) = 1;
+  }
+  if (auto* sac = std::get_if<SacSetting>(&preset.setting)) sac->batch = 16;
+  if (auto* trpo = std::get_if<TrpoSetting>(&preset.setting)) trpo->cg_steps = 3;
+  if (auto* dqn = std::get_if<DqnSetting>(&preset.setting)) dqn->train_every = 32;
+}
+
 // `steps_per_round` 0 leaves the preset's.
-SteadyLoop learning(const std::string& rule, const std::string& preset, const std::string& environment,
+SteadyLoop learning(bool brief, const std::string& rule, const std::string& preset, const std::string& environment,
                     int steps_per_round = 0) {
   PresetNetwork network = make_preset_network(preset, environment, kSeed, rule);
+  if (brief) shorten(network.preset);
   if (steps_per_round > 0) network.preset.steps_per_round = steps_per_round;
   // So that every counted round has updates.
   if (auto* sac = std::get_if<SacSetting>(&network.preset.setting)) sac->learning_starts = 0;
@@ -40,7 +52,7 @@ SteadyLoop learning(const std::string& rule, const std::string& preset, const st
 }
 
 // DQN's round adds to its replay, so its segment is collected with exploration and with what the replay needs.
-SteadyLoop replayed(const std::string& preset) {
+SteadyLoop replayed(bool brief, const std::string& preset) {
   constexpr int kSteps = 4;
   struct Replayed {
     PresetNetwork network;
@@ -53,6 +65,7 @@ SteadyLoop replayed(const std::string& preset) {
       Replayed{make_preset_network(preset, "CartPole-v1", kSeed, "dqn"), {}, {}, {}, nullptr});
   // So that every counted round has updates.
   std::get<DqnSetting>(r->network.preset.setting).learning_starts = 0;
+  if (brief) shorten(r->network.preset);
   const NetworkLayout& network = r->network.layout;
   const CollectionNeeds needs = needs_of(r->network.preset.setting);
   r->layout = {kSteps, network.spec.observation_size, network.spec.action_size()};
@@ -93,19 +106,17 @@ SteadyLoop stepping(const std::string& name, OptimiserKind kind) {
           }};
 }
 
-}  // namespace
-
-std::vector<SteadyLoop> learning_loops() {
+std::vector<SteadyLoop> all_loops(bool brief) {
   return {
-      learning("ppo", "d4", "Pendulum-v1", 128),
-      learning("a2c", "tuned", "CartPole-v1"),
-      learning("vtrace", "tuned", "CartPole-v1"),
-      learning("reinforce", "baseline", "CartPole-v1"),
-      learning("sac", "fast", "Pendulum-v1", 16),
-      learning("trpo", "zoo", "Pendulum-v1", 128),
-      learning("mappo", "tuned", "simple_spread_v4", 208),
-      replayed("tuned"),
-      replayed("apex"),
+      learning(brief, "ppo", "d4", "Pendulum-v1", 128),
+      learning(brief, "a2c", "tuned", "CartPole-v1"),
+      learning(brief, "vtrace", "tuned", "CartPole-v1"),
+      learning(brief, "reinforce", "baseline", "CartPole-v1"),
+      learning(brief, "sac", "fast", "Pendulum-v1", 16),
+      learning(brief, "trpo", "zoo", "Pendulum-v1", 128),
+      learning(brief, "mappo", "tuned", "simple_spread_v4", 208),
+      replayed(brief, "tuned"),
+      replayed(brief, "apex"),
       targets("gae", [](MadeUpTrajectory& c,
                         int steps) { generalised_advantage(c.view(), steps, 0.99F, 0.95F, c.advantages, c.returns); }),
       targets("vtrace",
@@ -120,5 +131,11 @@ std::vector<SteadyLoop> learning_loops() {
       stepping("adam", OptimiserKind::kAdam),
       stepping("rmsprop", OptimiserKind::kRmsProp)};
 }
+
+}  // namespace
+
+std::vector<SteadyLoop> learning_loops() { return all_loops(false); }
+
+std::vector<SteadyLoop> brief_learning_loops() { return all_loops(true); }
 
 }  // namespace prl

@@ -8,7 +8,10 @@
 //
 // Started by mpirun, two ranks count the loops of MPI instead, all ranks' allocations together.
 //
+// With --callgrind it runs each serial loop once inside prl_counted_iteration, where Valgrind counts, and prints its name.
+//
 // usage: [mpirun -n 2] steady_loops [--iterations N]
+//        steady_loops --callgrind
 #include <algorithm>
 #include <cstdio>
 #include <exception>
@@ -21,12 +24,16 @@
 #include <vector>
 
 #include "benchmarks/steady/allocation_count.hpp"
+#include "benchmarks/steady/brief_loops.hpp"
 #include "benchmarks/steady/instruction_count.hpp"
 #include "benchmarks/steady/rank_collecting.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
 #include "build_info.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
+
+// benchmarks/regress/callgrind.py names this function to Valgrind.
+extern "C" void prl_counted_iteration(const prl::SteadyLoop* loop) { loop->once(); }
 
 namespace prl {
 namespace {
@@ -35,27 +42,42 @@ void run_iterations(const SteadyLoop& loop, int iterations) {
   for (int i = 0; i < iterations; ++i) loop.once();
 }
 
-std::vector<SteadyLoop> loops_of_this_process() {
+std::vector<SteadyLoop> joined(std::initializer_list<std::vector<SteadyLoop> (*)()> layers) {
   std::vector<SteadyLoop> all;
-  for (const auto& made : {environment_loops, learning_loops, replay_loops, communication_loops, tabular_loops,
-                           threaded_loops, meeting_loops}) {
+  for (const auto& made : layers) {
     for (SteadyLoop& loop : made()) all.push_back(std::move(loop));
   }
   return all;
 }
 
+void run_for_callgrind() {
+  // Volatile, so that the compiler can neither inline the call nor make it to a renamed copy.
+  const volatile auto counted_iteration = &prl_counted_iteration;
+  for (const SteadyLoop& loop :
+       joined({environment_loops, brief_learning_loops, replay_loops, communication_loops, tabular_loops})) {
+    loop.once();
+    counted_iteration(&loop);
+    std::fprintf(stderr, "counted %s\n", loop.name.c_str());
+  }
+}
+
+std::vector<SteadyLoop> loops_of_this_process() {
+  return joined({environment_loops, learning_loops, replay_loops, communication_loops, tabular_loops, threaded_loops,
+                 meeting_loops});
+}
+
 struct Counted {
   long allocations = 0;
-  std::uint64_t instructions = 0;
+  std::optional<std::uint64_t> instructions;
 };
 
 Counted count_once(const SteadyLoop& loop, int iterations, const InstructionCounter& counter) {
   const long allocations_before = allocations();
-  const std::uint64_t instructions_before = counter.available() ? counter.read() : 0;
+  const CounterReading before = counter.reading();
   count_allocations(true);
   run_iterations(loop, iterations);
   count_allocations(false);
-  return {allocations() - allocations_before, counter.available() ? counter.read() - instructions_before : 0};
+  return {allocations() - allocations_before, instructions_between(before, counter.reading())};
 }
 
 // All ranks' together, where there are several: they have to agree on counting again.
@@ -80,8 +102,8 @@ nlohmann::json count(const SteadyLoop& loop, int iterations, const InstructionCo
     counted.allocations = std::min(counted.allocations, counted_again);
   }
   nlohmann::json line{{"name", loop.name}, {"allocations", counted.allocations}};
-  if (counter.available() && !loop.several_threads) {
-    line["instructions"] = static_cast<double>(counted.instructions) / iterations;
+  if (counted.instructions && !loop.several_threads) {
+    line["instructions"] = static_cast<double>(*counted.instructions) / iterations;
   } else {
     line["instructions"] = nullptr;
   }
@@ -92,7 +114,7 @@ nlohmann::json count(const SteadyLoop& loop, int iterations, const InstructionCo
 int parse_iterations(std::span<char* const> words) {
   if (words.size() == 1) return 16;
   if (words.size() != 3 || std::string(words[1]) != "--iterations" || std::stoi(words[2]) < 1) {
-    throw std::invalid_argument("unknown options: give --iterations N, at least 1, or nothing");
+    throw std::invalid_argument("unknown options: give --iterations N, at least 1, or --callgrind, or nothing");
   }
   return std::stoi(words[2]);
 }
@@ -102,9 +124,13 @@ void run(int iterations) {
   if (launched_by_mpi()) session.emplace();
   if (session && session->size() != 2) throw std::invalid_argument("the loops of MPI are of two ranks: mpirun -n 2");
   const InstructionCounter counter;
+  std::string why_no_instructions = counter.reason();
   nlohmann::json loops = nlohmann::json::array();
   for (const SteadyLoop& loop : session ? rank_loops(*session) : loops_of_this_process()) {
     loops.push_back(count(loop, iterations, counter, session));
+    if (counter.available() && !loop.several_threads && loops.back()["instructions"].is_null()) {
+      why_no_instructions = "the processor's counter ran only part of the time, as on a CPU with two kinds of core";
+    }
   }
   if (session) {
     for (const Broadcast broadcast : {Broadcast::kToRanks, Broadcast::kToHosts}) {
@@ -120,7 +146,7 @@ void run(int iterations) {
                                 {"commit", PRL_BUILD_COMMIT},
                                 {"compiler", PRL_BUILD_COMPILER},
                                 {"flags", PRL_BUILD_FLAGS},
-                                {"why_no_instructions", counter.reason()},
+                                {"why_no_instructions", why_no_instructions},
                                 {"loops", loops}};
   std::puts(document.dump(1).c_str());
 }
@@ -130,6 +156,10 @@ void run(int iterations) {
 
 int main(int argc, char** argv) {
   try {
+    if (argc == 2 && std::string(argv[1]) == "--callgrind") {
+      prl::run_for_callgrind();
+      return 0;
+    }
     prl::run(prl::parse_iterations({argv, static_cast<std::size_t>(argc)}));
     return 0;
   } catch (const std::exception& error) {

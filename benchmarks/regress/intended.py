@@ -1,0 +1,69 @@
+"""Slowdowns that are accepted and benchmarks that were redefined, as a tree declares them in intended.toml."""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Iterable
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+from benchmarks.regress.verdicts import ACCEPTED
+from prl.launcher import BenchmarkError
+
+FILE = Path("benchmarks/regress/intended.toml")
+REDEFINED = "redefined"
+
+
+@dataclass(frozen=True)
+class Intention:
+    kind: str
+    rows: str
+    reason: str
+
+    def covers(self, name: str) -> bool:
+        return fnmatchcase(name, self.rows)
+
+
+def _is_entry(entry: object) -> bool:
+    if not isinstance(entry, dict) or set(entry) != {"rows", "reason"}:
+        return False
+    return all(isinstance(text, str) and text.strip() for text in entry.values())
+
+
+def read_intended(source: Path) -> list[Intention]:
+    """Of the tree at `source`, which may be too old to have the file. Raises BenchmarkError."""
+    path = source / FILE
+    try:
+        document = tomllib.loads(path.read_text(encoding="utf-8"))
+    except FileNotFoundError:
+        return []
+    except ValueError as error:
+        raise BenchmarkError(f"{path}: {error}") from error
+    intentions = []
+    for kind, entries in document.items():
+        if kind not in (ACCEPTED, REDEFINED) or not isinstance(entries, list):
+            raise BenchmarkError(f"{path} has '{kind}', where [[{ACCEPTED}]] or [[{REDEFINED}]] is expected")
+        if not all(map(_is_entry, entries)):
+            raise BenchmarkError(f"{path}: each [[{kind}]] needs the two texts `rows` and `reason`, and nothing else")
+        intentions += [Intention(kind, **entry) for entry in entries]
+    return intentions
+
+
+def in_force(base: list[Intention], head: list[Intention]) -> list[Intention]:
+    """Head's new entries. A redefinition also separates the sides if the base is the newer one."""
+    added = [entry for entry in head if entry not in base]
+    return added + [entry for entry in base if entry.kind == REDEFINED and entry not in head]
+
+
+def parse_acceptance(text: str) -> Intention:
+    """Of --accept. Raises BenchmarkError."""
+    rows, _, reason = text.partition("=")
+    if not rows.strip() or not reason.strip():
+        raise BenchmarkError(f"--accept '{text}' needs rows and a reason, such as 'returns/gae/*=checks for NaN'")
+    return Intention(ACCEPTED, rows.strip(), reason.strip())
+
+
+def reason_for(name: str, kind: str, intentions: Iterable[Intention]) -> str:
+    """Empty if no entry of that kind covers the row."""
+    return next((entry.reason for entry in intentions if entry.kind == kind and entry.covers(name)), "")

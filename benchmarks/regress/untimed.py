@@ -1,0 +1,80 @@
+"""The comparisons that need no quiet machine, beside the declared counts: instructions, peak memory and learning."""
+
+from __future__ import annotations
+
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from benchmarks.regress.building import BuildSetting, Side
+from benchmarks.regress.callgrind import built_for_avx2, count_instructions, why_uncountable
+from benchmarks.regress.counts import cost_findings
+from benchmarks.regress.footprint import MEMORY, peak_bytes
+from benchmarks.regress.learning import TASKS, compare_learning
+from benchmarks.regress.record import Check
+from benchmarks.regress.verdicts import FAILED, NEW, NOT_RUN, SAME_CODE, Finding
+from prl.launcher import BenchmarkError
+
+
+def add_instructions(check: Check, sides: dict[str, Side], setting: BuildSetting) -> str:
+    """Adds Valgrind's counts, and returns a note on how they were taken or why there are none."""
+    note = "Valgrind counted the instructions of the serial loops"
+    try:
+        for side in sides.values():
+            if why := why_uncountable(side):
+                raise BenchmarkError(why)
+        if "512" in check.head["machine"]["instruction_set"]:
+            print("regress: building the loops for AVX2, since Valgrind cannot run AVX-512", flush=True)
+            sides = {title: built_for_avx2(side, setting) for title, side in sides.items()}
+            note += " in a build for AVX2: it cannot run AVX-512, so code for that alone was not counted"
+        with ThreadPoolExecutor() as pool:
+            counted = list(pool.map(count_instructions, [side.steady_loops for side in sides.values()]))
+    except BenchmarkError as error:
+        check.findings.append(Finding("instructions: *", NOT_RUN, str(error)))
+        return "instructions were not counted, so serial code that is a few per cent slower goes unnoticed"
+    for title, counts in zip(sides, counted, strict=True):
+        check.counts[title] |= counts
+    return note
+
+
+def add_peak_memory(check: Check, sides: dict[str, Side]) -> None:
+    for row in MEMORY:
+        for title in sorted(sides, reverse=True):  # Head is first, since its failure is the one that counts.
+            try:
+                check.counts[title][row] = peak_bytes(sides[title].prl, row)
+            except BenchmarkError as error:
+                check.findings.append(Finding(row, FAILED if title == "head" else NEW, f"{title}: {error}"))
+                break
+
+
+def add_learning(check: Check, sides: dict[str, Side]) -> None:
+    if "base" not in sides:
+        check.findings.append(Finding("learning/*", NOT_RUN, "a record cannot train: give a commit as the base"))
+        return
+    learned = compare_learning(sides["base"].prl, sides["head"].prl, list(TASKS))
+    check.findings += learned.findings
+    check.steps_to_target = learned.steps
+
+
+def _has_instructions(counts: dict[str, float]) -> bool:
+    return any(name.startswith("instructions: ") for name in counts)
+
+
+def compare_untimed(
+    check: Check, base: Side | None, head: Side, same_programs: set[Path], setting: BuildSetting
+) -> list[str]:
+    """Adds all three to a check that has its counts, and returns notes for the report."""
+    sides = {"base": base, "head": head} if base else {"head": head}
+    notes = []
+    if head.steady_loops in same_programs:
+        notes.append("the serial loops have the same code, so Valgrind had nothing to count")
+    elif not all(_has_instructions(check.counts[title]) for title in sides):
+        print("regress: counting instructions with Valgrind", flush=True)
+        notes.append(add_instructions(check, sides, setting))
+    if head.prl in same_programs:
+        check.findings += [Finding(name, SAME_CODE) for name in (*MEMORY, *TASKS)]
+    else:
+        print("regress: comparing peak memory and learning", flush=True)
+        add_peak_memory(check, sides)
+        add_learning(check, sides)
+    check.findings += cost_findings(check.counts["base"], check.counts["head"])
+    return notes

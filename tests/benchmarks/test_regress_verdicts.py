@@ -1,0 +1,143 @@
+"""The verdict on each kind of row, with programs whose results are scripted."""
+
+import itertools
+import math
+from pathlib import Path
+
+import numpy as np
+import pytest
+
+from benchmarks.programs import Benchmark, BenchmarkError
+from benchmarks.regress import decision, interleaving, learning
+from benchmarks.regress.batches import MeasureSetting, run_batches, shared_drift
+from benchmarks.regress.counts import cost_findings
+from benchmarks.regress.intended import FILE, Intention, in_force, parse_acceptance, read_intended
+from benchmarks.regress.interleaving import Sides
+from benchmarks.regress.record import SavedBase
+from benchmarks.regress.report import Outcome, as_markdown, headline
+from benchmarks.regress.selection import select_rows, worth_timing
+from benchmarks.regress.verdicts import Finding
+
+# What base and head give in their launches, again and again: wall times, or an error.
+ROWS = {
+    "steady": ([1], [1], "not slower"),
+    "sleeps": ([1], [6], "slower"),
+    "gains": ([2], [1], "faster"),
+    "scatters": ([1], [1.02, 1.7], "undecided"),
+    "needs a device": (["not run: no device"], ["not run: no device"], "not run"),
+    "lost its device": ([1], ["not run: no device"], "gone"),
+    "repaired": (["wrong"], [1], "new"),
+    "broken": ([1], ["wrong"], "failed"),
+    "breaks later": ([1], [1, 1, "wrong"], "failed"),
+    "crashes": ([1], ["crash"], "failed"),
+}
+
+
+def sides_of(names):
+    return Sides(*([Benchmark(Path(side), name) for name in names] for side in "01"))
+
+
+@pytest.fixture
+def timed(monkeypatch):
+    scripts = {name: [itertools.cycle(side) for side in row[:2]] for name, row in ROWS.items()}
+
+    def run_launch(benchmarks, *_):
+        results = []
+        for row in benchmarks:
+            value = next(scripts[row.name][int(row.program.name)])
+            if value == "crash":
+                raise BenchmarkError("signal 11")
+            if isinstance(value, str):
+                results.append({"name": row.name, "error_occurred": True, "error_message": value})
+            else:
+                results.append({"name": row.name, "real_time": value, "cpu_time": 1, "time_unit": "ms"})
+        return {"benchmarks": results}
+
+    monkeypatch.setattr(interleaving, "run_launch", run_launch)
+    monkeypatch.setattr(decision, "_MOST_RESAMPLES", 2000)
+    return lambda names: run_batches(sides_of(names), MeasureSetting(20, 0.01, 0.1, stop_early=True), {}, quiet=True)
+
+
+def test_each_row_gets_its_own_verdict_and_clear_rows_stop_early(timed):
+    batches = timed(ROWS)
+    outcome = Outcome(batches, 0.1, (), 0, ())
+    assert {row.name: row.verdict for row in outcome.rows} == {name: row[2] for name, row in ROWS.items()}
+    assert len(batches.first["steady"]) < len(batches.first["sleeps"]) < 20 < len(batches.first["scatters"])
+    first_line = as_markdown(outcome).splitlines()[0]
+    for count in ("1 slower", "1 faster", "1 undecided", "1 new", "1 gone", "3 failed"):
+        assert count in first_line
+
+
+def test_scatter_of_head_alone_is_undecided_and_not_the_machines(timed):
+    batches = timed(["scatters"])
+    assert headline(Outcome(batches, 0.1, (), 0, ())).startswith("undecided")
+    assert shared_drift(batches) is None
+
+
+def test_a_slower_row_is_cleared_as_rarely_as_the_gamblers_ruin_says():
+    walks = np.random.default_rng(1).choice([1.0, 1.25], p=[0.25, 0.75], size=(1000, 30)).tolist()
+    cleared = [any(decision.is_cleared(walk[:end], 0.1, 2) for end in range(31)) for walk in walks]
+    assert np.mean(cleared) == pytest.approx((1 / 3) ** 2, abs=0.03)
+
+
+def test_only_the_named_rows_are_accepted(timed):
+    batches = timed(["sleeps"])
+    accepted = [parse_acceptance("sle*=waits for x=1")]
+    outcome = Outcome(batches, 0.1, (), 0, (), (), accepted)
+    assert not outcome.red and "waits for x=1" in as_markdown(outcome)
+    assert Outcome(batches, 0.1, (), 0, (), [Finding("learning/ppo", "slower")], accepted).red
+    with pytest.raises(BenchmarkError, match="reason"):
+        parse_acceptance("sleeps")
+
+
+def test_an_entry_counts_only_against_a_base_without_it():
+    entries = [Intention("accepted", "a", "why"), Intention("redefined", "b", "why")]
+    assert in_force(entries, entries) == []
+    assert in_force(entries, []) == entries[1:]
+    sides, skipped = worth_timing(sides_of("ab"), set(), in_force([], entries))
+    assert sides.names == ["a"] and [row.verdict for row in skipped] == ["new"]
+
+
+@pytest.mark.parametrize("text", ["[[accepted]]\nrows = 'a'", "[[acepted]]", "accepted = [1]", "[[", "[accepted]"])
+def test_a_bad_entry_is_refused(tmp_path, text):
+    (tmp_path / FILE).parent.mkdir(parents=True)
+    (tmp_path / FILE).write_text(text)
+    with pytest.raises(BenchmarkError, match=FILE.name):
+        read_intended(tmp_path)
+
+
+def test_a_renamed_row_is_both_new_and_gone():
+    base = SavedBase("c", {}, {name: [1.0] for name in ("toy/a", "toy/b", "other")}, {})
+    selection = select_rows(sides_of(["toy/a", "toy/c"]).head, base, "toy/")
+    assert {row.name: row.verdict for row in selection.left_out} == {"toy/b": "gone", "toy/c": "new"}
+
+
+@pytest.mark.parametrize(
+    ("name", "base", "head", "verdict"),
+    [
+        ("instructions: a", 100, 103, "slower"),
+        ("instructions: a", 100, 97, "faster"),
+        ("peak memory: a", 100e6, 112e6, "slower"),
+        ("peak memory: a", 100e6, 108e6, "not slower"),
+        ("peak memory: a", 10e6, 12e6, "not slower"),
+    ],
+)
+def test_costs_have_their_limits(name, base, head, verdict):
+    assert [row.verdict for row in cost_findings({name: base}, {name: head})] == [verdict]
+
+
+@pytest.mark.parametrize(
+    ("factor", "verdict"), [(1, "not slower"), (2, "slower"), (math.inf, "slower"), (0.2, "faster")]
+)
+def test_steps_to_target_decide_where_digests_differ(monkeypatch, factor, verdict):
+    def train(_prl, side, _task, seed):
+        steps = np.random.default_rng([seed, side == "head"]).lognormal(10, 0.3)
+        return learning.Training(side, steps * factor if side == "head" else steps)
+
+    monkeypatch.setattr(learning, "train", train)
+    (finding,) = learning.compare_learning(Path(), Path(), ["learning/ppo"]).findings
+    assert finding.verdict == verdict
+
+
+def test_a_target_that_neither_side_reaches_decides_nothing():
+    assert learning.judge_steps([math.inf] * 10, [math.inf] * 10) == "undecided"
