@@ -6,6 +6,7 @@
 Give your own environment (--env gym:ID or py:FILE:CALLABLE), or one whose steps cost as much (--step-cost). Every mode is
 launched in turns with the serial code, and the table's intervals are so wide that all of them hold at once with 95 %. The
 fastest mode then gets further pairs, until its speedup is within 5 % or the budget is spent, and is reported from those.
+It runs as a study of `prl reproduce`, whose file, records and page go to OUTPUT/study.
 Raw samples go to OUTPUT/modes.json. Exit status: 0; 1 if the serial code or every parallel mode failed; 2 on bad input; 130
 after Ctrl-C.
 """
@@ -13,8 +14,11 @@ after Ctrl-C.
 from __future__ import annotations
 
 import argparse
+import re
 import shlex
+import shutil
 import sys
+import tempfile
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -24,24 +28,32 @@ from typing import Any
 from benchmarks.ending import end_with
 from benchmarks.programs import BenchmarkError
 from prl.machine_load import LoadWatch
-from prl.interleave import control_rows, control_speeds, interleaved_passes
+from prl.interleave import control_speeds
+from prl.measuring.control import NAMES as CONTROL_NAMES
+from prl.measuring.control import OPTIONS as CONTROL_OPTIONS
 from prl.measuring.control import control_text
 from prl.measuring.decisions import Side, compared
 from prl.measuring.estimates import fastest_over_fastest
 from prl.measuring.placement import by_placement
-from prl.measuring.series import Speedup
-from benchmarks.targets.rows import OUTPUT, Row, Sample
+from benchmarks.targets.rows import Sample
 from experiments.machine.build import Build, BuildError, describe_build
+from experiments.planning.profile import load_profile
+from experiments.planning.study import load_study
+from experiments.planning.task import Task
+from experiments.problem.study_text import Group, options_of, study_text
+from experiments.reproduce import execute
 from experiments.running.freshness import write_json
+from plots.records import load_records
+from plots.report import write_report
 from plots.render.blocks import Row as TableRow
 from plots.render.blocks import Table
 from plots.render.formats import NOTHING, interval, number, percent, whole
 from plots.render.terminal import render_table
-from prl import core_distance
-from prl.core_distance import CoreDistance, placements
+from prl.core_distance import placements
 from prl.modes import FEWEST_LAUNCHES, FORMS, MODE_OPTIONS, TABULAR, Mode, mode_of, times_as_fast, value_of, worker_counts
 from prl.modes import PLACES as _PLACES
 from prl.modes import Form as Form
+from prl.options import given as given_options
 from prl.statistics import Estimate
 from prl.statistics import paired_ratio as paired_ratio
 
@@ -136,7 +148,53 @@ def _sample(record: dict[str, Any]) -> Sample:
         "steps_per_second": record["steps_per_second"],
         "seconds": {**phases, "move": moved},
         "oversubscribed": record["oversubscribed"],
+        **({"cores": record["cores"]} if "cores" in record else {}),
     }
+
+
+def _cell_name(label: str) -> str:
+    return re.sub(r"\W+", "-", label)
+
+
+def _study(chosen: Sequence[Mode], problem: Sequence[str], passes: int, budget_seconds: float | None) -> str:
+    cells = {_cell_name(mode.label): options_of(mode.options.split()) for mode in chosen}
+    options = {"seed": given_options(problem).get("--seed", 1), **options_of([*problem, *length_of_run(problem)])}
+    keys = {"prefix": "modes.", "replicates": passes, "shows": ["speedup", "communication"], "options": options}
+    serial = _cell_name(_SERIAL)
+    if budget_seconds and budget_seconds > 0:
+        question = {"fastest": [name for name in cells if name != serial], "against": serial}
+        keys |= {"budget": min(budget_seconds, sys.float_info.max), "questions": [question]}
+    groups = [Group("speed", "Every mode, in turns with the serial code.", keys, cells)]
+    if budget_seconds is not None:
+        keys = {"prefix": "modes.", "replicates": passes, "control": True, "options": options_of(CONTROL_OPTIONS.split())}
+        groups.append(Group("control", "One program against itself.", keys, {_cell_name(name): {} for name in CONTROL_NAMES}))
+    return study_text({"title": "Parallel modes", "directory": str(Path.cwd())}, [], groups)
+
+
+def _run_study(
+    folder: Path, chosen: Sequence[Mode], build: Build, problem: Sequence[str], passes: int, budget_seconds: float | None
+) -> tuple[dict[str, list[Sample]], dict[str, str]]:
+    folder.mkdir(exist_ok=True)
+    path = folder / "modes.toml"
+    try:
+        path.write_text(_study(chosen, problem, passes, budget_seconds), encoding="utf-8")
+        study = load_study(path, outside=True)
+    except ValueError as error:
+        raise BenchmarkError(str(error).removeprefix(f"{path}: ")) from None
+    execute(Task(load_profile("default"), build, (), folder, Path(), studies=(study,)))
+    records = load_records(folder / "records")
+    samples: dict[str, list[Sample]] = {}
+    refused = {}
+    for label in (*(mode.label for mode in chosen), *CONTROL_NAMES):
+        cell = f"modes.{_cell_name(label)}"
+        if cell in records.missing:
+            refused[label] = records.missing[cell]
+        for _, record in sorted(records.runs.get(cell, {}).items()):
+            sample = {"rate": record["steps_per_second"]} if label in CONTROL_NAMES else _sample(record)
+            samples.setdefault(label, []).append(sample)
+    if _SERIAL in refused:
+        raise BenchmarkError(f"{_SERIAL}: {refused[_SERIAL]}")
+    return samples, refused
 
 
 def launch_all(
@@ -145,15 +203,8 @@ def launch_all(
     """Samples by label, and why modes have none. With a budget, the control's are among them.
 
     Raises BenchmarkError if the serial code can't be run."""
-    cores = CoreDistance(lambda: core_distance.measure(program.with_name(core_distance.PROGRAM)))
-    run = [str(program), "train", *problem, *length_of_run(problem), "--progress", "none", "--record", OUTPUT]
-    rows = [Row(mode.label, [*run, *mode.options.split()], _sample) for mode in chosen]
-    fastest = Speedup([row.name for row in rows if row.name != _SERIAL], [_SERIAL], lambda sample: _speeds([sample])[0], passes)
-    rows += [] if budget_seconds is None else control_rows(program)
-    *_, (samples, refused) = interleaved_passes(
-        "modes", lambda _: rows, passes, cores, lambda name: name != _SERIAL, [fastest], budget_seconds or 0.0
-    )
-    return {label: taken for label, taken in samples.items() if label not in refused}, refused
+    with tempfile.TemporaryDirectory() as folder:
+        return _run_study(Path(folder), chosen, describe_build(program), problem, passes, budget_seconds)
 
 
 def judge(chosen: Sequence[Mode], samples: dict[str, list[Sample]]) -> list[Measured]:
@@ -218,13 +269,17 @@ def main() -> int:
     program = (arguments.build / "prl").resolve()
     build, watch = describe_build(program), LoadWatch()
     chosen = modes(numbers_of_workers(arguments.workers, problem, build.physical_cores))
-    print(f"modes: {len(chosen)} modes, {arguments.passes} launches each; a line follows every pass", flush=True)
+    print(f"modes: {len(chosen)} modes, {arguments.passes} launches each; a line follows every launch", flush=True)
+    budget = arguments.budget if arguments.passes >= FEWEST_LAUNCHES else 0.0
+    kept = arguments.output / "study"
     try:
-        samples, refused = launch_all(chosen, program, problem, arguments.passes, arguments.budget * (arguments.passes >= FEWEST_LAUNCHES))
+        # Each call measures anew, and one that fails or is stopped leaves the earlier results.
+        with tempfile.TemporaryDirectory() as folder:
+            samples, refused = _run_study(Path(folder, "study"), chosen, build, problem, arguments.passes, budget)
+            shutil.copytree(Path(folder, "study"), kept, dirs_exist_ok=True)
     except BenchmarkError as error:
         print(f"modes: {error}", file=sys.stderr)
         return 1
-    arguments.output.mkdir(parents=True, exist_ok=True)
     control = control_speeds(samples)
     write_json(arguments.output / "modes.json", document_of(build, problem, samples, refused) | {"control": control})
     measured = judge(chosen, samples)
@@ -235,6 +290,8 @@ def main() -> int:
         print(f"modes: not run: {label}: {reason}")
     for line in [*conclusion(measured, problem), control_text(*control), watch.load().text(), f"samples in {arguments.output / 'modes.json'}"]:
         print(f"modes: {line}")
+    write_report(kept / "records", kept)
+    print(f"modes: tables and figures in {kept / 'report.html'}")
     return 0 if len(measured) > 1 else 1
 
 

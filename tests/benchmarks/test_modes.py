@@ -30,6 +30,8 @@ else:
 total = 1000 / speed
 part = {{"transfer_seconds": total / 100}}
 json.dump({{
+    "schema_version": 1, "kind": "train", "configuration": {{}}, "machine": {{"cpu": "c"}},
+    "provenance": {{"source_digest": "5", "instruction_set": ""}},
     "steps_per_second": speed, "oversubscribed": False, "communication": {{"weights": part, "trajectories": part}},
     "seconds": {{"rounds": [{{"total": total, "collect": 0.75 * total, "learn": 0.25 * total}}]}},
 }}, open(given["--record"], "w"))
@@ -46,6 +48,7 @@ def build(tmp_path: Path) -> Path:
 
 def run(build: Path, monkeypatch: pytest.MonkeyPatch, *words: str) -> int:
     monkeypatch.setattr(sys, "argv", ["modes", "--build", str(build), "--output", str(build / "out"), *words])
+    monkeypatch.setattr(modes, "write_report", lambda *_: "")
     return modes.main()
 
 
@@ -54,7 +57,7 @@ def test_the_fastest_mode_is_named_with_its_command(
 ) -> None:
     assert run(build, monkeypatch, "--workers", "2,4", "--passes", "3", "--step-cost", "wait:1ms") == 0
     said = capsys.readouterr().out
-    assert said.startswith("modes: 25 modes, 3 launches each; a line follows every pass\n")
+    assert said.startswith("modes: 25 modes, 3 launches each; a line follows every launch\n")
     assert "the fastest: 4 threads, synchronous, 4.00 [4.00, 4.00] times the serial code" in said
     assert "as fast, as far as these launches show: 4 threads, pipelined; 4 threads, asynchronous" in said
     assert "build/prl train --step-cost wait:1ms --collect threads --workers 4\n" in said
