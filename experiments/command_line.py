@@ -109,6 +109,9 @@ def _suite_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]
     only = chosen_names(options.only, studies)
     check_output(task.output, None)
     for index, study in enumerate(studies):
+        counts = (cell.count(amounts, sys.maxsize) for cell in study.cells for amounts in study.amounts.values())
+        if study.name in only and not any(counts):
+            raise ValueError(f"{study.path} plans no run: it has no cell with replicates in any profile")
         uses_defaults = study.standard and not all(cell.seconds for cell in study.cells)
         if uses_defaults:
             studies[index] = with_default_options(study, task.profile, task.build)

@@ -35,7 +35,8 @@ def wall_seconds(stage: Stage, run: Run, slower: float) -> float:
     """What the run adds to the time of its stage."""
     waits = any(mark in word for word in run.arguments for mark in ("wait:", "busy:", "mbit"))
     computing = _COMPUTING_SHARE_WITH_COST if waits else 1.0
-    seconds = max(run.estimate_seconds or _UNKNOWN_SECONDS, _START_UP_SECONDS if run.program or "mpi" in run.arguments else 0.0)
+    planned = run.estimate_seconds or _UNKNOWN_SECONDS
+    seconds = max(planned, _START_UP_SECONDS if run.program or "mpi" in run.arguments else 0.0)
     seconds *= 1 + computing * (slower - 1)
     if stage.slots > 1:
         return seconds / min(stage.slots, len(stage.runs))

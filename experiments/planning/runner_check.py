@@ -26,7 +26,6 @@ from prl.records import Record
 
 EVALUATIONS = 25  # of a learning curve
 EVALUATION_EPISODES = 8
-FINAL_EPISODES = 32
 
 
 class Refused(ValueError):
@@ -46,11 +45,11 @@ def ask_runner(build: Build, words: Sequence[str], seconds: float = math.inf) ->
         raise Refused(error) from None
 
 
-def evaluation_options(rounds: int) -> dict[str, str]:
+def evaluation_options(rounds: int, episodes: int = EVALUATION_EPISODES) -> dict[str, str]:
     return {
         "evaluate-every": str(max(1, rounds // EVALUATIONS)),
-        "evaluation-episodes": str(EVALUATION_EPISODES),
-        "final-episodes": str(FINAL_EPISODES),
+        "evaluation-episodes": str(episodes),
+        "final-episodes": str(4 * episodes),
     }
 
 

@@ -64,6 +64,8 @@ def _timing_group(timings: Timings, weak: bool, launches: int) -> Group:
     if weak:
         comment = "Each worker gets as many environments and samples as the serial run has."
         options |= weak_scaling_options(timings.probe.configuration)
+        if options.get("learning-starts"):
+            options["learning-starts"] = f"{{{options['learning-starts']}*workers}}"
     keys = {
         "title": f"{scaling} scaling",
         "scaling": scaling,
@@ -107,13 +109,13 @@ class Design:
             options = {"algorithm": self._probe.configuration["algorithm"], **mode.options}
             if reason := self._build.reason_refused(options) or missing_software(options):
                 self._refusals[mode] = reason
-        timings = self._timings(modes)
-        launches = timings.launches(self._timing_seconds())
+        timings, launches = self._timings(modes, _TIMING_SHARE)
+        training_groups = self._training_groups(modes, launches * timings.pass_seconds)
+        if not training_groups:
+            timings, launches = self._timings(modes, 1.0)
         groups = [_timing_group(timings, weak, launches) for weak in sorted({mode.weak for mode in timings.modes})]
         if cut := [mode for mode in self._usable(modes) if mode not in timings.modes]:
             self.left_out.append(f"The budget has no room for these timings: {_named(cut)}.")
-        if self._probe.episode_seconds is not None:
-            groups += self._training_groups(modes, launches * timings.pass_seconds)
         if environments < self._mpi_cores and not counts:
             self.left_out.append(
                 f"Strong scaling ends at one worker for each environment, and --envs is {environments}."
@@ -121,14 +123,10 @@ class Design:
         for reason in dict.fromkeys(filter(None, self._refusals.values())):
             refused = [mode for mode in modes if self._refusals.get(mode) == reason]
             self.left_out.append(f"prl train cannot run {_named(refused)}: {reason}.")
-        return groups
+        return groups + training_groups
 
     def _usable(self, modes: list[Mode]) -> list[Mode]:
         return [mode for mode in modes if not self._refusals.get(mode)]
-
-    def _timing_seconds(self) -> float:
-        share = 1.0 if self._probe.episode_seconds is None else _TIMING_SHARE
-        return share * self._budget.left(_PLANNED_SHARE)
 
     def _ask_about(self, modes: list[Mode]) -> bool:
         """Whether any of them was new. Asking loads the environment, so it is done only for modes that are chosen."""
@@ -145,14 +143,18 @@ class Design:
                 self._refusals[mode] = str(refusal)
         return bool(new)
 
-    def _timings(self, modes: list[Mode]) -> Timings:
+    def _timings(self, modes: list[Mode], share: float) -> tuple[Timings, int]:
+        """With their launches, for this share of the time that is left."""
         while usable := self._usable(modes):
-            timings = fit_timings(self._probe, usable, self._main_place, self._timing_seconds())
+            seconds = share * self._budget.left(_PLANNED_SHARE)
+            timings = fit_timings(self._probe, usable, self._main_place, seconds)
             if not self._ask_about(timings.modes):
-                return timings
+                return timings, timings.launches(seconds)
         raise ValueError(f"no parallel mode can run this problem: {self._refusals[modes[0]]}")
 
     def _training_groups(self, modes: list[Mode], timing_seconds: float) -> list[Group]:
+        if self._probe.episode_seconds is None:
+            return []
         wanted = training_modes(self._usable(modes), self._main_place)
         while self._ask_about(wanted):
             wanted = training_modes(self._usable(modes), self._main_place)

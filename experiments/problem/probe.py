@@ -13,6 +13,7 @@ from prl.errors import Error
 from prl.options import given
 from prl.records import Record
 
+_LONG_EPISODE_STEPS = 1000
 _MOST_ADDED_ENVIRONMENTS = 16
 # These imply a parallel mode, which the study varies.
 _SHORTHANDS = ("a3c", "impala", "ape-x", "apex", "ape_x")
@@ -34,7 +35,13 @@ class Probe:
     @property
     def steady_options(self) -> Options:
         """With these, the first timed round is like any later one."""
-        return options_of(self.workload.steady.split())
+        options = options_of(self.workload.steady.split())
+        if "learning-starts" in options:
+            # The warm-up fills the replay buffer. Updates during all of it could take far longer than the timing.
+            filling = int(options["warmup-rounds"]) - 1
+            options["learning-starts"] = filling * self.configuration["steps_per_round"]
+            options["warmup-rounds"] = filling + 2
+        return options
 
 
 def _in_plain_terms(options: Options, configuration: Record) -> Options:
@@ -52,6 +59,14 @@ def _in_plain_terms(options: Options, configuration: Record) -> Options:
     if "minibatch" in settings and plain.pop("batch-size", None):
         plain["minibatch"] = settings["minibatch"]
     return plain
+
+
+def _episode_seconds(record: Record, workload: Workload) -> float:
+    """A single evaluation's time includes the start of a Python environment, so it is only an upper bound."""
+    counts = record["counts"]
+    length = counts["environment_steps"] / counts["episodes"] if counts["episodes"] else _LONG_EPISODE_STEPS
+    by_length = length * workload.collect_seconds / workload.steps
+    return float(min(by_length, record["seconds"]["evaluate"] / EVALUATION_EPISODES))
 
 
 def probe(build: Build, options: Options, cores: int, budget: Budget) -> Probe:
@@ -74,7 +89,7 @@ def probe(build: Build, options: Options, cores: int, budget: Budget) -> Probe:
     episode_seconds = None
     try:
         record = problem.launch(f"--rounds 1 --evaluate-every 0 --final-episodes {EVALUATION_EPISODES}", budget.left())
-        episode_seconds = record["seconds"]["evaluate"] / EVALUATION_EPISODES
+        episode_seconds = _episode_seconds(record, workload)
     except Error as error:
         notes.append(f"Whole trainings are left out, because an evaluation failed: {error}.")
     except OutOfTime:

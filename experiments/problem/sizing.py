@@ -7,7 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from experiments.planning.cells import REPLICATES
-from experiments.planning.runner_check import evaluation_options
+from experiments.planning.configuration import whole_number
+from experiments.planning.runner_check import EVALUATION_EPISODES, evaluation_options
 from experiments.problem.modes import RARER_FORMS, Mode, with_most_workers
 from experiments.problem.probe import Probe
 from experiments.problem.study_text import Options, words_of
@@ -21,8 +22,10 @@ _FEWEST_ASYNCHRONOUS_ROUNDS = 8
 _MOST_REPLICATES = 10
 _SEEDS = 5
 _FEWEST_TRAINING_ROUNDS = 10
-# A training of no given length is at most so many times as long as that of `prl train`.
-_MOST_LENGTHENING = 10
+# Of a training whose length is not given. Seeds and modes give way before it gets shorter than the usual.
+_USUAL_STEPS = 200_000
+_MOST_STEPS = 1_000_000
+_FEWEST_EPISODES = 2
 # The probe's policy is untrained, and a trained one often has longer episodes.
 _EPISODE_GROWTH = 4
 
@@ -38,8 +41,9 @@ class Timings:
         return max(fewest, math.ceil(_TIMED_SECONDS / self.probe.workload.seconds))
 
     def seconds(self, mode: Mode) -> float:
-        warm_up = int(self.probe.steady_options["warmup-rounds"])
-        return mode.seconds(self.probe.workload, warm_up + self.rounds(mode.weak))
+        workload = self.probe.workload
+        filling_seconds = (int(self.probe.steady_options["warmup-rounds"]) - 1) * workload.collect_seconds
+        return filling_seconds + mode.seconds(workload, 1 + self.rounds(mode.weak))
 
     @property
     def pass_seconds(self) -> float:
@@ -76,20 +80,24 @@ class Trainings:
     modes: list[Mode]  # beside the serial one
     rounds: int
     seeds: int
+    episodes: int = EVALUATION_EPISODES
 
     @property
     def evaluation(self) -> Options:
         named = given(words_of(self.probe.options))
-        return {key: named.get(f"--{key}", value) for key, value in evaluation_options(self.rounds).items()}
+        defaults = evaluation_options(self.rounds, self.episodes)
+        return {key: named.get(f"--{key}", value) for key, value in defaults.items()}
+
+    @property
+    def evaluation_seconds(self) -> float:
+        every, episodes, final_episodes = (whole_number(value) or 0 for value in self.evaluation.values())
+        evaluations = self.rounds // every if every else 0
+        return (evaluations * episodes + final_episodes) * _EPISODE_GROWTH * (self.probe.episode_seconds or 0.0)
 
     def seconds(self, mode: Mode) -> float:
-        every, episodes, final_episodes = map(int, self.evaluation.values())
-        evaluations = self.rounds // every if every else 0
-        episode_seconds = _EPISODE_GROWTH * (self.probe.episode_seconds or 0.0)
         # A round of whole episodes grows with them, up to its most steps.
         growth = (1 + self.probe.configuration["steps_per_round"] / self.probe.workload.steps) / 2
-        training = mode.seconds(self.probe.workload, growth * self.rounds)
-        return training + (evaluations * episodes + final_episodes) * episode_seconds
+        return mode.seconds(self.probe.workload, growth * self.rounds) + self.evaluation_seconds
 
     @property
     def total_seconds(self) -> float:
@@ -105,13 +113,16 @@ def training_modes(modes: list[Mode], main_place: str) -> list[Mode]:
 
 def fit_trainings(probe: Probe, modes: list[Mode], seconds: float) -> Trainings | None:
     """Seeds give way first, then modes, and the length last. None if no training of a useful length fits."""
-    trainings = Trainings(probe, modes, probe.rounds, _SEEDS)
+    usual = longest = probe.rounds
     if not probe.length_is_given:
-        trainings = replace(trainings, rounds=max(_FEWEST_TRAINING_ROUNDS, _MOST_LENGTHENING * probe.rounds))
-    usual = probe.rounds if probe.length_is_given else max(_FEWEST_TRAINING_ROUNDS, 2 * probe.rounds)
+        usual = max(_FEWEST_TRAINING_ROUNDS, math.ceil(_USUAL_STEPS / probe.workload.steps))
+        longest = max(usual, math.ceil(_MOST_STEPS / probe.workload.steps))
+    trainings = Trainings(probe, modes, longest, _SEEDS)
     while trainings.total_seconds > seconds:
         shorter = int(0.95 * trainings.rounds)
-        if shorter >= usual:
+        if trainings.episodes > _FEWEST_EPISODES and trainings.evaluation_seconds > trainings.seconds(Mode()) / 2:
+            trainings = replace(trainings, episodes=trainings.episodes // 2)
+        elif shorter >= usual:
             trainings = replace(trainings, rounds=shorter)
         elif trainings.seeds > FEWEST_LAUNCHES:
             trainings = replace(trainings, seeds=trainings.seeds - 1)

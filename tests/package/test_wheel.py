@@ -144,6 +144,18 @@ def test_it_reproduces_and_reports_what_it_could_not_run(call, tmp_path):
     assert list((tmp_path / "out/records").glob("future_work.sac-mpi*"))
 
 
+def test_it_runs_a_study_of_the_user(call, tmp_path):
+    lines = [
+        "[groups.speed]",
+        "replicates = 1",
+        'options = { algorithm = "a2c", env = "CartPole-v1", rounds = 5 }',
+        'cells = { serial = {}, two = { collect = "threads", workers = 2 } }',
+    ]
+    (tmp_path / "mine.toml").write_text("\n".join(lines))
+    assert "threads" in call("prl", "reproduce", "--study", "mine.toml").stdout
+    assert (tmp_path / "results/studies/mine/report.html").is_file()
+
+
 def test_a_missing_extra_or_mpirun_gets_one_line(call, tmp_path):
     for options, status, remedy, variables in [
         ("--env Hopper-v5", 2, "pip install mujoco", {}),

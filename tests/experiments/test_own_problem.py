@@ -1,0 +1,74 @@
+"""`prl reproduce --env`: the study that it writes for a problem of known cost."""
+
+from pathlib import Path
+
+import pytest
+from program import PRL
+
+from experiments.costs.calibration import StepCosts
+from experiments.planning.study import load_study
+from experiments.problem import design, request
+from experiments.problem.probe import Probe
+from experiments.problem.study_text import Group, options_of, study_text
+from experiments.reproduce import Costs, load_task, parse_arguments
+from prl.advice.problem import Budget
+from prl.advice.workload import Workload
+from prl.options import typed
+
+CONFIGURATION = {"algorithm": "ppo", "environments": 16, "steps_per_round": 2048, "hyperparameters": {"minibatch": 64}}
+PROFILE = {"simulator": "", "configuration": CONFIGURATION}
+WORKLOAD = Workload("ppo", 16, 2048, 0.1, 0.1, 320, 8, PROFILE, 0.3, "--warmup-rounds 1")
+
+
+@pytest.fixture
+def task_for(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PRL_ASSUME_CORES", "8")
+    monkeypatch.setattr(Budget, "used", lambda _: 0.0)
+    monkeypatch.setattr(request, "probe", lambda _, options, *__: Probe(options, WORKLOAD, 49, False, 0.001, []))
+    monkeypatch.setattr(design, "ask_runner", lambda *_: {})
+    monkeypatch.setattr("experiments.planning.runner_check.ask_runner", lambda *_: {})
+    common = ["--prl", str(PRL), "--env", "CartPole-v1", "--output", "out"]
+    return lambda *words: load_task(parse_arguments([*common, *words]))
+
+
+def runs_of(task):
+    return [run for stage in task.stages(Costs()) for run in stage.runs]
+
+
+@pytest.mark.parametrize(("seconds", "is_cut"), [(60, True), (600, True), (7200, False)])
+def test_the_study_uses_its_budget_and_says_what_does_not_fit(task_for, seconds, is_cut):
+    task = task_for("--budget", f"{seconds}s", "--dry-run")
+    assert seconds / 2 < sum(run.estimate_seconds for run in runs_of(task)) < seconds
+    assert max(run.cell.workers for run in runs_of(task)) == 8
+    assert bool(task.outside.left_out) == is_cut
+    assert not Path("out").exists()
+
+
+def test_only_weak_scaling_grows_the_problem_and_every_replicate_has_its_seed(task_for):
+    runs = runs_of(task_for("--budget", "2h", "--seed", "7"))
+    assert {run.cell.group for run in runs} == {"strong", "weak", "learning"}
+    for run in runs:
+        options = typed(run.arguments)
+        sizes = [int(options.get(name, 0)) for name in ("--envs", "--steps-per-round", "--minibatch")]
+        factor = run.cell.workers if run.cell.scaling == "weak" else 0
+        assert sizes == [16 * factor, 2048 * factor, 64 * factor]
+        assert int(options["--seed"]) == 6 + run.replicate
+
+
+def test_edits_are_kept_and_other_options_are_refused(task_for):
+    path = task_for("--target-return", "-1e3").outside.path
+    edited = path.read_text().replace('title = "ppo"', 'title = "edited"')
+    path.write_text(edited)
+    assert task_for("--target-return=-1000", "--budget", "600s").outside.title == "edited"
+    for other in (["--gamma", "0.5"], ["--budget", "1h"]):
+        with pytest.raises(ValueError, match=r"study\.toml"):
+            task_for("--target-return=-1000", *other)
+    assert path.read_text() == edited
+
+
+def test_options_come_back_from_the_file_as_they_were_typed():
+    words = ["--env", "py:my é.py:E", "--env-arg", 'a={"b": "\\"}', "--env-arg", "c={d}", "--initial-log-std", "-1"]
+    text = study_text({"options": options_of(words)}, [], [Group("only", "", {}, {"serial": {}})])
+    (cell,) = load_study(Path("mine.toml"), outside=True, source=text).cells
+    assert cell.arguments({}, 1, StepCosts()) == ["train", *words, "--seed", "1"]

@@ -1,0 +1,156 @@
+"""`prl reproduce --study`: one file anywhere, its mistakes, its folder, its hosts and its budget."""
+
+import json
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+import synthetic
+from program import PRL
+from small_task import FinishedChild, small_task
+
+from experiments import reproduce
+from experiments.costs.calibration import StepCosts
+from experiments.machine.build import Build
+from experiments.machine.hosts import Host
+from experiments.planning.profile import load_profile
+from experiments.planning.study import check_distinct, load_study, study_named
+from experiments.running import execution
+
+STUDY = """
+[groups.speed]
+replicates = 2
+options = { algorithm = "a2c", env = "CartPole-v1", steps = 800 }
+[groups.speed.cells]
+serial = {}
+"many-{workers}" = { collect = "threads" }
+"""
+BUILD = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
+
+
+def study_of(text, name="mine.toml"):
+    return load_study(Path(name), outside=True, source=text)
+
+
+def first_runs(study, *hosts):
+    study = replace(study, hosts=tuple(Host(name, 2) for name in hosts))
+    stages = study.stages(load_profile("default"), BUILD, StepCosts())
+    return {run.cell.name: run for stage in stages for run in stage.runs if run.replicate == 1}
+
+
+@pytest.fixture
+def call(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(reproduce, "report", lambda _: None)
+    monkeypatch.setattr(reproduce, "stop_by_signals", lambda: None)
+    return lambda *words: reproduce.main(["--prl", str(PRL), "--output", "out", *words])
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "named"),
+    [
+        ("options", "option", ["groups.speed", "'options'"]),
+        ("groups.", "group.", ["'groups'"]),
+        ("= 2", '= "seed"', ["replicates", "'seed'"]),
+        ("= 2", '= "3"', ["replicates", "'3'"]),
+        ("= 2", "= -1", ["groups.speed.replicates"]),
+        ("= 2", "= 0", ["plans no run"]),
+        (STUDY, "", ["plans no run"]),
+        ('"threads"', '"process"', ["collect", "'processes'"]),
+        ("serial = {}", 'serial = { agreement = "allreduce" }', ["cells.serial", "'all-reduce'"]),
+        ("serial = {}", "serial = { gama = 0.9 }", ["cells.serial", "--gamma"]),
+        ("serial = {}", "serial = { replicate = 3 }", ["'replicates'"]),
+        ("serial = {}", "serial = { hosts = 2 }", ["hosts", "mpi"]),
+        ("serial = {}", "serial = { seed = 2 }", ["first_seed"]),
+        ("serial = {}", '"a/b" = {}', ["a/b"]),
+        ("serial = {}", "many-2 = {}", ["many-2"]),
+        ("CartPole-v1", "CartPol-v1", ["CartPole-v1"]),
+        ("800", '"many"', ["steps", "many"]),
+        ("800", '"{sweep_rond}"', ["'sweep_round'"]),
+        ("{workers}", "{worker}", ["'workers'"]),
+        ("replicates = 2", 'baseline = "seriel"', ["'serial'"]),
+        ("replicates = 2", 'shows = ["speed"]', ["'speedup'"]),
+        ("replicates = 2", 'scaling = "weak"', ["envs"]),
+        ("[groups.speed]", 'order = "40"\n[groups.speed]', ["order"]),
+        ("[groups.speed]", "[profiles.defualt]\n[groups.speed]", ["'default'"]),
+    ],
+)
+def test_a_mistake_is_named_before_anything_runs(call, capsys, right, wrong, named):
+    Path("mine.toml").write_text(STUDY.replace(right, wrong))
+    assert call("--study", "mine.toml") == 2
+    error = capsys.readouterr().err
+    assert all(part in error for part in ("mine.toml", *named)), error
+    assert not Path("out").exists()
+
+
+@pytest.mark.parametrize("steps", ['"100k"', "1e5", '"0.1M"', "100_000"])
+def test_a_length_is_read_as_prl_train_reads_it(steps):
+    assert study_of(STUDY.replace("800", steps)).cells[0].option("steps") == "100000"
+
+
+def test_a_file_with_windows_line_ends_and_a_byte_order_mark_is_the_same_study(tmp_path):
+    (tmp_path / "mine.toml").write_text(STUDY, encoding="utf-8-sig", newline="\r\n")
+    assert load_study(tmp_path / "mine.toml", outside=True).cells == study_of(STUDY).cells
+
+
+def test_it_cannot_stand_in_for_a_built_in_study_or_claim():
+    assert study_of(STUDY, "ppo.toml").name != "ppo"
+    claim = '[[experiment]]\nid = "D4.c5"\nquantity = ""\nline = ""\nsetting = ""'
+    with pytest.raises(ValueError, match=r"D4\.c5"):
+        check_distinct([study_named("communication"), study_of(STUDY + claim)])
+
+
+def test_it_runs_alone_from_another_folder_resumes_and_replaces_no_other_results(call):
+    Path("there").mkdir()
+    Path("there/options.toml").write_text("gamma = 0.5")
+    text = STUDY.replace("steps =", 'config = "options.toml", steps =').replace(
+        "replicates = 2", "worker_counts = [2, 32]"
+    )
+    for path in ("there/my study.v2.toml", "there/other.toml", "my study.v2.toml"):
+        Path(path).write_text(text)
+
+    def records():
+        return {path: path.read_bytes() for path in Path("out/records").glob("*.json")}
+
+    assert call("--study", "there/my study.v2.toml") == 0
+    first = records()
+    plan = json.loads(Path("out/records/plan.json").read_text())
+    assert {path.name for path in first} == {"plan.json", *(run["record"] for run in plan["runs"])}
+    assert list(plan["unavailable"]) == ["my_study_v2.speed-many-32"]  # there are 16 environments
+    record = json.loads(Path("out/records", plan["runs"][0]["record"]).read_text())
+    assert record["configuration"]["hyperparameters"]["gamma"] == 0.5
+    assert record["final_evaluation"]["episodes"] > 0
+    assert call("--study", "there/my study.v2.toml") == 0
+    Path("options.toml").write_text("gamma = 0.6")
+    for words in (["--study", "there/other.toml"], ["--study", "my study.v2.toml"], ["--dry-run"]):
+        assert call(*words) == 2
+    assert records() == first
+
+
+def test_mpi_cells_span_the_hosts_up_to_all_their_cores():
+    study = study_of(STUDY + '"mpi-{workers}" = { collect = "mpi", schedule = "async", when_oversubscribed = 0 }')
+    runs = first_runs(study, *"abcd")
+    places = {name.removeprefix("mine.speed-"): (len(run.hosts), run.ranks) for name, run in runs.items()}
+    assert places == {"serial": (0, 1), "many-2": (0, 1), "mpi-2": (3, 3), "mpi-4": (4, 5), "mpi-8": (4, 9)}
+    one, two, two_others = (first_runs(study, *hosts)["mine.speed-mpi-2"].record for hosts in ("a", "ab", "cd"))
+    assert one != two == two_others
+    assert not any(run.hosts for run in first_runs(study_named("rules"), *"ab").values())
+
+
+def test_the_clock_ends_the_runs_and_the_next_call_goes_on(tmp_path, monkeypatch):
+    commands = []
+
+    def child(command, timeout):
+        commands.append(command)
+        return FinishedChild(command, timeout)
+
+    # Each run takes ten seconds.
+    monkeypatch.setattr(execution, "Child", child)
+    monkeypatch.setattr(execution, "time", SimpleNamespace(monotonic=lambda: 10.0 * len(commands)))
+    task = small_task(tmp_path, [], [study_of(STUDY)])
+    for deadline, runs, is_cut in ((35, 3, True), (70, 4, False)):
+        assert reproduce.execute(replace(task, deadline=deadline)) == {}
+        plan = json.loads((task.records / "plan.json").read_text())
+        assert len(commands) == len(plan["runs"]) == runs
+        assert bool(plan["studies"]["mine"]["left_out"]) == is_cut
