@@ -178,11 +178,15 @@ def command_across(hosts: Sequence[Host], ranks: int, command: Sequence[str]) ->
         words.append("--allow-run-as-root")
     variables = [f"{name}={value}" for name, value in sorted(os.environ.items()) if _FORWARDED.fullmatch(name)]
     # mpirun's own --wdir may fall back to the home folder without a word.
-    rank_command = ["env", *variables, "sh", "-c", 'cd "$1" && shift && exec "$@"', "sh", str(Path.cwd()), *command]
+    rank_command = ["sh", "-c", 'cd "$1" && shift && exec "$@"', "sh", str(Path.cwd()), *command]
     for host, count in zip(hosts, ranks_by_host(hosts, ranks), strict=True):
         if host.hostfile is not None:
             words += ["--hostfile", str(host.hostfile)]
-        words += ["--host", host.name, "-n", str(count), *rank_command, ":"]
+        words += ["--host", host.name, "-n", str(count), "env", *variables]
+        # mpirun's slots need not be cores. With too few of them it would make waiting ranks yield, which costs latency.
+        if count <= host.cores and "OMPI_MCA_mpi_yield_when_idle" not in os.environ:
+            words.append("OMPI_MCA_mpi_yield_when_idle=0")
+        words += [*rank_command, ":"]
     return words[:-1]
 
 

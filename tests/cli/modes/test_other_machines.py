@@ -68,7 +68,7 @@ def test_a_launcher_of_another_library_is_named_as_the_cause(tmp_path, words):
 
 def test_the_daemons_of_a_slurm_job_outlive_sigterm(tmp_path):
     scripts = {
-        "mpirun": "exec env --default-signal=TERM $OMPI_MCA_orte_launch_agent",
+        "mpirun": "exec env --default-signal=TERM ${OMPI_MCA_orte_launch_agent:-orted}",
         "orted": "kill -TERM $$; echo alive",
     }
     for name, text in scripts.items():

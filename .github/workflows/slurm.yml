@@ -1,0 +1,37 @@
+# Cancel, time limit, requeue and a two-host study on a real Slurm: weekly, and when the code that starts ranks changes.
+name: slurm
+
+on:
+  schedule:
+    - cron: "43 3 * * 1"
+  workflow_dispatch:
+  pull_request:
+    paths:
+      - .github/workflows/slurm.yml
+      - examples/slurm.sh
+      - experiments/machine/hosts.py
+      - python/prl/launcher.py
+      - runner/launch/mpi*
+      - runner/launch/slurm*
+      - tools/slurm*
+
+permissions:
+  contents: read
+
+env:
+  PIP_EXTRA_INDEX_URL: ${{ vars.PIP_EXTRA_INDEX_URL }}
+
+jobs:
+  two-nodes:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    # The script unpacks Debian 12's Slurm, and makes namespaces and mounts.
+    container:
+      image: debian:12
+      options: --privileged
+    steps:
+      - run: apt-get update && apt-get install -y ca-certificates git iproute2 make
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$PWD"
+      - run: make build
+      - run: tools/slurm_cluster.sh

@@ -1,0 +1,144 @@
+"""Checks of prl on a real Slurm with two nodes. tools/slurm_cluster.sh starts the cluster and runs them with pytest."""
+
+from __future__ import annotations
+
+import csv
+import json
+import os
+import shlex
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[1]
+PRL = str(Path(os.environ.get("PRL_BUILD_DIR", ROOT / "build")).resolve() / "prl")
+NODES = ["n1", "n2"]
+PATIENCE_SECONDS = 600
+CHEAP_TRAINING = "--algorithm a2c --env CartPole-v1 --envs 4 --steps-per-round 20"
+
+
+@pytest.fixture(autouse=True)
+def job_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    if "PRL_SLURM_FOLDER" not in os.environ:
+        pytest.exit("these checks submit and cancel jobs: run them by tools/slurm_cluster.sh", returncode=2)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PRL", PRL)
+    monkeypatch.setenv("ROOT", str(ROOT))
+
+
+def shell(command: str, typed: str = "") -> str:
+    ended = subprocess.run(command, shell=True, input=typed, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+    assert ended.returncode == 0, ended.stdout + ended.stderr + job_log()
+    return ended.stdout.strip()
+
+
+def job_log() -> str:
+    return "".join(path.read_text() for path in Path.cwd().glob("slurm-*.out"))
+
+
+def read(path: Path | str) -> dict[str, Any]:
+    return dict(json.loads(Path(path).read_text()))
+
+
+def wait_until(condition: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while not condition():
+        assert time.monotonic() < deadline, job_log()
+        time.sleep(0.5)
+
+
+def state(job: str) -> str:
+    return shell(f"squeue --noheader --states all --job {job} --format %T")
+
+
+def final_state(job: str) -> str:
+    wait_until(lambda: state(job) not in ("PENDING", "RUNNING", "COMPLETING"))
+    return state(job)
+
+
+def start_training(options: str) -> str:
+    """The job's id, once it has done a round. It writes no periodic checkpoint, which would hide a lost final one."""
+    script = f'"$ROOT/examples/slurm.sh" --checkpoint-every 1000000 {options}'
+    job = shell(f"sbatch --parsable -N2 -n2 {script}")
+    wait_until(lambda: "round " in job_log() or state(job) == "FAILED")
+    return job
+
+
+def run_in_allocation(command: str) -> None:
+    shell(f"sbatch --wait -N2 --ntasks-per-node 1 -c2 --wrap {shlex.quote(command)}")
+
+
+def serial_digest(options: str) -> str:
+    shell(f'"$PRL" train {options} --record serial.json')
+    return str(read("serial.json")["parameters_digest"])
+
+
+def test_a_job_that_is_cancelled_in_a_long_update_is_saved() -> None:
+    training = "--envs 4 --rounds 50 --epochs 200"
+    job = start_training(training)
+    shell(f"scancel {job}")
+    assert final_state(job) == "CANCELLED"
+    record = read(f"run-{job}.json")
+    assert record["interrupted"] and record["hosts"] == NODES
+    shell(f'"$PRL" evaluate --policy run-{job}.policy --episodes 1')
+    one_more_round = f"--stop-after {record['counts']['rounds'] + 1}"
+    resumed = serial_digest(f"--resume run-{job}.checkpoint --collect serial {one_more_round}")
+    assert resumed == serial_digest(f"{training} {one_more_round}")
+
+
+@pytest.mark.parametrize("cause", ["time limit", "requeue"])
+def test_a_requeued_job_ends_like_an_uninterrupted_one(cause: str) -> None:
+    # A round blocks for 0.1 s. Slurm warns a job of three minutes within its first 90 seconds.
+    training = f"{CHEAP_TRAINING} --rounds {1000 if cause == 'time limit' else 200}"
+    job = start_training(f"{training} --step-cost wait:10ms")
+    shell(f"scontrol update job={job} TimeLimit=3" if cause == "time limit" else f"scontrol requeue {job}")
+    wait_until(lambda: state(job) not in ("RUNNING", "COMPLETING"))
+    assert state(job) == "PENDING", job_log()
+    first = read(f"run-{job}.json")
+    assert first["interrupted"] and first["curve"]
+    shell(f"scontrol update job={job} TimeLimit=60")
+    assert final_state(job) == "COMPLETED", job_log()
+    record = read(f"run-{job}.json")
+    assert record["hosts"] == NODES and not record["interrupted"]
+    assert record["curve"][0] == first["curve"][0], "a run that began anew would have other seconds"
+    assert record["parameters_digest"] == serial_digest(training)
+
+
+def test_a_study_spans_both_nodes_where_it_says_so() -> None:
+    run_in_allocation('"$PRL" reproduce --env "py:$ROOT/examples/my_env.py:MyEnv" --envs 4 --budget 2m --output out')
+    plan = read("out/records/plan.json")
+    assert not plan["failures"]
+    spans = set()
+    for run in plan["runs"]:
+        hosts = plan["cells"][run["cell"]].get("hosts", 1)
+        record = read(Path("out/records", run["record"]))
+        assert record["hosts"] == NODES[:hosts], run["cell"]
+        spans.add((record["configuration"]["collect"], hosts))
+    assert {("serial", 1), ("mpi", 1), ("mpi", 2)} <= spans
+    rows = [row for table in Path("out").rglob("*.csv") for row in csv.DictReader(table.read_text().splitlines())]
+    assert {"1", "2"} <= {row.get("hosts") for row in rows}
+
+
+def test_the_emulated_link_works_inside_a_job() -> None:
+    program = f'PYTHONPATH="$ROOT" {shlex.quote(sys.executable)} -m experiments.hosts.run --prl "$PRL"'
+    run_in_allocation(f"{program} {CHEAP_TRAINING} --rounds 2 --collect mpi --record run.json")
+    assert read("run.json")["hosts"] == ["hosta", "hostb"]
+
+
+@pytest.mark.parametrize("plugin", ["none", "pmix"])
+def test_commands_run_in_an_interactive_shell(plugin: str) -> None:
+    train = f'"$PRL" train {CHEAP_TRAINING} --rounds 2'
+    commands = [
+        f"{train} --record alone.json",
+        f"{train} --collect mpi --workers 2 --record mpirun.json",
+        f"srun --overlap --mpi=pmix {train} --collect mpi --workers 2 --record srun.json",
+    ]
+    shell(f"script -qec 'srun -N2 -n2 --mpi={plugin} --pty bash --norc' /dev/null", " && ".join(commands) + "; exit\n")
+    for record in (read("mpirun.json"), read("srun.json")):
+        assert record["hosts"] == NODES
+        assert record["parameters_digest"] == read("alone.json")["parameters_digest"]
