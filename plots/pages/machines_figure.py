@@ -51,6 +51,10 @@ def _draw_panel(axes: Axes, workload: Workload, machines: Looks, modes: Looks) -
     axes.set(xlabel="workers", ylabel="speedup")
 
 
+def _legend_lines(looks: Looks) -> list[Line2D]:
+    return [Line2D([], [], label=legend_label(name), **look) for name, look in looks.items()]
+
+
 def machines_figure(workloads: Sequence[Workload]) -> Figure:
     names = dict.fromkeys(name for workload in workloads for name in workload.machine_names)
     colours = PALETTE if len(names) <= len(PALETTE) else plt.get_cmap("turbo", len(names))(range(len(names)))
@@ -65,9 +69,9 @@ def machines_figure(workloads: Sequence[Workload]) -> Figure:
         drawing = plt.figure(figsize=(1.2 + 3.2 * across, 3.1 * down), layout="constrained")
         for place, workload in enumerate(workloads, start=1):
             _draw_panel(drawing.add_subplot(down, across, place), workload, machines, modes)
-        for looks, anchor, height in ((machines, "lower center", 1), (modes, "upper center", 0)):
-            handles = [Line2D([], [], label=legend_label(name), **look) for name, look in looks.items()]
-            drawing.legend(handles=handles, loc=anchor, bbox_to_anchor=(0.5, height), ncols=across + 1, fontsize=9)
+        layout: dict[str, Any] = {"ncols": across + 1, "fontsize": 9}
+        drawing.legend(handles=_legend_lines(machines), loc="lower center", bbox_to_anchor=(0.5, 1), **layout)
+        drawing.legend(handles=_legend_lines(modes), loc="upper center", bbox_to_anchor=(0.5, 0), **layout)
         caption = (
             "Each speedup is relative to the baseline on the same machine, and bars are 95 % intervals. A hollow mark "
             "had more busy workers than cores. Marks are shifted sideways to keep their bars apart. "

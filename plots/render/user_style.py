@@ -10,7 +10,7 @@ from typing import Any
 
 import matplotlib
 import matplotlib.style
-from matplotlib.artist import getp, setp
+from matplotlib.artist import getp
 from matplotlib.collections import Collection
 from matplotlib.colors import to_hex, to_rgba, to_rgba_array
 from matplotlib.figure import Figure as Drawing
@@ -97,7 +97,8 @@ def resize(drawing: Drawing, settings: Mapping[str, Any]) -> None:
     with matplotlib.rc_context({"font.size": wanted_size}):
         for key, texts in texts_by_setting.items():
             if key in settings:
-                setp(texts, fontsize=settings[key])
+                for text in texts:
+                    text.set_fontsize(settings[key])
 
 
 def recolour(drawing: Drawing, palette: Sequence[str], colours: Sequence[Any]) -> None:
