@@ -1,5 +1,6 @@
 # Google Benchmark, one program a subject; benchmarks/run_all.py runs what lies in this folder of the build.
-add_library(prl_benchmark STATIC micro/support/harness.cpp micro/support/preset_network.cpp micro/support/required_work.cpp micro/support/thread_timing.cpp)
+add_library(prl_benchmark STATIC micro/support/harness.cpp micro/support/preset_network.cpp micro/support/required_work.cpp
+  micro/support/strict_reporter.cpp micro/support/thread_timing.cpp)
 try_run(probe_status probe_built SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/micro/support/thread_timing_probe.cpp NO_CACHE
   LINK_LIBRARIES benchmark::benchmark COMPILE_OUTPUT_VARIABLE probe_log RUN_OUTPUT_STDOUT_VARIABLE thread_timing)
 if(NOT probe_built OR NOT probe_status EQUAL 0)
@@ -41,7 +42,7 @@ if(TARGET prl_mujoco_headers)
 endif()
 
 # Programs that also have benchmarks of MPI ranks.
-add_library(prl_mpi_benchmark STATIC micro/support/mpi_harness.cpp)
+add_library(prl_mpi_benchmark STATIC micro/support/isolated_rounds.cpp micro/support/mpi_harness.cpp)
 target_link_libraries(prl_mpi_benchmark PUBLIC prl_benchmark prl_mpi prl_runner)
 
 prl_add_benchmark(micro/transport prl_mpi_benchmark)
@@ -51,7 +52,7 @@ prl_add_benchmark(micro/parameter_meetings prl_mpi_benchmark)
 prl_add_benchmark(micro/parameter_server prl_mpi_benchmark)
 prl_add_benchmark(micro/table_agreements prl_mpi_benchmark)
 prl_add_benchmark(micro/training_round prl_mpi_benchmark)
-target_sources(training_round PRIVATE micro/round_matrix.cpp micro/support/isolated_rounds.cpp micro/support/timed_rounds.cpp)
+target_sources(training_round PRIVATE micro/round_matrix.cpp micro/support/timed_rounds.cpp)
 
 add_subdirectory(limits)
 add_subdirectory(steady)

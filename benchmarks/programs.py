@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import subprocess
+import tempfile
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from benchmarks.table import short_name
-from prl.launcher import OUTPUT, BenchmarkError, run_for_document
+from benchmarks.table import short_name, was_not_run
+from prl.launcher import OUTPUT, BenchmarkError, Child
 
 _LIST_TIMEOUT_SECONDS = 60
+_ROWS_OF_A_LAUNCH = 400  # their names become one regular expression, whose length is limited
 # Of MPI ranks, as benchmarks/micro/support/mpi_harness.hpp names them; these are listed here and run under mpirun.
 _MPI_NAME = re.compile(r"/mpi[^/]*/.*\b(?:ranks|workers|members):(\d+)")
 
@@ -53,10 +56,11 @@ def _names(program: Path) -> list[str]:
 
 
 def launches(benchmarks: Sequence[Benchmark]) -> list[list[Benchmark]]:
-    """What runs in one launch: all of a program's that need no MPI together, each of MPI ranks alone, because MPI is
-    started once in a process."""
-    together = [b for b in benchmarks if b.ranks == 0]
-    return ([together] if together else []) + [[b] for b in benchmarks if b.ranks > 0]
+    """What runs in one launch: a program's rows that need no MPI together, and each MPI row alone. A failing rank ends
+    its whole job, and the programs of older commits can run only one training in a job."""
+    local = [b for b in benchmarks if b.ranks == 0]
+    together = [local[first : first + _ROWS_OF_A_LAUNCH] for first in range(0, len(local), _ROWS_OF_A_LAUNCH)]
+    return together + [[b] for b in benchmarks if b.ranks > 0]
 
 
 def mpirun(ranks: int) -> list[str]:
@@ -67,8 +71,31 @@ def mpirun(ranks: int) -> list[str]:
     return [*words, "--allow-run-as-root"] if os.geteuid() == 0 else words
 
 
+def _document_of(name: str, command: Sequence[str], timeout_seconds: float) -> dict[str, Any]:
+    """A program in which a row failed exits with 1, but its document still holds the other rows."""
+    with tempfile.TemporaryDirectory() as folder:
+        output = Path(folder, "out.json")
+        try:
+            child = Child([word.replace(OUTPUT, str(output)) for word in command], timeout_seconds)
+        except FileNotFoundError as error:
+            remedy = "; mpirun is in Debian's openmpi-bin" if command[0] == "mpirun" else ""
+            raise BenchmarkError(f"{name}: {command[0]} is missing{remedy}") from error
+        with child:
+            status = child.finish()
+            reason = child.reason() if status != 0 else "the program wrote no JSON"
+        try:
+            document = dict(json.loads(output.read_text(encoding="utf-8")))
+        except (FileNotFoundError, ValueError) as error:
+            raise BenchmarkError(f"{name}: {reason}") from error
+    has_failed_row = any(row.get("error_occurred") and not was_not_run(row) for row in document["benchmarks"])
+    if status != 0 and not has_failed_row:
+        raise BenchmarkError(f"{name}: {reason}")
+    return document
+
+
 def run_launch(benchmarks: Sequence[Benchmark], options: Sequence[str], timeout_seconds: float) -> dict[str, Any]:
-    """Runs them, which are of one program, and returns Google Benchmark's document. Raises BenchmarkError."""
+    """Runs them, which are of one program, and returns Google Benchmark's document, failed rows included.
+    Raises BenchmarkError."""
     first = benchmarks[0]
     # Under mpirun names get what Google Benchmark adds for iterations and clock.
     names = "|".join(re.escape(b.name).replace(r"\-", "-") for b in benchmarks)
@@ -80,7 +107,7 @@ def run_launch(benchmarks: Sequence[Benchmark], options: Sequence[str], timeout_
         "--benchmark_out_format=json",
         *options,
     ]
-    document = run_for_document(first.program.name, command, timeout_seconds)
+    document = _document_of(first.program.name, command, timeout_seconds)
     measured = {short_name(str(result["name"])) for result in document["benchmarks"]}
     if missing_names := [short_name(b.name) for b in benchmarks if short_name(b.name) not in measured]:
         raise BenchmarkError(f"{first.program.name} measured no {', '.join(missing_names)}")

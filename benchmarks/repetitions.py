@@ -16,7 +16,7 @@ REPETITIONS = 5
 
 
 def repeated(launch: Sequence[Benchmark], repetitions: int, min_time_seconds: float) -> list[str]:
-    """Google Benchmark's options; the time is a repetition's. Ranks of MPI need the same order, so theirs is not random."""
+    """Google Benchmark's options; the time is a repetition's. An MPI row is alone in its launch, so it has no order."""
     options = [f"--benchmark_min_time={min_time_seconds}"]
     if repetitions > 1:
         options.append(f"--benchmark_repetitions={repetitions}")

@@ -120,6 +120,7 @@ RULES = (
         "gradients read and sums written once in shared memory, or 2 S (P - 1) bytes by messages, and two hand-overs",
         required,
     ),
+    Rule("collection/rollouts/", "flops of acting by multiply-adds from registers; the steps come on top", required),
     Rule("collection/", "weights read once and a hand-over each way; that another core has them comes on top", required),
     Rule("meeting/", "a member's bytes by messages, and in rounds a hand-over; averaging comes on top", required),
     Rule(

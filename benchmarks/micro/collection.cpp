@@ -7,17 +7,28 @@
 // give both parts to one of them.
 // The time is worker 0's, from the beginning of the round to the other one's answer; the learner's writing is not in it.
 // A worker that reads any other weight than the learner's fails the benchmark.
+//
+// Rollouts without learning, 128 steps in each of 16 environments of CartPole-v1 with a 64x64 policy:
+//
+//   collection/rollouts/serial|threads|threads_pipelined/workers:W
 #include <algorithm>
 #include <atomic>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "benchmarks/micro/support/harness.hpp"
+#include "benchmarks/micro/support/isolated_rounds.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
+#include "benchmarks/micro/support/preset_network.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
+#include "benchmarks/micro/support/strict_reporter.hpp"
 #include "parallel/collect/mpi/mpi_collector.hpp"
 #include "parallel/collect/process_collector.hpp"
+#include "parallel/collect/serial_collector.hpp"
+#include "parallel/collect/thread_collector.hpp"
+#include "parallel/schedule/collecting_ahead.hpp"
 
 namespace prl {
 namespace {
@@ -112,6 +123,58 @@ void register_weights(const std::string& name, Weights weights, std::optional<Mp
   }
 }
 
+constexpr int kEnvironments = 16;
+constexpr int kSteps = 128;
+
+template <typename LockStepCollector>
+void time_rollouts(const PresetNetwork& network, int workers, bool pipelined, RoundMeasurements& measurements) {
+  CollectionPlan plan;
+  plan.workers = workers;
+  plan.environments = kEnvironments;
+  plan.beside = pipelined ? 1 : 0;
+  plan.parameter_count = network.layout.acting_count;
+  plan.layout = {kSteps, network.layout.spec.step_observation_size(), network.layout.spec.step_action_size()};
+  const ActorFactory actors = network.environment->actors({.layout = network.layout, .seed = 1, .step_cost = {}});
+  const std::atomic<bool> stop{false};
+  std::unique_ptr<Collector> collector = std::make_unique<LockStepCollector>(plan, actors);
+  if (pipelined) {
+    collector =
+        std::make_unique<CollectingAhead>(plan, environments_of(0, workers, kEnvironments), std::move(collector),
+                                          std::numeric_limits<long>::max(), [](long /*round*/) { return false; });
+  }
+  std::copy_n(network.parameters.data(), plan.parameter_count, collector->parameters().data());
+  collector->collect(stop);  // starts the threads
+  const double cpu_seconds_before = process_cpu_seconds();
+  for (double& seconds : measurements.seconds) {
+    const double start_seconds = monotonic_seconds();
+    collector->collect(stop);
+    seconds = monotonic_seconds() - start_seconds;
+  }
+  measurements.cpu_seconds = process_cpu_seconds() - cpu_seconds_before;
+}
+
+// Timed in a child, because oneTBB's threads would keep this process from forking the workers of other rows.
+template <typename LockStepCollector>
+void register_rollouts(const std::string& mode, int workers) {
+  const auto measure_rollouts = [=](benchmark::State& state) {
+    const PresetNetwork network = make_preset_network("sb3", "CartPole-v1", 1);
+    const auto run = [&](RoundMeasurements& measurements) {
+      time_rollouts<LockStepCollector>(network, workers, mode.ends_with("pipelined"), measurements);
+    };
+    measure_in_child(static_cast<std::size_t>(state.max_iterations), run, [&](const RoundMeasurements& measurements) {
+      auto seconds = measurements.seconds.begin();
+      while (state.KeepRunning()) state.SetIterationTime(*seconds++);
+      set_cpu_seconds(state, measurements.cpu_seconds);
+    });
+    set_rate(state, "steps/s", static_cast<double>(state.iterations()) * kSteps * kEnvironments);
+    label_oversubscribed(state, workers);
+    const int cores = cores_at_work(workers);
+    require(state, {.flops = kSteps * kEnvironments * forward_flops(network.layout) / cores, .cores = cores});
+  };
+  register_local("collection/rollouts/" + mode + "/workers:" + std::to_string(workers), measure_rollouts,
+                 Clock::kManual);
+}
+
 }  // namespace
 }  // namespace prl
 
@@ -120,5 +183,8 @@ int main(int argc, char** argv) {
   if (prl::launched_by_mpi()) session.emplace();
   prl::register_weights("collection/weights/new", prl::Weights::kNew, session);
   prl::register_weights("collection/weights/unchanged", prl::Weights::kUnchanged, session);
+  prl::register_rollouts<prl::SerialCollector>("serial", 1);
+  prl::register_rollouts<prl::ThreadCollector>("threads", 2);
+  prl::register_rollouts<prl::ThreadCollector>("threads_pipelined", 1);
   return prl::run_benchmarks_of_ranks(argc, argv);
 }

@@ -1,7 +1,7 @@
 // Members that learn by themselves meet on their parameters, those of two separate 256x256 networks (135,000 floats):
 //
 //   meeting/server/threads|mpi/members:2…4   theta <- theta + mean(theta_i - theta) at a synchronous server
-//   meeting/GRAPH/threads|mpi/members:4      a round of gossip: a mean with those that a graph connects
+//   meeting/GRAPH/threads|mpi/members:4      a round of gossip: a mean with those that a graph connects; ring also with 2
 //   meeting/pairs/threads/members:2…4        gossip without rounds: a mean with one that is not asked
 //
 // GRAPH: ring, hypercube, exponential, one-peer, random-pairs, random-peer. Threads send their messages through shared
@@ -137,6 +137,7 @@ int main(int argc, char** argv) {
   std::optional<prl::MpiSession> session;
   if (prl::launched_by_mpi()) session.emplace();
   for (const int members : {2, 4}) prl::register_meeting("server", members, prl::at_a_server, session);
+  prl::register_meeting("ring", 2, prl::over(prl::GossipTopology::kRing), session);
   for (const prl::GossipTopology graph : prl::kGossipTopologies) {
     prl::register_meeting(std::string(name_of(graph)), 4, prl::over(graph), session);
   }

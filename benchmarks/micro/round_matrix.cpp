@@ -4,11 +4,13 @@
 //   ALGORITHM/round/gpu.../workers:1[/kernels:host]   with 64x64 networks; gpu_kernels is --gpu-learner kernels
 //   q-learning|sarsa/round/COLLECT_EXPERIENCE[_AGREEMENT]/workers:W   16,384 updates of FrozenLake-v1's table
 //
-// Each takes CartPole-v1 where it can, else Pendulum-v1 or simple_spread_v4.
+// Each takes CartPole-v1 where it can, else Pendulum-v1 or simple_spread_v4. W goes up to the machine's cores. REINFORCE has
+// a learning rate of 0, because its rounds are whole episodes, which would grow as it learns.
 #include <algorithm>
 
 #include "algorithms/descriptor.hpp"
 #include "benchmarks/micro/support/harness.hpp"
+#include "benchmarks/micro/support/strict_reporter.hpp"
 #include "benchmarks/micro/support/timed_rounds.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "runner/cli/train_options.hpp"
@@ -36,10 +38,14 @@ TrainOptions options_of(const Cell& cell, int workers) {
   return options;
 }
 
-void measure(benchmark::State& state, const TrainOptions& options) {
-  RunConfiguration c = configure(options);
+void measure(benchmark::State& state, RunConfiguration c) {
   for (const SettingField& field : fields_of(c.rule)) {
-    if (field.name == "learning_starts") *std::get<int*>(field.value) = 0;
+    if (field.name == "learning_rate" && c.episodes_per_round() > 0) *std::get<float*>(field.value) = 0.0F;
+    if (field.name == "learning_starts") {
+      *std::get<int*>(field.value) = 0;
+      // The more workers share a round, the more rounds pass until each one's replay buffer holds a batch.
+      if (c.learns_from_parts()) c.warmup_rounds = (c.workers + 1) / 2;
+    }
   }
   if (c.collect == CollectMode::kGpu && !c.needs_gpu()) state.SetLabel(kHostKernelsLabel);
   time_rounds(state, c);
@@ -62,7 +68,7 @@ void register_gpu(const std::string& stem, TrainOptions options) {
           } catch (const std::runtime_error& error) {
             return skip_as_not_run(state, error.what());
           }
-          measure(state, options);
+          measure(state, configure(options));
         });
   }
 }
@@ -77,7 +83,9 @@ void register_cell(const Cell& cell) {
     if (cell.algorithm == "ppo" && cell.mode.schedule == Schedule::kLockStep) register_gpu(stem + "_kernels", options);
   } else if (cell.algorithm != "ppo") {
     register_workers(stem, options.base.workers, collect == CollectMode::kMpi ? options.base.ranks() : 0, "",
-                     [options](benchmark::State& state) { measure(state, options); });
+                     [options](benchmark::State& state) { measure(state, configure(options)); });
+    const auto configured = [options] { return configure(options); };
+    register_sweep(stem, cell.mode, configured().environments, {}, configured, measure);
   }
 }
 
@@ -86,23 +94,31 @@ void measure_table(benchmark::State& state, TabularOptions options) {
   const TabularConfiguration c = configure(options);
   const auto run = [&c](RoundMeasurements& measurements) {
     const std::atomic<bool> stop{false};
+    const double cpu_seconds_before = process_cpu_seconds();
     const auto result = run_tabular(
         c, stop, [](const TabularPoint&) {}, [](const TabularResult&) {});
+    measurements.cpu_seconds = process_cpu_seconds() - cpu_seconds_before;
     if (result) std::ranges::fill(measurements.seconds, kTableSteps / result->updates_per_second());
   };
   if (!time_iterations(state, c.collect == CollectMode::kMpi, run)) return;
   set_rate(state, "updates/s", static_cast<double>(state.iterations() * kTableSteps));
 }
 
-void register_cell(const TabularCell& cell) {
+void register_cell(const TabularCell& cell, int workers) {
   TabularOptions options;
   options.algorithm = name_of(cell.rule);
   options.agreement = cell.agreement;
   options.base.collect = cell.collect;
   options.base.experience = cell.experience;
-  options.base.workers = cell.collect == CollectMode::kSerial ? 1 : 2;
+  options.base.workers = workers;
   options.steps = kTableSteps;
-  const TabularConfiguration c = configure(options);
+  TabularConfiguration c;
+  try {
+    c = configure(options);
+  } catch (const UsageError&) {
+    if (workers <= 2) throw;
+    return;  // the table cannot be divided among so many
+  }
   std::string mode = name_of(cell.collect) + "_" + name_of(cell.experience);
   if (cell.agreement != TableAgreement::kNone) mode.append("_").append(name_of(cell.agreement));
   register_workers(options.algorithm + "/round/" + mode, c.workers,
@@ -117,7 +133,9 @@ void register_round_matrix() {
     if (cell.available) register_cell(cell);
   }
   for (const TabularCell& cell : all_tabular_cells()) {
-    if (cell.available) register_cell(cell);
+    if (!cell.available) continue;
+    const std::set<int> counts = cell.collect == CollectMode::kSerial ? std::set{1} : worker_counts();
+    for (const int workers : counts) register_cell(cell, workers);
   }
 }
 

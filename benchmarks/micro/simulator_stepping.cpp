@@ -114,6 +114,12 @@ struct Team {
 // Repetitions of one row keep their interpreters, which take longer to start than a repetition does.
 std::optional<Team> last_team;
 
+// A simulator that is not installed is no failure. Its error says how to install it.
+void skip(benchmark::State& state, const std::string& error) {
+  if (error.find("pip install") != std::string::npos) return skip_as_not_run(state, error);
+  state.SkipWithError(error.c_str());
+}
+
 void step_simulators(benchmark::State& state, const std::string& name, int count, int steps) try {
   if (!last_team || last_team->name != name || std::ssize(last_team->workers) != count) last_team.emplace(name, count);
   const auto& entry = last_team->entry;
@@ -123,7 +129,7 @@ void step_simulators(benchmark::State& state, const std::string& name, int count
   set_rate(state, "steps/s", static_cast<double>(state.iterations()) * steps * kEnvironments);
   label_oversubscribed(state, count);
 } catch (const EnvironmentError& error) {
-  state.SkipWithError(error.what());
+  skip(state, error.what());
 }
 
 void step_bare(benchmark::State& state, const MujocoTask& task) try {
@@ -140,7 +146,7 @@ void step_bare(benchmark::State& state, const MujocoTask& task) try {
   }
   set_rate(state, "steps/s", static_cast<double>(state.iterations()) * kMujocoTimeLimit);
 } catch (const EnvironmentError& error) {
-  state.SkipWithError(error.what());
+  skip(state, error.what());
 }
 
 void register_stepping(const std::string& environment, int workers, int steps) {

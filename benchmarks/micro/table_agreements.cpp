@@ -21,6 +21,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
+#include "benchmarks/micro/support/strict_reporter.hpp"
 #include "runner/tabular/tabular_run.hpp"
 
 namespace prl {
@@ -70,13 +71,14 @@ RequiredWork work_of(const TabularConfiguration& c, double bytes, double meeting
 }
 
 void learn(benchmark::State& state, TabularConfiguration c) {
-  if (c.collect == CollectMode::kMpi && !can_start_mpi(state)) return;
   const auto iterations = static_cast<double>(state.max_iterations);
   c.steps = kSteps * static_cast<std::uint64_t>(state.max_iterations);
   c.look_every = c.steps;
   const std::atomic<bool> stop{false};
+  const double cpu_seconds_before = process_cpu_seconds();
   const std::optional<TabularResult> result = run_tabular(
       c, stop, [](const TabularPoint&) {}, [](const TabularResult&) {});
+  set_cpu_seconds(state, process_cpu_seconds() - cpu_seconds_before);
   // Ranks after 0 have none; what they report is not printed.
   while (state.KeepRunning()) state.SetIterationTime(result ? result->seconds / iterations : 1.0);
   if (!result) return;

@@ -97,15 +97,24 @@ void register_round(const ParallelMode& mode, int workers, const std::string& co
                    cost == "none" ? "" : "/" + cost, [=](benchmark::State& state) { measure(state, c); });
 }
 
+void register_more_workers(const ParallelMode& mode, const std::set<int>& present) {
+  const auto configure = [] { return configuration_of("d4"); };
+  register_sweep("ppo/round/" + mode_name(mode), mode, configure().environments, present, configure, measure);
+}
+
 void register_rounds(const ParallelMode& mode) {
   if (mode.collect == CollectMode::kSerial) {
     for (const char* const cost : {"none", "wait:100us"}) register_round(mode, 1, cost);
+    register_more_workers(mode, {});
     return;
   }
   const bool lock_step = mode.schedule == Schedule::kLockStep;
   register_round(mode, 2, "none");
   if (lock_step && (mode.agreement == Agreement::kNone || mode.agreement == Agreement::kAllReduce)) {
     register_round(mode, 4, "none");
+    register_more_workers(mode, {4});
+  } else {
+    register_more_workers(mode, {});
   }
   if (mode.agreement != Agreement::kNone) return;
   register_round(mode, 4, "wait:100us");

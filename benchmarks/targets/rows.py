@@ -48,7 +48,7 @@ def repeated_row(name: str, setting: Setting, program: str, benchmarks: Sequence
         f"--benchmark_filter=^({names})(/iterations:[0-9]+)?(/manual_time|/real_time)?$",
         f"--benchmark_out={OUTPUT}",
         "--benchmark_out_format=json",
-        *repeated(made, 1 if made[0].ranks else REPETITIONS, 0.02 if setting.quick else 0.1),
+        *repeated(made, REPETITIONS, 0.02 if setting.quick else 0.1),
     ]
     return Row(name, command, lambda document: _of_repetitions(document, counters))
 

@@ -49,7 +49,7 @@ ON_TWO_CORES = {
 
 
 def rows(setting: Setting) -> list[Row]:
-    """One a program, and one a benchmark of MPI ranks, since MPI starts once in a process."""
+    """One a program, and one a benchmark of MPI ranks."""
     launches: dict[str, tuple[str, list[str]]] = {}
     for group in (LIMITS, ON_ONE_CORE, ON_TWO_CORES if setting.usable_cores >= 2 else {}):
         for program, name in ((program, name) for program, names in group.items() for name in names):

@@ -1,8 +1,13 @@
 #include "benchmarks/micro/support/harness.hpp"
 
+#include <algorithm>
+#include <exception>
+#include <iostream>
 #include <string_view>
 #include <vector>
 
+#include "benchmarks/micro/support/flags.hpp"
+#include "benchmarks/micro/support/silent_reporter.hpp"
 #include "benchmarks/micro/support/thread_timing.hpp"
 #include "build_info.hpp"
 #include "parallel/transport/usable_cores.hpp"
@@ -24,41 +29,46 @@ void add_context() {
   benchmark::AddCustomContext("threads", "1, or as many as the name says");
 }
 
-class SilentReporter final : public benchmark::BenchmarkReporter {
- public:
-  SilentReporter() {
-    SetOutputStream(&nowhere_);
-    SetErrorStream(&nowhere_);
-  }
-  // False would end the run.
-  bool ReportContext(const Context& /*context*/) override { return true; }
-  void ReportRuns(const std::vector<Run>& /*runs*/) override {}
-
- private:
-  std::ostream nowhere_{nullptr};
-};
-
 bool parse_flags(int argc, char** argv) {
   benchmark::Initialize(&argc, argv);
   return !benchmark::ReportUnrecognizedArguments(argc, argv);
 }
 
-bool names_output(std::string_view argument) { return argument.starts_with("--benchmark_out"); }
+// The library answers an unknown value with its usage and status 0.
+bool check_choice(const std::vector<std::string>& arguments, const std::string& flag,
+                  const std::vector<std::string_view>& choices) {
+  const std::string value = benchmark_flag(arguments, flag);
+  if (value.empty() || std::ranges::find(choices, value) != choices.end()) return true;
+  std::cerr << "--benchmark_" << flag << " is '" << value << "', but must be one of:";
+  for (const std::string_view choice : choices) std::cerr << ' ' << choice;
+  std::cerr << '\n';
+  return false;
+}
 
 }  // namespace
 
-int run_benchmarks(int argc, char** argv) {
+int run_benchmarks(int argc, char** argv) try {
+  // Further copies under mpirun would disturb the first one and overwrite its file.
+  if (!is_first_rank()) return 0;
   add_context();
   const std::vector<std::string> arguments(argv, argv + argc);
+  for (const char* flag : {"format", "out_format"}) {
+    if (!check_choice(arguments, flag, {"console", "json", "csv"})) return 2;
+  }
+  if (!check_choice(arguments, "time_unit", {"ns", "us", "ms", "s"})) return 2;
   if (!parse_flags(argc, argv)) return 2;
-  run_with_wall_clock_timing(arguments);
+  const int status = run_with_wall_clock_timing(arguments);
   benchmark::Shutdown();
-  return 0;
+  return status;
+} catch (const std::exception& error) {
+  std::cerr << "A benchmark failed: " << error.what() << '\n';
+  return 1;
 }
 
 int run_benchmarks_silently(int argc, char** argv) {
   std::vector<char*> arguments(argv, argv + argc);
-  std::erase_if(arguments, [](const char* argument) { return names_output(argument); });
+  std::string no_file = "--benchmark_out=";  // overrides BENCHMARK_OUT too
+  arguments.push_back(no_file.data());
   const int count = static_cast<int>(arguments.size());
   arguments.push_back(nullptr);
   if (!parse_flags(count, arguments.data())) return 2;

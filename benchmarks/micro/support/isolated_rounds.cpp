@@ -28,12 +28,11 @@ int wait_for(pid_t child) {
 
 void measure_in_child(std::size_t rounds, const std::function<void(RoundMeasurements&)>& measure,
                       const std::function<void(const RoundMeasurements&)>& take) {
-  SharedRegion region("measurements", SharedRegion::bytes_for<double>(rounds) + SharedRegion::bytes_for<double>(1) +
-                                          SharedRegion::bytes_for<long>(1) +
+  SharedRegion region("measurements", SharedRegion::bytes_for<double>(rounds) +
+                                          SharedRegion::bytes_for<RoundMeasurements>(1) +
                                           SharedRegion::bytes_for<char>(kMessageBytes));
-  RoundMeasurements measurements{region.carve<double>(rounds), 0.0};
-  double& share = region.make<double>(0.0);
-  long& steps = region.make<long>(0);
+  auto& measurements = region.make<RoundMeasurements>();
+  measurements.seconds = region.carve<double>(rounds);
   const std::span<char> message = region.carve<char>(kMessageBytes);
   std::fflush(nullptr);
   const pid_t parent = ::getpid();
@@ -44,8 +43,6 @@ void measure_in_child(std::size_t rounds, const std::function<void(RoundMeasurem
     if (::getppid() != parent) ::_exit(1);
     try {
       measure(measurements);
-      share = measurements.communication_share;
-      steps = measurements.steps;
     } catch (const std::exception& error) {
       std::strncpy(message.data(), error.what(), kMessageBytes - 1);
     }
@@ -54,8 +51,6 @@ void measure_in_child(std::size_t rounds, const std::function<void(RoundMeasurem
   if (wait_for(child) != 0) {
     throw std::runtime_error(message[0] != '\0' ? message.data() : "the measuring process was ended by a signal");
   }
-  measurements.communication_share = share;
-  measurements.steps = steps;
   take(measurements);
 }
 

@@ -12,7 +12,8 @@ namespace prl {
 struct RoundMeasurements {
   std::span<double> seconds;
   double communication_share = 0.0;
-  long steps = 0;  // of all those rounds
+  long steps = 0;            // of all those rounds
+  double cpu_seconds = 0.0;  // of the measuring process, in all those rounds
 };
 
 // Forks, lets the child fill the seconds of `rounds` rounds, and calls `take` with them in this process. Throws

@@ -4,8 +4,8 @@
 // they run where it was started by `mpirun -n N`, and everywhere else are skipped with that hint. Under mpirun nothing
 // else runs.
 //
-// All ranks run the same fixed number of iterations. Times are set by hand and are those of the slowest rank, which is
-// found outside the timed region. Only rank 0 prints and writes.
+// Rank 0 alone obeys Google Benchmark's flags, prints and writes. Before each run it tells the other ranks the row and the
+// number of iterations. MPI stays initialised from the first row to the last, and a row's own MpiSession joins it.
 #pragma once
 
 #include <benchmark/benchmark.h>
@@ -25,7 +25,8 @@ enum class Clock { kWall, kManual };
 // A benchmark of this process, its threads and its children. Not registered under mpirun.
 void register_local(const std::string& name, const BenchmarkFunction& function, Clock clock = Clock::kWall);
 
-// A benchmark of `ranks` ranks, of which `function` is called on each.
+// A benchmark of `ranks` ranks, of which `function` is called on each. Under mpirun its name ends in
+// `/iterations:N/manual_time`, as in stored results. N only names the row: the flags decide how many iterations run.
 void register_mpi(const std::string& name, int ranks, benchmark::IterationCount iterations,
                   const BenchmarkFunction& function);
 
@@ -33,11 +34,11 @@ void register_mpi(const std::string& name, int ranks, benchmark::IterationCount 
 // where it was done.
 bool can_start_mpi(benchmark::State& state);
 
-// run_benchmarks() (benchmarks/micro/support/harness.hpp), or its silent form on ranks other than 0.
+// run_benchmarks() (benchmarks/micro/support/harness.hpp) on rank 0, which the other ranks follow.
 int run_benchmarks_of_ranks(int argc, char** argv);
 
 // Runs the benchmark in batches of `batch` iterations that all ranks begin together, and takes the slowest rank's time of
-// each. `iterations` are a multiple of `batch`.
+// each. The last batch may be shorter.
 void measure_ranks(benchmark::State& state, const MpiSession& session, benchmark::IterationCount batch,
                    const std::function<void(benchmark::IterationCount)>& run);
 

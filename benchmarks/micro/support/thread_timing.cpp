@@ -2,8 +2,11 @@
 
 #include <benchmark/benchmark.h>
 
-#include <cstdlib>
+#include <iostream>
 #include <memory>
+
+#include "benchmarks/micro/support/flags.hpp"
+#include "benchmarks/micro/support/strict_reporter.hpp"
 
 namespace prl {
 namespace {
@@ -46,16 +49,6 @@ class WallClockReporter final : public Reporter {
   Reporter& inner_;
 };
 
-// The library does not tell the values of its flags.
-std::string flag(const std::vector<std::string>& arguments, const std::string& prefix, const char* variable) {
-  const char* preset = std::getenv(variable);
-  std::string value = preset != nullptr ? preset : "";
-  for (const std::string& argument : arguments) {
-    if (argument.starts_with(prefix)) value = argument.substr(prefix.size());
-  }
-  return value;
-}
-
 std::unique_ptr<Reporter> file_reporter(const std::string& format) {
   if (format == "console") return std::make_unique<benchmark::ConsoleReporter>(benchmark::ConsoleReporter::OO_None);
 #pragma GCC diagnostic push
@@ -67,12 +60,22 @@ std::unique_ptr<Reporter> file_reporter(const std::string& format) {
 
 }  // namespace
 
-void run_with_wall_clock_timing(const std::vector<std::string>& arguments) {
-  WallClockReporter terminal(*benchmark::CreateDefaultDisplayReporter());
-  const auto format = file_reporter(flag(arguments, "--benchmark_out_format=", "BENCHMARK_OUT_FORMAT"));
-  WallClockReporter file(*format);
-  benchmark::RunSpecifiedBenchmarks(&terminal,
-                                    flag(arguments, "--benchmark_out=", "BENCHMARK_OUT").empty() ? nullptr : &file);
+int run_with_wall_clock_timing(const std::vector<std::string>& arguments) {
+  StrictReporter strict_terminal(*benchmark::CreateDefaultDisplayReporter(), benchmark_flag(arguments, "format"));
+  WallClockReporter terminal(strict_terminal);
+  const std::string file_format = benchmark_flag(arguments, "out_format");
+  const auto writer = file_reporter(file_format);
+  StrictReporter strict_file(*writer, file_format);
+  WallClockReporter file(strict_file);
+  const bool writes_file = !benchmark_flag(arguments, "out").empty();
+  if (benchmark::RunSpecifiedBenchmarks(&terminal, writes_file ? &file : nullptr) == 0) {
+    std::cerr << "--benchmark_list_tests prints the full names, many of which end in /real_time or /manual_time.\n";
+    return 2;
+  }
+  std::set<std::string> failures = strict_terminal.failures();
+  failures.insert(strict_file.failures().begin(), strict_file.failures().end());
+  for (const std::string& failure : failures) std::cerr << "prl: " << failure << '\n';
+  return failures.empty() ? 0 : 1;
 }
 
 }  // namespace prl

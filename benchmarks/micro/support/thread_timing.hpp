@@ -8,6 +8,7 @@
 namespace prl {
 
 // benchmark::RunSpecifiedBenchmarks() with that meaning, on the terminal and in the file that `arguments` may name.
-void run_with_wall_clock_timing(const std::vector<std::string>& arguments);
+// Returns the exit status: 1 if a row failed, 2 if the filter matches nothing.
+int run_with_wall_clock_timing(const std::vector<std::string>& arguments);
 
 }  // namespace prl

@@ -1,16 +1,20 @@
 #include "benchmarks/micro/support/timed_rounds.hpp"
 
+#include <algorithm>
 #include <atomic>
+#include <stdexcept>
 #include <vector>
 
 #include "benchmarks/micro/support/harness.hpp"
+#include "benchmarks/micro/support/strict_reporter.hpp"
 #include "runner/io/machine.hpp"
 #include "runner/launch/cell_assembly.hpp"
+#include "runner/launch/mpi_launch.hpp"
 
 namespace prl {
 namespace {
 
-constexpr int kMpiRounds = 4;
+constexpr int kIterationsInName = 4;  // see register_mpi()
 
 double moving_seconds(const CommunicationLedger& ledger) {
   double seconds = 0.0;
@@ -20,25 +24,47 @@ double moving_seconds(const CommunicationLedger& ledger) {
   return seconds;
 }
 
-// One round to warm up, then as many as there is room for.
-void run_rounds(RoundRunner& rounds, RoundMeasurements& measurements) {
-  const std::atomic<bool> stop{false};
-  RoundOutcome warm_up;
+RoundOutcome run_round(RoundRunner& rounds) {
+  static const std::atomic<bool> stop{false};
+  RoundOutcome outcome;
+  if (!rounds.run_round(stop, outcome)) throw std::runtime_error("a training round was given up");
+  return outcome;
+}
+
+// Warms up, times as many rounds as there is room for, and finishes the run.
+void run_rounds(const RunConfiguration& configuration, RoundRunner& rounds, RoundMeasurements& measurements) {
   rounds.charge_step_cost(false);
-  rounds.run_round(stop, warm_up);
+  for (int round = 0; round < configuration.warmup_rounds; ++round) run_round(rounds);
   rounds.charge_step_cost(true);
   rounds.reset_communication();
   double total_seconds = 0.0;
   long steps = 0;
+  const double cpu_seconds_before = process_cpu_seconds();
   for (double& seconds : measurements.seconds) {
-    RoundOutcome outcome;
-    rounds.run_round(stop, outcome);
+    const RoundOutcome outcome = run_round(rounds);
     seconds = outcome.seconds.total();
     total_seconds += seconds;
     steps += outcome.environment_steps;
   }
+  measurements.cpu_seconds = process_cpu_seconds() - cpu_seconds_before;
   measurements.communication_share = moving_seconds(rounds.communication()) / total_seconds;
   measurements.steps = steps;
+  if (configuration.rounds > std::ssize(measurements.seconds)) run_round(rounds);
+}
+
+// Each environment keeps its steps, or episodes, a round.
+void set_environments(int environments, RunConfiguration& c) {
+  for (const SettingField& field : fields_of(c.rule)) {
+    if (field.name == "episodes") *std::get<int*>(field.value) = c.episodes_per_round() / c.environments * environments;
+  }
+  c.steps_per_round = c.steps_per_environment() * environments;
+  c.environments = environments;
+}
+
+int ranks_of(const ParallelMode& mode, int workers) {
+  RunConfiguration configuration;
+  set_mode(mode, workers, configuration);
+  return mode.collect == CollectMode::kMpi ? configuration.ranks() : 0;
 }
 
 }  // namespace
@@ -71,6 +97,7 @@ bool time_iterations(benchmark::State& state, bool mpi, const std::function<void
   const auto report = [&state](const RoundMeasurements& measurements) {
     auto seconds = measurements.seconds.begin();
     while (state.KeepRunning()) state.SetIterationTime(*seconds++);
+    set_cpu_seconds(state, measurements.cpu_seconds);
     if (measurements.steps == 0) return;
     set_rate(state, "steps/s", static_cast<double>(measurements.steps));
     state.counters["communication"] = measurements.communication_share;
@@ -91,12 +118,14 @@ bool time_iterations(benchmark::State& state, bool mpi, const std::function<void
 
 bool time_rounds(benchmark::State& state, RunConfiguration configuration) {
   configuration.rounds = static_cast<long>(state.max_iterations);
+  // The last round of these runs differs from the others: nobody collects beside it, or all models are averaged after it.
+  if (configuration.schedule != Schedule::kLockStep || configuration.gossips()) ++configuration.rounds;
   configuration.checkpoint.stop_after_all = 0;
   const NetworkLayout layout(configuration.network);
   if (configuration.oversubscribed(describe_machine())) state.SetLabel("oversubscribed");
   return time_iterations(state, configuration.collect == CollectMode::kMpi, [&](RoundMeasurements& measurements) {
     run_cell(configuration, layout, environment_of(configuration),
-             [&](RoundRunner& rounds) { run_rounds(rounds, measurements); });
+             [&](RoundRunner& rounds) { run_rounds(configuration, rounds, measurements); });
   });
 }
 
@@ -105,9 +134,47 @@ void register_workers(const std::string& stem, int workers, int ranks, const std
   const std::string name = stem + "/workers:" + std::to_string(workers) +
                            (ranks > workers ? "/ranks:" + std::to_string(ranks) : "") + suffix;
   if (ranks > 0) {
-    register_mpi(name, ranks, kMpiRounds, function);
+    register_mpi(name, ranks, kIterationsInName, function);
   } else {
     register_local(name, function, Clock::kManual);
+  }
+}
+
+std::set<int> worker_counts() {
+  std::set<int> counts = {2};
+  if (const int ranks = launched_ranks(); ranks > 0) {
+    // In some modes one rank is the learner or the server.
+    counts.insert({std::max(2, ranks - 1), std::max(2, ranks)});
+    return counts;
+  }
+  static const int cores = describe_machine().physical_cores;
+  for (int workers = 4; workers < cores; workers *= 2) counts.insert(workers);
+  counts.insert(std::max(2, cores));
+  return counts;
+}
+
+void register_sweep(const std::string& stem, const ParallelMode& mode, int environments, const std::set<int>& present,
+                    const std::function<RunConfiguration()>& configure,
+                    const std::function<void(benchmark::State&, const RunConfiguration&)>& measure) {
+  const bool serial = mode.collect == CollectMode::kSerial;
+  std::set<int> serial_environments = {environments};
+  for (const int count : worker_counts()) {
+    if (count == 2 || present.contains(count)) continue;
+    const int shared = (environments + count - 1) / count * count;
+    if (serial && !serial_environments.insert(shared).second) continue;
+    const int workers = serial ? 1 : count;
+    const std::string suffix = shared == environments ? "" : "/environments:" + std::to_string(shared);
+    register_workers(stem, workers, ranks_of(mode, workers), suffix, [=](benchmark::State& state) {
+      RunConfiguration configuration = configure();
+      set_mode(mode, workers, configuration);
+      set_environments(shared, configuration);
+      try {
+        validate(configuration);
+      } catch (const UsageError& error) {
+        return skip_as_not_run(state, error.what());
+      }
+      measure(state, configuration);
+    });
   }
 }
 

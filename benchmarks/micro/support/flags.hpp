@@ -1,0 +1,32 @@
+// How the program was started: the values of Google Benchmark's flags, which the library does not tell, and its MPI rank.
+#pragma once
+
+#include <cctype>
+#include <cstdlib>
+#include <string>
+#include <vector>
+
+namespace prl {
+
+// The value of the last --benchmark_NAME=..., or else of the variable BENCHMARK_NAME. Empty if neither is given.
+inline std::string benchmark_flag(const std::vector<std::string>& arguments, const std::string& name) {
+  std::string variable = "BENCHMARK_";
+  for (const char letter : name) variable += static_cast<char>(std::toupper(letter));
+  const char* preset = std::getenv(variable.c_str());
+  std::string value = preset != nullptr ? preset : "";
+  const std::string prefix = "--benchmark_" + name + "=";
+  for (const std::string& argument : arguments) {
+    if (argument.starts_with(prefix)) value = argument.substr(prefix.size());
+  }
+  return value;
+}
+
+// From the environment, because most programs do not link MPI. True without a launcher.
+inline bool is_first_rank() {
+  for (const char* name : {"OMPI_COMM_WORLD_RANK", "PMI_RANK", "MV2_COMM_WORLD_RANK", "PMIX_RANK"}) {
+    if (const char* rank = std::getenv(name)) return std::string(rank) == "0";
+  }
+  return true;
+}
+
+}  // namespace prl
