@@ -17,10 +17,12 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks.ending import end_with
+from benchmarks.filters import matching, nearest_names
 from benchmarks.limits.shares import Shares
 from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, launches, run_launch
 from prl.machine_load import Load, LoadWatch
 from benchmarks.repetitions import REPETITIONS, fastest, in_order, is_measurement, repeated
+from benchmarks.speedup import summarise, with_serial_rows
 from benchmarks.table import render, short_name, was_not_run
 from experiments.running.freshness import write_json, write_whole
 
@@ -32,12 +34,13 @@ _BY_FILTER = re.compile(r"^(?!ppo/)[^/]+/round/|^gpu/|^ppo/round/gpu|/update/(ls
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="benchmarks.run_all", description=__doc__.splitlines()[0])
-    parser.add_argument("--filter", default=".", metavar="REGEX", help="run only names that this matches somewhere")
+    parser.add_argument("--filter", default=".", metavar="REGEX",
+                        help="run the names that this matches, and their serial rows; --filter=-REGEX excludes")  # fmt: skip
     parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
     parser.add_argument("--output", type=Path, default=ROOT / "results" / "bench", metavar="DIR",
                         help="default: results/bench")  # fmt: skip
     parser.add_argument("--repetitions", type=int, default=REPETITIONS, metavar="N",
-                        help=f"of each benchmark; MPI ranks run once (default: {REPETITIONS})")  # fmt: skip
+                        help=f"of each benchmark (default: {REPETITIONS})")  # fmt: skip
     parser.add_argument("--min-time", type=float, default=0.1, metavar="SECONDS",
                         help="least time of a repetition (default: 0.1)")  # fmt: skip
     parser.add_argument("--list", action="store_true", help="only print the names")
@@ -45,15 +48,14 @@ def parse_arguments() -> argparse.Namespace:
 
 
 def select(everything: list[Benchmark], pattern: str) -> list[Benchmark]:
-    """Raises BenchmarkError, which lists what there is, where nothing matches."""
+    """Raises BenchmarkError, which suggests the nearest names, where nothing matches."""
     try:
-        regex = re.compile(pattern)
+        chosen = matching(everything, pattern)
     except re.error as error:
         raise BenchmarkError(f"--filter '{pattern}' is no regular expression: {error}") from error
-    chosen = [b for b in everything if regex.search(short_name(b.name))]
     if not chosen:
-        names = "\n  ".join(short_name(b.name) for b in everything)
-        raise BenchmarkError(f"--filter '{pattern}' matches none of the benchmarks:\n  {names}")
+        names = "\n  ".join(nearest_names(everything, pattern))
+        raise BenchmarkError(f"--filter '{pattern}' matches none of the benchmarks. The nearest names are:\n  {names}")
     return chosen
 
 
@@ -65,7 +67,7 @@ def run_program(
     failures = []
     for launch in launches(benchmarks):
         try:
-            options = repeated(launch, 1 if launch[0].ranks else repetitions, min_time_seconds)
+            options = repeated(launch, repetitions, min_time_seconds)
             part = run_launch(launch, options, _TIMEOUT_SECONDS)
         except BenchmarkError as error:
             failures.append(str(error))
@@ -91,7 +93,7 @@ def report(programs: dict[str, list[dict[str, Any]]], shares: Shares, load: Load
         print(f"\n{render(results)}")
     figure = folder / "benchmarks.svg"
     write_whole(figure, benchmark_figure(programs))
-    if len(matrix := speedups(programs.get("training_round", []))) > 1:
+    if matrix := speedups(programs.get("training_round", [])):
         write_whole(folder / "speedups.svg", matrix_figure(matrix))
         print(f"\nbench: speedup by algorithm and mode in {folder / 'speedups.svg'}")
     print(f"\nbench: {load.text()}")
@@ -106,15 +108,19 @@ def report(programs: dict[str, list[dict[str, Any]]], shares: Shares, load: Load
 
 def main() -> int:
     arguments = parse_arguments()
-    chosen = select(find_benchmarks(arguments.build / "benchmarks"), arguments.filter)
+    everything = find_benchmarks(arguments.build / "benchmarks")
+    chosen = select(everything, arguments.filter)
     if arguments.list:
         print("\n".join(short_name(b.name) for b in chosen))
         return 0
     if arguments.filter == ".":
         chosen = [b for b in chosen if not _BY_FILTER.search(b.name)]
+    chosen = with_serial_rows(chosen, everything)
     if arguments.repetitions < 1 or not arguments.min_time > 0:
         raise BenchmarkError("give --repetitions of 1 or more and a --min-time above 0")
     arguments.output.mkdir(parents=True, exist_ok=True)
+    for figure in ("benchmarks.svg", "speedups.svg"):
+        (arguments.output / figure).unlink(missing_ok=True)
     shares, watch = Shares(arguments.build), LoadWatch()
     programs: dict[str, list[dict[str, Any]]] = {}
     failures: list[str] = []
@@ -128,7 +134,7 @@ def main() -> int:
         if document["benchmarks"]:
             shares.add_to(document["benchmarks"])
             write_json(file, document)
-            programs[program.name] = fastest(document["benchmarks"])
+            programs[program.name] = summarise(document["benchmarks"])
     if programs:
         report(programs, shares, watch.load(), arguments.output)
     for failure in failures:

@@ -1,4 +1,4 @@
-"""Google Benchmark's documents as tables: name, time, rate, share of the limit."""
+"""Google Benchmark's documents as tables: name, time, rate, speedup, share of the limit."""
 
 from __future__ import annotations
 
@@ -6,10 +6,11 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from plots.render.formats import SECONDS, percent, rate_text, time_text
+from plots.render.formats import SECONDS, number, percent, rate_text, time_text
 from prl.text_table import text_table
 
 _NOT_RUN = "not run: "  # benchmarks/micro/support/harness.hpp
+_NEEDS_MPIRUN = "runs under mpirun"  # as released programs say it
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
 
 
@@ -20,7 +21,7 @@ def short_name(name: str) -> str:
 
 def was_not_run(result: dict[str, Any]) -> bool:
     """Of a row that this machine cannot run, such as a GPU's. That is no failure."""
-    return str(result.get("error_message", "")).startswith(_NOT_RUN)
+    return str(result.get("error_message", "")).startswith((_NOT_RUN, _NEEDS_MPIRUN))
 
 
 def _share(result: dict[str, Any], key: str) -> str:
@@ -41,12 +42,22 @@ def row(result: dict[str, Any]) -> tuple[str, ...]:
     return name, time_text(seconds), ", ".join(rates), *shares, str(result.get("label", ""))
 
 
-_HEADER = (("", "", "", "share of", "time com-", ""), ("benchmark", "time", "rate", "the limit", "municating", ""))
+def _row_with_speedup(result: dict[str, Any]) -> tuple[str, ...]:
+    name, time, rate, *rest = row(result)
+    speedup = number(result["speedup"], 3) if "speedup" in result else ""
+    return name, time, _share(result, "spread"), rate, speedup, _share(result, "efficiency"), *rest
+
+
+_HEADER = (
+    ("", "", "", "", "", "", "share of", "time com-", ""),
+    ("benchmark", "time", "spread", "rate", "speedup", "efficiency", "the limit", "municating", ""),
+)
+_ALWAYS_SHOWN = ("benchmark", "time", "rate", "")
 
 
 def render(results: Sequence[dict[str, Any]]) -> str:
     """One table. A column that no row has anything in is left out."""
-    rows = list(map(row, results))
-    columns = [column for column in range(6) if column not in (3, 4) or any(line[column] for line in rows)]
-    header = _HEADER if len(columns) > 4 else _HEADER[1:]
+    rows = list(map(_row_with_speedup, results))
+    columns = [at for at, title in enumerate(_HEADER[1]) if title in _ALWAYS_SHOWN or any(line[at] for line in rows)]
+    header = _HEADER if any(_HEADER[0][column] for column in columns) else _HEADER[1:]
     return text_table([[line[column] for column in columns] for line in (*header, *rows)], range(1, len(columns) - 1), len(header))

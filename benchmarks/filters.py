@@ -1,0 +1,64 @@
+"""Which benchmarks a filter selects, and which names come nearest when it selects none."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from difflib import SequenceMatcher
+
+from benchmarks.programs import Benchmark
+from benchmarks.table import short_name
+
+_SUGGESTIONS = 8
+# Published methods that are an algorithm in a parallel mode here. Their rows also answer to the method's name.
+_METHODS = {
+    "impala": r"^vtrace(?=/round/[a-z]+_free/|/update/)",
+    "a3c": r"^a2c(?=/round/[a-z]+_hogwild_free/)",
+    "apex": r"^dqn(?=/round/[a-z]+_free/|/update/apex/)",
+}
+
+
+def _names(row: Benchmark, pattern: str, with_clock: bool) -> list[str]:
+    names = [short_name(row.name)]
+    if with_clock:
+        names.append(f"{row.name}/manual_time" if row.ranks else row.name)
+    for method, algorithm in _METHODS.items():
+        if method in pattern:
+            names += [re.sub(algorithm, method, name) for name in names]
+    return names
+
+
+def _search(rows: Sequence[Benchmark], pattern: str, with_clock: bool) -> list[Benchmark]:
+    regex = re.compile(pattern)
+    return [row for row in rows if any(map(regex.search, _names(row, pattern, with_clock)))]
+
+
+def matching(rows: Sequence[Benchmark], pattern: str) -> list[Benchmark]:
+    """As in Google Benchmark, `all` selects everything and a leading minus excludes. Raises re.error."""
+    if pattern == "all":
+        return list(rows)
+    if pattern.startswith("-"):
+        excluded = set(matching(rows, pattern[1:]))
+        return [row for row in rows if row not in excluded]
+    pattern = re.sub(r"(?i)impala|a3c|ape-?x", lambda method: method[0].lower().replace("-", ""), pattern)
+    # MPI rows have this part under mpirun only.
+    without_iterations = re.sub(r"(?<=\w)/iterations:\d+", "", pattern)
+    found = _search(rows, without_iterations, with_clock="_time" in pattern)
+    return found or _search(rows, pattern, with_clock=True)
+
+
+def _words(text: str) -> list[str]:
+    return re.findall(r"[a-z0-9]+", text.lower())
+
+
+def nearest_names(rows: Sequence[Benchmark], pattern: str) -> list[str]:
+    """The few names whose words are most like the pattern's, in the order of `rows`. Shorter names win a tie."""
+    words_by_name = {name: _words(name) for name in (short_name(row.name) for row in rows)}
+    vocabulary = set().union(*words_by_name.values())
+    scores = dict.fromkeys(words_by_name, 0.0)
+    for typed in _words(pattern):
+        likeness = {word: SequenceMatcher(None, typed, word).ratio() for word in vocabulary}
+        for name, words in words_by_name.items():
+            scores[name] += max(likeness[word] for word in words)
+    best = sorted(scores, key=lambda name: (-scores[name], len(name)))[:_SUGGESTIONS]
+    return [name for name in scores if name in best]
