@@ -1,8 +1,10 @@
 ## make reproduce [PROFILE=smoke|default|full]  train, measure, and write results/PROFILE/report.md and report.html
 ## make reproduce ONLY=real_workloads,...       the same, running only these studies
+## make reproduce OPTIONS="--env ..."           the three tables for your problem (docs/your-problem.md), or "--study FILE"
 ## make test [PRESET=release]                   build, then run every test
 ## make test-quick                              after make prl: train every algorithm in every CPU mode, and write a report
 ## make plots [PROFILE=...|RESULTS=folder]      rebuild the report's tables and plots from records alone
+## make plots ONLY=workers FORMAT=pdf,latex     redraw these studies, also for a paper; STYLE=file applies a Matplotlib style
 ## make difference [A=folder] [B=folder]        what differs, and how well timings repeat; by default the reference and your run
 ## make bench [FILTER=regex]                    run the benchmarks: tables, a figure, one JSON file each
 ## make limits [FILTER=regex]                   what this machine can do, which `make bench` then holds its figures against
@@ -80,9 +82,9 @@ help:
 
 # A wrong name is reported before the build.
 reproduce: $(build_dir)/configured.stamp $(python_packages) $(ray) | $(if $(filter build test bench install,$(MAKECMDGOALS)),build)
-	@$(python) -m experiments.reproduce --list --only "$${ONLY-}" >/dev/null
+	@$(python) -m experiments.reproduce --list --only "$${ONLY-}" $(OPTIONS) >/dev/null
 	@ninja -C $(build_dir) -j $(JOBS) reproduce_programs
-	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}"
+	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}" $(OPTIONS)
 
 test: build $(python_packages) $(ray)
 	@ctest --preset $(PRESET) $(CTEST_ARGS)
@@ -96,16 +98,17 @@ docs: .venv/requirements-docs.stamp
 	@echo "manual: build/site/index.html"
 
 plots: $(python_packages)
-	@$(python) -m plots.report --profile $(PROFILE) $(if $(value RESULTS),--records "$$RESULTS/records" --output "$$RESULTS")
+	@$(python) -m plots.report --profile $(PROFILE) $(if $(value RESULTS),"$$RESULTS") $(OPTIONS) \
+	  $(if $(value ONLY),--only "$$ONLY") $(if $(value FORMAT),--format "$$FORMAT") $(if $(value STYLE),--style "$$STYLE")
 
 difference: $(python_packages)
 	@$(python) -m plots.difference "$${A:-results/reference/amd-epyc-avx2-2-cores}" "$${B:-results/$(PROFILE)}"
 
 bench: build $(python_packages)
-	@$(python) -m benchmarks.run_all --build $(build_dir) --filter $(filter)
+	@$(python) -m benchmarks.run_all --build $(build_dir) --filter=$(filter)
 
 limits: build $(python_packages)
-	@$(python) -m benchmarks.limits --build $(build_dir) --filter $(filter)
+	@$(python) -m benchmarks.limits --build $(build_dir) --filter=$(filter)
 
 # One of the groups needs Stable-Baselines3, and says so where it can't be installed.
 bench-targets: build $(python_packages)
@@ -120,11 +123,13 @@ compare: build $(python_packages)
 	@$(MAKE) --keep-going peers || true
 	@$(python) -m benchmarks.compare --build $(build_dir) $(if $(ONLY),--only "$(ONLY)") $(if $(PEERS),--peers "$(PEERS)") $(if $(PASSES),--passes $(PASSES)) $(if $(BUDGET),--budget $(BUDGET))
 
-# FILTER, ROUNDS, THRESHOLD (per cent), HISTORY=1: docs/regressions.md has them.
+# FILTER, ROUNDS, THRESHOLD (per cent), ACCEPT, TIME_ALL=1, HISTORY=1: docs/regressions.md has them.
 regress: build $(python_packages)
-	@$(python) -m benchmarks.regress $(if $(BASE),--base "$(BASE)") $(if $(filter-out '.' '',$(filter)),--filter $(filter)) \
+	@tools/system_packages.sh $(setup_log) regress || echo "regress: going on without Valgrind"
+	@$(python) -m benchmarks.regress $(if $(BASE),--base "$(BASE)") $(if $(filter-out '.' '',$(filter)),--filter=$(filter)) \
 	  $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(THRESHOLD),--threshold $(THRESHOLD)) \
-	  $(if $(HISTORY),--history) --jobs $(JOBS) \
+	  $(if $(HISTORY),--history) $(if $(TIME_ALL),--time-all) --jobs $(JOBS) \
+	  $(if $(value ACCEPT),--accept '$(subst ','\'',$(value ACCEPT))') \
 	  $(if $(strip $(own_torch)$(CMAKE_ARGS)),--cmake-arguments '$(own_torch) $(CMAKE_ARGS)')
 
 build: $(build_dir)/configured.stamp
