@@ -249,7 +249,7 @@ bool run_in_ranks(const CellParts& parts, const LearnerMain& learner_main) {
   const bool answers = c.gossips() && c.free_running();
   MpiSession session(beside, answers ? RankThreads::kTogether : RankThreads::kInTurn);
   tell_errors_of_rank(session.rank(), [&] {
-    check_joined_ranks(session.size());
+    if (!c.spawn.actors) check_joined_ranks(session.size());
     if (c.cut_stragglers && session.ranks_on_host() != session.size()) {
       throw std::runtime_error(
           "--cut-stragglers: the ranks need shared memory and are on several hosts; start them on one, or omit it");

@@ -66,6 +66,12 @@ def test_a_launcher_of_another_library_is_named_as_the_cause(tmp_path, words):
     assert outcome.status == 1 and "does not match" in outcome.errors
 
 
+@pytest.mark.skipif(open_mpi_version() != 4, reason="this library cannot spawn actors")
+def test_actors_are_spawned_in_a_batch_job(tmp_path):
+    """A learner that starts MPI alone gets PMIX_RANK from it, like a task of srun."""
+    train(tmp_path, *MPI, "--schedule async --spawn-actors true", environment={"SLURM_NTASKS": "2"})
+
+
 def test_the_daemons_of_a_slurm_job_outlive_sigterm(tmp_path):
     scripts = {
         "mpirun": "exec env --default-signal=TERM ${OMPI_MCA_orte_launch_agent:-orted}",
