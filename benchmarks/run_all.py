@@ -80,6 +80,8 @@ def run_program(
             for result in fastest(results)
             if result.get("error_occurred") and not was_not_run(result)
         ]
+    places = {short_name(b.name): place for place, b in enumerate(benchmarks)}
+    document["benchmarks"].sort(key=lambda result: places[short_name(result["name"])])
     return document, failures
 
 

@@ -157,7 +157,7 @@ void time_rollouts(const PresetNetwork& network, int workers, bool pipelined, Ro
 template <typename LockStepCollector>
 void register_rollouts(const std::string& mode, int workers) {
   const auto measure_rollouts = [=](benchmark::State& state) {
-    const PresetNetwork network = make_preset_network("sb3", "CartPole-v1", 1);
+    const PresetNetwork network = make_preset_network("fast", "CartPole-v1", 1);
     const auto run = [&](RoundMeasurements& measurements) {
       time_rollouts<LockStepCollector>(network, workers, mode.ends_with("pipelined"), measurements);
     };

@@ -37,8 +37,8 @@ ROWS = {
     "simulator_stepping": "step/InvertedPendulum",
     "table_agreements": "server_free/threads/workers:2|experience/mpi/workers:2",
     "tabular_updates": "serial/model",
-    "training_round": "^(a2c/round/(serial|processes|mpi|mpi_split|mpi_gossip_free)|q-learning/round/mpi_model_experience)"
-    "/workers:[12](/[im]|$)",
+    "training_round": "^(a2c/round/(serial|processes|mpi|mpi_split|mpi_gossip_free)"
+    "|q-learning/round/mpi_model_experience)/workers:[12](/[im]|$)",
     "transport": "round_trip/.*/bytes:(1|16)/",
     "limits/bare_stepping": "stepping/CartPole.*environments:256/.*threads:1$",
     "limits/hand_over": "sleeping",

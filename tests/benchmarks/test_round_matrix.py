@@ -33,6 +33,7 @@ def test_every_pair_of_prl_list_has_a_row_and_no_other(rows):
 
 def test_rows_of_each_kind_run_and_are_drawn(rows):
     pattern = r"^(dqn/round/(serial|processes_split|mpi_free)|q-learning/round/(serial_model|mpi_model_gradients))/"
+    pattern += r"workers:[12](/ranks:3)?$"
     document, failures = run_program(select(rows, pattern), 1, 0.001)
     matrix = speedups(document["benchmarks"])
     assert failures == []
