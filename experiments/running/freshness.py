@@ -38,6 +38,10 @@ def digest_of_sources(root: Path, patterns: Iterable[str]) -> str:
     digest = hashlib.sha256()
     for pattern in patterns:
         paths = [] if os.path.isabs(pattern) else sorted(path for path in root.glob(pattern) if path.is_file())
+        folder, name = os.path.split(pattern)
+        if not paths and folder in ("experiments", "benchmarks"):
+            # The first release's study files name sources that now lie in subfolders.
+            paths = sorted(path for path in (root / folder).rglob(name) if path.is_file() and path.suffix != ".pyc")
         if not paths:
             raise ValueError(f"the sources pattern '{pattern}' matches no file below {root}")
         for path in paths:

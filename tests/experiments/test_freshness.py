@@ -12,7 +12,7 @@ import pytest
 import synthetic
 
 from experiments.machine.build import Build
-from experiments.running.freshness import RecordError, is_fresh, read_run_record, record_name, remove_stale, write_json
+from experiments.running.freshness import RecordError, digest_of_sources, is_fresh, read_run_record, record_name, remove_stale, write_json
 
 ARGUMENTS = shlex.split(
     "train --algorithm ppo --env Pendulum-v1 --preset d4 --collect serial --workers 1 --inference workers --agreement none "
@@ -131,3 +131,15 @@ def test_writing_leaves_no_temporary_file(tmp_path: Path) -> None:
     with pytest.raises(TypeError):
         write_json(tmp_path / "other.json", {"a": object()})
     assert [path.name for path in tmp_path.iterdir()] == ["plan.json"]
+
+
+@pytest.mark.parametrize(
+    ("released", "today"),
+    [
+        ("experiments/gossip_mixing.*", "experiments/programs/gossip_mixing.*"),
+        ("benchmarks/harness.?pp", "benchmarks/micro/support/harness.?pp"),
+    ],
+)
+def test_sources_of_the_first_release_are_found_where_they_lie_today(released, today):
+    root = Path(__file__).resolve().parents[2]
+    assert digest_of_sources(root, [released]) == digest_of_sources(root, [today])
