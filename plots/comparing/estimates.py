@@ -42,6 +42,11 @@ def share_of_seeds(reached: int, seeds: int, tail: float = _TAIL) -> Estimate:
     return Estimate(reached / seeds, float(low), float(high), seeds)
 
 
+def as_share_of_time(estimate: Estimate) -> Estimate:
+    """The rough interval of a few runs can reach beyond the whole time, which the share cannot."""
+    return replace(estimate, high=1.0) if estimate.value <= 1 < estimate.high else estimate
+
+
 def _estimate(declaration: Declaration, method: Method, quantity: Function, sides: list[Runs]) -> Estimate | None:
     estimator = declaration.estimator
     tail = _TAIL / declaration.among
@@ -59,7 +64,8 @@ def _estimate(declaration: Declaration, method: Method, quantity: Function, side
         reached = sum(groups[0])
         return None if np.isnan(reached) else share_of_seeds(int(reached), len(groups[0]), tail)
     if estimator == "typical":
-        return method.estimate(groups[0])
+        estimate = method.estimate(groups[0])
+        return as_share_of_time(estimate) if declaration.quantity.endswith(("_share", ":share")) else estimate
     # Seeds that miss a target are infinite, and the ratio of two such medians is not a number.
     with np.errstate(divide="ignore", invalid="ignore"):
         return bootstrap(groups, _OVER_SEEDS[estimator], tail, positive=estimator.startswith(("ratio", "median")))

@@ -115,6 +115,12 @@ def test_all_reduce_threads_count_once_although_their_records_also_call_them_lea
     assert estimates["efficiency"].value == pytest.approx(estimates["speedup"].value / 4)
 
 
+def test_the_interval_of_a_share_ends_at_the_whole_time():
+    _, records = study_and_records(SWEEP, seeds=2)
+    records.runs["mine.g-mpi-2"][1]["communication"]["weights"]["transfer_seconds"] /= 100
+    assert estimates_of(records, "mpi-2")["transfer_share"].high == 1
+
+
 def test_weak_scaling_has_a_bound_only_where_the_environments_grow_in_proportion():
     source = SWEEP.replace("options = {", 'scaling = "weak"\noptions = { envs = "{4*workers}",')
     _, records = study_and_records(source + 'cells.more = { collect = "threads", workers = 2, envs = 64 }', seeds=1)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
+from plots.comparing.estimates import as_share_of_time
 from plots.host_column import with_hosts
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
@@ -79,7 +80,7 @@ def _detail_row(timing: Timing, label: str, cell: str) -> Row:
     def mean_of(purposes: tuple[str, ...], key: str) -> float:
         return timing.typical(cell, lambda record: sum(per_round(record, purpose, key) for purpose in purposes))
 
-    together = timing.estimate(cell, lambda record: share(record, _LEARNING_PURPOSES))
+    together = as_share_of_time(timing.estimate(cell, lambda record: share(record, _LEARNING_PURPOSES)))
     cells = (
         milliseconds(mean_of(("weights",), "transfer_seconds")),
         milliseconds(mean_of(("trajectories",), "transfer_seconds")),
