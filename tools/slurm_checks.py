@@ -20,6 +20,18 @@ PRL = str(Path(os.environ.get("PRL_BUILD_DIR", ROOT / "build")).resolve() / "prl
 NODES = ["n1", "n2"]
 PATIENCE_SECONDS = 600
 CHEAP_TRAINING = "--algorithm a2c --env CartPole-v1 --envs 4 --steps-per-round 20"
+STUDY = """
+[groups.speed]
+replicates = 1
+options = { algorithm = "a2c", env = "CartPole-v1", envs = 4, rounds = 20 }
+[groups.speed.cells]
+serial = {}
+one-host = { collect = "mpi", workers = 2, hosts = 1 }
+two-hosts = { collect = "mpi", workers = 2 }
+actors = { collect = "mpi", workers = 2, schedule = "async" }
+crowded = { collect = "mpi", workers = 4, schedule = "async" }
+server = { collect = "mpi", workers = 2, schedule = "async", agreement = "server" }
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -109,17 +121,33 @@ def test_a_requeued_job_ends_like_an_uninterrupted_one(cause: str) -> None:
     assert record["parameters_digest"] == serial_digest(training)
 
 
-def test_a_study_spans_both_nodes_where_it_says_so() -> None:
-    run_in_allocation('"$PRL" reproduce --env "py:$ROOT/examples/my_env.py:MyEnv" --envs 4 --budget 2m --output out')
+def reproduce(options: str) -> dict[str, dict[str, Any]]:
+    """A record of each configuration. Every run must have used the hosts that the plan gives it."""
+    run_in_allocation(f'"$PRL" reproduce {options} --output out')
     plan = read("out/records/plan.json")
     assert not plan["failures"]
-    spans = set()
+    records = {}
     for run in plan["runs"]:
-        hosts = plan["cells"][run["cell"]].get("hosts", 1)
         record = read(Path("out/records", run["record"]))
-        assert record["hosts"] == NODES[:hosts], run["cell"]
-        spans.add((record["configuration"]["collect"], hosts))
-    assert {("serial", 1), ("mpi", 1), ("mpi", 2)} <= spans
+        assert record["hosts"] == NODES[: plan["cells"][run["cell"]].get("hosts", 1)], run["cell"]
+        records[run["cell"].rpartition(".")[2].removeprefix("speed-")] = record
+    return records
+
+
+def test_a_study_spans_both_nodes_only_where_it_should() -> None:
+    Path("study.toml").write_text(STUDY)
+    records = reproduce("--study study.toml")
+    placements = {"one-host": ["n1", "n1"], "two-hosts": NODES, "actors": ["n1", *NODES], "server": ["n1", *NODES]}
+    for name, hosts in placements.items():
+        assert [rank["host"] for rank in records[name]["ranks"]] == hosts
+    assert records["two-hosts"]["parameters_digest"] == records["serial"]["parameters_digest"]
+    assert records["crowded"]["oversubscribed"] and not records["two-hosts"]["oversubscribed"]
+
+
+def test_the_tables_of_a_python_environment_span_both_nodes() -> None:
+    Path("my_env.py").write_text((ROOT / "examples/my_env.py").read_text())
+    records = reproduce("--env py:my_env.py:MyEnv --algorithm a2c --envs 4 --budget 2m")
+    assert NODES in [record["hosts"] for record in records.values()]
     rows = [row for table in Path("out").rglob("*.csv") for row in csv.DictReader(table.read_text().splitlines())]
     assert {"1", "2"} <= {row.get("hosts") for row in rows}
 
