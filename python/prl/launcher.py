@@ -29,7 +29,7 @@ ONE_HOST_SETTINGS = {
     "PRTE_MCA_prte_default_hostfile": "none",
 }
 # By these a program would take itself for the task that srun started, though it is only that task's child.
-_OF_A_TASK = re.compile(r"PMI_|PMIX_(?!MCA_|INSTALL_PREFIX)|SLURM_STEP|SLURM_PROCID")
+_OF_A_TASK = re.compile(r"PMI_|PMIX_(?!MCA_|INSTALL_PREFIX)|SLURM_STEP_ID|SLURM_STEP_NUM_TASKS")
 
 
 class BenchmarkError(RuntimeError):

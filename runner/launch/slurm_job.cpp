@@ -29,7 +29,7 @@ bool typed_into_srun_shell() {
 
 bool describes_a_task(const std::string& name) {
   if (name.starts_with("PMIX_")) return !name.starts_with("PMIX_MCA_") && name != "PMIX_INSTALL_PREFIX";
-  return name.starts_with("PMI_") || name.starts_with("SLURM_STEP") || name == "SLURM_PROCID";
+  return name.starts_with("PMI_") || name == "SLURM_STEP_ID" || name == "SLURM_STEP_NUM_TASKS";
 }
 
 }  // namespace
