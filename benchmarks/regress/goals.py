@@ -45,6 +45,10 @@ PARTS = {
 }
 _HARMLESS = tuple(f"harmless_{number}" for number in range(1, 6))
 TRIALS = ("instructions", "learning", "docs", *PARTS, *_HARMLESS)
+_HARMLESS_HEADER = (
+    "| harmless change | whole checks | false alarms | undecided rows | failed rows | median time | longest time |",
+    "| --- | ---: | ---: | ---: | ---: | ---: | ---: |",
+)
 _INSTRUCTIONS_PERCENT = 3
 _PROGRAMS = ("prl", STEADY_LOOPS, *GATED_PROGRAMS)
 _CHANGES: dict[str, Callable[[Path], None]] = {"planted": plant_all, "harmless": change_core, "docs": change_docs}
@@ -134,19 +138,19 @@ def goal_tables(records: dict[str, dict[str, Any]], percent: int) -> list[str]:
     for trial, (title, row) in faults.items():
         if trial in records:
             lines.append(f"| {title} | {_found(records[trial], row)} |")
-    parts = [trial for trial in PARTS if trial in records]
-    found = sum(PLANTS[trial].named in records[trial]["regressions"] for trial in parts)
-    lines += [
-        "",
-        f"The check found {found} of {len(parts)} slower parts. Each of those trials timed only the row in which "
-        "the part dominates, with the interval corrected as for all rows.",
-        "",
-        "| harmless change | whole checks | false alarms | undecided rows | failed rows | median time | longest time |",
-        "| --- | ---: | ---: | ---: | ---: | ---: | ---: |",
-    ]
+    if parts := [trial for trial in PARTS if trial in records]:
+        found = sum(PLANTS[trial].named in records[trial]["regressions"] for trial in parts)
+        lines += [
+            "",
+            f"The check found {found} of {len(parts)} slower parts. Each of those trials timed only the row in which "
+            "the part dominates, with the interval corrected as for all rows.",
+        ]
+    harmless = []
     for title, trials in (("an input check in `core/`", _HARMLESS), ("a line of docs", ("docs",))):
         if done := [records[trial] for trial in trials if trial in records]:
-            lines.append(_unharmed(title, done))
+            harmless.append(_unharmed(title, done))
+    if harmless:
+        lines += ["", *_HARMLESS_HEADER, *harmless]
     if busy := [trial for trial, record in records.items() if record["load"].get("busy")]:
         lines += ["", f"The machine was busy during these trials: {', '.join(busy)}."]
     return lines
@@ -154,8 +158,9 @@ def goal_tables(records: dict[str, dict[str, Any]], percent: int) -> list[str]:
 
 def measure_goals(commit: str, output: Path, patterns: Sequence[str], percent: int, build_only: bool) -> list[str]:
     """Runs the matching trials that have no record in `output` yet, and returns the tables. Raises BenchmarkError."""
-    if percent < 1:
-        raise BenchmarkError(f"--percent is {percent}: give at least 1")
+    # Members also wait out each other's planted delays, which from 100 % on would grow without end.
+    if not 0 < percent < 100:
+        raise BenchmarkError(f"--percent is {percent}: give 1 to 99")
     for pattern in patterns:
         if not any(fnmatchcase(trial, pattern) for trial in TRIALS):
             raise BenchmarkError(f"--only '{pattern}' matches none of the trials {', '.join(TRIALS)}")

@@ -8,12 +8,13 @@ import numpy as np
 import pytest
 
 from benchmarks.programs import Benchmark, BenchmarkError
-from benchmarks.regress import decision, interleaving, learning
+from benchmarks.regress import callgrind, decision, interleaving, learning, untimed
 from benchmarks.regress.batches import MeasureSetting, run_batches, shared_drift
+from benchmarks.regress.building import BuildSetting, Side
 from benchmarks.regress.counts import cost_findings
 from benchmarks.regress.intended import FILE, Intention, in_force, parse_acceptance, read_intended
 from benchmarks.regress.interleaving import Sides
-from benchmarks.regress.record import SavedBase
+from benchmarks.regress.record import Check, SavedBase
 from benchmarks.regress.report import Outcome, as_markdown, headline
 from benchmarks.regress.selection import select_rows, worth_timing
 from benchmarks.regress.verdicts import Finding
@@ -141,3 +142,19 @@ def test_steps_to_target_decide_where_digests_differ(monkeypatch, factor, verdic
 
 def test_a_target_that_neither_side_reaches_decides_nothing():
     assert learning.judge_steps([math.inf] * 10, [math.inf] * 10) == "undecided"
+
+
+def test_instructions_without_valgrind_and_with_avx_512(tmp_path, monkeypatch):
+    sides = {"head": Side("head", "c", tmp_path, tmp_path / "build")}
+    check = Check({}, {"machine": {"instruction_set": "AVX-512"}}, {}, counts={"head": {}})
+    monkeypatch.setenv("PATH", str(tmp_path))
+    untimed.add_instructions(check, sides, BuildSetting())
+    assert check.findings[0].verdict == "not run" and "Valgrind" in check.findings[0].detail
+
+    built = {}
+    monkeypatch.setattr(untimed, "why_uncountable", lambda _: "")
+    monkeypatch.setattr(callgrind, "build_side", lambda side, setting, _: built.update({side.steady_loops: setting}))
+    monkeypatch.setattr(untimed, "count_instructions", lambda program: {program: 1.0})
+    assert "AVX2" in untimed.add_instructions(check, sides, BuildSetting())
+    (counted,) = check.counts["head"]
+    assert counted != sides["head"].steady_loops and "-DPRL_NATIVE=OFF" in built[counted].cmake_arguments
