@@ -51,6 +51,19 @@ std::vector<int> host_ranks(MPI_Comm host, int size) {
   return on_host;
 }
 
+// Settings of the user's environment are kept.
+void avoid_harmless_errors() {
+  // The session's window is shared memory. Open MPI 5 tries UCX for it, which prints an error on each rank. The variable
+  // replaces Debian's setting, so it repeats its exclusion of pt2pt.
+  setenv("OMPI_MCA_osc", "^ucx,pt2pt", 0);
+  // It also prints one where it finds no route between a host's own IPv6 addresses. Ranks of one host need none.
+  const char* const ranks = std::getenv("OMPI_COMM_WORLD_SIZE");
+  const char* const ranks_on_host = std::getenv("OMPI_COMM_WORLD_LOCAL_SIZE");
+  if (ranks != nullptr && ranks_on_host != nullptr && std::atoi(ranks) == std::atoi(ranks_on_host)) {
+    setenv("OMPI_MCA_btl_tcp_disable_family", "6", 0);
+  }
+}
+
 }  // namespace
 
 bool launched_by_mpi() {
@@ -63,9 +76,7 @@ MpiSession::MpiSession(std::optional<JobBeside> beside, RankThreads threads)
   const LeaksOfMpi of_its_start;
   int level = MPI_THREAD_SINGLE;
   if (beside_) limit_mpi_start();
-  // The session's window is shared memory. Open MPI 5 tries UCX for it, which prints an error on each rank. The variable
-  // replaces Debian's setting, so it repeats its exclusion of pt2pt.
-  setenv("OMPI_MCA_osc", "^ucx,pt2pt", 0);
+  avoid_harmless_errors();
   const bool together = threads == RankThreads::kTogether;
   const int wanted = beside_ || together ? MPI_THREAD_MULTIPLE : MPI_THREAD_SERIALIZED;
   if (outermost_session == nullptr) {

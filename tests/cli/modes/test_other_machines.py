@@ -62,6 +62,7 @@ def test_a_command_in_the_shell_of_srun_is_no_task(tmp_path):
 @pytest.mark.parametrize("words", ["--rounds 1", "--algorithm q-learning --experience model"])
 def test_a_launcher_of_another_library_is_named_as_the_cause(tmp_path, words):
     foreign = {"MV2_COMM_WORLD_SIZE": "2", "MV2_COMM_WORLD_RANK": "0"}
+    foreign["OMPI_MCA_btl"] = "self"  # without its launcher, Open MPI 5 leaves its shared memory behind
     outcome = run(["train", "--collect", "mpi", "--workers", "2", *words.split()], tmp_path, environment=foreign)
     assert outcome.status == 1 and "does not match" in outcome.errors
 
