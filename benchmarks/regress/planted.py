@@ -29,7 +29,8 @@ class Plant:
     code: str = ""  # in place of the repeated share or the busy wait
 
 
-# No sleep is as short as a share of one call, so the shares add up until one is due.
+# No sleep is as short as a share of one call, so the shares add up until one is due. A wake-up that is very late
+# earns no credit, or the kernel would run at full speed for a whole repetition.
 _SLEEP = """\
   static thread_local std::chrono::steady_clock::duration owed{};
   struct Planted {
@@ -42,6 +43,7 @@ _SLEEP = """\
       if (owed < std::chrono::microseconds(200)) return;
       std::this_thread::sleep_for(owed);
       owed -= Clock::now() - end;
+      if (owed < std::chrono::microseconds(-200)) owed = {};
     }
   } const planted;
 """
