@@ -12,11 +12,17 @@ target_precompile_headers(prl_test_headers PRIVATE
   <algorithm> <atomic> <chrono> <cmath> <filesystem> <functional> <memory> <random> <span> <string> <thread> <vector>
   ${CMAKE_CURRENT_SOURCE_DIR}/support/catch2.hpp)
 
+# Newer versions of g++ tie two target options to the optimisation level, and refuse a precompiled header if they differ.
+check_cxx_compiler_flag(-munroll-only-small-loops PRL_LEVEL_SETS_TARGET_OPTIONS)
+
 # prl_add_program(NAME LIBRARY...): the program of tests/NAME.cpp, with LibTorch where that includes it.
 function(prl_add_program path)
   get_filename_component(name ${path} NAME)
   add_executable(${name} ${path}.cpp)
   target_link_libraries(${name} PRIVATE prl_test_main ${ARGN})
+  if(PRL_LEVEL_SETS_TARGET_OPTIONS AND "prl_cold_code" IN_LIST ARGN)
+    target_compile_options(${name} PRIVATE "$<$<CONFIG:Release>:-munroll-only-small-loops;-mvzeroupper>")
+  endif()
   file(STRINGS ${path}.cpp includes_torch REGEX "#include <torch/")
   if(includes_torch)
     target_link_libraries(${name} PRIVATE prl_torch)
