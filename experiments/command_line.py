@@ -18,6 +18,7 @@ from experiments.planning.runner_check import checked, with_default_options
 from experiments.planning.study import ROOT, Study, check_distinct, load_studies, load_study
 from experiments.planning.study_file import nearest_name
 from experiments.planning.task import Task, chosen_names
+from experiments.problem.design import REPORT_SECONDS
 from experiments.problem.request import FILE_NAME, Request
 from experiments.problem.study_text import options_of
 from experiments.running import optimum
@@ -29,7 +30,6 @@ from prl.modes import worker_counts
 from prl.options import typed
 
 _BUDGET = "10m"
-_REPORT_SECONDS = 20.0  # of a budget, kept for the report
 _DESCRIPTION = "Measures speedup, convergence and communication: of the built-in studies, your study, or your problem."
 _EXAMPLES = """With --env, all other options are those of prl train. Examples:
   prl reproduce --profile smoke --only workers
@@ -38,7 +38,7 @@ _EXAMPLES = """With --env, all other options are those of prl train. Examples:
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser("reproduce", description=_DESCRIPTION, epilog=_EXAMPLES)
+    parser = argparse.ArgumentParser("prl reproduce", description=_DESCRIPTION, epilog=_EXAMPLES)
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     add = parser.add_argument
     add("--profile", default="default", help=f"one of {', '.join(profile_names())} (default: default)")
@@ -72,6 +72,8 @@ def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
     for word in typed(problem):
         if nearest := nearest_name(word, names, 0.85):
             parser.error(f"{word} is unknown; the nearest is {nearest}")
+    if not has_problem and problem and problem[0].endswith(".toml"):
+        parser.error(f"to run a study's file, give --study {problem[0]}")
     if not has_problem and problem:
         parser.error(f"unrecognized arguments: {' '.join(problem)}; options of prl train need --env")
     if not has_problem and (options.workers or options.target_return is not None):
@@ -121,7 +123,7 @@ def _suite_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]
 
 
 def _running_seconds(budget_seconds: float) -> float:
-    return budget_seconds - min(_REPORT_SECONDS, budget_seconds / 4)
+    return budget_seconds - min(REPORT_SECONDS, budget_seconds / 4)
 
 
 def _study_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]) -> Task:

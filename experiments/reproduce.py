@@ -27,7 +27,7 @@ from experiments.command_line import parse_arguments as parse_arguments
 from experiments.costs import calibration
 from experiments.running import optimum
 from experiments.machine.build import BuildError
-from experiments.machine.hosts import check_hosts
+from experiments.machine.hosts import check_hosts, hostfile_warnings
 from experiments.criteria.documents import load_documents
 from experiments.planning.estimate import slowness, wall_seconds
 from experiments.running.earlier_plan import EarlierPlan
@@ -35,7 +35,8 @@ from experiments.running.execution import Execution, budget_key
 from experiments.running.freshness import RecordError, is_fresh, read_json, read_measurement, read_run_record, write_json
 from experiments.planning.runs import Run, Stage
 from experiments.running.plan_file import plan_of, postponed_text
-from experiments.running.progress import Progress, clock
+from experiments.running.progress import Progress, clock, warn
+from experiments.running.sittings import expected_repeats
 from experiments.running.settling import BUDGET_SECONDS, OpenClaims, Settling
 from experiments.planning.study import load_studies, load_study
 from experiments.planning.task import Costs, Task, chosen_names
@@ -117,15 +118,23 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
     stages = [stage for stage in stages if task.chosen(stage)]
     runs = [run for stage in stages for run in stage.runs]
     machine = task.build.machine
+    repeats = expected_repeats(stages, due, task.records) if task.outside else {}
+    for run, seconds in repeats.items():
+        progress.added(run.record, seconds, "repeats")
+    due = due | {run.record for run in repeats}
     unknown = {run.record for run in runs if run.record in due and not run.estimate_seconds}
     to_go = "the first runs will tell how long it takes" if unknown else f"about {clock(progress.seconds_left())} to go"
     print(
         f"profile {task.profile.name} on {machine['cpu']}, {machine['usable_cores']} usable cores: {len(runs)} runs, "
         f"{sum(run.record not in due for run in runs)} up to date, {to_go}"
     )
-    if len(task.hosts) > 1:
+    if len(task.hosts) > 1 or any(host.hostfile for host in task.hosts):
         hosts = ", ".join(f"{host.name} ({host.cores} cores)" for host in task.hosts)
         print(f"hosts: {hosts}; {sum(bool(run.hosts) for run in runs)} runs span several, and the others stay on the first")
+        for warning in hostfile_warnings(task.hosts, task.build):
+            warn(warning)
+    if repeats:
+        print(f"up to {len(repeats)} finished runs are repeated, so that the runs of each pair are timed together")
     width = max((len(stage.title) for stage in stages), default=0)
     for stage in stages:
         to_do = [run for run in stage.runs if run.record in due]
@@ -177,6 +186,7 @@ def execute(
     optimum.remove_if_torn(task.optimum_record())
     costs = calibrate(task, execution)
     execution.deadline = task.deadline
+    execution.repeats_passes = bool(task.outside)
     stages = task.stages(costs)
     due = {run.record for stage in stages for run in stage.runs if task.chosen(stage) and execution.due(run)}
     progress = Progress(estimates(task, stages, due, slowness(costs)))

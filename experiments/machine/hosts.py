@@ -47,6 +47,19 @@ def find_hosts(build: Build, hostfile: Path | None = None) -> tuple[Host, ...]:
     return (Host(socket.gethostname(), build.physical_cores),)
 
 
+def hostfile_warnings(hosts: Sequence[Host], build: Build) -> list[str]:
+    """Only this host's cores are known before a run."""
+    here = hosts[0]
+    warnings = []
+    if here.hostfile and len(hosts) == 1:
+        warnings.append(f"{here.hostfile} names only one host, so it has no effect and no run crosses a network")
+    if here.hostfile and here.cores > build.physical_cores:
+        warnings.append(
+            f"{here.hostfile} gives {here.name} {here.cores} slots, but it has {build.physical_cores} cores"
+        )
+    return warnings
+
+
 def read_hostfile(path: Path, default_cores: int) -> list[Host]:
     """As in Open MPI, a host that is named several times has a slot for each line, and `^name` excludes a host."""
     try:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -13,19 +14,21 @@ from pathlib import Path
 from experiments.costs.calibration import StepCosts
 from experiments.machine.build import Build
 from experiments.planning.cells import place_of
-from experiments.planning.configuration import fill
+from experiments.planning.configuration import fill, whole_number
 from experiments.planning.profile import Profile
 from experiments.planning.runs import Run
 from experiments.planning.study import Study, StudyCell
 from experiments.planning.study_file import CELL_KEYS, nearest_name
+from experiments.running.progress import warn
 from prl.advice.problem import Problem
 from prl.errors import Error
-from prl.modes import TABULAR
+from prl.modes import PLACES, TABULAR
 from prl.options import given
 from prl.records import Record
 
 EVALUATIONS = 25  # of a learning curve
 EVALUATION_EPISODES = 8
+HELD_EVALUATIONS = 5  # in a row, which the page needs to count a target as held
 
 
 class Refused(ValueError):
@@ -71,7 +74,31 @@ def _mistake(study: Study, cell: StudyCell, refusal: Refused) -> ValueError:
     for key, _ in cell.options:
         if f"no option '--{key}'" in message and (nearest := nearest_name(key, CELL_KEYS, 0.8)):
             message += f"; the nearest key of a cell is '{nearest}'"
+    if study.directory and re.search(
+        "no file|no such file|no module named|cannot (be )?(read|open)", str(refusal).lower()
+    ):
+        message += f"; relative paths start in {study.directory}, which the study's key 'directory' changes"
     return ValueError(message)
+
+
+def warn_of_few_evaluations(place: str, rounds: int, evaluate_every: str) -> bool:
+    """Whether such a run has too few to hold a target."""
+    every = whole_number(evaluate_every)
+    if every and math.ceil(rounds / every) >= HELD_EVALUATIONS:
+        return False
+    warn(
+        f"{place}: a run has fewer than the {HELD_EVALUATIONS} evaluations in a row that hold a target, "
+        "so it gets no steps or seconds to the target: raise steps, or set a small evaluate-every"
+    )
+    return True
+
+
+def _warn_of_one_worker(cell: StudyCell, answer: Record) -> None:
+    sets_threads = cell.option("learner-threads") or cell.option("threads-per-worker")
+    if cell.option("collect") not in PLACES or cell.option("workers") or sets_threads:
+        return
+    if answer.get("configuration", {}).get("workers", 1) == 1:
+        warn(f"{place_of(cell)} has only one worker: put {{workers}} into its name, or set workers")
 
 
 def _default_options(study: Study, cell: StudyCell, run: Run, build: Build) -> dict[str, str]:
@@ -112,15 +139,25 @@ def checked(study: Study, profile: Profile, build: Build, records: Path) -> Stud
     """Raises ValueError for options that the runner refuses. A sweep only loses the worker counts that it refuses."""
     first_runs = _first_runs(study, profile, build)
     refused: dict[str, Refused] = {}
+    warned_groups = set()
     for template in study.cells:
         sweep = [(cell, run) for cell, run in first_runs if _stems_from(cell, template)]
         for cell, run in sweep:
             if (records / run.record).is_file():
                 continue
             try:
-                ask_runner(build, run.arguments[1:])
+                answer = ask_runner(build, run.arguments[1:])
             except Refused as refusal:
                 refused[cell.name] = refusal
+                continue
+            if not study.directory:
+                continue
+            _warn_of_one_worker(cell, answer)
+            has_target = cell.target_return is not None and "convergence" in cell.shows
+            if answer and has_target and cell.group not in warned_groups:
+                every = given(run.arguments).get("--evaluate-every", "0")
+                if warn_of_few_evaluations(place_of(cell), answer["rounds"], every):
+                    warned_groups.add(cell.group)
         if sweep and all(cell.name in refused for cell, _ in sweep):
             raise _mistake(study, template, refused[sweep[0][0].name])
     return replace(study, refused={name: str(refusal) for name, refusal in refused.items()})

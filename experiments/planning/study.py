@@ -27,7 +27,7 @@ from experiments.running.inputs import Inputs
 from experiments.planning.runs import Comparison, Run, Stage, interleave, planned_run
 from experiments.planning.profile import Profile, load_profile, profile_names
 from experiments.planning.standard_comparisons import standard_comparisons
-from experiments.planning.study_file import check_form, listed
+from experiments.planning.study_file import check_form, left_out_of, listed
 from experiments.planning.worker_counts import sweep_sizes, worker_counts
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -253,7 +253,7 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
         budgets={group: float(keys["budget"]) for group, keys in groups.items() if "questions" in keys},
         comparisons=comparisons,
         standard=standard,
-        left_out=tuple(data.get("left_out", ())),
+        left_out=left_out_of(data),
         path=path,
         source=source,
         directory=directory,

@@ -6,6 +6,8 @@ Every check raises ValueError, which names the key.
 from __future__ import annotations
 
 import difflib
+import hashlib
+import json
 import math
 import re
 from collections.abc import Callable, Iterable, Mapping
@@ -69,7 +71,7 @@ _GROUP_KEYS = {
     "questions": _TABLES,
 }
 _STUDY_KEYS = {
-    **dict.fromkeys(("title", "question", "amounts", "directory"), _TEXT),
+    **dict.fromkeys(("title", "question", "amounts", "directory", "left_out_for"), _TEXT),
     **dict.fromkeys(("order", "target_return"), _NUMBER),
     **dict.fromkeys(("options", "groups", "profiles"), _TABLE),
     **dict.fromkeys(("tables", "left_out"), _TEXTS),
@@ -91,6 +93,20 @@ _ROW_KEYS = {
     "baseline": _FLAG,
     "regimes": _TEXTS,
 }
+_SYNONYMS = dict.fromkeys(("seeds", "n_seeds", "num_seeds", "runs", "repeats", "launches"), "replicates")
+
+
+def runs_digest(study: Table) -> str:
+    """It changes with any edit of what the study runs."""
+    text = json.dumps([study.get(key) for key in ("options", "groups", "profiles")], sort_keys=True, default=str)
+    return hashlib.sha256(text.encode()).hexdigest()[:10]
+
+
+def left_out_of(study: Table) -> tuple[str, ...]:
+    """Sentences that were written for other runs may be false, and are dropped."""
+    if "left_out_for" in study and study["left_out_for"] != runs_digest(study):
+        return ()
+    return tuple(study.get("left_out", ()))
 
 
 def listed(value: Any) -> tuple[str, ...]:
@@ -99,7 +115,10 @@ def listed(value: Any) -> tuple[str, ...]:
 
 def nearest_name(name: str, known: Iterable[str], likeness: float = 0.6) -> str:
     """Empty if none is so alike."""
-    return next(iter(difflib.get_close_matches(name.lower(), list(known), n=1, cutoff=likeness)), "")
+    choices = list(known)
+    if _SYNONYMS.get(name) in choices:
+        return _SYNONYMS[name]
+    return next(iter(difflib.get_close_matches(name.lower(), choices, n=1, cutoff=likeness)), "")
 
 
 def check_names(place: str, what: str, names: Iterable[str], known: Iterable[str]) -> None:

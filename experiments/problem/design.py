@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+import re
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 
@@ -12,13 +14,22 @@ from experiments.planning.configuration import fill
 from experiments.planning.runner_check import Refused, ask_runner
 from experiments.problem.modes import Mode, candidates, weak_scaling_options
 from experiments.problem.probe import Probe
-from experiments.problem.sizing import Timings, Trainings, fit_timings, fit_trainings, training_modes
+from experiments.problem.sizing import (
+    Timings,
+    Trainings,
+    fit_timings,
+    fit_trainings,
+    seconds_for_whole_trainings,
+    training_modes,
+)
 from experiments.problem.study_text import Group, Options, words_of
 from prl.advice.problem import Budget
 
 # The rest of the budget is for runs that take longer than guessed.
 _PLANNED_SHARE = 0.9
 _TIMING_SHARE = 0.4
+REPORT_SECONDS = 20.0  # of a budget, kept for the report
+_MOST_NAMES = 4
 
 
 def _counts_by_name(modes: Sequence[Mode]) -> dict[str, list[int]]:
@@ -28,15 +39,27 @@ def _counts_by_name(modes: Sequence[Mode]) -> dict[str, list[int]]:
     return counts
 
 
-def _named(modes: Sequence[Mode]) -> str:
-    parts = []
-    for weak in (False, True):
-        names = defaultdict(list)
-        for name, counts in _counts_by_name([mode for mode in modes if mode.weak == weak]).items():
-            names[", ".join(map(str, counts))].append(name)
-        scaling = "weak scaling of " if weak else ""
-        parts += [f"{scaling}{', '.join(names[counts])} with {counts} workers" for counts in names]
-    return "; ".join(parts)
+def _named(modes: Sequence[Mode], kept: Sequence[Mode]) -> str:
+    """Each mode goes by the broadest name that fits none of `kept`."""
+
+    def names(mode: Mode) -> list[str]:
+        label = " + ".join(mode.words)
+        if mode.weak:
+            label = f"weak scaling of {label}"
+        kind = "weak scaling" if mode.weak else f"{mode.words[-1]} modes"
+        return [mode.words[0], kind, label, f"{label} with {mode.workers} workers"]
+
+    taken = {name for mode in kept for name in names(mode)}
+    broadest = [next(entry for entry in enumerate(names(mode)) if entry[1] not in taken) for mode in modes]
+    found = [name for _, name in sorted(set(broadest))]
+    if len(found) > _MOST_NAMES + 1:
+        found[_MOST_NAMES:] = ["some other modes"]
+    return " and ".join(filter(None, [", ".join(found[:-1]), found[-1]]))
+
+
+def _without_advice(refusal: str) -> str:
+    """The study has chosen the options that the runner advises to change."""
+    return re.sub(r"[;:] (use|give|add|set|omit|leave|raise|lower)\b[^;]*--.*", "", refusal)
 
 
 def _group(name: str, comment: str, keys: Options, modes: list[Mode], seconds: Callable[[Mode], float]) -> Group:
@@ -100,6 +123,7 @@ class Design:
             self._main_place = "mpi"
         self._refusals: dict[Mode, str] = {}  # empty for a mode that the runner has accepted
         self.left_out = list(probe.notes)
+        self.trainings: Trainings | None = None
 
     def groups(self, counts: Sequence[int]) -> list[Group]:
         """Raises ValueError if no parallel mode can run the problem, and OutOfTime."""
@@ -115,14 +139,15 @@ class Design:
             timings, launches = self._timings(modes, 1.0)
         groups = [_timing_group(timings, weak, launches) for weak in sorted({mode.weak for mode in timings.modes})]
         if cut := [mode for mode in self._usable(modes) if mode not in timings.modes]:
-            self.left_out.append(f"The budget has no room for these timings: {_named(cut)}.")
+            self.left_out.append(f"The budget has no room to time {_named(cut, timings.modes)}.")
         if environments < self._mpi_cores and not counts:
             self.left_out.append(
                 f"Strong scaling ends at one worker for each environment, and --envs is {environments}."
             )
         for reason in dict.fromkeys(filter(None, self._refusals.values())):
             refused = [mode for mode in modes if self._refusals.get(mode) == reason]
-            self.left_out.append(f"prl train cannot run {_named(refused)}: {reason}.")
+            names = _named(refused, self._usable(modes))
+            self.left_out.append(f"This problem cannot run with {names}: {_without_advice(reason)}.")
         return groups + training_groups
 
     def _usable(self, modes: list[Mode]) -> list[Mode]:
@@ -152,22 +177,31 @@ class Design:
                 return timings, timings.launches(seconds)
         raise ValueError(f"no parallel mode can run this problem: {self._refusals[modes[0]]}")
 
+    def _remedy(self, modes: list[Mode]) -> str:
+        seconds = seconds_for_whole_trainings(self._probe, modes) / (1 - _TIMING_SHARE)
+        seconds = (seconds + self._budget.used()) / _PLANNED_SHARE + REPORT_SECONDS
+        return f"Trainings of full length are predicted to fit into --budget {math.ceil(seconds / 60)}m."
+
     def _training_groups(self, modes: list[Mode], timing_seconds: float) -> list[Group]:
         if self._probe.episode_seconds is None:
             return []
-        wanted = training_modes(self._usable(modes), self._main_place)
+        wanted = training_modes(self._probe, self._usable(modes), self._main_place)
         while self._ask_about(wanted):
-            wanted = training_modes(self._usable(modes), self._main_place)
+            wanted = training_modes(self._probe, self._usable(modes), self._main_place)
         trainings = fit_trainings(self._probe, wanted, self._budget.left(_PLANNED_SHARE) - timing_seconds)
+        self.trainings = trainings
         if trainings is None:
-            self.left_out.append("The budget has no room for whole trainings, so convergence is not measured.")
+            self.left_out.append(
+                f"The budget has no room for whole trainings, so convergence is not measured. {self._remedy(wanted)}"
+            )
             return []
-        if cut := wanted[len(trainings.modes) :]:
-            self.left_out.append(f"The budget has no room for whole trainings of {_named(cut)}.")
-        if trainings.rounds < self._probe.rounds:
+        if cut := [mode for mode in wanted if mode not in trainings.modes]:
+            labels = ", ".join(" + ".join(mode.words) for mode in cut)
+            self.left_out.append(f"The budget has no room for whole trainings with {labels}.")
+        if trainings.is_shortened:
             size = self._probe.configuration["steps_per_round"]
             self.left_out.append(
                 f"The budget shortens each training from {size * self._probe.rounds:,} "
-                f"to {size * trainings.rounds:,} steps."
+                f"to {size * trainings.rounds:,} steps. {self._remedy(wanted)}"
             )
         return [_training_group(trainings)]

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from experiments.planning.worker_counts import worker_counts
 from experiments.problem.study_text import Options, options_of
 from prl.advice.workload import Workload
-from prl.modes import ALL_REDUCE, FORMS, PLACES, SYNCHRONOUS, Form
+from prl.modes import ALL_REDUCE, ASYNCHRONOUS, FORMS, PIPELINED, PLACES, SYNCHRONOUS, Form
 from prl.records import Record
 
 # Each is tried in one place only.
@@ -20,6 +20,8 @@ RARER_FORMS = {
     Form("gossip", "--agreement gossip", "neighbours average their parameters"): "mpi",
 }
 _MPI_START_SECONDS = 0.5
+_BESIDE_A_LEARNER = (PIPELINED, ASYNCHRONOUS)
+_WORDS = {"mpi": "MPI", "hogwild": "Hogwild", "server": "parameter server", "central-inference": "central inference"}
 
 
 @dataclass(frozen=True)
@@ -28,6 +30,21 @@ class Mode:
     form: Form = SYNCHRONOUS
     workers: int = 1
     weak: bool = False
+    cores: float = math.inf  # of its place
+
+    @property
+    def words(self) -> list[str]:
+        """The parts of its label."""
+        parts = [self.place] if self.form == SYNCHRONOUS else [self.place, self.form.workers]
+        return [_WORDS.get(part, part) for part in parts]
+
+    def oversubscribed(self, workload: Workload) -> bool:
+        """As the runner judges it: workers with a waiting step cost need no core, unless they also learn."""
+        waits = workload.profile["configuration"].get("step_cost", "").startswith("wait")
+        if waits and "agreement" not in self.options:
+            return False
+        learners = 1 if self.form in _BESIDE_A_LEARNER else 0
+        return self.workers + learners > self.cores
 
     @property
     def name(self) -> str:
@@ -76,14 +93,24 @@ def _strong_counts(cores: int, environments: int) -> list[int]:
     return sorted({*worker_counts(most), *worker_counts(even)})
 
 
+def _counts_of(form: Form, cores: int, environments: int) -> list[int]:
+    counts = _strong_counts(cores, environments)
+    if form not in _BESIDE_A_LEARNER or cores <= 2:
+        return counts
+    fitting = range(2, min(cores - 1, environments) + 1)
+    most = max((count for count in fitting if form == PIPELINED or environments % count == 0), default=2)
+    return [*(count for count in counts if count < most), most]
+
+
 def candidates(environments: int, cores: int, mpi_cores: int, counts: Sequence[int] = ()) -> list[Mode]:
     modes = []
     for place in PLACES:
         there = mpi_cores if place == "mpi" else cores
         for form in (*FORMS, *(form for form in RARER_FORMS if RARER_FORMS[form] == place)):
-            modes += [Mode(place, form, workers) for workers in counts or _strong_counts(there, environments)]
+            strong_counts = counts or _counts_of(form, there, environments)
+            modes += [Mode(place, form, workers, cores=there) for workers in strong_counts]
         for form in (SYNCHRONOUS, ALL_REDUCE):
-            modes += [Mode(place, form, workers, weak=True) for workers in counts or worker_counts(there)]
+            modes += [Mode(place, form, workers, weak=True, cores=there) for workers in counts or worker_counts(there)]
     return modes
 
 

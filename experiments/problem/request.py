@@ -14,6 +14,7 @@ from pathlib import Path
 
 from experiments.machine.build import Build
 from experiments.machine.hosts import Host
+from experiments.planning.runner_check import warn_of_few_evaluations
 from experiments.planning.study_file import option_text
 from experiments.problem.design import Design
 from experiments.problem.probe import probe
@@ -24,7 +25,7 @@ from prl.options import given
 
 FILE_NAME = "study.toml"
 _FIRST_WORDS = "# Written for: "
-_ADVICE = "# Edit it, and give the same command again. Only the runs that you change are repeated.\n"
+_ADVICE = "# Edit it, and give the same command again. A changed timing is repeated with the rest of its group.\n"
 _PROBING_SHARE = 0.4
 _OF_ONE_RUN = (
     *("--save-policy", "--save-best-policy", "--checkpoint", "--resume", "--trace", "--tensorboard"),
@@ -99,6 +100,8 @@ class Request:
         keys: Options = {"title": probed.workload.title, "directory": os.path.relpath(Path.cwd(), output) + "/"}
         if self.target_return is not None:
             keys["target_return"] = self.target_return
+            if trainings := design.trainings:
+                warn_of_few_evaluations("whole trainings", trainings.rounds, trainings.evaluation["evaluate-every"])
         groups = [replace(group, keys=group.keys | seeds) for group in groups]
         body = study_text(keys | {"options": probed.options}, design.left_out, groups)
         return f"{_FIRST_WORDS}{self.line}\n{_ADVICE}{body}"

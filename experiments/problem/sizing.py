@@ -22,6 +22,8 @@ _FEWEST_ASYNCHRONOUS_ROUNDS = 8
 _MOST_REPLICATES = 10
 _SEEDS = 5
 _FEWEST_TRAINING_ROUNDS = 10
+_FEWEST_TRAINING_STEPS = 20_000
+_MOST_IDLE_SHARE = 0.2  # of a shortened training's steps, before learning starts
 # Of a training whose length is not given. Seeds and modes give way before it gets shorter than the usual.
 _USUAL_STEPS = 200_000
 _MOST_STEPS = 1_000_000
@@ -54,7 +56,14 @@ class Timings:
         return max(1, min(_MOST_REPLICATES, int(seconds / self.pass_seconds)))
 
 
+def _with_cores(probe: Probe, modes: list[Mode]) -> list[Mode]:
+    """Those that are not oversubscribed, if there are any."""
+    return [mode for mode in modes if not mode.oversubscribed(probe.workload)] or modes
+
+
 def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float) -> Timings:
+    if Timings(probe, modes).launches(seconds) < REPLICATES:
+        modes = _with_cores(probe, modes)
     largest = with_most_workers(modes)
     # Each cut is made while there is time for fewer launches than it names.
     cuts: list[tuple[int, Callable[[Mode], bool]]] = [
@@ -83,6 +92,12 @@ class Trainings:
     episodes: int = EVALUATION_EPISODES
 
     @property
+    def is_shortened(self) -> bool:
+        if not self.probe.length_is_given and self.rounds >= _MOST_STEPS / self.probe.workload.steps:
+            return False
+        return self.rounds < self.probe.rounds
+
+    @property
     def evaluation(self) -> Options:
         named = given(words_of(self.probe.options))
         defaults = evaluation_options(self.rounds, self.episodes)
@@ -104,18 +119,23 @@ class Trainings:
         return self.seeds * sum(map(self.seconds, [Mode(), *self.modes]))
 
 
-def training_modes(modes: list[Mode], main_place: str) -> list[Mode]:
+def training_modes(probe: Probe, modes: list[Mode], main_place: str) -> list[Mode]:
     """Where the workers run does not change what they learn, so one place stands for all. The last is cut first."""
+    # A count that has enough cores comes later, and so is preferred.
+    modes = [*modes, *_with_cores(probe, modes)]
     largest = [mode for mode in with_most_workers(modes) if mode.place == main_place and not mode.weak]
     forms = (ALL_REDUCE, ASYNCHRONOUS, SYNCHRONOUS, PIPELINED)
     return [mode for form in forms for mode in largest if mode.form == form]
 
 
 def fit_trainings(probe: Probe, modes: list[Mode], seconds: float) -> Trainings | None:
-    """Seeds give way first, then modes, and the length last. None if no training of a useful length fits."""
+    """Oversubscribed modes give way first, then seeds, other modes and the length. None if no useful length fits."""
+    idle_steps = probe.configuration["hyperparameters"].get("learning_starts", 0)
+    fewest_steps = max(_FEWEST_TRAINING_STEPS, idle_steps / _MOST_IDLE_SHARE)
+    fewest = max(_FEWEST_TRAINING_ROUNDS, math.ceil(fewest_steps / probe.configuration["steps_per_round"]))
     usual = longest = probe.rounds
     if not probe.length_is_given:
-        usual = max(_FEWEST_TRAINING_ROUNDS, math.ceil(_USUAL_STEPS / probe.workload.steps))
+        usual = max(fewest, math.ceil(_USUAL_STEPS / probe.workload.steps))
         longest = max(usual, math.ceil(_MOST_STEPS / probe.workload.steps))
     trainings = Trainings(probe, modes, longest, _SEEDS)
     while trainings.total_seconds > seconds:
@@ -124,13 +144,23 @@ def fit_trainings(probe: Probe, modes: list[Mode], seconds: float) -> Trainings 
             trainings = replace(trainings, episodes=trainings.episodes // 2)
         elif shorter >= usual:
             trainings = replace(trainings, rounds=shorter)
+        elif (with_cores := _with_cores(probe, trainings.modes)) != trainings.modes:
+            trainings = replace(trainings, modes=with_cores)
         elif trainings.seeds > FEWEST_LAUNCHES:
             trainings = replace(trainings, seeds=trainings.seeds - 1)
         elif len(trainings.modes) > 1:
             trainings = replace(trainings, modes=trainings.modes[:-1])
-        elif shorter >= _FEWEST_TRAINING_ROUNDS:
+        elif shorter >= fewest:
             trainings = replace(trainings, rounds=shorter)
         else:
             return None
     seeds = int(trainings.seeds * seconds / trainings.total_seconds)
     return replace(trainings, seeds=min(_MOST_REPLICATES, seeds))
+
+
+def seconds_for_whole_trainings(probe: Probe, modes: list[Mode]) -> float:
+    """About the least with which they are not shortened."""
+    seconds = 1.0
+    while (trainings := fit_trainings(probe, modes, seconds)) is None or trainings.is_shortened:
+        seconds *= 1.2
+    return seconds

@@ -5,11 +5,13 @@ from __future__ import annotations
 import json
 import re
 import textwrap
+import tomllib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from experiments.planning.configuration import REPEATED
+from experiments.planning.study_file import runs_digest
 from prl.options import name_of
 
 Options = dict[str, Any]
@@ -69,13 +71,16 @@ def _assignments(table: Mapping[str, Any]) -> list[str]:
 
 
 def study_text(keys: Mapping[str, Any], left_out: Sequence[str], groups: Sequence[Group]) -> str:
-    lines = _assignments(keys)
-    if left_out:
-        lines += ["", "# The page repeats these sentences.", "left_out = ["]
-        lines += [f"  {_value(sentence)}," for sentence in left_out]
-        lines.append("]")
+    head = _assignments(keys)
+    lines = []
     for group in groups:
         lines += ["", *textwrap.wrap(group.comment, 118, initial_indent="# ", subsequent_indent="# ")]
         lines += [f"[groups.{group.name}]", *_assignments(group.keys)]
         lines += [f"[groups.{group.name}.cells]", *_assignments(group.cells)]
-    return "\n".join(lines) + "\n"
+    if left_out:
+        digest = runs_digest(tomllib.loads("\n".join(head + lines)))
+        head += ["", "# The page repeats these sentences until you edit the options or groups."]
+        head += [f'left_out_for = "{digest}"', "left_out = ["]
+        head += [f"  {_value(sentence)}," for sentence in left_out]
+        head.append("]")
+    return "\n".join(head + lines) + "\n"

@@ -11,6 +11,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
+from datetime import UTC, datetime
 from functools import cache, cached_property
 from itertools import count, groupby, takewhile
 from pathlib import Path
@@ -20,10 +21,12 @@ from experiments.machine.build import Build
 from experiments.machine.hosts import command_across
 from experiments.running.freshness import RecordError, check_provenance, is_fresh, read_measurement, remove_stale
 from experiments.planning.runs import THEN, Run, Stage
-from experiments.running.progress import Progress
+from experiments.running.progress import Progress, warn
+from experiments.running.sittings import compared_cells, to_repeat
 from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.launcher import BenchmarkError, Child
+from prl.machine_load import RUN_LIMIT, LoadWatch
 from prl.measuring.series import Series, Speedup, spread
 from prl.measuring.warm import WarmProgram
 
@@ -31,6 +34,8 @@ _POLL_SECONDS = 0.02
 _REDRAW_SECONDS = 0.2
 _TIMEOUT_FACTOR = 20.0
 _TIMEOUT_AT_LEAST_SECONDS = 180.0
+_REPEAT_MARGIN = 1.25  # a repeat may be slower than the run that it replaces
+_LOAD_AT_LEAST_SECONDS = 0.3  # the kernel counts busy time in hundredths of a second
 
 
 def budget_key(stage: Stage) -> str:
@@ -52,6 +57,9 @@ class Execution:
     trusts_estimates: bool = True  # a run that takes far longer than its estimate is taken to hang
     postponed: dict[str, str] = field(default_factory=dict)  # by record: the cell of a run that the deadline has cut
     _taken: dict[str, float] = field(default_factory=dict)  # by cell: the seconds of its last run
+    repeats_passes: bool = False  # so that each is from one sitting
+    sitting: str = field(default_factory=lambda: datetime.now(UTC).isoformat())
+    _warned_of_load: bool = False
 
     @property
     def running(self) -> Path:
@@ -101,10 +109,28 @@ class Execution:
             self._warm: dict[str, WarmProgram] = defaultdict(lambda: stack.enter_context(WarmProgram()))
             whole = [stage.shared_launch or stage.slots > 1 for stage in stages]
             makers = [self._in_batches if one else self._run_by_run for one in whole]
-            list(spread(*(make(stage, due, progress) for make, stage in zip(makers, stages, strict=True))))
+            compared = compared_cells(stages) if self.repeats_passes else []
+            for series in spread(*(make(stage, due, progress) for make, stage in zip(makers, stages, strict=True))):
+                for cells in compared:
+                    if not cells.isdisjoint(series.least):
+                        self._repeat_pass(stages, cells, series.passes, progress)
         for stage in stages:
             if stage.budget_seconds:
                 progress.dropped(budget_key(stage))
+
+    def _repeat_pass(self, stages: Sequence[Stage], cells: set[str], replicate: int, progress: Progress) -> None:
+        """It follows the pass's missing runs, so a short budget goes to those, and one that fails repeats nothing."""
+        working = cells - self.failed_cells.keys()
+        runs = [run for stage in stages for run in self.with_further_runs(stage).runs if run.replicate == replicate]
+        repeats = to_repeat((run for run in runs if run.cell.name in working), self.records, self.sitting)
+        if time.monotonic() + _REPEAT_MARGIN * sum(repeats.values()) >= self.deadline:
+            return
+        for run, seconds in repeats.items():
+            progress.added(run.record, seconds, "repeats")
+            self._run_alone(run, progress)
+            # The earlier record of a repeat that the deadline has cut stays in the plan.
+            if self.postponed.pop(run.record, None) or run.record in self.failures:
+                return
 
     def with_further_runs(self, stage: Stage) -> Stage:
         """With those that its questions have got, in this call or an earlier one."""
@@ -215,7 +241,7 @@ class Execution:
     def _run_alone(self, run: Run, progress: Progress) -> None:
         """With the machine for itself. Its record keeps its wall time, and how the cores lay before and after it."""
         before, begin, command, reason = self._cores.look(), time.monotonic(), self.command(run), ""
-        seen: dict[str, Any] = {}
+        seen: dict[str, Any] = {"sitting": self.sitting, "started_at": datetime.now(UTC).timestamp()}
 
         def tick() -> None:
             progress.running([f"{run.title} ({time.monotonic() - begin:.0f} s)"])
@@ -226,12 +252,23 @@ class Execution:
             except BenchmarkError as error:
                 reason = str(error)
         else:
+            watch = LoadWatch(os.sched_getaffinity(0))
             with Child(command, self._allowed_seconds(run)) as child:
                 reason = child.reason() if child.finish(tick) else ""
                 seen["wall_seconds"] = child.seconds
+            # Another program may leave processes that nobody waits for, whose CPU time would count as that of others.
+            if not (reason or run.hosts or run.program) and seen["wall_seconds"] >= _LOAD_AT_LEAST_SECONDS:
+                seen["other_load"] = round(min(1.0, watch.load().others), 3)
+                self._warn_if_busy(seen["other_load"], progress)
         if before.round_trip_seconds:
             seen["cores"] = self._cores.document(before, self._cores.look(), 0)
         self._note(run, reason or self._accept(run, seen), time.monotonic() - begin, 1.0, progress)
+
+    def _warn_if_busy(self, other_load: float, progress: Progress) -> None:
+        if other_load > RUN_LIMIT and not self._warned_of_load:
+            self._warned_of_load = True
+            progress.close()
+            warn(f"other processes took {100 * other_load:.0f} % of the cores during a timed run, so timings are unreliable")
 
     @staticmethod
     def _timeout(run: Run) -> float:

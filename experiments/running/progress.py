@@ -12,6 +12,11 @@ from prl.interleave import clock
 _REDRAW_SECONDS = 0.5
 
 
+def warn(text: str) -> None:
+    sys.stdout.flush()
+    print(f"reproduce: warning: {text}", file=sys.stderr)
+
+
 class Progress:
     """`estimates`: guessed seconds of every run that is to be done, by kind of run, each as {key: seconds}."""
 
@@ -69,8 +74,8 @@ class Progress:
         kind, left = self._left.get(budget, (budget, 0.0))
         if budget in self._left:
             self._left[budget] = kind, max(0.0, left - guess)
+        self._total += key not in self._left
         self._left[key] = kind, guess
-        self._total += 1
 
     def _counts(self) -> str:
         elapsed = clock(time.monotonic() - self._started)

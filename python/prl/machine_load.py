@@ -12,7 +12,7 @@ from __future__ import annotations
 import os
 import resource
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
@@ -22,6 +22,7 @@ import numpy as np
 OTHERS_LIMIT = 0.05
 STEAL_LIMIT = 0.02
 SPEED_LIMIT = 0.1
+RUN_LIMIT = 0.2  # of `others` during a single run, which is too short to resolve OTHERS_LIMIT
 
 
 @dataclass(frozen=True)
@@ -48,12 +49,14 @@ class Load:
         return asdict(self)
 
 
-def parse_stat(text: str) -> tuple[float, float, int]:
-    """Busy and stolen seconds of all cores so far, and how many cores there are."""
+def parse_stat(text: str, cpus: Collection[int] = ()) -> tuple[float, float, int]:
+    """Busy and stolen seconds so far of `cpus`, or else of all cores, and how many cores there are."""
     ticks = os.sysconf("SC_CLK_TCK")
     lines = [line.split() for line in text.splitlines() if line.startswith("cpu")]
-    user, nice, system, _idle, _iowait, irq, softirq, steal = (int(word) for word in lines[0][1:9])
-    return (user + nice + system + irq + softirq) / ticks, steal / ticks, len(lines) - 1
+    chosen = [line for line in lines[1:] if int(line[0].removeprefix("cpu")) in cpus]
+    totals = [sum(int(line[column]) for line in chosen or lines[:1]) for column in range(1, 9)]
+    user, nice, system, _idle, _iowait, irq, softirq, steal = totals
+    return (user + nice + system + irq + softirq) / ticks, steal / ticks, len(chosen or lines[1:])
 
 
 def _own_seconds() -> float:
@@ -80,14 +83,15 @@ def speed_note(samples: Mapping[str, Sequence[Sequence[float]]]) -> str | None:
 class LoadWatch:
     """From its making to load()."""
 
-    def __init__(self) -> None:
+    def __init__(self, cpus: Collection[int] = ()) -> None:
+        self._cpus = cpus
         self._average = os.getloadavg()[0]
         self._started = time.monotonic()
-        self._busy, self._steal, self._cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"))
+        self._busy, self._steal, self._cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), cpus)
         self._own = _own_seconds()
 
     def load(self) -> Load:
-        busy, steal, cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"))
+        busy, steal, cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), self._cpus)
         available = max(1e-9, (time.monotonic() - self._started) * cores)
         others = max(0.0, busy - self._busy - (_own_seconds() - self._own)) / available
         return Load(others, (steal - self._steal) / available, self._average, cores)

@@ -1,5 +1,6 @@
 """`prl reproduce --env`: the study that it writes for a problem of known cost."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -72,3 +73,34 @@ def test_options_come_back_from_the_file_as_they_were_typed():
     text = study_text({"options": options_of(words)}, [], [Group("only", "", {}, {"serial": {}})])
     (cell,) = load_study(Path("mine.toml"), outside=True, source=text).cells
     assert cell.arguments({}, 1, StepCosts()) == ["train", *words, "--seed", "1"]
+
+
+def test_what_was_left_out_is_not_said_of_other_runs(task_for):
+    path = task_for("--budget", "60s").outside.path
+    path.write_text(path.read_text().replace('title = "ppo"', 'title = "edited"'))
+    assert task_for("--budget", "60s").outside.left_out
+    path.write_text(path.read_text() + 'added = { collect = "processes", workers = 2 }')
+    assert not task_for("--budget", "60s").outside.left_out
+
+
+@pytest.mark.parametrize(("cores", "budget"), [(2, "100s"), (2, "300s"), (8, "2h")])
+def test_a_learner_lacks_a_core_only_on_a_small_machine_with_time_to_spare(task_for, monkeypatch, cores, budget):
+    monkeypatch.setenv("PRL_ASSUME_CORES", str(cores))
+    cells = [run.cell for run in runs_of(task_for("--budget", budget))]
+    counts = [cell.workers for cell in cells if cell.option("schedule") and not cell.option("agreement")]
+    assert max(counts, default=1) == cores - 1
+
+
+def test_a_training_that_hardly_learns_is_left_out_and_the_named_budget_gives_it(task_for, monkeypatch):
+    monkeypatch.setitem(CONFIGURATION["hyperparameters"], "learning_starts", 20_000)
+    study = task_for("--budget", "60s", "--dry-run").outside
+    assert "learning" not in {cell.group for cell in study.cells}
+    (budget,) = re.findall(r"--budget (\w+)", " ".join(study.left_out))
+    assert runs_of(task_for("--budget", budget))[-1].cell.length({}) >= 49 * 2048
+
+
+def test_what_is_left_out_has_no_internal_names_and_no_advice_on_modes(task_for, monkeypatch):
+    monkeypatch.setattr(
+        design, "missing_software", lambda options: "no; use --agreement none" * ("agreement" in options)
+    )
+    assert not re.search("--agreement|threads-|mpi-", " ".join(task_for("--budget", "60s").outside.left_out))

@@ -52,6 +52,9 @@ def call(tmp_path, monkeypatch):
     [
         ("options", "option", ["groups.speed", "'options'"]),
         ("groups.", "group.", ["'groups'"]),
+        ("replicates", "seeds", ["'replicates'"]),
+        ("serial = {}", "serial = { seeds = 3 }", ["'replicates'"]),
+        ("CartPole-v1", "py:absent.py:Env", ["'directory'"]),
         ("= 2", '= "seed"', ["replicates", "'seed'"]),
         ("= 2", '= "3"', ["replicates", "'3'"]),
         ("= 2", "= -1", ["groups.speed.replicates"]),
@@ -154,3 +157,33 @@ def test_the_clock_ends_the_runs_and_the_next_call_goes_on(tmp_path, monkeypatch
         plan = json.loads((task.records / "plan.json").read_text())
         assert len(commands) == len(plan["runs"]) == runs
         assert bool(plan["studies"]["mine"]["left_out"]) == is_cut
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "hosts", "named"),
+    [
+        ("", "", "", ""),
+        ("many-{workers}", "many", "", "cells.many"),
+        ("800", "800, evaluate-every = 1000", "", "evaluate-every"),
+        ("800", "800, evaluate-every = 0", "", "evaluate-every"),
+        ("steps = 800", "rounds = 3", "", "evaluate-every"),
+        ("", "", "localhost slots=1", "one host"),
+        ("", "", "localhost slots=9999", "9999"),
+    ],
+)
+def test_a_likely_mistake_gets_a_warning(call, capsys, right, wrong, hosts, named):
+    Path("mine.toml").write_text("target_return = 100" + STUDY.replace(right, wrong))
+    Path("hosts").write_text(hosts)
+    assert call("--study", "mine.toml", "--dry-run", *(["--hostfile", "hosts"] if hosts else [])) == 0
+    printed = capsys.readouterr()
+    assert named in printed.err
+    assert bool(printed.err) == bool(named)
+    assert ("localhost" in printed.out) == bool(hosts)
+
+
+def test_a_file_without_its_option_gets_a_hint(call, capsys):
+    with pytest.raises(SystemExit):
+        call("mine.toml")
+    error = capsys.readouterr().err
+    assert "--study mine.toml" in error
+    assert "usage: prl reproduce" in error

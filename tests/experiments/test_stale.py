@@ -106,7 +106,11 @@ def test_a_record_with_a_wrong_type_is_measured_again(measure, tmp_path):
     first = measure("aaa")
     path = next(tmp_path.glob("records/wait.serial.1-*"))
     path.write_text(json.dumps(first.runs["wait.serial"][1] | {"counts": None}))
-    assert measure("aaa").runs == first.runs
+    again = measure("aaa").runs
+    for runs in (first.runs, again):
+        for key in ("sitting", "started_at", "other_load"):
+            runs["wait.serial"][1].pop(key, None)
+    assert again == first.runs
 
 
 def test_claims_that_rest_on_stale_records_are_not_tested(measure, tmp_path, monkeypatch):
