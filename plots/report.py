@@ -164,13 +164,14 @@ def _run(options: argparse.Namespace) -> str:
 
 def main(arguments: list[str] | None = None) -> int:
     options = parse_options(sys.argv[1:] if arguments is None else arguments, ROOT)
+    program = "prl report" if options.installed else "plots.report"
     try:
         print(_run(options))
     except ValueError as error:
-        print(f"plots.report: {error}", file=sys.stderr)
+        print(f"{program}: {error}", file=sys.stderr)
         return 2
     except OSError as error:
-        print(f"plots.report: {error.filename or 'writing'}: {error.strerror or error}", file=sys.stderr)
+        print(f"{program}: {error.filename or 'writing'}: {error.strerror or error}", file=sys.stderr)
         return 1
     return 0
 

@@ -97,11 +97,15 @@ def core_distance_text(records: RecordSet) -> str:
         return ""
     trips = [max(cores["round_trip_seconds"]["before"]) for cores in seen]
     counts = (sum(bool(cores.get(key)) for cores in seen) for key in ("repeats", "apart", "sharing"))
-    happened = ("were repeated", "began or ended with the cores apart", "had both on one core of the host")
+    happened = (
+        "had to be repeated",
+        "began or ended while the host had placed the virtual cores far apart",
+        "had two virtual cores on one core of the host",
+    )
     return (
         f"cores: a cache line takes {median(trips) * 1e9:.0f} ns from one to the next and back (median over {whole(len(seen))} "
         f"timed runs, {max(trips) * 1e9:.0f} ns at most)"
-    ) + "".join(f"; {whole(count)} runs {what}" for count, what in zip(counts, happened, strict=True) if count)
+    ) + "".join(f"; {whole(count)} of the runs {what}" for count, what in zip(counts, happened, strict=True) if count)
 
 
 def machine_blocks(records: RecordSet) -> list[Block]:

@@ -47,6 +47,10 @@ def evaluation_returns(record: Record) -> list[float]:
     return [value for value in returns if value is not None]
 
 
+def evaluation_steps(record: Record) -> list[int]:
+    return [point["steps"] for point in record.get("curve", ()) if point.get("evaluation_return") is not None]
+
+
 def last_training_return(record: Record) -> float:
     """The mean over the episodes of the last rounds, as many rounds as make LAST_EPISODES."""
     total = 0.0

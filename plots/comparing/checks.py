@@ -18,6 +18,7 @@ _WINDOW_TOLERANCE_SECONDS = 1e-3
 _PROBLEM = {"algorithm": "algorithm", "environment": "env", "preset": "preset"}
 _SIZES = {"environments": "envs", "steps_per_round": "steps-per-round"}
 _BUILD = ("source_digest", "flags", "compiler")
+OUT_OF_TURN = "its runs did not take turns with the baseline's"
 
 
 def bound_faults(estimate: Estimate, bound: Estimate) -> list[str]:
@@ -62,6 +63,21 @@ def staleness_faults(plan: dict[str, Any], cells: Sequence[str]) -> list[str]:
         if 0 < sum(cell in origin["cells"] for cell in cells) < len(cells):
             return ["some of its records were measured before a change, and others after it"]
     return []
+
+
+def _is_split(pair: tuple[Record, Record], starts: Sequence[float]) -> bool:
+    """Whether its runs come from two calls of the suite, or one of the `starts` lies between theirs."""
+    if pair[0].get("sitting") != pair[1].get("sitting"):
+        return True
+    earlier, later = sorted(run.get("started_at", math.nan) for run in pair)
+    return any(earlier < start < later for start in starts)
+
+
+def turn_faults(pairs: Sequence[tuple[Record, Record]]) -> list[str]:
+    """A median withstands a minority of split pairs, and a single pair decides nothing anyway."""
+    starts = [run.get("started_at", math.nan) for pair in pairs for run in pair]
+    split = sum(_is_split(pair, starts) for pair in pairs)
+    return [OUT_OF_TURN] if len(pairs) > 1 and 2 * split >= len(pairs) else []
 
 
 def _settings(record: Record, differs: set[str], machine_keys: Sequence[str]) -> dict[str, Any]:

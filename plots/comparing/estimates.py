@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 from scipy import special
 
-from experiments.criteria.quantities import Function, evaluation_returns
+from experiments.criteria.quantities import Function, evaluation_returns, evaluation_steps
 from experiments.planning.comparison import Declaration
 from plots.comparing import checks
 from plots.comparing.declared import declarations
@@ -45,6 +45,12 @@ def share_of_seeds(reached: int, seeds: int, tail: float = _TAIL) -> Estimate:
 def as_share_of_time(estimate: Estimate) -> Estimate:
     """The rough interval of a few runs can reach beyond the whole time, which the share cannot."""
     return replace(estimate, high=1.0) if estimate.value <= 1 < estimate.high else estimate
+
+
+def _from_first_evaluation(steps: Estimate, runs: Runs) -> Estimate:
+    """No run can hold a target before it is evaluated, but a rough interval can begin there."""
+    first = min((step for run in runs.values() for step in evaluation_steps(run)), default=0)
+    return replace(steps, low=float(first)) if steps.low < first <= steps.value else steps
 
 
 def _estimate(declaration: Declaration, method: Method, quantity: Function, sides: list[Runs]) -> Estimate | None:
@@ -162,6 +168,8 @@ class Estimates:
         estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides)
         if estimate is None:
             return None
+        if declaration.quantity in ("steps_to_target", "restricted_steps_to_target") and not baseline:
+            estimate = _from_first_evaluation(estimate, sides[0])
         measured = self._traced(estimate, cells, declaration.estimator in TIMING_ESTIMATORS)
         faults = list(measured.faults)
         if bound := self._bound(declaration, sides):
@@ -169,6 +177,8 @@ class Estimates:
         if baseline:
             definitions = [self._definition(cell) for cell in cells]
             faults += checks.difference_faults(definitions, pairs_of(*sides), set(declaration.differs))
+        if declaration.optional and declaration.estimator == "paired_ratio" and "second" in declaration.quantity:
+            faults += checks.turn_faults(pairs_of(*sides))
         return replace(
             measured,
             id=f"{declaration.id}:{'/'.join(cell.removeprefix(f'{declaration.study}.') for cell in cells)}",

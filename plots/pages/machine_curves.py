@@ -10,6 +10,7 @@ from typing import Any
 
 from plots.records import RecordSet
 from plots.standard.curves import Curve, scaling_curves
+from plots.standard.groups import workload_name
 
 # These fields of a record's configuration do not change the work that is timed.
 _NOT_WORK = ("seed", "solved_return")
@@ -34,6 +35,7 @@ class Workload:
     id: str
     title: str
     curves: list[tuple[Machine, Curve]]
+    work: str  # its algorithm and environment
 
     @property
     def machine_names(self) -> list[str]:
@@ -80,11 +82,11 @@ def workloads_of(machines: Sequence[Machine], studies: Sequence[str]) -> list[Wo
                 continue
             settings = machine.settings(curve.baseline)
             # An environment's file may lie elsewhere on each machine. Its path is then listed as a difference.
-            environment = Path(str(settings.get("environment")).removeprefix("py:")).name
+            work = workload_name([settings])
             name = f"{curve.study}.{curve.group}"
-            key = (name, curve.scaling, settings.get("algorithm"), environment)
-            title = f"{curve.title} ({settings.get('algorithm')}, {environment})" if settings else curve.title
+            key = (name, curve.scaling, work)
+            title = f"{curve.title} ({work})" if work else curve.title
             if curve.scaling == "weak" and "weak" not in title.lower():
                 title += ", weak scaling"
-            workloads.setdefault(key, Workload(name, title, [])).curves.append((machine, curve))
+            workloads.setdefault(key, Workload(name, title, [], work)).curves.append((machine, curve))
     return list(workloads.values())

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 from contextlib import ExitStack
+from dataclasses import replace
 from pathlib import Path
 
 from plots.archive import records_in, unpacked
@@ -16,7 +17,10 @@ from plots.records import load_records
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.files import figure_and_table_files, page_files, write_files
 from plots.render.formats import NOTHING, inline, interval, number, percent, whole
-from plots.render.text import literal
+from plots.render.text import literal, plain
+from plots.standard.groups import load_warning
+from plots.standard.table_data import data_table, estimate_fields
+from plots.standard.tables import COUNTS, PAIRED
 from prl.records import void_timings
 
 _PAGE = "machines"
@@ -37,6 +41,7 @@ def _machines_table(machines: Sequence[Machine]) -> Table:
 def _speedup_table(workload: Workload) -> Table:
     points = [(curve.mode, point, machine) for machine, curve in workload.curves for point in curve.points]
     rows = []
+    data = []
     for mode, point, machine in sorted(points, key=lambda entry: (entry[0], entry[1].workers)):
         speedup = point.speedup
         label = literal(mode) if speedup.basis == "native" else literal(f"{mode}, {speedup.basis}")
@@ -50,12 +55,22 @@ def _speedup_table(workload: Workload) -> Table:
             str(speedup.n),
         )
         rows.append(Row(cells))
+        fields: dict[str, object] = {
+            "configuration": plain(cells[0]),
+            "workers": point.workers,
+            "machine": machine.name,
+        }
+        for name in ("throughput", "speedup", "efficiency"):
+            fields |= estimate_fields(name, getattr(point, name))
+        data.append(fields)
     title = f"Speedup over each machine's own baseline: {workload.title}"
     for setting, by_machine in workload.differences().items():
         values = " and ".join(f"{value} on {name}" for name, value in by_machine.items())
         title += f". The setting {setting} differs: it is {values}"
     columns = ("parallel mode", "workers", "machine", "steps/s", "speedup", "efficiency", "n")
-    return Table(workload.id, literal(title), columns, tuple(rows), frozenset({1, 3, 4, 5, 6}), frozenset({4}))
+    table = Table(workload.id, literal(title), columns, tuple(rows), frozenset({1, 3, 4, 5, 6}), frozenset({4}))
+    explanation = f"Brackets hold 95 % intervals. {COUNTS} {PAIRED}"
+    return replace(table, data=data_table(data), workload=workload.work, explanation=explanation)
 
 
 def _warnings(machines: Sequence[Machine], workloads: Sequence[Workload]) -> list[str]:
@@ -65,6 +80,10 @@ def _warnings(machines: Sequence[Machine], workloads: Sequence[Workload]) -> lis
     for machine in machines:
         if void := void_timings(machine.records.plan["machine"]):
             warnings.append(f"{machine.name}: {void}")
+        curves = [curve for workload in workloads for owner, curve in workload.curves if owner is machine]
+        cells = [cell for curve in curves for point in curve.points for cell in point.speedup.cells]
+        if busy := load_warning(machine.records, cells):
+            warnings.append(f"{machine.name}: {busy}")
     stale = defaultdict(set)
     for workload in workloads:
         for machine, curve in workload.curves:
@@ -79,8 +98,9 @@ def _page(machines: Sequence[Machine], workloads: Sequence[Workload]) -> list[Bl
     shared = [workload for workload in workloads if len(workload.machine_names) > 1]
     unmatched = []
     for machine in machines:
-        if alone := [workload.id for workload in workloads if workload.machine_names == [machine.name]]:
-            unmatched.append(f"Only {machine.name} has the work of {', '.join(alone)}, so that is not compared.")
+        if alone := [workload for workload in workloads if workload.machine_names == [machine.name]]:
+            names = ", ".join(f"{workload.work} in {workload.id}" for workload in alone)
+            unmatched.append(f"Only {machine.name} timed {names}, so those runs are not compared.")
         elif not any(machine.name in workload.machine_names for workload in shared):
             unmatched.append(f"{machine.name} has no scaling curve to compare.")
     if not shared:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from dataclasses import replace
 from functools import partial
@@ -75,6 +76,8 @@ def commands_table(material: Material, study: Study) -> Table:
         record = material.records.runs.get(run["cell"], {}).get(run["replicate"])
         if record and (run["cell"] in names or run["cell"].startswith(f"{study.name}.")):
             command = run.get("command") or record.get("command", "# not recorded")
+            if study.name in material.records.plan.get("studies", {}):
+                command = re.sub(r"(?<!\S)build/prl(?!\S)", "prl", command)
             rows.append(Row(tuple(map(literal, (run["cell"], run["replicate"], run["record"], command)))))
     return Table("commands", "Runs", ("configuration", "replicate", "record", "command"), tuple(rows))
 

@@ -45,6 +45,9 @@ class Table:
     rows: tuple[Row, ...]
     numeric: frozenset[int] = field(default_factory=frozenset)
     with_intervals: frozenset[int] = field(default_factory=frozenset)
+    data: Table | None = None  # what its CSV file holds instead
+    workload: str = ""  # ends its LaTeX label, so that a paper can have the tables of several reports
+    explanation: str = ""  # what its LaTeX caption adds for a reader without the page
 
     def without(self, *starts: str) -> Table:
         """The table without the columns whose headings start with one of `starts`."""

@@ -42,6 +42,7 @@ def _field(text: str) -> str:
 
 
 def render_csv(table: Table) -> str:
+    table = table.data or table
     names = [plain(column) for column in table.columns]
     split = [name.startswith("95 % interval") for name in names]
     header: list[str] = []

@@ -19,6 +19,7 @@ from matplotlib.axes import Axes
 from matplotlib.figure import Figure as Drawing
 from matplotlib.ticker import LogFormatter, ScalarFormatter
 
+from plots.render.fitting import fit_to_width
 from plots.render.user_style import recolour, resize
 
 # Okabe & Ito (2008): distinguishable with every common colour blindness.
@@ -95,29 +96,34 @@ def _allow_powers_on_ticks(drawing: Drawing) -> None:
                     label.set_parse_math(isinstance(formatter, LogFormatter | ScalarFormatter))
 
 
-def _saved(drawing: Drawing, form: str, metadata: dict[str, None]) -> bytes:
+def _saved(drawing: Drawing, form: str, metadata: dict[str, None], margin: float) -> bytes:
     buffer = io.BytesIO()
     # The layout may add further numeric ticks.
     with matplotlib.rc_context({"text.parse_math": True}):
-        drawing.savefig(buffer, format=form, metadata=metadata, bbox_inches="tight", pad_inches=0.12)
+        drawing.savefig(buffer, format=form, metadata=metadata, bbox_inches="tight", pad_inches=margin)
     return buffer.getvalue()
 
 
 _COORDINATES, _EXTRA_DIGITS = re.compile(rb' [dxy]="[^"]*"'), re.compile(rb"(\.\d\d)\d+")
 
 
-def svg_bytes(drawing: Drawing) -> bytes:
-    """Finishes and closes the drawing. Call it inside style()."""
+def svg_bytes(drawing: Drawing, *, fit: bool = False) -> bytes:
+    """Finishes and closes the drawing. Call it inside style(). With `fit`, it keeps to a style's width."""
+    margin = 0.12
     if settings := _user_style.get():
         resize(drawing, settings)
+        if fit and "figure.figsize" in settings:
+            fit_to_width(drawing)
+            margin = 0.01
         if "axes.prop_cycle" in settings:
             recolour(drawing, PALETTE, settings["axes.prop_cycle"].by_key().get("color", []))
     _allow_powers_on_ticks(drawing)
+    svg = _saved(drawing, "svg", {"Date": None}, margin)
     # A hundredth of a point is finer than any screen, and further digits are a quarter of the file.
-    svg = _COORDINATES.sub(lambda found: _EXTRA_DIGITS.sub(rb"\1", found[0]), _saved(drawing, "svg", {"Date": None}))
+    svg = _COORDINATES.sub(lambda found: _EXTRA_DIGITS.sub(rb"\1", found[0]), svg)
     if _with_pdf.get():
         svg = SvgWithPdf(svg)
-        svg.pdf = _saved(drawing, "pdf", {"CreationDate": None})
+        svg.pdf = _saved(drawing, "pdf", {"CreationDate": None}, margin)
     plt.close(drawing)
     return svg
 

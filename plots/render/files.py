@@ -46,8 +46,9 @@ def figure_and_table_files(page: str, blocks: list[Block], latex: bool, warning:
                 name += f"-{seen[name]}"
             files[f"tables/{folder}/{name}.csv"] = render_csv(block)
             if latex:
-                table = replace(block, title=f"{block.title}. {warning}") if warning else block
-                label = re.sub(r"[^\w.:-]", "_", f"{folder}:{name}")
+                added = f"{block.explanation} {warning}".strip()
+                table = replace(block, title=f"{block.title}. {added}") if added else block
+                label = re.sub(r"[^\w.:-]", "_", ":".join(filter(None, (folder, name, block.workload))))
                 files[f"tables/{folder}/{name}.tex"] = render_latex(table, label)
     return files
 

@@ -42,9 +42,8 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
     cell = group.known[winner.speedup.subject]
     baseline = group.known[winner.speedup.baseline]
     name = literal(cell.title)
-    speed = f"{_figure(winner.speedup)} times the steps/s of {literal(baseline.title)}"
-    if winner.speedup.n < len(cell.runs.keys() & baseline.runs.keys()):
-        speed += f" in the {winner.speedup.n} runs after it was chosen"
+    in_table = cell.estimates.get("speedup", winner.speedup)
+    speed = f"{_figure(in_table)} times the steps/s of {literal(baseline.title)}"
     rivals = [other for other in group.having("speedup") if other.baseline == baseline.name]
     sides = {other.name: compared(other.estimates["speedup"]) for other in rivals if _competes(other)}
     among = f" of those compared with {literal(baseline.title)}" if len(group.baselines) > 1 else ""
@@ -52,6 +51,11 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
         yield f"No configuration is named as the fastest, since {reason}. With {name}, training ran at {speed}."
     elif compared(winner.speedup) is Side.ABOVE:
         yield f"The fastest configuration{among} was **{name}**, at {speed}."
+        if winner.speedup.n < in_table.n:
+            yield (
+                "The best of several is partly lucky, so this was decided on the last "
+                f"{winner.speedup.n} of its {in_table.n} pairs of runs, which gave {_figure(winner.speedup)}."
+            )
         yield from _ties(group, winner)
     elif set(sides.values()) == {Side.BELOW}:
         yield f"The fastest configuration{among} was **{literal(baseline.title)}**."
@@ -60,6 +64,7 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
         yield f"No configuration{among} was clearly the fastest. With {name}, training ran at {speed}."
         if faster := [other for other in rivals if sides.get(other.name) is Side.ABOVE]:
             yield f"Over all runs, the interval of the speedup lies above 1 for {titles(faster)}."
+            yield "Naming the fastest takes stronger evidence, since the best of several is partly lucky."
     if cell.emulated:
         yield f"The speed of {name} is emulated."
     if work_factor(cell, baseline) != 1:
@@ -74,7 +79,7 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
 
 
 def _competes(cell: Cell) -> bool:
-    return not cell.oversubscribed and not cell.estimates["speedup"].faults
+    return not (cell.oversubscribed or cell.out_of_turn or cell.estimates["speedup"].faults)
 
 
 def _phases(cell: Cell) -> list[float]:
@@ -159,7 +164,7 @@ def _final(group: Group, quantity: str) -> Iterator[str]:
         if cells and max(cell.estimates[gain].n for cell in cells) < FEWEST:
             yield "There are too few seeds to compare the other configurations with that."
         elif cells and not {Side.ABOVE, Side.BELOW} & set(sides.values()):
-            yield f"No configuration was shown to end with another {quantity} than {literal(baseline.title)}."
+            yield f"No configuration's final {quantity} differed clearly from that of {literal(baseline.title)}."
 
 
 def _learning(group: Group) -> Iterator[str]:

@@ -6,6 +6,7 @@ import hashlib
 import math
 import re
 from collections.abc import Mapping, Sequence
+from itertools import compress
 from typing import Any
 
 import numpy as np
@@ -39,6 +40,7 @@ _MARKERS = "osD^vP"
 _DASHES = ("solid", "dashed", "dotted")
 _REFERENCE: dict[str, Any] = {"color": GREY, "linewidth": 1, "linestyle": "dashed"}
 _BESIDE: dict[str, Any] = {"loc": "upper left", "bbox_to_anchor": (1.02, 1.0), "fontsize": 9}
+_INTERVAL: dict[str, Any] = {"linewidth": 1, "label": "_interval"}
 _CURVE_POINTS = 100
 # What a learning curve shows is the first of these that its runs have.
 _CURVE_KEYS = {"evaluation_return": "evaluation return", "training_return": "training return", "error": "error of Q"}
@@ -83,13 +85,14 @@ def _draw_scaling(axes: Axes, index: int, curve: Curve, estimates: Mapping[int, 
     label = legend_label(curve.mode)
     axes.plot(list(line), list(line.values()), color=colour, marker=marker, linestyle=dashes, label=label)
     for workers, estimate in estimates.items():
-        axes.plot([workers, workers], [estimate.low, estimate.high], color=colour, linewidth=1)
+        axes.plot([workers, workers], [estimate.low, estimate.high], color=colour, **_INTERVAL)
         if estimate.oversubscribed:
             axes.plot(workers, estimate.value, color=colour, marker=marker, markerfacecolor="white")
 
 
 def _scaling_drawing(curves: Sequence[Curve], quantity: str) -> Any:
-    drawing, (speedup, efficiency) = plt.subplots(1, 2, figsize=(8.0, 3.4), gridspec_kw={"wspace": 0.33})
+    drawing, (speedup, efficiency) = plt.subplots(1, 2, figsize=(8.0, 3.4))
+    drawing.subplots_adjust(wspace=0.33)
     for index, curve in enumerate(curves):
         _draw_scaling(speedup, index, curve, {point.workers: point.speedup for point in curve.points})
         efficiencies = {point.workers: point.efficiency for point in curve.points if point.efficiency}
@@ -123,11 +126,24 @@ def _speed_drawing(cells: Sequence[Cell], comparison: str, quantity: str) -> Any
     axes.barh(range(len(cells)), values, 0.6, color=colours, edgecolor=SKY)
     for row, cell in enumerate(cells):
         estimate = cell.estimates[comparison]
-        axes.plot([estimate.low, estimate.high], [row, row], color=BLACK, linewidth=1)
+        axes.plot([estimate.low, estimate.high], [row, row], color=BLACK, **_INTERVAL)
     if comparison == "speedup":
         axes.axvline(1, **_REFERENCE)
-    axes.set(xlabel=quantity, xlim=(0, min(axes.get_xlim()[1], 2 * max(1.0, *values))))
+    axes.set(xlabel=quantity, xlim=(0, min(axes.get_xlim()[1], 4 * max(1.0, *values))))
     return drawing
+
+
+def _mark_cut_intervals(drawing: Any) -> bool:
+    """Returns whether any interval leaves its panel."""
+    is_cut = False
+    for axes in drawing.axes:
+        lowest, highest = np.sort([axes.get_xlim(), axes.get_ylim()]).T
+        for line in [line for line in axes.lines if line.get_label() == _INTERVAL["label"]]:
+            for end in line.get_xydata():
+                for arrow in compress("<v>^", [*(end < lowest), *(end > highest)]):
+                    axes.plot(*np.clip(end, lowest, highest), arrow, color=line.get_color(), ms=3, clip_on=False)
+                    is_cut = True
+    return is_cut
 
 
 def speed_figure(group: Group) -> list[Figure]:
@@ -148,9 +164,11 @@ def speed_figure(group: Group) -> list[Figure]:
             caption = "Environment steps per second."
         if any(len(cell.runs) > 1 for cell in group.cells):
             caption += " Thin lines are the table's intervals."
+        if _mark_cut_intervals(drawing):
+            caption += " Those with an arrowhead continue beyond the axis."
         if any(cell.oversubscribed for cell in group.cells):
             caption += " Hollow marks had more busy workers than cores."
-        return [Figure(name, svg_bytes(drawing), caption, "The speed of each configuration.")]
+        return [Figure(name, svg_bytes(drawing, fit=True), caption, "The speed of each configuration.")]
 
 
 def phase_bars(name: str, titles: Sequence[str], phases: Mapping[str, Sequence[float]], unit: str) -> Figure:
@@ -159,7 +177,7 @@ def phase_bars(name: str, titles: Sequence[str], phases: Mapping[str, Sequence[f
         _stack(axes, phases, unit)
         axes.legend(ncol=2, loc="lower left", bbox_to_anchor=(0.0, 1.0))
         caption = "Where worker 0's time goes. Each phase includes its communication, and shorter is faster."
-        return Figure(name, svg_bytes(drawing), caption, "Bars of collection and learning time.")
+        return Figure(name, svg_bytes(drawing, fit=True), caption, "Bars of collection and learning time.")
 
 
 def time_figure(group: Group) -> list[Figure]:
@@ -185,7 +203,7 @@ def communication_figure(group: Group) -> list[Figure]:
         _stack(spent, milliseconds, "transfer, ms per round")
         moved.legend(ncol=len(TRAFFIC_KINDS), loc="lower left", bbox_to_anchor=(0.0, 1.0))
         caption = "What worker 0 sends and receives in a round, and how long that takes without waiting."
-        return [Figure(name, svg_bytes(drawing), caption, "Bars of bytes and transfer time by kind.")]
+        return [Figure(name, svg_bytes(drawing, fit=True), caption, "Bars of bytes and transfer time by kind.")]
 
 
 def _points(record: Record, key: str) -> list[Record]:
@@ -236,11 +254,10 @@ def learning_curves(name: str, runs: Mapping[str, Sequence[Record]], target: flo
                     axes.axhline(target, label="target", **_REFERENCE)
                 axes.set_xlabel(label)
             row[0].xaxis.set_major_formatter(ticker.EngFormatter(sep=""))
-            row[0].locator_params(axis="x", nbins=5)
             row[0].set(ylabel=_CURVE_KEYS[key], title=environment.rpartition("/")[2])
             row[-1].legend(**_BESIDE)
         caption = "Learning curves. A line is the median over seeds, and its band holds the middle half of them."
-        return [Figure(name, svg_bytes(drawing), caption, "A learning curve for each configuration.")]
+        return [Figure(name, svg_bytes(drawing, fit=True), caption, "A learning curve for each configuration.")]
 
 
 def learning_figure(group: Group) -> list[Figure]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter, defaultdict
+from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from statistics import median
 from typing import Any
@@ -11,11 +12,14 @@ from typing import Any
 from experiments.criteria.quantities import SAME_WORK, hosts_of, updates_per_step
 from experiments.planning.comparison import MODE_OPTIONS, Declaration
 from experiments.planning.standard_comparisons import SIZE_OPTIONS, STANDARD
+from plots.comparing.checks import OUT_OF_TURN
 from plots.comparing.declared import declarations
 from plots.comparing.estimates import Estimates
 from plots.comparing.fastest import Fastest, fastest
 from plots.comparing.measured import Measured
 from plots.records import Record, RecordSet
+from plots.render.formats import percent
+from prl.machine_load import RUN_LIMIT
 
 _NAMED_BY_MODE = frozenset({*MODE_OPTIONS, "schedule"})
 # How a mode's name gives each setting. Defaults are left out.
@@ -62,6 +66,10 @@ class Cell:
         return any(estimate.basis == "emulated" for estimate in self.estimates.values())
 
     @property
+    def out_of_turn(self) -> bool:
+        return any(OUT_OF_TURN in estimate.faults for estimate in self.estimates.values())
+
+    @property
     def baseline(self) -> str:
         """Empty if it was compared with none."""
         return next((estimate.baseline for estimate in self.estimates.values() if estimate.baseline), "")
@@ -100,6 +108,30 @@ class Group:
         """Of the race `fastest` or `soonest`, one for each baseline."""
         races = [entry.id for entry in self.declared if entry.id.startswith(f"{self.study}.{race}_")]
         return list(filter(None, (fastest(Estimates(self.records), name) for name in races)))
+
+
+def workload_name(configurations: Iterable[dict[str, Any]]) -> str:
+    """The algorithms and environments of these records' configurations, without the folder of a user's file."""
+    names = []
+    for configuration in configurations:
+        environment = configuration.get("environment", "")
+        if environment.startswith("py:"):
+            environment = environment.removeprefix("py:").rpartition("/")[2]
+        names.append(" on ".join(filter(None, (configuration.get("algorithm"), environment))))
+    return ", ".join(dict.fromkeys(filter(None, names)))
+
+
+def load_warning(records: RecordSet, cells: Iterable[str]) -> str:
+    """Empty unless at least a quarter of these cells' runs met a busy machine."""
+    runs = [run for cell in set(cells) for run in records.runs.get(cell, {}).values()]
+    loads = [run["other_load"] for run in runs if "other_load" in run]
+    busy = sum(load > RUN_LIMIT for load in loads)
+    if not busy or 4 * busy < len(loads):
+        return ""
+    return (
+        f"The machine was busy during {busy} of {len(loads)} runs whose load was measured: other processes "
+        f"took up to {percent(max(loads))} of its CPU time. Times and speedups may differ on an idle machine."
+    )
 
 
 def work_factor(cell: Cell, baseline: Cell) -> float:
@@ -162,8 +194,6 @@ def groups_of(records: RecordSet, study: str) -> list[Group]:
     estimates: dict[str, dict[str, Measured]] = defaultdict(dict)
     targets: dict[str, float] = {}
     for entry in declared:
-        if entry.fastest:
-            continue
         for row in Estimates(records).rows(entry):
             estimates[row.subject].setdefault(entry.id.removeprefix(f"{study}."), row)
         if "target" in entry.arguments:

@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 
+import numpy as np
+
 from experiments.criteria.quantities import (
     LAST_EPISODES,
     counted_workers,
     evaluation_returns,
+    evaluation_steps,
     updates_per_step,
 )
 from plots.render.formats import number, whole
@@ -122,11 +125,6 @@ def learning_notes(group: Group) -> Iterator[str]:
         yield f"The final return of {names} comes from {source}."
     if group.having("last_error"):
         yield "A tabular run has no returns. Its error is the distance of its table Q from the optimal one."
-    if unjudged := [cell for cell in cells if cell.target is not None and "held_share" not in cell.estimates]:
-        yield (
-            f"The runs of {titles(unjudged)} have fewer than {group.records.method.in_a_row} evaluations, "
-            "so they cannot show whether the target is held. Set `evaluate-every`, or train for longer."
-        )
     wanted = [entry for entry in group.declared if entry.quantity == "last_return"]
     silent = [cell for cell in group.measured if not cell.estimates.keys() & {"last_return", "last_error"}]
     if silent := [cell for cell in silent if any(entry.baselines_of(cell.name) for entry in wanted)]:
@@ -161,6 +159,28 @@ def communication_notes(group: Group) -> Iterator[str]:
         yield "In a pipeline, waiting adds up the learner's and that of the thread that collects beside it."
     if any(cell.configuration.get("environment", "").startswith(("gym:", "py:")) for cell in communicating(group)):
         yield "What a worker exchanges with its own Python interpreter counts as collection time."
+
+
+def limits(group: Group) -> Iterator[str]:
+    """What the runs cannot show. It opens the page, so that the terminal prints it too."""
+    if late := [cell for cell in group.cells if cell.out_of_turn]:
+        yield (
+            f"The runs of {titles(late)} **did not take turns** with the baseline's, so a change in the machine's "
+            "speed would look like a speedup. Such a row is never named as the fastest."
+        )
+    cells = group.measured
+    if unjudged := [cell for cell in cells if cell.target is not None and "held_share" not in cell.estimates]:
+        yield (
+            f"The runs of {titles(unjudged)} have fewer than {group.records.method.in_a_row} evaluations, "
+            "so the steps and seconds to the target are missing. Set `evaluate-every`, or train for longer."
+        )
+
+
+def evaluation_spacing(group: Group) -> Iterator[str]:
+    cells = group.having("held_share")
+    gaps = [(cell, whole(float(np.median(np.diff([0, *evaluation_steps(cell.record)]))))) for cell in cells]
+    for names, gap in _gathered(gaps, cells):
+        yield f"In '{literal(group.title)}', the evaluations of {names} are typically {gap} steps apart."
 
 
 def missing_runs(group: Group) -> Iterator[str]:

@@ -18,12 +18,13 @@ from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragr
 from plots.render.text import literal
 from plots.standard import figures, notes, tables
 from plots.standard.answer import answers
-from plots.standard.groups import Group, groups_of, is_standard
+from plots.standard.groups import Group, groups_of, is_standard, load_warning
 from plots.studies import Stated
+from prl.measuring.estimates import LOOKS
 
 _SCALING = {
     "strong": "**Strong scaling** divides a fixed problem among the workers. Speedup is a configuration's steps/s over "
-    "its baseline's, in pairs of runs that took turns.",
+    "its baseline's.",
     "weak": "**Weak scaling** gives each worker the same number of environments, so the problem grows with them. "
     "Scaled speedup is a configuration's steps/s over its baseline's. More steps/s need not reach a return sooner.",
 }
@@ -64,11 +65,13 @@ def _opening(study: str, records: RecordSet, groups: Sequence[Group]) -> list[Bl
     for group in groups:
         lead = f"**{literal(group.title)}:** " if len(groups) > 1 else ""
         items += [lead + answer for answer in answers(group)]
-        if sentences := " ".join(notes.missing_runs(group)):
+        if sentences := " ".join([*notes.limits(group), *notes.missing_runs(group)]):
             missing.append(Paragraph(lead + sentences))
     question = literal(_source(records, study).get("question", "")) or _question(groups)
     left_out = [Paragraph(literal(sentence)) for sentence in _stored(records, study).get("left_out", ())]
-    return [Paragraph(question), *([Bullets(tuple(items))] if items else []), *missing, *left_out]
+    busy = load_warning(records, (cell.name for group in groups if group.timed for cell in group.cells))
+    warning = [Paragraph(f"**{busy}**")] if busy else []
+    return [*warning, Paragraph(question), *([Bullets(tuple(items))] if items else []), *missing, *left_out]
 
 
 def _folded(summary: str, inside: Sequence[Block]) -> list[Block]:
@@ -110,22 +113,32 @@ def _method(records: RecordSet, groups: Sequence[Group]) -> Iterator[str]:
     yield from (
         _SCALING[scaling] for scaling in dict.fromkeys(group.scaling for group in groups if group.having("speedup"))
     )
-    if any(group.having("efficiency") for group in groups):
+    if compared := [cell for group in groups for cell in group.having("speedup")]:
+        yield f"{tables.PAIRED} Efficiency is the steps/s per worker over the baseline's."
+        if not all("started_at" in run for cell in compared for run in cell.runs.values()):
+            yield "These records lack start times, so they do not show whether the runs of a pair took turns."
+    if compared or any(entry.fastest for group in groups for entry in group.declared):
         yield (
-            "Efficiency is the steps/s per worker over the baseline's. "
-            "The fastest configuration is chosen in the first runs and measured in the later ones, if there are enough."
+            "Naming the best of several configurations takes more than a table's interval. It is picked in the first "
+            "runs and tested in the later ones. If there are too few, or they overturn the pick, all runs are used "
+            "and the interval is widened for the number of candidates (Bonferroni correction), as it is for ties."
         )
     if any(group.timed for group in groups):
         yield "A round is one training iteration. Times leave out start-up, warm-up rounds and evaluations."
-    if any(group.having("held_share") for group in groups):
         yield (
-            f"A target is held from the first of {records.method.in_a_row} evaluations in a row that reach it. "
-            "A seed that misses it counts as infinite, so the median reads 'not held' if at least half of them do."
+            "Steps/s, phases and communication are medians over runs, with intervals from order statistics. "
+            f"From {LOOKS[0]} runs on, they and the speedups are geometric means without the lowest and highest tenth, "
+            "with t intervals that are widened because a measurement may stop early."
         )
-    yield (
-        "n counts runs, or pairs of runs. An interval from few runs names its lower confidence, or is marked as rough. "
-        "`estimates.json` has every figure unrounded, with its interval and any physical bound."
-    )
+    if any(group.having("last_return", "last_error") for group in groups):
+        yield (
+            "Final results are means over seeds, and their differences are paired by seed. Steps and seconds to a "
+            "target are medians. Both have bootstrap intervals, or t intervals where the seeds are few."
+        )
+    if any(group.having("held_share") for group in groups):
+        spacings = [sentence for group in groups for sentence in notes.evaluation_spacing(group)]
+        yield " ".join([tables.HELD.format(records.method.in_a_row), *spacings])
+    yield (f"{tables.COUNTS} `estimates.json` has every figure unrounded, with its interval and any physical bound.")
 
 
 def standard_blocks(study: Study, records: RecordSet, special: Sequence[Block] = ()) -> list[Block]:
@@ -158,7 +171,10 @@ def _comparison_blocks(estimates: Estimates, declaration: Declaration) -> Iterat
     if declaration.inverse:
         what += ", with the baseline first"
     if rows:
-        yield tables.comparison_table(declaration.study, f"{name}: {literal(what)}", rows)
+        title = f"Comparison {name}: {literal(what)}"
+        if declaration.estimator not in ("typical", "of_pairs"):
+            title += tables.widening([declaration])
+        yield tables.comparison_table(estimates.records, declaration.study, title, rows)
     if declaration.fastest and (winner := fastest(estimates, declaration.id)):
         unbeaten = [literal(cell.removeprefix(prefix)) for cell in (winner.speedup.subject, *winner.tied)]
         yield Paragraph(f"No other of these configurations was shown to beat {notes.listed(unbeaten)}.")

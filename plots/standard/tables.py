@@ -4,19 +4,41 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 
 from experiments.criteria.quantities import TRAFFIC_KINDS
-from plots.comparing.measured import Measured
+from experiments.planning.comparison import Declaration
+from plots.comparing.measured import FAILED_CHECK, Measured
+from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, percent_interval, whole
-from plots.render.text import literal
-from plots.standard.groups import Cell, Group, work_factor
+from plots.render.text import literal, plain
+from plots.standard.groups import Cell, Group, load_warning, work_factor, workload_name
+from plots.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
+from prl.measuring.estimates import LOOKS
 
 Column = tuple[str, Callable[[Cell], str]]
 _INTERVAL = "95 % interval"
 # A table carries its caveats, since a terminal or a paper shows it without the page's notes.
-_MARKS = {"o": "more busy workers than cores", "e": "an emulated cost", "u": "more or fewer updates per step"}
+_MARKS = {
+    "o": "more busy workers than cores",
+    "e": "an emulated cost",
+    "u": "more or fewer updates per step",
+    "t": "runs that did not take turns with the baseline's",
+}
 _WITHOUT_TIMES = ("steps_to_target", "final_return", "final_error")
+COUNTS = (
+    "The column n counts runs, or pairs of runs. An interval from few runs names its lower confidence, or is called "
+    "rough: then it covers 95 % only if the runs are about normally distributed."
+)
+PAIRED = (
+    f"A speedup is the median of the ratios within pairs of runs (a trimmed mean from {LOOKS[0]} pairs on), "
+    "so it need not equal the ratio in the steps/s column."
+)
+HELD = (
+    "A target is held from the first of {} evaluations in a row that reach it. "
+    "A seed that misses it counts as infinite, so the median is not held if at least half of them do."
+)
 
 
 def _column(heading: str, comparison: str, text: Callable[[Measured], str]) -> Column:
@@ -47,12 +69,53 @@ def _marks(group: Group, table: str, cell: Cell) -> list[str]:
     if table in _WITHOUT_TIMES:
         return []
     other_work = table == "speedup" and cell.baseline and work_factor(cell, group.known[cell.baseline]) != 1
-    applies = {"o": cell.oversubscribed, "e": cell.emulated, "u": other_work}
+    applies = {"o": cell.oversubscribed, "e": cell.emulated, "u": other_work, "t": cell.out_of_turn}
     return [letter for letter in _MARKS if applies[letter]]
+
+
+def _with_true_levels(table: Table) -> Table:
+    """A confidence that all intervals of a column share moves into its heading."""
+    headings = list(table.columns)
+    rows = [list(map(str, row.cells)) for row in table.rows]
+    for index, heading in enumerate(table.columns):
+        valid = [row for row in rows if row[index] != NOTHING and FAILED_CHECK not in row[index]]
+        levels = {row[index].partition(" (")[2].rstrip(")") for row in valid}
+        if heading == _INTERVAL and len(levels) == 1 and "" not in levels:
+            headings[index] = f"{levels.pop()} interval"
+            for row in valid:
+                row[index] = row[index].partition(" (")[0]
+    return replace(table, columns=tuple(headings), rows=tuple(Row(tuple(row)) for row in rows))
+
+
+def _fields(group: Group, table: str, cell: Cell) -> dict[str, object]:
+    fields: dict[str, object] = {"configuration": cell.label, "workers": cell.workers, "hosts": cell.hosts}
+    fields["marks"] = " ".join(_marks(group, table, cell))
+    for comparison in COMPARISONS_BY_TABLE[table]:
+        fields |= estimate_fields(comparison, cell.estimates.get(comparison))
+    return fields
+
+
+def _explanation(group: Group, table: str) -> str:
+    sentences = ["The column n counts runs." if table == "communication" else COUNTS]
+    if table == "speedup" and group.having("speedup"):
+        sentences.append(PAIRED)
+    if table.endswith("_to_target"):
+        sentences.append(HELD.format(group.records.method.in_a_row))
+    if table not in _WITHOUT_TIMES:
+        sentences.append(load_warning(group.records, (cell.name for cell in (*group.cells, *group.baselines))))
+    return " ".join(sentences).strip()
+
+
+def widening(declared: Sequence[Declaration]) -> str:
+    """Words for a title, if these comparisons' intervals are corrected."""
+    counts = " or ".join(map(str, sorted({entry.among for entry in declared} - {1})))
+    return counts and f", whose interval has a Bonferroni correction for {counts} comparisons"
 
 
 def _table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: Sequence[Column]) -> list[Table]:
     """None without rows. A column that no row fills is left out."""
+    if not cells:
+        return []
     leading: list[Column] = []
     if any(cell.workers > 1 for cell in cells):
         leading.append(("workers", lambda cell: str(cell.workers)))
@@ -66,11 +129,14 @@ def _table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: 
         rows.append(Row((literal(cell.label) + mark, *(text(cell) for _, text in filled))))
     headings = ("configuration", *(heading for heading, _ in filled))
     numeric = frozenset(range(1, len(headings)))
-    title = f"{literal(group.title)}: {title}"
+    workload = workload_name(cell.configuration for cell in cells)
+    title += literal(f" ({'; '.join(filter(None, (workload, group.title)))})")
     for letter, meaning in _MARKS.items():
         if any(letter in letters for letters in marks):
             title += f"; ({letter}) marks {meaning}"
-    return [Table(f"{group.study}.{group.name}.{name}", title, headings, tuple(rows), numeric)] if rows else []
+    table = _with_true_levels(Table(f"{group.study}.{group.name}.{name}", title, headings, tuple(rows), numeric))
+    data = data_table([_fields(group, name, cell) for cell in cells])
+    return [replace(table, data=data, workload=workload, explanation=_explanation(group, name))]
 
 
 def baseline_words(group: Group) -> str:
@@ -107,7 +173,7 @@ def time_table(group: Group) -> list[Table]:
         *_with_interval("learning", "learning_microseconds"),
         _count("collecting_microseconds"),
     ]
-    title = "Microseconds per environment step, by phase"
+    title = "Worker 0's microseconds per environment step, by phase"
     return _table(group, "time", title, group.having("collecting_microseconds"), columns)
 
 
@@ -136,6 +202,7 @@ def final_tables(group: Group) -> list[Table]:
         title = f"Mean final {quantity}"
         if group.having(f"{name}_gain"):
             title += f", and its difference from {baseline_words(group)}"
+            title += widening([entry for entry in group.declared if entry.id == f"{group.study}.{name}_gain"])
         columns = [*_with_interval(quantity, name), *_with_interval("difference", f"{name}_gain"), _count(name)]
         tables += _table(group, f"final_{quantity}", title, group.having(name), columns)
     return tables
@@ -146,31 +213,43 @@ def communicating(group: Group) -> list[Cell]:
 
 
 def communication_table(group: Group) -> list[Table]:
-    columns = [_column(kind, f"{kind}_bytes", lambda estimate: number(estimate.value / 1e3)) for kind in TRAFFIC_KINDS]
-    columns += [_column(time, f"{time}_share", _share) for time in ("transfer", "waiting")]
+    columns = [
+        _column(f"{kind} (kB)", f"{kind}_bytes", lambda estimate: number(estimate.value / 1e3))
+        for kind in TRAFFIC_KINDS
+    ]
+    columns += [_column(f"{time} (% of time)", f"{time}_share", _share) for time in ("transfer", "waiting")]
     columns.append(("n", lambda cell: str(len(cell.runs))))
-    title = "Kilobytes per round by kind, and communication's shares of the time"
+    title = "What worker 0 sends and receives per training iteration, and the share of its time that this takes"
     return _table(group, "communication", title, communicating(group), columns)
 
 
 def transfer_table(group: Group) -> list[Table]:
     columns = [
-        _column(kind, f"{kind}_milliseconds", lambda estimate: f"{estimate.value:,.3f}") for kind in TRAFFIC_KINDS
+        _column(f"{kind} (ms)", f"{kind}_milliseconds", lambda estimate: f"{estimate.value:,.3f}")
+        for kind in TRAFFIC_KINDS
     ]
     columns += [_column("share", "transfer_share", _share), _column(_INTERVAL, "transfer_share", percent_interval)]
-    title = "Milliseconds of transfer per round by kind, and their share of the time"
+    columns.append(("n", lambda cell: str(len(cell.runs))))
+    title = "Worker 0's transfer time per training iteration, and its share of that worker's time"
     return _table(group, "transfer", title, communicating(group), columns)
 
 
-def comparison_table(study: str, title: str, estimates: Sequence[Measured]) -> Table:
+def comparison_table(records: RecordSet, study: str, title: str, estimates: Sequence[Measured]) -> Table:
     """Of one of the study's own comparisons."""
     rows = []
+    fields = []
     for estimate in estimates:
         subject = literal(estimate.subject.removeprefix(f"{study}."))
         if estimate.oversubscribed:
             subject += " (oversubscribed)"
         baseline = literal(estimate.baseline.removeprefix(f"{study}.")) or NOTHING
         rows.append(Row((subject, baseline, number(estimate.value), interval(estimate), str(estimate.n))))
+        sides = {"configuration": plain(subject), "baseline": plain(baseline)}
+        fields.append(sides | estimate_fields("estimate", estimate))
+    runs = [run for estimate in estimates for run in records.runs[estimate.subject].values()]
+    if workload := workload_name(run.get("configuration", {}) for run in runs):
+        title += f" ({literal(workload)})"
     columns = ("configuration", "baseline", "estimate", _INTERVAL, "n")
     table = Table(estimates[0].comparison, title, columns, tuple(rows), frozenset({2, 3, 4}))
+    table = replace(_with_true_levels(table), data=data_table(fields), workload=workload, explanation=COUNTS)
     return table if any(estimate.baseline for estimate in estimates) else table.without("baseline")

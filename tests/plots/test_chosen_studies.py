@@ -69,7 +69,7 @@ def test_an_unknown_study_gets_the_nearest_name(tmp_path, capsys, option):
     assert not any(tmp_path.iterdir())
 
 
-def test_machines_have_their_own_baselines_and_unlike_work_is_named(folder, tmp_path):
+def test_machines_have_their_own_baselines_and_unlike_work_is_named(folder, tmp_path, capsys):
     edit(folder, "workers.native-serial.*", lambda run: run.update(steps_per_second=run["steps_per_second"] / 2))
     edit(folder, "workers.*", lambda run: run["configuration"]["hyperparameters"].update(epochs=77))
     arguments = [str(RELEASED), str(folder), "--only", "workers", "--output", str(tmp_path)]
@@ -81,4 +81,5 @@ def test_machines_have_their_own_baselines_and_unlike_work_is_named(folder, tmp_
     assert re.search("epochs.* 77 ", (tmp_path / "machines.md").read_text())
 
     edit(folder, "workers.*", lambda run: run["configuration"].update(environment="Other-v0"))
-    assert main(arguments) == 2
+    assert main([*arguments, "--installed"]) == 2
+    assert re.match("prl report: .*Other-v0", capsys.readouterr().err)

@@ -1,7 +1,9 @@
 """The standard page, on records of a model machine whose speedups follow Amdahl's law."""
 
+import csv
 import math
-from dataclasses import asdict
+import re
+from dataclasses import asdict, replace
 from pathlib import Path
 from unittest import mock
 
@@ -12,14 +14,21 @@ from experiments.criteria.documents import load_documents
 from experiments.machine.build import Build
 from experiments.planning.study import load_study, study_named
 from plots.comparing.export import declared_estimates
+from plots.pages.chosen import page_for_terminal
+from plots.pages.study import commands_table
 from plots.records import RecordSet
 from plots.render.blocks import Bullets, Paragraph, Table
+from plots.render.data import render_csv
+from plots.render.drawing import figure_options
+from plots.render.files import figure_and_table_files
+from plots.render.formats import interval
 from plots.render.terminal import WIDTH, render_table
 from plots.render.text import plain, spans
-from plots.standard import page
+from plots.standard import figures, page
 from plots.standard.answer import answers
 from plots.standard.curves import scaling_curves
 from plots.standard.groups import groups_of
+from plots.standard.tables import final_tables, speed_table
 from plots.studies.ppo.communication_tables import communication_tables
 from plots.studies.ppo.speed_tables import speed_tables
 from plots.timing import Timing
@@ -226,3 +235,100 @@ def test_the_ppo_tables_count_the_cores_of_all_hosts_and_keep_their_columns_on_o
 def test_a_standard_id_cannot_get_another_meaning():
     with pytest.raises(ValueError, match="speedup"):
         study_and_records(SWEEP + '[[comparison]]\nid = "speedup"\nquantity = "wall_seconds"\nsubjects = "g-*"')
+
+
+PAIR = """
+target_return = 5
+[groups.g.cells]
+serial = {}
+threads = { collect = "threads", workers = 2 }
+mpi = { collect = "mpi", agreement = "all-reduce", workers = 2 }
+"""
+
+
+def noisy_study(seeds):
+    study, records = study_and_records(PAIR, seeds)
+    for seed, run in records.runs["mine.g-serial"].items():
+        run["steps_per_second"] *= 1 + seed / 50
+        run["seconds"] = {}
+    return study, records
+
+
+def test_a_row_whose_pairs_did_not_take_turns_is_marked_and_never_the_fastest():
+    study, records = study_and_records(PAIR, seeds=4)
+    for place, runs in enumerate(records.runs.values()):
+        for seed, run in runs.items():
+            run["started_at"] = 10 * seed + place * (-1) ** seed
+    assert "MPI" in named_as_best(records)[0]
+    for run in records.runs["mine.g-mpi"].values():
+        run["started_at"] += 300
+    assert "threads" in named_as_best(records)[0]
+    text, tables = page_of(study, records)
+    assert "not take turns" in text and "not take turns" in tables["mine.g.speedup"].title
+
+
+def test_the_terminal_tells_of_a_busy_machine_and_of_too_few_evaluations():
+    study, records = study_and_records(PAIR, seeds=1)
+    change(records, "serial", other_load=0.63, curve=curve([9, 9]))
+    with mock.patch("matplotlib.figure.Figure.savefig"):
+        printed = " ".join(page_for_terminal(page.blocks(study, None, records, None)).split())
+    assert "63 %" in printed and "5 evaluations" in printed
+
+
+@pytest.mark.parametrize("seeds", [3, 6])
+def test_the_answer_quotes_the_speedup_of_the_table(seeds):
+    (group,) = groups_of(noisy_study(seeds)[1], "mine")
+    assert interval(group.known["mine.g-mpi"].estimates["speedup"]) in answers(group)[0]
+    assert "2 comparisons" in final_tables(group)[0].title
+
+
+def test_headings_give_the_true_confidence_and_csv_columns_stay_the_same():
+    tables = [speed_table(groups_of(noisy_study(seeds)[1], "mine")[0])[0] for seeds in (1, 3, 5)]
+    rows = [list(csv.DictReader(render_csv(table).splitlines()))[-1] for table in tables]
+    assert list(rows[0]) == list(rows[1]) == list(rows[2])
+    assert [row["speedup_confidence"] for row in rows] == ["", "rough", str(1 - 2 / 2**5)]
+    assert "94 % interval" in tables[2].columns
+
+
+def test_no_target_is_held_before_the_first_evaluation():
+    _, records = study_and_records(PAIR, seeds=3)
+    for seed in (1, 2):
+        records.runs["mine.g-serial"][seed]["curve"] = curve([9] * 10)
+    assert estimates_of(records, "serial")["held_steps"].low == 1000
+
+
+def test_latex_captions_and_labels_name_the_environment():
+    _, records = study_and_records('groups.g.cells.serial = { env = "Acrobot-v1" }')
+    files = figure_and_table_files("mine", speed_table(groups_of(records, "mine")[0]), latex=True)
+    assert re.search(r"caption\{[A-Z].*Acrobot.*label\{.*Acrobot", files["tables/mine/mine.g.speedup.tex"])
+
+
+@pytest.mark.parametrize("draw", [figures.learning_figure, figures.communication_figure])
+def test_figures_fit_the_width_of_a_style(draw):
+    (group,) = groups_of(study_and_records(PAIR, seeds=1)[1], "mine")
+    with figure_options({"figure.figsize": (3.3, 2.2), "font.size": 8}):
+        (figure,) = draw(group)
+    assert 3 < float(re.search(rb'width="([\d.]+)pt', figure.svg)[1]) / 72 <= 3.3
+
+
+@pytest.mark.parametrize(("high", "is_cut"), [(2.05, False), (500, True)])
+def test_an_interval_is_drawn_whole_or_ends_in_an_arrowhead(high, is_cut):
+    (group,) = groups_of(study_and_records(PAIR)[1], "mine")
+    for cell in group.having("speedup"):
+        cell.estimates["speedup"] = replace(cell.estimates["speedup"], value=0.7, low=0.3, high=high)
+    with mock.patch("matplotlib.figure.Figure.savefig", autospec=True) as save:
+        figures.speed_figure(group)
+    (axes,) = save.call_args.args[0].axes
+    assert (axes.get_xlim()[1] < high) == any(line.get_marker() == ">" for line in axes.lines) == is_cut
+
+
+def test_the_commands_of_an_outside_study_need_no_checkout():
+    study, records = study_and_records(PAIR, seeds=1)
+    records.plan["runs"] = [{"cell": "mine.g-serial", "replicate": 1, "record": "a", "command": "build/prl train"}]
+    assert commands_table(mock.Mock(records=records), study).rows[0].cells[-1] == "prl train"
+
+
+def test_seconds_to_a_target_from_different_sittings_are_marked():
+    _, records = study_and_records(PAIR + '[groups.g]\nshows = ["convergence"]', seeds=3)
+    change(records, "mpi", sitting="later")
+    assert [cell.name for cell in groups_of(records, "mine")[0].cells if cell.out_of_turn] == ["mine.g-mpi"]
