@@ -162,3 +162,10 @@ def test_rounds_sweep_the_workers_up_to_the_cores():
     ended = launch("training_round", 0, machine, filter=pattern, min_time=MIN_TIME, format="json")
     serial, parallel = json_rows(ended.stdout)
     assert parallel["steps/s"] * seconds(parallel) == pytest.approx(serial["steps/s"] * seconds(serial))
+
+
+@pytest.mark.parametrize("value", ["0", "-1", "abc", "2x", "99999999999"])
+def test_repetitions_are_a_positive_number(value):
+    for ended in (launch("returns", repetitions=value), launch("returns", variables={"BENCHMARK_REPETITIONS": value})):
+        assert ended.returncode == 2
+        assert value in ended.stderr

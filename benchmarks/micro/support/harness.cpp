@@ -1,6 +1,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <exception>
 #include <iostream>
 #include <string_view>
@@ -45,6 +46,17 @@ bool check_choice(const std::vector<std::string>& arguments, const std::string& 
   return false;
 }
 
+// The library measures nothing for 0, and ignores a variable that is no number.
+bool check_repetitions(const std::vector<std::string>& arguments) {
+  const std::string value = benchmark_flag(arguments, "repetitions");
+  if (value.empty()) return true;
+  int count = 0;
+  const char* end = value.data() + value.size();
+  if (std::from_chars(value.data(), end, count).ptr == end && count > 0) return true;
+  std::cerr << "--benchmark_repetitions is '" << value << "', but must be a whole number of at least 1\n";
+  return false;
+}
+
 }  // namespace
 
 int run_benchmarks(int argc, char** argv) try {
@@ -56,6 +68,7 @@ int run_benchmarks(int argc, char** argv) try {
     if (!check_choice(arguments, flag, {"console", "json", "csv"})) return 2;
   }
   if (!check_choice(arguments, "time_unit", {"ns", "us", "ms", "s"})) return 2;
+  if (!check_repetitions(arguments)) return 2;
   if (!parse_flags(argc, argv)) return 2;
   const int status = run_with_wall_clock_timing(arguments);
   benchmark::Shutdown();

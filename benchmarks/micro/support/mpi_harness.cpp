@@ -101,7 +101,8 @@ RankThreads threads_needed(const std::vector<std::string>& names) {
 }
 
 void register_as_not_run(const std::string& name, int ranks) {
-  const std::string hint = ranks == 0 ? "runs without mpirun" : "runs under mpirun -n " + std::to_string(ranks);
+  const std::string hint =
+      ranks == 0 ? "start this row without mpirun" : "runs under mpirun -n " + std::to_string(ranks);
   benchmark::RegisterBenchmark(name.c_str(), [hint](benchmark::State& state) { skip_as_not_run(state, hint); });
 }
 
