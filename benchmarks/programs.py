@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import signal
 import subprocess
 import tempfile
 from collections.abc import Sequence
@@ -71,6 +72,16 @@ def mpirun(ranks: int) -> list[str]:
     return [*words, "--allow-run-as-root"] if os.geteuid() == 0 else words
 
 
+def _why_ended(child: Child, status: int) -> str:
+    reason = child.reason()
+    # Google Benchmark's description of the machine ends with one of these lines, which are never the cause.
+    if not reason.startswith(("***WARNING***", "Load Average", "usable_cores:")):
+        return reason
+    if status < 0:
+        return f"the program was ended by signal {-status} ({signal.strsignal(-status)})"
+    return f"the program exited with status {status} and no message"
+
+
 def _document_of(name: str, command: Sequence[str], timeout_seconds: float) -> dict[str, Any]:
     """A program in which a row failed exits with 1, but its document still holds the other rows."""
     with tempfile.TemporaryDirectory() as folder:
@@ -82,7 +93,7 @@ def _document_of(name: str, command: Sequence[str], timeout_seconds: float) -> d
             raise BenchmarkError(f"{name}: {command[0]} is missing{remedy}") from error
         with child:
             status = child.finish()
-            reason = child.reason() if status != 0 else "the program wrote no JSON"
+            reason = _why_ended(child, status) if status != 0 else "the program wrote no JSON"
         try:
             document = dict(json.loads(output.read_text(encoding="utf-8")))
         except (FileNotFoundError, ValueError) as error:

@@ -24,7 +24,7 @@ from pathlib import Path
 from benchmarks.programs import BenchmarkError
 from benchmarks.regress.batches import MeasureSetting
 from benchmarks.regress.building import BuildSetting
-from benchmarks.regress.check import Request, check_counts, declare_counts, run_check
+from benchmarks.regress.check import FailedRowsError, Request, check_counts, declare_counts, run_check
 from benchmarks.regress.decision import LEAST_ROUNDS
 from benchmarks.regress.intended import parse_acceptance
 from benchmarks.regress.revisions import ROOT
@@ -38,7 +38,7 @@ def parse_arguments(words: list[str] | None = None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="benchmarks.regress",
         description=__doc__.splitlines()[0],
-        epilog="exit status: 0 no regression, 1 a regression, 2 it could not be run",
+        epilog="exit status: 0 no regression, 1 a regression, 2 a row failed or the check could not be run",
     )
     parser.add_argument("--base", metavar="COMMIT|RECORD", help="default: the merge base with main")
     parser.add_argument("--head", metavar="COMMIT", help="default: this tree as it is, built in --build")
@@ -89,19 +89,23 @@ def request_of(arguments: argparse.Namespace) -> Request:
     """Raises BenchmarkError for values that make no sense."""
     if arguments.rounds < _LEAST_ROUNDS_AT_ALL:
         raise BenchmarkError(
-            f"--rounds is {arguments.rounds}: give at least {_LEAST_ROUNDS_AT_ALL}, {LEAST_ROUNDS} to judge by"
+            f"--rounds is {arguments.rounds}: give at least {_LEAST_ROUNDS_AT_ALL}, or {LEAST_ROUNDS} for reliable verdicts"
         )
     if not 0 < arguments.threshold < 1000:
         raise BenchmarkError(f"--threshold is {arguments.threshold:g}: give per cent above 0, such as 10")
     if not 0 < arguments.min_time <= 60:
         raise BenchmarkError(f"--min-time is {arguments.min_time:g}: give seconds above 0, such as 0.05")
+    try:
+        cmake_arguments = shlex.split(arguments.cmake_arguments)
+    except ValueError as error:
+        raise BenchmarkError(f"--cmake-arguments {arguments.cmake_arguments!r}: {error}") from error
     thrifty = not (arguments.time_all or arguments.history)
     return Request(
         base=arguments.base,
         head=arguments.head,
         pattern=arguments.filter,
         measure=MeasureSetting(arguments.rounds, arguments.min_time, arguments.threshold / 100, stop_early=thrifty),
-        build=BuildSetting(shlex.split(arguments.cmake_arguments), max(1, arguments.jobs)),
+        build=BuildSetting(cmake_arguments, max(1, arguments.jobs)),
         head_build=arguments.build.resolve(),
         counts=not arguments.no_counts,
         history=arguments.history,
@@ -130,6 +134,9 @@ if __name__ == "__main__":
     keep_mpi_local()
     try:
         sys.exit(main())
+    except FailedRowsError as error:
+        print(f"regress: {error}", file=sys.stderr)
+        sys.exit(FAILED)
     except BenchmarkError as error:
         print(f"regress: could not be run: {error}", file=sys.stderr)
         sys.exit(FAILED)

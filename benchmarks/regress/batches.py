@@ -5,12 +5,12 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from statistics import median
 
 from benchmarks.regress.decision import Comparison, compare, compare_apart, confirmed, is_cleared, suspects, undecided
 from benchmarks.regress.interleaving import Sides, Turns
-from benchmarks.regress.verdicts import Finding
+from benchmarks.regress.verdicts import FAILED, Finding
 from prl.machine_load import speed_note
 from prl.statistics import Estimate
 from experiments.running.progress import clock
@@ -127,8 +127,9 @@ def _run_batch(
         if setting.stop_early and rounds == setting.rounds:
             deadline = time.monotonic() + _FURTHER_SECONDS_A_ROUND * setting.rounds
         if title and (rounds == 1 or rounds % _TELL_EVERY == 0):
-            gone = clock(time.monotonic() - started)
-            print(f"regress: {title}, round {rounds}: {len(names)} of {len(sides.head)} rows go on; {gone} gone", flush=True)
+            elapsed = clock(time.monotonic() - started)
+            left = f"rows left to decide: {len(names)} of {len(sides.head)}"
+            print(f"regress: {title}, round {rounds}, {elapsed} elapsed; {left}", flush=True)
     return batch
 
 
@@ -142,6 +143,8 @@ def run_batches(
         found.second = second.first
         found.again = second.comparisons
         found.unpaired += second.unpaired
+    # A row that has been timed is neither new nor beyond this machine.
+    found.unpaired = [replace(row, verdict=FAILED) if row.name in found.first else row for row in found.unpaired]
     for finding in found.unpaired:
         for by_name in (found.first, found.comparisons, found.second, found.again):
             by_name.pop(finding.name, None)

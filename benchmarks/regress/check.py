@@ -34,6 +34,10 @@ from experiments.machine.build import BuildError, describe_build
 from experiments.running.freshness import write_whole
 
 
+class FailedRowsError(BenchmarkError):
+    """The check ran and wrote its report, but some rows failed."""
+
+
 @dataclass(frozen=True)
 class Request:
     """What the command line asked for; None: the default."""
@@ -60,8 +64,10 @@ def base_of(request: Request) -> Revision | SavedBase:
         return default_base(head=request.head)
     if Path(request.base).is_file():
         saved = read_base(Path(request.base))
-        if saved.same_as and commit_of(saved.same_as):
-            return Revision(saved.same_as, "in place of the record, which did not time every row")
+        if saved.untimed and commit_of(saved.commit):
+            return Revision(saved.commit, "in place of the record, which did not time every row")
+        if saved.same_as and saved.pattern == request.pattern and commit_of(saved.same_as):
+            return Revision(saved.same_as, "in place of the record, whose rows all had this commit's code")
         return saved
     return named_base(request.base)
 
@@ -104,7 +110,10 @@ def select(request: Request, head: Side, base: Revision | SavedBase) -> tuple[Se
     rows = rows_of(head)
     if isinstance(base, SavedBase):
         return select_rows(rows, base, request.pattern), None
-    programs = {"prl", *(str(row.program.relative_to(head.build)) for row in wanted_rows(rows, request.pattern))}
+    wanted = wanted_rows(rows, request.pattern)
+    if not wanted:
+        say("no benchmark of head matches, so those of the base are built and searched")
+    programs = {"prl", *(str(row.program.relative_to(head.build)) for row in wanted or rows)}
     if request.counts:
         programs.add(STEADY_LOOPS)
     check_out(base.commit, FOLDER / "base")
@@ -159,9 +168,9 @@ def notes_of(
     commit, dash, modified = head["commit"].partition("-")
     notes = [f"base {base['commit'][:12]} ({title}), head {commit[:12]}{dash}{modified}; {setting.rounds} rounds a batch"]
     if setting.stop_early:
-        notes.append("clear rows stop early; a timed row without an interval stopped because it was not slower")
+        notes.append("a benchmark without an interval passed early, because most of its rounds were within the threshold")
     if setting.rounds < LEAST_ROUNDS:
-        notes.append(f"fewer than {LEAST_ROUNDS} rounds: to try, not to judge by")
+        notes.append(f"the verdicts on time are unreliable with fewer than {LEAST_ROUNDS} rounds")
     for key in ("compiler", "flags", "libraries"):
         if key in base and base[key] != head[key]:
             notes.append(f"{key} differ: base {base[key]}, head {head[key]}")
@@ -184,7 +193,7 @@ def run_check(request: Request) -> bool:
     outcome, check = compare_built(request, base, base_side, head_side, selection)
     red = finish(request, outcome, check)
     if failed := outcome.named(FAILED):
-        raise BenchmarkError(f"{', '.join(failed)} failed; the report says why, and judges the other rows")
+        raise FailedRowsError(f"{', '.join(failed)} failed; the report says why, and judges the other rows")
     return red
 
 

@@ -19,7 +19,7 @@ from pathlib import Path
 
 from benchmarks.programs import BenchmarkError
 from benchmarks.regress.loop_counts import MOST_ALLOCATIONS
-from benchmarks.regress.verdicts import FASTER, NOT_SLOWER, SLOWER, Finding
+from benchmarks.regress.verdicts import FASTER, GONE, NEW, NOT_SLOWER, SLOWER, Finding
 from experiments.running.freshness import write_json
 
 EXPECTED = Path(__file__).with_name("counts.json")
@@ -80,10 +80,11 @@ def _most_allowed(name: str, cost: float) -> float:
 
 
 def cost_findings(base: Mapping[str, float], head: Mapping[str, float]) -> list[Finding]:
-    """Of the instructions and peak memory that both sides have."""
-    findings = []
-    for name in head:
-        if not is_cost(name) or not base.get(name):
+    """Of the instructions and peak memory of either side."""
+    findings = [Finding(name, GONE, "only the base has it") for name in base if is_cost(name) and name not in head]
+    for name in filter(is_cost, head):
+        if not base.get(name):
+            findings.append(Finding(name, NEW, "only head has it"))
             continue
         verdict = NOT_SLOWER
         if head[name] > _most_allowed(name, base[name]):
@@ -100,6 +101,8 @@ def _judge(name: str, base: float | None, head: float | None, declared: Mapping[
     """None where there is nothing to say."""
     if _is_allocation(name) and head is not None and head > MOST_ALLOCATIONS:
         return CountRow(name, base, head, True, "a hot loop allocates")
+    if declared and head is not None and base in (None, head) and declared.get(name, head) != head:
+        return CountRow(name, base, head, True, f"declared as {declared[name]:,}")
     if base is None:
         return CountRow(name, base, head, False, "new")
     if is_cost(name):

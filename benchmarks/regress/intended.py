@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import tomllib
+from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
@@ -50,10 +51,20 @@ def read_intended(source: Path) -> list[Intention]:
     return intentions
 
 
+def _added(before: list[Intention], after: list[Intention]) -> list[Intention]:
+    """Each earlier entry cancels one of its kind and rows, even if the reason was reworded."""
+    earlier = Counter((entry.kind, entry.rows) for entry in before)
+    added = []
+    for entry in sorted(after, key=lambda entry: entry not in before):
+        earlier[entry.kind, entry.rows] -= 1
+        if earlier[entry.kind, entry.rows] < 0:
+            added.append(entry)
+    return added
+
+
 def in_force(base: list[Intention], head: list[Intention]) -> list[Intention]:
     """Head's new entries. A redefinition also separates the sides if the base is the newer one."""
-    added = [entry for entry in head if entry not in base]
-    return added + [entry for entry in base if entry.kind == REDEFINED and entry not in head]
+    return _added(base, head) + [entry for entry in _added(head, base) if entry.kind == REDEFINED]
 
 
 def parse_acceptance(text: str) -> Intention:

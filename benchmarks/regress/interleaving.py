@@ -20,12 +20,16 @@ from typing import Any
 
 from benchmarks.programs import Benchmark, BenchmarkError, launches, run_launch
 from benchmarks.regress.footprint import START_UP, start_up_seconds
-from benchmarks.regress.verdicts import FAILED, GONE, NEW, NOT_RUN, Finding
+from benchmarks.regress.verdicts import FAILED, NEW, NOT_RUN, Finding
 from benchmarks.repetitions import REPETITIONS, fastest, repeated
 from benchmarks.table import SECONDS, short_name, was_not_run
 from prl.measuring.series import order_of_pass
 
 _TIMEOUT_SECONDS = 600.0
+# Once a launch has timed a row, later ones get a multiple of its duration on top of the least limit.
+_LEAST_TIMEOUT_SECONDS = 30.0
+_TIMEOUT_FACTOR = 20
+_RETRIES_OF_THE_BASE = 2
 # Google Benchmark's names say so where wall time decides: of several threads, or where the benchmark times itself.
 _WALL_TIME = re.compile(r"/(real_time|manual_time)(/|$)")
 # Which of those are the work of the measuring thread alone all the same, by the suite's own names. Whole rounds are not,
@@ -75,7 +79,9 @@ def _judged_seconds(result: dict[str, Any]) -> float:
     return max(seconds_of(result), float(result["real_time"]) * SECONDS[result["time_unit"]])
 
 
-def _results(benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitions: int) -> dict[str, float | Finding]:
+def _results(
+    benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitions: int, timeout_seconds: float
+) -> dict[str, float | Finding]:
     results: dict[str, float | Finding] = {}
     if benchmarks[0].name in START_UP:
         for row in benchmarks:
@@ -85,7 +91,7 @@ def _results(benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitio
             results[row.name] = min(seconds)
         return results
     options = repeated(benchmarks, repetitions, min_time_seconds / repetitions)
-    for result in fastest(run_launch(benchmarks, options, _TIMEOUT_SECONDS)["benchmarks"], _judged_seconds):
+    for result in fastest(run_launch(benchmarks, options, timeout_seconds)["benchmarks"], _judged_seconds):
         name = short_name(str(result["name"]))
         if result.get("error_occurred"):
             why = str(result.get("error_message")).removeprefix(f"{NOT_RUN}: ")
@@ -97,16 +103,19 @@ def _results(benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitio
     return results
 
 
-def _try_launch(benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitions: int) -> dict[str, float | Finding]:
+def _try_launch(
+    benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitions: int, timeout_seconds: float
+) -> dict[str, float | Finding]:
     """Each row's seconds, or why it has none. After a crash each row runs alone, to find the one that caused it."""
     try:
-        return _results(benchmarks, min_time_seconds, repetitions)
+        return _results(benchmarks, min_time_seconds, repetitions, timeout_seconds)
     except BenchmarkError as error:
+        print(f"regress: a launch failed: {error}", flush=True)
         crashed = [Finding(short_name(benchmark.name), FAILED, str(error)) for benchmark in benchmarks]
     results: dict[str, float | Finding] = {}
     if len(benchmarks) > 1:
         for benchmark in benchmarks:
-            results |= _try_launch([benchmark], min_time_seconds, repetitions)
+            results |= _try_launch([benchmark], min_time_seconds, repetitions, timeout_seconds)
     if any(isinstance(result, Finding) and result.verdict == FAILED for result in results.values()):
         return results
     return {finding.name: finding for finding in crashed}
@@ -115,7 +124,7 @@ def _try_launch(benchmarks: Sequence[Benchmark], min_time_seconds: float, repeti
 def launch(benchmarks: Sequence[Benchmark], min_time_seconds: float, repetitions: int) -> Times:
     """The repetitions share the time. Raises BenchmarkError where a benchmark gives none."""
     times = {}
-    for name, result in _results(benchmarks, min_time_seconds, repetitions).items():
+    for name, result in _results(benchmarks, min_time_seconds, repetitions, _TIMEOUT_SECONDS).items():
         if isinstance(result, Finding):
             raise BenchmarkError(f"{name}: {result.detail}")
         times[name] = result
@@ -127,7 +136,7 @@ def _why_unpaired(base: float | Finding | None, head: float | Finding) -> Findin
         if head.verdict == FAILED:
             in_both = isinstance(base, Finding) and base.verdict == FAILED
             return Finding(head.name, FAILED, f"in {'base and head' if in_both else 'head'}: {head.detail}")
-        return head if isinstance(base, Finding) else Finding(head.name, GONE, f"not run in head: {head.detail}")
+        return head if isinstance(base, Finding) else Finding(head.name, FAILED, f"only the base runs it: {head.detail}")
     if isinstance(base, Finding):
         return Finding(base.name, NEW, f"{base.verdict} in the base: {base.detail}")
     return None
@@ -141,6 +150,7 @@ class Turns:
         self._sides = sides
         self._min_time_seconds = min_time_seconds
         self._rounds = 0
+        self._timeouts: dict[str, float] = {}
         # The MPI rounds of older commits cannot be repeated in a process.
         self._run_once = {short_name(benchmark.name) for benchmark in sides.head if benchmark.ranks}
 
@@ -152,12 +162,28 @@ class Turns:
         self._rounds += 1
         return taken
 
+    def _launch(self, benchmarks: Sequence[Benchmark], repetitions: int) -> dict[str, float | Finding]:
+        if not benchmarks:
+            return {}
+        timeout = max(self._timeouts.get(short_name(row.name), _TIMEOUT_SECONDS) for row in benchmarks)
+        started = time.monotonic()
+        results = _try_launch(benchmarks, self._min_time_seconds, repetitions, timeout)
+        scaled = _LEAST_TIMEOUT_SECONDS + _TIMEOUT_FACTOR * (time.monotonic() - started)
+        for name, result in results.items():
+            if not isinstance(result, Finding):
+                self._timeouts.setdefault(name, min(scaled, _TIMEOUT_SECONDS))
+        return results
+
     def _take_group(self, group: Sides) -> dict[str, list[float]]:
         repetitions = 1 if self._run_once.intersection(group.names) else REPETITIONS
         results = {}
         for side in sides_in_turn(self._rounds):
             benchmarks = group.base if side == "base" else group.head
-            results[side] = _try_launch(benchmarks, self._min_time_seconds, repetitions) if benchmarks else {}
+            results[side] = self._launch(benchmarks, repetitions)
+        timed_in_head = [name for name in group.names if not isinstance(results["head"][name], Finding)]
+        for _ in range(_RETRIES_OF_THE_BASE):
+            missing = [name for name in timed_in_head if isinstance(results["base"].get(name), Finding)]
+            results["base"] |= self._launch(group.only(missing).base, repetitions)
         taken: dict[str, list[float]] = {}
         for name in group.names:
             pair = results["base"].get(name), results["head"][name]

@@ -2,7 +2,8 @@
 
 Both sides first train each task on one seed. Equal digests of the final parameters show that they computed the same.
 Otherwise both train on more seeds, and one-sided Mann-Whitney tests compare their steps to target. A seed that misses
-the target ranks last. Every task is deterministic, so a busy machine changes no verdict.
+the target ranks last. Ranks hide a collapse on some of the seeds, so Fisher's exact test also compares the misses.
+Every task is deterministic, so a busy machine changes no verdict.
 """
 
 from __future__ import annotations
@@ -90,10 +91,24 @@ def _exceeds(steps: Sequence[float], factor: float, others: Sequence[float], err
     return bool(stats.mannwhitneyu(steps, scaled, alternative="greater").pvalue < error)
 
 
+def _misses(steps: Sequence[float]) -> int:
+    return sum(map(math.isinf, steps))
+
+
+def _misses_more(steps: Sequence[float], others: Sequence[float], error: float) -> bool:
+    from scipy import stats
+
+    table = [[_misses(side), len(side) - _misses(side)] for side in (steps, others)]
+    return bool(stats.fisher_exact(table, alternative="greater").pvalue < error)
+
+
 def judge_steps(base: Sequence[float], head: Sequence[float]) -> str:
-    corrected = ALPHA / (len(TASKS) * len(SEEDS_AT_LOOKS))
-    if _exceeds(head, TOLERATED_FACTOR, base, corrected):
+    corrected = ALPHA / (2 * len(TASKS) * len(SEEDS_AT_LOOKS))  # Two tests can fail head at each look.
+    if _exceeds(head, TOLERATED_FACTOR, base, corrected) or _misses_more(head, base, corrected):
         return SLOWER
+    seeds_are_left = len(head) < SEEDS_AT_LOOKS[-1]
+    if _misses(head) > _misses(base) and (seeds_are_left or _misses_more(head, base, ALPHA)):
+        return UNDECIDED
     if _exceeds(base, TOLERATED_FACTOR, head, corrected):
         return FASTER
     return NOT_SLOWER if _exceeds(base, 1 / EXCLUDED_FACTOR, head, ALPHA) else UNDECIDED
@@ -124,7 +139,10 @@ def _compare_task(task: str, programs: dict[str, Path], learned: Learned) -> Fin
                 break
     learned.steps[task] = {side: [value if math.isfinite(value) else None for value in steps[side]] for side in steps}
     medians = ", ".join(f"{side} {_steps_text(steps[side])}" for side in steps)
-    return Finding(task, verdict, f"median steps to target: {medians}")
+    detail = f"median steps to target: {medians}"
+    if verdict == NOT_SLOWER:
+        detail += f"; this only shows that head needs under {100 * (EXCLUDED_FACTOR - 1):g} % more steps"
+    return Finding(task, verdict, detail)
 
 
 def compare_learning(base_prl: Path, head_prl: Path, tasks: Sequence[str]) -> Learned:

@@ -11,7 +11,7 @@ from typing import Any
 
 from benchmarks.programs import BenchmarkError
 from benchmarks.regress.intended import Intention
-from benchmarks.regress.verdicts import SAME_CODE, Finding
+from benchmarks.regress.verdicts import NOT_RUN, NOT_SLOWER, SAME_CODE, Finding
 from experiments.running.freshness import write_json
 
 SCHEMA_VERSION = 2  # Version 1 has timings of every row, and none of the fields from `findings` on.
@@ -28,7 +28,8 @@ class SavedBase:
     counts: Mapping[str, float]
     intended: Sequence[Intention] = ()
     untimed: Sequence[str] = ()  # rows that had the same code as that check's base
-    same_as: str = ""  # a commit with the code of all rows, if some are untimed and one is known
+    same_as: str = ""  # that check's base, if all of its rows had the same code there
+    pattern: str | None = None  # that check's filter
 
 
 @dataclass
@@ -76,8 +77,11 @@ def read_base(path: Path) -> SavedBase:
         head = document["head"]
         intended = [Intention(**entry) for entry in document.get("intended", [])]
         untimed = [row["name"] for row in document.get("findings", []) if row["verdict"] == SAME_CODE]
-        same_as = document["head" if seconds else "base"]["commit"] if untimed else ""
+        verdicts = {row["verdict"] for row in document.get("findings", [])}
+        all_same = untimed and not seconds and verdicts <= {SAME_CODE, NOT_SLOWER, NOT_RUN}
+        same_as = document["base"]["commit"] if all_same else ""
+        pattern = document.get("setting", {}).get("filter")
         counts = document["counts"].get("head", {})
-        return SavedBase(head["commit"], head["machine"], seconds, counts, intended, untimed, same_as)
+        return SavedBase(head["commit"], head["machine"], seconds, counts, intended, untimed, same_as, pattern)
     except (KeyError, IndexError, AttributeError, TypeError) as error:
         raise BenchmarkError(f"--base {path} lacks what a base needs ({error!r}): make it anew") from error

@@ -35,7 +35,7 @@ from prl.text_table import text_table
 UNCONFIRMED = "slower once, not again"
 _ALWAYS_COUNTED = (SLOWER, FASTER, UNDECIDED, NEW, GONE, FAILED)
 _UNREMARKABLE = (NOT_SLOWER, SAME_CODE, SAME_DIGEST)
-_ORDER = (SLOWER, FAILED, ACCEPTED, UNCONFIRMED, UNDECIDED, GONE, FASTER, NEW, NOT_RUN, *_UNREMARKABLE, "")
+_ORDER = (SLOWER, FAILED, ACCEPTED, UNCONFIRMED, UNDECIDED, GONE, FASTER, NEW, NOT_RUN, *_UNREMARKABLE)
 
 
 @dataclass(frozen=True)
@@ -98,7 +98,10 @@ def _timed_findings(batches: Batches, threshold: float) -> list[Finding]:
     findings = list(batches.unpaired)
     for name, comparison in batches.comparisons.items():
         verdict = verdict_of(name, comparison, batches, threshold) or NOT_SLOWER
-        findings.append(Finding(name, UNDECIDED if verdict == UNCONFIRMED else verdict, change_text(comparison.ratio)))
+        if verdict == UNCONFIRMED:
+            again = batches.again.get(name)
+            verdict = UNDECIDED if again is None or again.ratio.high > 1 + threshold else NOT_SLOWER
+        findings.append(Finding(name, verdict, change_text(comparison.ratio)))
     return findings
 
 
@@ -114,14 +117,14 @@ def _times(batches: Batches, threshold: float, accepted: Sequence[str]) -> list[
                 change_text(comparison.ratio),
                 interval_text(comparison.ratio),
                 f"{change_text(again.ratio)} {interval_text(again.ratio)}" if again else "",
-                ACCEPTED if name in accepted else verdict_of(name, comparison, batches, threshold),
+                ACCEPTED if name in accepted else verdict_of(name, comparison, batches, threshold) or NOT_SLOWER,
             )
         )
     return sorted(rows, key=lambda row: _ORDER.index(row[-1]))
 
 
-_TIME_HEADER = ("benchmark", "base", "head", "change", "interval (%)", "again", "")
-_COUNT_HEADER = ("count", "base", "head", "")
+_TIME_HEADER = ("benchmark", "base", "head", "change", "interval (%)", "change in second batch", "verdict")
+_COUNT_HEADER = ("count", "base", "head", "verdict")
 
 
 def _count(value: float | None) -> str:
@@ -160,16 +163,21 @@ def summary(outcome: Outcome) -> str:
         limit = f"{100 * outcome.threshold:g} %"
         if slower:
             parts.append(f"slower by more than {limit}: {', '.join(slower)}")
-        elif not outcome.slower and not outcome.batches.regressions:
+        elif not outcome.batches.comparisons:
+            parts.append(f"nothing was timed, so it is unknown whether head is slower by more than {limit}")
+        elif not (outcome.slower or outcome.batches.regressions or outcome.named(UNDECIDED)):
             parts.append(f"nothing was found to be slower by more than {limit}")
+    elif outcome.findings:
+        parts.append("nothing was timed")
+    if undecided := outcome.named(UNDECIDED):
+        parts.append(f"a regression is neither shown nor excluded in {', '.join(undecided)}")
     if costlier := [name for name in outcome.slower if name not in slower]:
         parts.append(f"worse than the base: {', '.join(costlier)}")
     parts += [f"{verdict}: {', '.join(outcome.named(verdict))}" for verdict in (FAILED, ACCEPTED) if outcome.named(verdict)]
     if outcome.counted:
         red = [row.name for row in outcome.counts if row.red]
         parts.append(f"counts changed: {', '.join(red)}" if red else f"{outcome.counted} counts as they should be")
-    status = "no regression" if _status(outcome) == UNDECIDED else _status(outcome)
-    return f"{status}: {'; '.join(parts) or 'nothing was timed'}"
+    return f"{_status(outcome)}: {'; '.join(parts) or 'nothing was timed'}"
 
 
 def _other_rows(outcome: Outcome) -> list[tuple[str, ...]]:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from benchmarks.filters import matching
 from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks
 from benchmarks.regress.building import Side
 from benchmarks.regress.footprint import START_UP
@@ -71,10 +73,13 @@ def rows_of(side: Side) -> list[Benchmark]:
 
 
 def wanted_rows(rows: Sequence[Benchmark], pattern: str | None) -> list[Benchmark]:
-    """Raises BenchmarkError for a filter that matches nothing."""
+    """Raises BenchmarkError for a filter that is no regular expression."""
     if pattern is None:
         return [row for row in rows if short_name(row.name) in TIMED_ROWS]
-    return chosen(rows, pattern)
+    try:
+        return matching(list(rows), pattern)
+    except re.error as error:
+        raise BenchmarkError(f"--filter '{pattern}' is no regular expression: {error}") from error
 
 
 def edited_programs(base: Path, head: Path) -> list[str]:
@@ -90,10 +95,7 @@ def edited_programs(base: Path, head: Path) -> list[str]:
 def _gone(missing: Sequence[Benchmark], pattern: str | None, base: Side | SavedBase) -> list[str]:
     """Those of the rows that head lacks which would have been timed."""
     if pattern is not None:
-        try:
-            return [short_name(row.name) for row in chosen(missing, pattern)]
-        except BenchmarkError:
-            return []
+        return [short_name(row.name) for row in wanted_rows(missing, pattern)]
     names = [short_name(row.name) for row in missing]
     if isinstance(base, SavedBase):
         return names
@@ -111,13 +113,15 @@ def select_rows(
     untimed: Sequence[str] = ()
     if isinstance(base, SavedBase):
         before = [Benchmark(Path(), name) for name in base.seconds]
-        common = against_record(wanted, list(base.seconds))
+        common = against_record(wanted, list(base.seconds)) if wanted else _common([], [])
         untimed = base.untimed
     else:
         before = [row for row in rows_of(base) if str(row.program.relative_to(base.build)) in built]
         common = _common(wanted, before)
     present = {short_name(row.name) for row in head}
     gone = _gone([row for row in before if short_name(row.name) not in present], pattern, base)
+    if pattern is not None and not wanted and not gone:
+        chosen(head, pattern)  # Its error suggests the nearest names.
     left_out = [Finding(name, GONE, "only the base has it") for name in gone]
     for name in common.new:
         if name in untimed:

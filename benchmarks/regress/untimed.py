@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from concurrent.futures import ThreadPoolExecutor
+from fnmatch import fnmatchcase
 from pathlib import Path
+from threading import Lock
 
 from benchmarks.regress.building import BuildSetting, Side
 from benchmarks.regress.callgrind import built_for_avx2, count_instructions, why_uncountable
@@ -18,21 +20,37 @@ from prl.launcher import BenchmarkError
 def add_instructions(check: Check, sides: dict[str, Side], setting: BuildSetting) -> str:
     """Adds Valgrind's counts, and returns a note on how they were taken or why there are none."""
     note = "Valgrind counted the instructions of the serial loops"
+    counted: dict[str, dict[str, float]] = {}
+    verdict = NOT_RUN
     try:
         for side in sides.values():
             if why := why_uncountable(side):
                 raise BenchmarkError(why)
-        if "512" in check.head["machine"]["instruction_set"]:
+        if needs_avx2 := "512" in check.head["machine"]["instruction_set"]:
             print("regress: building the loops for AVX2, since Valgrind cannot run AVX-512", flush=True)
-            sides = {title: built_for_avx2(side, setting) for title, side in sides.items()}
             note += " in a build for AVX2: it cannot run AVX-512, so code for that alone was not counted"
+        building = Lock()  # One build already uses every core.
+
+        def count(side: Side) -> dict[str, float]:
+            with building:
+                built = built_for_avx2(side, setting) if needs_avx2 else side
+            return count_instructions(built.steady_loops)
+
         with ThreadPoolExecutor() as pool:
-            counted = list(pool.map(count_instructions, [side.steady_loops for side in sides.values()]))
+            jobs = {title: pool.submit(count, side) for title, side in sides.items()}
+        if "base" in jobs:
+            counted["base"] = jobs["base"].result()
+        # If Valgrind could count the base, a failure from here on is head's own.
+        if counted or any(name.endswith("(Valgrind)") for name in check.counts.get("base", {})):
+            verdict = FAILED
+        counted["head"] = jobs["head"].result()
     except BenchmarkError as error:
-        check.findings.append(Finding("instructions: *", NOT_RUN, str(error)))
+        check.findings.append(Finding("instructions: *", verdict, str(error)))
         return "instructions were not counted, so serial code that is a few per cent slower goes unnoticed"
-    for title, counts in zip(sides, counted, strict=True):
-        check.counts[title] |= counts
+    for title, counts in counted.items():
+        # The CPU's counter may have worked for one side, and those counts have no counterpart.
+        others = {name: value for name, value in check.counts[title].items() if not name.startswith("instructions: ")}
+        check.counts[title] = others | counts
     return note
 
 
@@ -76,5 +94,8 @@ def compare_untimed(
         print("regress: comparing peak memory and learning", flush=True)
         add_peak_memory(check, sides)
         add_learning(check, sides)
-    check.findings += cost_findings(check.counts["base"], check.counts["head"])
+    explained = [row.name for row in check.findings]
+    for row in cost_findings(check.counts["base"], check.counts["head"]):
+        if not any(fnmatchcase(row.name, pattern) for pattern in explained):
+            check.findings.append(row)
     return notes

@@ -8,14 +8,15 @@ import numpy as np
 import pytest
 
 from benchmarks.programs import Benchmark, BenchmarkError
-from benchmarks.regress import callgrind, decision, interleaving, learning, untimed
+from benchmarks.regress import callgrind, check, decision, interleaving, learning, untimed
+from benchmarks.regress.__main__ import parse_arguments, request_of
 from benchmarks.regress.batches import MeasureSetting, run_batches, shared_drift
 from benchmarks.regress.building import BuildSetting, Side
-from benchmarks.regress.counts import cost_findings
+from benchmarks.regress.counts import compare_counts, cost_findings
 from benchmarks.regress.intended import FILE, Intention, in_force, parse_acceptance, read_intended
 from benchmarks.regress.interleaving import Sides
-from benchmarks.regress.record import Check, SavedBase
-from benchmarks.regress.report import Outcome, as_markdown, headline
+from benchmarks.regress.record import Check, SavedBase, write_record
+from benchmarks.regress.report import Outcome, as_markdown, headline, summary
 from benchmarks.regress.selection import select_rows, worth_timing
 from benchmarks.regress.verdicts import Finding
 
@@ -26,7 +27,10 @@ ROWS = {
     "gains": ([2], [1], "faster"),
     "scatters": ([1], [1.02, 1.7], "undecided"),
     "needs a device": (["not run: no device"], ["not run: no device"], "not run"),
-    "lost its device": ([1], ["not run: no device"], "gone"),
+    "lost its device": ([1], ["not run: no device"], "failed"),
+    "base fails at first": (["wrong"] + [1] * 99, [200], "slower"),
+    "base fails once": ([1] * 13 + ["wrong"], [200], "slower"),
+    "base stops working": ([1] * 10 + ["wrong"] * 99, [200], "failed"),
     "repaired": (["wrong"], [1], "new"),
     "broken": ([1], ["wrong"], "failed"),
     "breaks later": ([1], [1, 1, "wrong"], "failed"),
@@ -65,7 +69,7 @@ def test_each_row_gets_its_own_verdict_and_clear_rows_stop_early(timed):
     assert {row.name: row.verdict for row in outcome.rows} == {name: row[2] for name, row in ROWS.items()}
     assert len(batches.first["steady"]) < len(batches.first["sleeps"]) < 20 < len(batches.first["scatters"])
     first_line = as_markdown(outcome).splitlines()[0]
-    for count in ("1 slower", "1 faster", "1 undecided", "1 new", "1 gone", "3 failed"):
+    for count in ("3 slower", "1 faster", "1 undecided", "1 new", "0 gone", "5 failed"):
         assert count in first_line
 
 
@@ -158,3 +162,97 @@ def test_instructions_without_valgrind_and_with_avx_512(tmp_path, monkeypatch):
     assert "AVX2" in untimed.add_instructions(check, sides, BuildSetting())
     (counted,) = check.counts["head"]
     assert counted != sides["head"].steady_loops and "-DPRL_NATIVE=OFF" in built[counted].cmake_arguments
+
+
+def test_seeds_that_collapse_do_not_pass():
+    base = [20000 + 100 * seed for seed in range(40)]
+    assert learning.judge_steps(base, base[:28] + [math.inf] * 12) == "slower"
+    assert learning.judge_steps(base, base[:34] + [math.inf] * 6) == "undecided"
+    assert learning.judge_steps(base[:10], base[:8] + [math.inf] * 2) == "undecided"
+    assert learning.judge_steps(base, [*base[:39], math.inf]) == "not slower"
+
+
+@pytest.mark.parametrize(
+    ("head", "verdict", "words", "used"),
+    [
+        ("h", "new", [], "h"),
+        ("h-modified", "new", [], "h-modified"),
+        ("h-modified", "with the same code", [], "b"),
+        ("h-modified", "with the same code", ["--filter", "other"], "h-modified"),
+    ],
+)
+def test_a_record_is_replaced_only_by_a_commit_with_its_code(tmp_path, monkeypatch, head, verdict, words, used):
+    findings = [Finding("x", "with the same code"), Finding("y", verdict)]
+    write_record(tmp_path / "r", Check({"commit": "b"}, {"commit": head, "machine": {}}, {}, findings=findings))
+    monkeypatch.setattr(check, "commit_of", lambda name: name in ("b", "h"))
+    assert check.base_of(request_of(parse_arguments(["--base", str(tmp_path / "r"), *words]))).commit == used
+
+
+@pytest.mark.parametrize("kind", ["accepted", "redefined"])
+def test_a_reworded_entry_is_old_and_a_second_one_is_new(kind):
+    merged, other = Intention(kind, "a", "why"), Intention(kind, "a", "because")
+    assert in_force([merged], [other]) == []
+    assert in_force([merged], [other, merged]) == in_force([merged], [merged, other]) == [other]
+
+
+def test_the_last_line_claims_no_more_than_was_found(timed):
+    line = summary(Outcome(timed(["scatters"]), 0.1, (), 0, ()))
+    assert line.startswith("undecided") and "scatters" in line
+    assert "nothing was timed" in summary(Outcome(timed(["needs a device"]), 0.1, (), 0, ()))
+
+
+def test_costs_of_one_side_are_gone_or_new():
+    assert [row.verdict for row in cost_findings({"instructions: a": 1}, {"instructions: b": 9})] == ["gone", "new"]
+
+
+@pytest.mark.parametrize("base", [{}, {"x": 1}])
+def test_a_count_has_to_be_as_declared(base):
+    assert [row.red for row in compare_counts(base, {"x": 1}, {"x": 2})] == [True]
+
+
+@pytest.mark.parametrize(("broken", "verdict"), [({"head"}, "failed"), ({"base", "head"}, "not run")])
+def test_head_fails_if_it_alone_cannot_be_counted(monkeypatch, broken, verdict):
+    def count(program):
+        if program.parts[0] in broken:
+            raise BenchmarkError("signal 11")
+        return {"instructions: a (Valgrind)": 1.0}
+
+    monkeypatch.setattr(untimed, "why_uncountable", lambda _: "")
+    monkeypatch.setattr(untimed, "count_instructions", count)
+    found = Check({}, {"machine": {"instruction_set": "AVX2"}}, {}, counts={"base": {}, "head": {}})
+    sides = {title: Side(title, "c", Path(), Path(title)) for title in found.counts}
+    untimed.add_instructions(found, sides, BuildSetting())
+    assert [row.verdict for row in found.findings] == [verdict]
+
+
+def test_a_crash_is_named_by_its_signal(tmp_path):
+    program = tmp_path / "toy"
+    program.write_text("#!/bin/sh\necho '***WARNING*** Library was built as DEBUG.' >&2\nkill -TERM $$\n")
+    program.chmod(0o755)
+    with pytest.raises(BenchmarkError, match="Terminated") as failure:
+        interleaving.launch([Benchmark(program, "a")], 0.01, 1)
+    assert "DEBUG" not in str(failure.value)
+
+
+def test_the_time_limit_follows_the_first_launch(monkeypatch):
+    limits = []
+
+    def run_launch(_rows, _options, limit):
+        limits.append(limit)
+        return {"benchmarks": [{"name": "a", "real_time": 1, "cpu_time": 1, "time_unit": "ms"}]}
+
+    monkeypatch.setattr(interleaving, "run_launch", run_launch)
+    interleaving.Turns(sides_of("a"), 0.01).take(["a"])
+    assert limits[1] < limits[0]
+
+
+def test_a_filter_may_name_a_removed_row():
+    base = SavedBase("c", {}, {"a": [1.0], "b": [1.0]}, {})
+    assert [row.verdict for row in select_rows(sides_of("a").head, base, "b").left_out] == ["gone"]
+    with pytest.raises(BenchmarkError, match="matches none"):
+        select_rows(sides_of("a").head, base, "c")
+
+
+def test_an_open_quote_is_bad_input():
+    with pytest.raises(BenchmarkError, match="--cmake-arguments"):
+        request_of(parse_arguments(["--cmake-arguments", '"']))
