@@ -1,5 +1,5 @@
-#include <catch2/catch.hpp>
 #include <cmath>
+#include "tests/support/catch2.hpp"
 
 #include "experiments/gpu/report.hpp"
 
