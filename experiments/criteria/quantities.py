@@ -75,9 +75,11 @@ def _step_microseconds(phase: str, record: Record) -> float:
 
 
 def _traffic_of_round(kind: str, key: str, factor: float, record: Record) -> float:
-    """Not a number for a kind that the mode does not send."""
+    """Not a number for a kind that the mode does not use. Waking a thread takes time, but no bytes."""
     counts = record["communication"][kind]
-    return float(factor * counts[key] / record["counts"]["rounds"]) if counts["bytes"] else math.nan
+    if not counts["bytes"] and not counts[key]:
+        return math.nan
+    return float(factor * counts[key] / record["counts"]["rounds"])
 
 
 def communication_share(time: str, record: Record) -> float:

@@ -312,7 +312,7 @@ def test_busy_time_of_all_cores() -> None:
 
 def test_what_the_measurement_itself_takes_is_not_of_others(monkeypatch: pytest.MonkeyPatch) -> None:
     stats, own, clock = iter([(50.0, 1.0, 2), (56.0, 1.5, 2)]), iter([3.0, 8.0]), iter([0.0, 10.0])
-    monkeypatch.setattr(machine_load, "parse_stat", lambda _: next(stats))
+    monkeypatch.setattr(machine_load, "parse_stat", lambda *_: next(stats))
     monkeypatch.setattr(machine_load, "_own_seconds", lambda: next(own))
     monkeypatch.setattr(machine_load, "time", SimpleNamespace(monotonic=lambda: next(clock)))
     load = machine_load.LoadWatch().load()

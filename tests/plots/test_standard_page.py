@@ -11,6 +11,7 @@ import pytest
 import synthetic
 
 from experiments.criteria.documents import load_documents
+from experiments.criteria.quantities import QUANTITIES
 from experiments.machine.build import Build
 from experiments.planning.study import load_study, study_named
 from plots.comparing.export import declared_estimates
@@ -332,3 +333,9 @@ def test_seconds_to_a_target_from_different_sittings_are_marked():
     _, records = study_and_records(PAIR + '[groups.g]\nshows = ["convergence"]', seeds=3)
     change(records, "mpi", sitting="later")
     assert [cell.name for cell in groups_of(records, "mine")[0].cells if cell.out_of_turn] == ["mine.g-mpi"]
+
+
+def test_a_kind_without_bytes_keeps_its_transfer_time():
+    record = {"counts": {"rounds": 4}, "communication": {"control": {"bytes": 0, "transfer_seconds": 0.002}}}
+    assert QUANTITIES["control_milliseconds"](record) == pytest.approx(0.5)
+    assert math.isnan(QUANTITIES["control_bytes"](record))
