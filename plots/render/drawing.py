@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import io
-import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -19,6 +18,7 @@ from matplotlib.axes import Axes
 from matplotlib.figure import Figure as Drawing
 from matplotlib.ticker import LogFormatter, ScalarFormatter
 
+from plots.render.compact_svg import compact_svg
 from plots.render.fitting import fit_to_width
 from plots.render.user_style import recolour, resize
 
@@ -104,9 +104,6 @@ def _saved(drawing: Drawing, form: str, metadata: dict[str, None], margin: float
     return buffer.getvalue()
 
 
-_COORDINATES, _EXTRA_DIGITS = re.compile(rb' [dxy]="[^"]*"'), re.compile(rb"(\.\d\d)\d+")
-
-
 def svg_bytes(drawing: Drawing, *, fit: bool = False) -> bytes:
     """Finishes and closes the drawing. Call it inside style(). With `fit`, it keeps to a style's width."""
     margin = 0.12
@@ -118,9 +115,7 @@ def svg_bytes(drawing: Drawing, *, fit: bool = False) -> bytes:
         if "axes.prop_cycle" in settings:
             recolour(drawing, PALETTE, settings["axes.prop_cycle"].by_key().get("color", []))
     _allow_powers_on_ticks(drawing)
-    svg = _saved(drawing, "svg", {"Date": None}, margin)
-    # A hundredth of a point is finer than any screen, and further digits are a quarter of the file.
-    svg = _COORDINATES.sub(lambda found: _EXTRA_DIGITS.sub(rb"\1", found[0]), svg)
+    svg = compact_svg(_saved(drawing, "svg", {"Date": None}, margin))
     if _with_pdf.get():
         svg = SvgWithPdf(svg)
         svg.pdf = _saved(drawing, "pdf", {"CreationDate": None}, margin)
