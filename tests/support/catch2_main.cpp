@@ -2,4 +2,11 @@
 #define CATCH_CONFIG_RUNNER
 #include "tests/support/catch2.hpp"
 
-int main(int argc, char* argv[]) { return Catch::Session().run(argc, argv); }
+int main(int argc, char* argv[]) {
+  Catch::Session session;
+#if CATCH_VERSION_MAJOR >= 3
+  // Tests that fork must run before those that start oneTBB's threads, and recent versions shuffle them by default.
+  session.configData().runOrder = Catch::TestRunOrder::Declared;
+#endif
+  return session.run(argc, argv);
+}
