@@ -6,12 +6,14 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstdio>
 #include <cstring>
 #include <exception>
 #include <memory>
 #include <stdexcept>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "core/process/error_text.hpp"
@@ -245,7 +247,12 @@ int run_program(int argc, char** argv) {
   } catch (const UsageError& error) {
     // All ranks of a launcher's job have the same command line, and those of a host the same files: one of them says what is
     // wrong.
-    if (launched_rank_on_host() == 0) fmt::print(stderr, "prl: {}\n", error.what());
+    if (launched_rank_on_host() == 0) {
+      fmt::print(stderr, "prl: {}\n", error.what());
+    } else {
+      // Open MPI 5 ends the job as soon as any rank fails, even before that one has spoken.
+      std::this_thread::sleep_for(std::chrono::seconds(1));
+    }
     return kExitUsage;
   } catch (const std::exception& error) {
     // Whoever read the output has left, as `head` does.

@@ -18,6 +18,8 @@ MODES = ["actors", "mpi-actors", "server", "pairs", "table-agents", "table-serve
 
 @pytest.mark.parametrize("mode", MODES)
 def test_runs_go_on_without_workers_that_are_killed(mode: str) -> None:
+    if mode == "mpi-actors":
+        skip_unless_it_spawns()
     command = [sys.executable, "-m", "experiments.programs.kill_workers", "--mode", mode, "--prl", str(PRL)]
     outcome = subprocess.run(
         [*command, "--kills", "2", "--steps", "60000" if mode == "mpi-actors" else "30000"], cwd=ROOT, capture_output=True, text=True, timeout=100
