@@ -169,3 +169,9 @@ def test_repetitions_are_a_positive_number(value):
     for ended in (launch("returns", repetitions=value), launch("returns", variables={"BENCHMARK_REPETITIONS": value})):
         assert ended.returncode == 2
         assert value in ended.stderr
+
+
+def test_the_minimum_time_may_have_its_unit_with_any_version_of_the_library():
+    ended = launch("returns", 0, filter="gae/16$", min_time=f"{MIN_TIME}s", format="json")
+    assert ended.returncode == 0, ended.stderr
+    assert json_rows(ended.stdout)

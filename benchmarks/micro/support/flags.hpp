@@ -1,6 +1,8 @@
 // How the program was started: the values of Google Benchmark's flags, which the library does not tell, and its MPI rank.
 #pragma once
 
+#include <benchmark/benchmark.h>
+
 #include <cctype>
 #include <cstdlib>
 #include <string>
@@ -19,6 +21,18 @@ inline std::string benchmark_flag(const std::vector<std::string>& arguments, con
     if (argument.starts_with(prefix)) value = argument.substr(prefix.size());
   }
   return value;
+}
+
+// The minimum time as this version of the library spells it. Before 1.8 it refuses the unit of seconds. Later versions warn
+// without it, and Open MPI 5 mixes that warning into the results on standard output.
+template <typename State = benchmark::State>
+std::string min_time_flag(const std::vector<std::string>& arguments) {
+  constexpr bool kWantsUnit = requires(State & state) { state.skipped(); };
+  std::string value = benchmark_flag(arguments, "min_time");
+  if (value.empty()) value = "0.5";  // the library's default
+  if (value.ends_with('s')) value.pop_back();
+  if (kWantsUnit && !value.ends_with('x')) value += 's';
+  return "--benchmark_min_time=" + value;
 }
 
 // From the environment, because most programs do not link MPI. True without a launcher.

@@ -31,8 +31,18 @@ void add_context() {
 }
 
 bool parse_flags(int argc, char** argv) {
-  benchmark::Initialize(&argc, argv);
-  return !benchmark::ReportUnrecognizedArguments(argc, argv);
+  std::vector<char*> arguments(argv, argv + argc);
+  std::string min_time = min_time_flag({argv, argv + argc});
+  arguments.push_back(min_time.data());
+  int count = static_cast<int>(arguments.size());
+  arguments.push_back(nullptr);
+  // The old library would refuse the user's own spelling before it came to ours.
+  for (int index = 1; index < argc; ++index) {
+    if (std::string_view(argv[index]).starts_with("--benchmark_min_time="))
+      arguments[static_cast<std::size_t>(index)] = min_time.data();
+  }
+  benchmark::Initialize(&count, arguments.data());
+  return !benchmark::ReportUnrecognizedArguments(count, arguments.data());
 }
 
 // The library answers an unknown value with its usage and status 0.

@@ -62,7 +62,8 @@ void follow_orders(char* program) {
   // These override the BENCHMARK_* variables.
   std::string no_file = "--benchmark_out=";
   std::string no_warm_up = "--benchmark_min_warmup_time=0";
-  std::array arguments = {program, no_file.data(), no_warm_up.data()};
+  std::string min_time = min_time_flag({});
+  std::array arguments = {program, no_file.data(), no_warm_up.data(), min_time.data()};
   int count = static_cast<int>(arguments.size());
   benchmark::Initialize(&count, arguments.data());
   SilentReporter reporter;
