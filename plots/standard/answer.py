@@ -65,6 +65,8 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
         if faster := [other for other in rivals if sides.get(other.name) is Side.ABOVE]:
             yield f"Over all runs, the interval of the speedup lies above 1 for {titles(faster)}."
             yield "Naming the fastest takes stronger evidence, since the best of several is partly lucky."
+    if cell.above_bound:
+        yield "That speedup is more than its workers can explain, so measure it again with more replicates."
     if cell.emulated:
         yield f"The speed of {name} is emulated."
     if work_factor(cell, baseline) != 1:

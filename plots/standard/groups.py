@@ -62,6 +62,12 @@ class Cell:
         return any(run.get("oversubscribed") for run in self.runs.values())
 
     @property
+    def above_bound(self) -> bool:
+        """The report's check fails only once the whole interval lies above the bound."""
+        speedup = self.estimates.get("speedup")
+        return speedup is not None and speedup.bound is not None and speedup.value > speedup.bound
+
+    @property
     def emulated(self) -> bool:
         return any(estimate.basis == "emulated" for estimate in self.estimates.values())
 

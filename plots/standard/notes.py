@@ -123,6 +123,8 @@ def learning_notes(group: Group) -> Iterator[str]:
     cells = group.having("last_return")
     for names, source in _gathered(((cell, _return_source(cell)) for cell in cells), cells):
         yield f"The final return of {names} comes from {source}."
+    if cells and all((cell.record.get("final_evaluation") or {}).get("action") == "mean" for cell in cells):
+        yield "Evaluations take the policy's most likely action, so their returns can differ widely from training's."
     if group.having("last_error"):
         yield "A tabular run has no returns. Its error is the distance of its table Q from the optimal one."
     wanted = [entry for entry in group.declared if entry.quantity == "last_return"]

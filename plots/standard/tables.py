@@ -25,6 +25,7 @@ _MARKS = {
     "e": "an emulated cost",
     "u": "more or fewer updates per step",
     "t": "runs that did not take turns with the baseline's",
+    "b": "a speedup above its physical bound",
 }
 _WITHOUT_TIMES = ("steps_to_target", "final_return", "final_error")
 COUNTS = (
@@ -70,6 +71,7 @@ def _marks(group: Group, table: str, cell: Cell) -> list[str]:
         return []
     other_work = table == "speedup" and cell.baseline and work_factor(cell, group.known[cell.baseline]) != 1
     applies = {"o": cell.oversubscribed, "e": cell.emulated, "u": other_work, "t": cell.out_of_turn}
+    applies["b"] = table == "speedup" and cell.above_bound
     return [letter for letter in _MARKS if applies[letter]]
 
 

@@ -339,3 +339,13 @@ def test_a_kind_without_bytes_keeps_its_transfer_time():
     record = {"counts": {"rounds": 4}, "communication": {"control": {"bytes": 0, "transfer_seconds": 0.002}}}
     assert QUANTITIES["control_milliseconds"](record) == pytest.approx(0.5)
     assert math.isnan(QUANTITIES["control_bytes"](record))
+
+
+def test_only_a_speedup_above_its_bound_is_marked():
+    _, records = study_and_records(SWEEP)
+    for seed, run in records.runs["mine.g-threads-2"].items():
+        run["steps_per_second"] = 10_000 * (1.7 + 0.2 * seed)
+        run["seconds"]["collect"] = STEPS / run["steps_per_second"] - run["seconds"]["learn"]
+    assert not estimates_of(records, "threads-2")["speedup"].faults
+    (table,) = speed_table(groups_of(records, "mine")[0])
+    assert [row.cells[:2] for row in table.rows if "(b)" in row.cells[0]] == [("threads (b)", "2")]
