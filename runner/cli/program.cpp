@@ -6,14 +6,12 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <cstdio>
 #include <cstring>
 #include <exception>
 #include <memory>
 #include <stdexcept>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "core/process/error_text.hpp"
@@ -247,17 +245,14 @@ int run_program(int argc, char** argv) {
   } catch (const UsageError& error) {
     // All ranks of a launcher's job have the same command line, and those of a host the same files: one of them says what is
     // wrong.
-    if (launched_rank_on_host() == 0) {
-      fmt::print(stderr, "prl: {}\n", error.what());
-    } else {
-      // Open MPI 5 ends the job as soon as any rank fails, even before that one has spoken.
-      std::this_thread::sleep_for(std::chrono::seconds(1));
-    }
+    if (launched_rank_on_host() == 0) fmt::print(stderr, "prl: {}\n", error.what());
+    let_other_ranks_start();
     return kExitUsage;
   } catch (const std::exception& error) {
     // Whoever read the output has left, as `head` does.
     if (errno == EPIPE && std::ferror(stdout) != 0) return kExitFailed;
     fmt::print(stderr, "prl: {}\n", error_text(error));
+    let_other_ranks_start();
     return kExitFailed;
   }
 }

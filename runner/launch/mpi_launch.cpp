@@ -117,6 +117,13 @@ void check_joined_ranks(int joined) {
       launched_ranks(), version.empty() ? "" : ", Open MPI " + version));
 }
 
+void let_other_ranks_start() {
+  if (launched_ranks() <= 1 || open_mpi_major() < 5) return;
+  int started = 0;
+  MPI_Initialized(&started);
+  if (started == 0) ::sleep(1);
+}
+
 void require_recovering_mpi() {
   if (open_mpi_major() == 4) return;
   throw UsageError(

@@ -52,4 +52,8 @@ bool mpirun_ends_with_a_rank();
 // This program with these arguments, as another process has to name it.
 std::vector<std::string> own_command(const std::vector<std::string>& arguments);
 
+// For a rank that fails before it has started MPI. Open MPI 5 ends the job as soon as that rank exits. It may then cut off
+// the rank that names the cause, and its mpirun crashes or hangs if another rank is just connecting to it.
+void let_other_ranks_start();
+
 }  // namespace prl
