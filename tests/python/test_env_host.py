@@ -1,6 +1,7 @@
 """The environment host's conversions, against Gymnasium's own `flatten` and `contains`."""
 
 import ast
+import itertools
 import random
 from decimal import Decimal
 from pathlib import Path
@@ -21,7 +22,7 @@ from prl.env_host.loading import find_callable, parse_value
 from prl.env_host.members import member
 from prl.env_host.observations import flat_size, writer_of
 from prl.env_host.setting import Setting
-from prl.env_host.shared_batch import LAST_STEP, STEP
+from prl.env_host.shared_batch import LAST_STEP, RESET, STEP
 from prl.env_host.warn import Kind
 
 LEAVES = [
@@ -124,6 +125,36 @@ def test_a_shorter_limit_inside_the_environment_is_named(warned):
     assert not warned()
     play(limited(7, 100), [STEP, LAST_STEP, *[STEP] * 7])
     assert " 7 " in warned()[Kind.SHORTER_LIMIT]
+
+
+class Truncating(Drawing):
+    """Truncates its episodes at each of these lengths in turn."""
+
+    def __init__(self, *lengths):
+        super().__init__()
+        self.lengths = itertools.cycle(lengths)
+
+    def reset(self, **keywords):
+        self.length = next(self.lengths)
+        return super().reset(**keywords)
+
+    def step(self, action):
+        return *super().step(action)[:3], self.steps == self.length, {}
+
+
+@pytest.mark.parametrize(
+    ("lengths", "commands", "is_limit"),
+    [
+        ([7], [STEP] * 200, True),
+        ([7, 7, 7, 7, 2], [STEP] * 200, True),
+        ([3, 7, 5], [STEP] * 200, False),
+        ([99, *[3] * 50], [STEP] * 200, False),  # the first episode lasts longer, and terminates
+        ([3], [STEP, STEP, STEP, RESET] * 20, False),  # an evaluation
+    ],
+)
+def test_a_counted_limit_is_told_from_truncation_on_an_event(lengths, commands, is_limit, warned):
+    play(Batch([Truncating(*lengths)], Setting(time_limit=100)), commands)
+    assert (Kind.SHORTER_LIMIT in warned()) == is_limit
 
 
 def test_an_info_may_hold_any_librarys_number(warned):

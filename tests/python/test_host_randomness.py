@@ -1,6 +1,8 @@
 """Whichever generator an environment draws from, its episodes repeat or a warning names that generator."""
 
+import copy
 import random
+import sys
 
 import gymnasium
 import numpy as np
@@ -8,13 +10,23 @@ import pytest
 from gymnasium import spaces
 from hosted import Drawing, play
 
+from prl.env_host import unseeded_generators
 from prl.env_host.batch import Batch
 from prl.env_host.constructor_seeds import ConstructorSeeds
+from prl.env_host.loading import import_file
 from prl.env_host.setting import Setting
 from prl.env_host.vector_batch import VectorBatch
 from prl.env_host.warn import Kind
 
 BOTH_MODULES = pytest.mark.parametrize("module", [random, np.random], ids=["random", "numpy"])
+
+
+@pytest.fixture(autouse=True)
+def noting_generators(monkeypatch):
+    """As in the host, and undone after the test."""
+    monkeypatch.setattr(np.random.bit_generator, "randbits", np.random.bit_generator.randbits)
+    monkeypatch.setattr(unseeded_generators, "places", {})
+    unseeded_generators.start_noting()
 
 
 def constructed(construct, indices, seed=1, at_import=lambda: None):
@@ -76,9 +88,15 @@ def sampling(space=None):
     return environment
 
 
-def with_generator(seed):
+def with_generator(generator):
     environment = Drawing(lambda self: self.noise.random())
-    environment.noise = np.random.default_rng(seed)
+    environment.noise = generator
+    return environment
+
+
+def built_with(draw):
+    environment = Drawing()
+    environment.scale = draw(environment)
     return environment
 
 
@@ -94,19 +112,66 @@ def behind_another_space():
         (lambda: [sampling()], "Drawing.action_space"),
         (lambda: list(map(sampling, [spaces.Discrete(2)] * 2)), "Drawing.action_space"),
         (lambda: [behind_another_space()], "Drawing.action_space"),
-        (lambda: [with_generator(None)], "Drawing.noise"),
+        (lambda: [with_generator(np.random.default_rng())], "Drawing.noise"),
+        (lambda: [with_generator(np.random.RandomState())], "Drawing.noise"),
+        (lambda: list(map(with_generator, [np.random.RandomState(3)] * 2)), "Drawing.noise"),
+        (lambda: [Drawing(lambda _: np.random.default_rng().random())], "test_host_randomness.py:"),
     ],
-    ids=["space of the class", "shared space", "hidden space", "unseeded"],
+    ids=["space of the class", "shared space", "hidden space", "unseeded", "legacy", "shared legacy", "not stored"],
 )
 def test_a_generator_beyond_the_seed_is_named(make, attribute, warned):
     play(Batch(make()))
     assert attribute in warned()[Kind.OWN_GENERATOR]
 
 
+@pytest.mark.parametrize(
+    ("draw", "named"),
+    [
+        (lambda self: self.np_random.random(), "Drawing.np_random"),
+        (lambda _: np.random.default_rng().random(), "test_host_randomness.py:"),
+        (lambda _: np.random.RandomState().random(), "test_host_randomness.py:"),
+        (lambda _: np.random.Generator(np.random.Philox()).random(), "test_host_randomness.py:"),
+    ],
+    ids=["np_random", "default_rng", "legacy", "another kind"],
+)
+@pytest.mark.parametrize("in_vector", [False, True])
+def test_a_constructor_that_draws_without_a_seed_is_named(draw, named, in_vector, warned):
+    if in_vector:
+        VectorBatch(gymnasium.vector.SyncVectorEnv([lambda: built_with(draw)]), Setting(), None)
+    else:
+        Batch([built_with(draw)])
+    assert named in warned()[Kind.EARLY_RANDOM]
+
+
+@pytest.mark.parametrize("folder", ["own", "site-packages"])
+def test_an_unseeded_generator_of_an_import_is_named_unless_it_is_a_librarys(tmp_path, monkeypatch, folder, warned):
+    monkeypatch.setattr(sys, "path", sys.path.copy())
+    path = tmp_path / folder / "drawing_module.py"
+    path.parent.mkdir()
+    path.write_text("import numpy; SCALE = numpy.random.default_rng().random()")
+    import_file(path)
+    Batch([Drawing()])
+    assert bool(warned()) == (folder == "own")
+
+
+def test_constructors_that_repeat_get_no_warning(warned):
+    draws = [
+        lambda self: self.np_random,
+        lambda self: self.observation_space.sample().shape,
+        lambda _: np.random.default_rng(3).random(),
+        lambda _: np.random.RandomState(3).random(),
+        lambda _: copy.deepcopy(np.random.RandomState(3)).random(),
+    ]
+    play(Batch([built_with(draw) for draw in draws]))
+    assert not warned()
+
+
 def test_generators_that_repeat_get_no_warning(warned):
     idle = Drawing()
     idle.unused = np.random.default_rng()
-    play(Batch([idle, Drawing(), sampling(spaces.Discrete(2)), with_generator(3)]))
+    seeded = [with_generator(np.random.default_rng(3)), with_generator(np.random.RandomState(3))]
+    play(Batch([idle, Drawing(), sampling(spaces.Discrete(2)), *seeded]))
+    play(Batch([with_generator(np.random.mtrand._rand) for _ in range(2)]))  # prl gives each its own copy
     play(VectorBatch(gymnasium.vector.SyncVectorEnv([Drawing] * 2), Setting(), None))
     assert not warned()
 

@@ -18,11 +18,11 @@ from prl.env_host.fields import Fields
 from prl.env_host.generator_watch import GeneratorWatch
 from prl.env_host.global_random import LateUseWatch, OnTrial, seeded_reset, warn_of_global_draws
 from prl.env_host.infos import number_of
+from prl.env_host.inner_limit import InnerLimitWatch
 from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
 from prl.env_host.observations import Writer
 from prl.env_host.setting import Setting
 from prl.env_host.shared_batch import LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, SharedBatch
-from prl.env_host.warn import Kind, warn
 from prl.env_host.world import World, scalar_reward
 
 LARGEST_SIZE, LARGEST_INT = inspection.LARGEST_SIZE, inspection.LARGEST_INT
@@ -72,6 +72,7 @@ class Batch:
         self._seeded_at = 0
         self._began_at = [0] * len(environments)
         self._time_limit = setting.time_limit
+        self._inner_limit = InnerLimitWatch(first, setting.time_limit)
         self._info_keys = setting.info_keys
         self._late_mask = LateMaskWatch(setting.watch_for_masks)
         # A world rescales the actions of its agents itself.
@@ -170,24 +171,20 @@ class Batch:
             # Only some instances drew during their trial, so the others have no private generators.
             warn_of_global_draws()
 
-    def _check_truncation(self, i: int) -> None:
+    def _check_length(self, i: int, by_environment: bool) -> None:
         environment = self._environments[i]
-        length = self._steps - self._began_at[i]
-        if length < self._time_limit and (not isinstance(environment, World) or environment.truncated_an_agent()):
-            warn(
-                Kind.SHORTER_LIMIT,
-                f"the environment itself truncated an episode after {length} steps, and --max-episode-steps "
-                f"{self._time_limit} can only shorten episodes: for longer ones, raise the limit where it is made",
-            )
+        truncated = by_environment and (not isinstance(environment, World) or environment.truncated_an_agent())
+        seeded = self._began_at[i] == self._seeded_at + 1
+        self._inner_limit.after_episode(self._steps - self._began_at[i], truncated, seeded)
 
     def _after_step(self, shared: SharedBatch, i: int, observation: Any, info: Any, end: int) -> None:
         if self._found.masks is not None:
             self._write_mask(i, observation, info, end)
         elif self._late_mask.left:
             self._late_mask.after_step(info)
-        if end == TRUNCATED and shared.commands[i] != LAST_STEP:
-            self._check_truncation(i)
         if end:
+            if self._time_limit:
+                self._check_length(i, end == TRUNCATED and shared.commands[i] != LAST_STEP)
             self._final_rows[i][:] = self._whole_rows[i]
             if self._info_keys:
                 shared.infos[i] = [number_of(info, key) for key in self._info_keys]

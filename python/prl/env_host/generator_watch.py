@@ -1,11 +1,10 @@
-"""Warns of draws from generators that the run's seed does not control: PyTorch's, and NumPy's in attributes or spaces.
+"""Warns of draws from generators that the run's seed does not control: PyTorch's global one, and NumPy's objects.
 
 They are only read. Seeding them would change the results of environments that seed them in their own way.
 """
 
 from __future__ import annotations
 
-import collections
 import pickle
 import sys
 from collections.abc import Iterator, Sequence
@@ -14,6 +13,7 @@ from typing import Any
 import numpy as np
 from gymnasium import Space
 
+from prl.env_host import unseeded_generators
 from prl.env_host.warn import Kind, layers_of, warn
 
 # Without a seed, NumPy takes 128 bits from the system and PyTorch at least 53. Seeds that people choose are smaller.
@@ -21,52 +21,66 @@ _LARGEST_NUMPY_SEED = 2**64
 _LARGEST_TORCH_SEED = 2**32
 
 
-def _generators_in(value: Any) -> Iterator[Any]:
+def _generators_in(value: Any, with_spaces: bool) -> Iterator[Any]:
     """The bit generators. Asking for the type leaves a proxy object alone, which isinstance() would query."""
     if type(value) is np.random.Generator:
         yield value.bit_generator
-    elif issubclass(type(value), Space):
-        yield from _generators_in(vars(value).get("_np_random"))
+    elif type(value) is np.random.RandomState and value is not np.random.mtrand._rand:  # see global_random.py
+        yield value._bit_generator
+    elif with_spaces and issubclass(type(value), Space):
+        yield from _generators_in(vars(value).get("_np_random"), with_spaces)
         parts = vars(value).get("spaces", ())
         for part in parts.values() if isinstance(parts, dict) else parts:
-            yield from _generators_in(part)
+            yield from _generators_in(part, with_spaces)
 
 
-def _generators_of(environment: Any) -> dict[Any, tuple[str, bool]]:
+def _generators_of(environment: Any, with_spaces: bool) -> dict[Any, tuple[str, bool]]:
     """Of each generator, the innermost attribute that holds it, and whether that belongs to a class."""
     found = {}
     for layer in layers_of(environment):
         for holder in (layer, *type(layer).__mro__):
             for attribute, value in list(getattr(holder, "__dict__", {}).items()):
-                for generator in _generators_in(value):
-                    found[generator] = (f"{type(layer).__name__}.{attribute}", holder is not layer)
+                name = "np_random" if attribute == "_np_random" else attribute
+                for generator in _generators_in(value, with_spaces):
+                    found[generator] = (f"{type(layer).__name__}.{name}", holder is not layer)
     return found
 
 
+def _seed_of(generator: Any) -> Any:
+    """None for a RandomState that was given a number."""
+    seed = getattr(generator, "_seed_seq", None)  # NumPy 1.25 made it public
+    return seed if isinstance(seed, np.random.SeedSequence) else None
+
+
+def _is_unseeded(generator: Any) -> bool:
+    seed = _seed_of(generator)
+    return seed is not None and isinstance(seed.entropy, int) and seed.entropy > _LARGEST_NUMPY_SEED
+
+
 class GeneratorWatch:
-    """Its owner calls look() after `next_look` steps, which is ever more rarely."""
+    """Made after the constructors. Its owner calls look() after `next_look` steps, which is ever more rarely."""
 
     def __init__(self, environments: Sequence[Any]) -> None:
         self.next_look = 4
         self._environments = environments
         self._torch_state: Any = None
-        # Constructors often sample a space only to learn a shape, so their draws do not count.
-        self._first_states = {
-            generator: generator.state for environment in environments for generator in _generators_of(environment)
-        }
+        self._first_states: dict[Any, Any] = {}
+        # Constructors often sample a space only to learn a shape, so those draws do not count.
+        for generator, (name, _) in self._generators(with_spaces=False).items():
+            if _is_unseeded(generator) and self._has_drawn(generator):
+                warn(
+                    Kind.EARLY_RANDOM,
+                    f"making the environment drew from the random generator of {name}, which has no seed; if the "
+                    "environment keeps those numbers, a run does not repeat: draw them in reset() after "
+                    "super().reset(seed=seed), or from numpy.random, which prl seeds before each constructor",
+                )
+        self._first_states = {generator: generator.state for generator in self._generators(with_spaces=True)}
 
     def look(self) -> None:
         self.next_look *= 4
         self._look_at_torch()
-        held = [item for environment in self._environments for item in _generators_of(environment).items()]
-        holders = collections.Counter(generator for generator, _ in held)
-        for generator, (name, of_class) in held:
-            seed = getattr(generator, "_seed_seq", None)  # NumPy 1.25 made it public
-            if not isinstance(seed, np.random.SeedSequence):
-                continue
-            shared = of_class or holders[generator] > 1
-            unseeded = isinstance(seed.entropy, int) and seed.entropy > _LARGEST_NUMPY_SEED
-            if not (shared or unseeded) or not self._has_drawn(generator, seed):
+        for generator, (name, shared) in self._generators(with_spaces=True).items():
+            if not (shared or _is_unseeded(generator)) or not self._has_drawn(generator):
                 continue
             if shared:
                 fault = "which all instances share, so results depend on the number of workers"
@@ -78,8 +92,22 @@ class GeneratorWatch:
                 "use self.np_random, and call super().reset(seed=seed) in reset()",
             )
 
-    def _has_drawn(self, generator: Any, seed: np.random.SeedSequence) -> bool:
-        first_state = self._first_states.get(generator) or type(generator)(seed).state
+    def _generators(self, with_spaces: bool) -> dict[Any, tuple[str, bool]]:
+        """Of each generator, its attribute or else the line that made it, and whether instances share it."""
+        held: dict[Any, tuple[str, bool]] = {}
+        for environment in self._environments:
+            for generator, (name, of_class) in _generators_of(environment, with_spaces).items():
+                held[generator] = (name, of_class or generator in held)
+        noted = {generator: (place, False) for generator, place in unseeded_generators.places.copy().items()}
+        return noted | held
+
+    def _has_drawn(self, generator: Any) -> bool:
+        first_state = self._first_states.get(generator)
+        if first_state is None:
+            seed = _seed_of(generator)
+            if seed is None:
+                return False
+            first_state = type(generator)(seed).state
         return pickle.dumps(generator.state) != pickle.dumps(first_state)
 
     def _look_at_torch(self) -> None:
