@@ -19,8 +19,12 @@ class EpisodePhaseWatch {
 
  private:
   const RunConfiguration& configuration_;
-  bool watching_;
-  long rounds_without_end_ = 0;
+  // A lap lasts until nearly as many episodes have ended as there are environments.
+  int laps_to_watch_;
+  long round_before_lap_ = 0;
+  long episodes_before_lap_ = 0;
+  long episodes_seen_ = 0;
+  long rounds_with_ends_ = 0;
 };
 
 }  // namespace prl

@@ -152,12 +152,16 @@ std::string expected_value(const std::string& type) {
 }
 
 // CLI11's errors as one line that says what was expected.
-std::string explain(const CLI::ParseError& error, const CLI::App& command) {
+std::string explain(const CLI::ParseError& error, const CLI::App& command, bool tabular) {
   const std::string what = error.what();
   const std::string name = command.get_name();
   if (dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr && !command.remaining(true).empty()) {
     const std::string word = command.remaining(true).front();
     const std::string option = word.substr(0, word.find('='));
+    if (tabular && CommandLine(false).train->get_option_no_throw(option) != nullptr) {
+      return fmt::format(
+          "prl train has no option '{}' for a table: it belongs to the algorithms that train a network on rollouts", option);
+    }
     return fmt::format("prl {} has no option '{}': {}", name, option,
                        suggestion(option, option_names(command), fmt::format("see prl {} --help", name)));
   }
@@ -210,7 +214,7 @@ int run(std::vector<std::string> arguments) {
   } catch (const CLI::Success& help) {
     return line.app.exit(help);
   } catch (const CLI::ParseError& error) {
-    throw UsageError(explain(error, command));
+    throw UsageError(explain(error, command, tabular));
   }
   require_distinct_files(files_of(command));
   for (const std::string& word : arguments) {

@@ -108,10 +108,29 @@ def test_it_is_refused_where_it_cannot_apply(tmp_path, options):
     ("options", "warnings"),
     [
         (CAR, 1),
+        (f"{CAR} --warmup-rounds 6", 1),
+        ("--algorithm a3c --env MountainCar-v0 --steps-per-round 40 --rounds 100", 1),
+        ("--algorithm a3c --env CartPole-v1 --steps-per-round 40 --rounds 100", 0),
         (f"{CAR} --steps-per-round 800", 0),
+        (f"{CAR} --steps-per-round 800 --warmup-rounds 7", 0),
         (f"{CAR} --env CartPole-v1 --envs 100", 0),
         ("--algorithm dqn --env MountainCar-v0 --envs 8 --steps-per-round 200 --rounds 16", 0),
     ],
 )
 def test_short_on_policy_rollouts_of_episodes_in_phase_get_a_warning(tmp_path, options, warnings):
     assert len(phase_warnings(train(tmp_path, options))) == warnings
+
+
+@pytest.mark.parametrize(("limit", "warnings"), [(1000, 1), (30, 0)])
+def test_staggering_over_a_limit_far_beyond_the_episodes_gets_a_warning(tmp_path, limit, warnings):
+    (tmp_path / "counter.py").write_text(COUNTER)
+    task = f"--env py:counter.py:Counter --envs 8 --steps-per-round 40 --rounds 16 --max-episode-steps {limit}"
+    found = phase_warnings(train(tmp_path, task, STAGGERED))
+    assert len(found) == warnings
+    assert all("--max-episode-steps" in warning for warning in found)
+
+
+def test_a_table_says_why_it_has_no_such_option(tmp_path):
+    outcome = run(f"train --algorithm q-learning {STAGGERED}".split(), tmp_path)
+    expect_usage_error(outcome, "--stagger-resets")
+    assert "rollouts" in outcome.errors
