@@ -25,25 +25,38 @@ constexpr double kSeconds = 0.25;
 constexpr std::uint64_t kFewestSteps = 8;
 constexpr std::uint64_t kMostSteps = 20'000;
 
-// Time that a process has had a core or waited for one, so that a busy machine does not pass for a blocking simulator.
-double runnable_seconds(pid_t process) {
+struct CoreSeconds {
   double running = 0.0;
-  double queued = 0.0;
-  std::ifstream(fmt::format("/proc/{}/schedstat", process)) >> running >> queued;
+  double queued = 0.0;  // ready to run, while another program had the core
+};
+
+void add_core_seconds(pid_t process, CoreSeconds& sum) {
+  double running_nanoseconds = 0.0;
+  double queued_nanoseconds = 0.0;
+  std::ifstream(fmt::format("/proc/{}/schedstat", process)) >> running_nanoseconds >> queued_nanoseconds;
   clockid_t clock = 0;
   timespec time{};
   if (clock_getcpuclockid(process, &clock) == 0) clock_gettime(clock, &time);
-  return static_cast<double>(time.tv_sec) + 1e-9 * (static_cast<double>(time.tv_nsec) + queued);
+  sum.running += static_cast<double>(time.tv_sec) + 1e-9 * static_cast<double>(time.tv_nsec);
+  sum.queued += 1e-9 * queued_nanoseconds;
 }
 
 // Of this process and its children, among which is a Python environment's interpreter.
-double processor_seconds() {
-  double seconds = runnable_seconds(getpid());
+CoreSeconds core_seconds() {
+  CoreSeconds sum;
+  add_core_seconds(getpid(), sum);
   for (const auto& thread : std::filesystem::directory_iterator("/proc/self/task")) {
     std::ifstream children(thread.path() / "children");
-    for (pid_t child = 0; children >> child;) seconds += runnable_seconds(child);
+    for (pid_t child = 0; children >> child;) add_core_seconds(child, sum);
   }
-  return seconds;
+  return sum;
+}
+
+// Waiting for a core is neither computing nor blocking. It is left out, so that a busy machine changes the share little.
+double cpu_share(const CoreSeconds& before, const CoreSeconds& after, double seconds) {
+  const double running = after.running - before.running;
+  const double undisturbed = seconds - (after.queued - before.queued);
+  return running >= undisturbed ? 1.0 : running / undisturbed;
 }
 
 Json distribution(std::vector<double> seconds) {
@@ -91,12 +104,12 @@ int run_profile(const TrainOptions& options) {
     inferences.push_back(decided - begin);
   };
   step(0);
-  const double busy_before = processor_seconds();
+  const CoreSeconds before = core_seconds();
   const double begin = monotonic_seconds();
   for (std::uint64_t t = 1; t <= kFewestSteps || (t <= kMostSteps && monotonic_seconds() < begin + kSeconds); ++t)
     step(t);
   const double seconds = monotonic_seconds() - begin;
-  const double busy = processor_seconds() - busy_before;
+  const CoreSeconds after = core_seconds();
   const Json of_steps = distribution(steps.empty() ? last_steps : steps);
   for (double& reset : last_steps) reset = std::max(0.0, reset - of_steps.at("median").get<double>());
   const std::string text = text_of({{"schema_version", 1},
@@ -104,7 +117,7 @@ int run_profile(const TrainOptions& options) {
                                     {"step_seconds", of_steps},
                                     {"reset_seconds", distribution(last_steps)},
                                     {"inference_seconds", distribution(inferences)},
-                                    {"cpu_share", std::min(1.0, busy / seconds)},
+                                    {"cpu_share", cpu_share(before, after, seconds)},
                                     {"weight_bytes", layout.acting_count * sizeof(float)},
                                     {"gradient_bytes", layout.parameter_count * sizeof(float)},
                                     {"rollout_bytes", segment_layout(c).block_bytes() * area(c.environments, 1)},
