@@ -8,7 +8,7 @@ import pytest
 from program import ROOT
 
 from prl.advice.answer import text_of
-from prl.diagnosis import answer, causes, edits
+from prl.diagnosis import answer, causes, edits, phases
 from prl.diagnosis.command import findings
 from prl.diagnosis.comparison import compare
 from prl.diagnosis.evidence import PHASE_NAMES
@@ -41,8 +41,8 @@ def counted(process, steps, updates):
     return {**row, "evaluation_steps": 0, "first": 0, "last": 9}
 
 
-def diagnosed(journals, **observed):
-    return findings(Script("python", ("train.py",), True), Watched(journals, SYSTEM, 1, False, 9, 1, **observed))
+def diagnosed(journals, ended=9, **observed):
+    return findings(Script("python", ("train.py",), True), Watched(journals, SYSTEM, 1, False, ended, 1, **observed))
 
 
 def loop(
@@ -111,6 +111,15 @@ def test_it_is_too_early_while_an_optimiser_has_not_stepped():
     assert found["too_early"] and not found["causes"] and not found["parallel_bound"]
 
 
+def test_lines_that_ran_after_the_last_step_count_but_get_no_phase():
+    timer = [[0, clock.INFERENCE, 0.01, [("/my (1)/train.py", 5, "<module>")]]]
+    found = loop({"inference": 0.5, "steps": 0.5}, {line(5): 20, line(30): 80}, learns=False, timer=timer, ended=45)
+    profile = found["run"]["profile"]
+    assert [line["share"] for line in profile["lines"]] == pytest.approx([0.8, 0.2]) and not profile["phases"]
+    verdict, evidence, _ = answer.sections(found)
+    assert "train.py:30" in " ".join(verdict[1]) and "train.py:30" in " ".join(evidence[1])
+
+
 def test_a_run_slows_down_although_its_largest_phase_cannot_gain_share():
     found = loop({"steps": 0.97, "rest": 0.03}, {}, steps=lambda second: round(1000 * second**0.5))
     rates = [part["steps_per_second"] for part in found["run"]["rates"]]
@@ -154,6 +163,15 @@ def test_the_samplers_pauses_are_not_taken_for_blocking(state, cause):
     assert found["causes"][0]["name"] == cause
 
 
+@pytest.mark.parametrize(("blocked", "left"), [(0.02, 0), (0.6, 0.6)])
+def test_subprocesses_block_only_if_the_samplers_pauses_cannot_explain_it(blocked, left):
+    run = loop({"steps": 0.7, "sampled": 0.7, "blocked": blocked, "vector": 0.3}, {})["run"]
+    run["environment"]["subprocesses"] = True
+    phases.limit_blocking(run, Counter({"S": 90, "t": 10}))
+    assert run["phases"]["blocked"] / run["seconds"] == pytest.approx(left)
+    assert sum(run["phases"].values()) == pytest.approx(run["seconds"])
+
+
 def test_a_parent_that_learns_waits_for_its_pool():
     samples = sampled({f"{line(14)};Event.wait ({STANDARD}/threading.py:1)": 90, line(15): 10})
     forked = f"{line(12)};BaseProcess._bootstrap ({STANDARD}/multiprocessing/process.py:1)"
@@ -187,6 +205,29 @@ def test_the_hooks_time_is_told_from_the_environments():
 )
 def test_a_pools_worker_without_a_task_waits(idle):
     assert with_workers({}, {idle: 80, line(8, "collect"): 20})["groups"][1]["waiting"] == pytest.approx(0.8)
+
+
+@pytest.mark.parametrize(
+    ("source", "waits"),
+    [("update.acquire()", True), ("with self.guards[0]:  # mine", True), ("with open(name) as file:", False)],
+)
+def test_a_lock_without_a_frame_of_its_own_is_a_wait(tmp_path, source, waits):
+    (tmp_path / "work.py").write_text(f"    {source}\n")
+    found = with_workers({}, {f"collect ({tmp_path}/work.py:1)": 80, line(8, "collect"): 20})
+    assert found["groups"][1]["waiting"] == pytest.approx(0.8 if waits else 0)
+
+
+def test_workers_get_their_line_before_the_first_update():
+    journals = {2: [{"facts": {"has_optimiser": True}, "worker": False}]}
+    found = diagnosed(journals, counters=[counted(2, 9, 0), counted(3, 9, 0)], samples=sampled({line(8): 50}, 2))
+    assert found["too_early"] and "train.py:8" in " ".join(answer.sections(found)[0][1])
+
+
+def test_workers_that_follow_each_other_are_not_taken_for_a_large_pool():
+    rows = [counted(2 + index, 10, 0) | {"first": index // 3, "last": index // 3 + 0.9} for index in range(27)]
+    found = diagnosed({}, counters=rows)
+    assert (found["groups"][0]["count"], found["groups"][0]["stepping_at_once"]) == (27, 3)
+    assert "3" in answer.heading(found).partition("27")[2]
 
 
 @pytest.mark.parametrize("updates", [5, 0])

@@ -89,8 +89,8 @@ def _observation(found: Record) -> str:
         sentences = _waiting(found["groups"])
         if line:
             sentences.append(
-                f"The heaviest line of work is {short(line['place'])}, with {percent(line['share'])} of the time of "
-                f"{group_name(_busiest(found))}."
+                f"Apart from recognised waits, the heaviest line is {short(line['place'])}, with "
+                f"{percent(line['share'])} of the time of {group_name(_busiest(found))}."
             )
     return " ".join(sentences) or "There are too few samples to tell where the time goes."
 
@@ -99,7 +99,7 @@ def _verdict(found: Record) -> Section:
     verdicts = [cause["verdict"] for cause in found["causes"]]
     if _too_early(found):
         verdicts.append("It is too early to tell, because no iteration with an update was seen to finish.")
-    elif not verdicts or not has_loop(found):
+    if not verdicts or not has_loop(found):
         verdicts.append(_observation(found))
     lines = [f"Also: {verdict}" for verdict in verdicts[1:]]
     line = _heaviest_line(found)
@@ -112,7 +112,10 @@ def _verdict(found: Record) -> Section:
     if (others := found["system"]["other_processes"]) > ALARM and found["system"].get("complete", True):
         lines.append(f"Other processes took {percent(others)} of the machine's cores. Ask again when it is idle.")
     if uncounted := found.get("uncounted_seconds"):
-        lines.append(f"The last {uncounted:.1f} s passed without a step, perhaps in an update, and are not counted.")
+        lines.append(
+            f"The last {uncounted:.1f} s passed without a step, perhaps in an update. The steps/s and the phases "
+            "leave them out."
+        )
     if not found["run"]["steps"] and not found["finished"]:
         lines.append("If the script was still starting, give a larger --start-up.")
     return f"Verdict: {verdicts[0]}", lines

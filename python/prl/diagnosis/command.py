@@ -114,6 +114,9 @@ def findings(script: Script, watched: Watched) -> Record:
     pending = watched.ended - max((row["last"] for row in watched.counters if row["steps"]), default=watched.ended)
     paused = pending > max(1.0, causes.ALARM * run["seconds"])
     too_early = not (learned or watched.finished) and (paused or run["network"].get("has_optimiser", False))
+    uncounted = pending if too_early and paused and process else None
+    if process and uncounted and watched.samples:
+        run["profile"] = profiler.of_whole_watch(process)
     system = {**watched.system, "omp_num_threads": os.environ.get("OMP_NUM_THREADS")}
     named = causes.causes(run, system)
     importing = sum(sample.weight for sample in watched.samples if sample.imports)
@@ -133,7 +136,7 @@ def findings(script: Script, watched: Watched) -> Record:
         "start_up_seconds": watched.start_up_seconds,
         "run": run,
         "system": system,
-        "uncounted_seconds": pending if too_early and paused and process else None,
+        "uncounted_seconds": uncounted,
         "too_early": too_early,
         "finished": watched.finished,
         "total_steps": sum(row["steps"] for row in watched.counters),

@@ -34,7 +34,11 @@ def group_name(group: Record) -> str:
     if group["kind"] == "main":
         return "the main thread"
     name = counted(group["count"], group["kind"], "processes" if group["kind"] == "process" else "")
-    return f"{name} in {group['function']}()" if group["function"].isidentifier() else name
+    if group["function"].isidentifier():
+        name += f" in {group['function']}()"
+    if 0 < group.get("stepping_at_once", 0) <= group["count"] / 2:
+        name += f" (up to {group['stepping_at_once']} stepping at a time)"
+    return name
 
 
 def _row(depth: int, share: float, text: str) -> Code:
@@ -138,6 +142,8 @@ def _sampling(found: Record) -> list[str]:
 def evidence(found: Record) -> Section:
     run, system = found["run"], found["system"]
     lines = _loop(run) if has_loop(found) else []
+    if found.get("uncounted_seconds") and run.get("profile") and not run["profile"]["phases"]:
+        lines += ["The heaviest lines of the whole watch:", *_lines(run["profile"])]
     for group in found.get("groups", ()):
         if not (has_loop(found) and group["steps"]):
             lines += _group(group, system)

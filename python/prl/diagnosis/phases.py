@@ -168,11 +168,18 @@ def measured(journal: Sequence[Record]) -> Record:
 
 def limit_blocking(run: Record, states: Counter[str]) -> None:
     """To the hooks, py-spy's pause of a step looks like blocking. The kernel tells the two apart."""
-    if states["t"] and not run["environment"]["subprocesses"]:
+    if not states["t"]:
+        return
+    blocked = run["phases"]["blocked"]
+    if run["environment"]["subprocesses"]:
+        # The states are the parent's, which sleeps during any step. They show only how long the pauses last.
+        paused = states["t"] / states.total() * run["seconds"]
+        excess = blocked if blocked < paused else 0.0
+    else:
         asleep = (states["S"] + states["D"]) / max(1, states.total() - states["t"])
-        excess = max(0.0, run["phases"]["blocked"] - asleep * run["seconds"])
-        run["phases"]["blocked"] -= excess
-        run["phases"]["computing"] += excess
+        excess = max(0.0, blocked - asleep * run["seconds"])
+    run["phases"]["blocked"] -= excess
+    run["phases"]["computing"] += excess
 
 
 def loop_profile(run: Record) -> Record:

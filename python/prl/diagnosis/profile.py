@@ -6,6 +6,7 @@ import statistics
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import accumulate
 
 from prl.diagnosis import stacks
 from prl.diagnosis.phases import loop_shares
@@ -27,6 +28,7 @@ class _Thread:
     process: int
     main: bool
     steps: int = 0
+    stepping_rows: list[Record] = field(default_factory=list)  # of the counters
     learns: bool = False
     cores: float = 0.0
     samples: list[Sample] = field(default_factory=list)
@@ -51,6 +53,8 @@ def _threads(watched: Watched, samples: Sequence[Sample]) -> list[_Thread]:
     for row in watched.counters:
         thread(row["process"], row["thread"]).steps += row["steps"]
         thread(row["process"], row["thread"]).learns |= row["updates"] > 0
+        if row["steps"]:
+            thread(row["process"], row["thread"]).stepping_rows.append(row)
     for sample in samples:
         stack = stacks.without_parent(sample.stack)
         if stack and not stacks.awaits_sampler(stack):
@@ -114,6 +118,13 @@ def _profile(weights: Mapping[str, Weights], shares: Mapping[str, float]) -> Rec
     return {**_summary(overall), "phases": phases, "in_hooks": overall[_IN_HOOKS], "samples": samples}
 
 
+def _most_at_once(rows: Sequence[Record]) -> int:
+    """Of threads that were between their first step and their last."""
+    changes = [(row["first"], 1) for row in rows] + [(row["last"], -1) for row in rows]
+    changes.sort(key=lambda change: (change[0], -change[1]))
+    return max(accumulate(change for _, change in changes), default=0)
+
+
 class Profiler:
     def __init__(self, watched: Watched, package: str, evaluators: Sequence[str]) -> None:
         self._watched = watched
@@ -159,6 +170,16 @@ class Profiler:
             weights["steps"] = weights.pop("vector", {})
         return _profile(weights, loop_shares(run))
 
+    def of_whole_watch(self, process: int) -> Record:
+        """The loop's lines without phases, for a watch of which the clock has measured only the beginning."""
+        threads = _threads(self._watched, self._watched.samples)
+        by_phase = self._weights([thread for thread in threads if thread.main and thread.process == process], True)
+        merged: Weights = defaultdict(float)
+        for weights in by_phase.values():
+            for spot, weight in weights.items():
+                merged[spot] += weight
+        return {**_profile({"rest": merged}, {"rest": 1.0}), "phases": {}}
+
     def groups(self) -> list[Record]:
         """Idle threads of libraries are left out, and so are a vector environment's workers."""
         groups: dict[tuple[str, str], list[_Thread]] = defaultdict(list)
@@ -186,6 +207,7 @@ class Profiler:
             "kind": kind,
             "function": entry,
             "count": len(threads),
+            "stepping_at_once": _most_at_once([row for thread in threads for row in thread.stepping_rows]),
             "steps": sum(thread.steps for thread in threads),
             "learns": any(thread.learns for thread in threads),
             "cores_used": sum(thread.cores for thread in threads),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import bisect
 import functools
 import glob
+import linecache
 import os
 import re
 from collections import defaultdict
@@ -25,6 +26,8 @@ _FRAMEWORKS = ("torch", "gym", "stable_baselines3", "sb3_contrib", "ale_py", "te
 _COORDINATION = ("multiprocessing", "threading", "queue", "concurrent", "selectors", "subprocess")
 # An idle thread of a pool waits in compiled code, so its stack ends in worker().
 _WAITS = re.compile(r"_?(try_)?wait\w*|join|_shutdown|select|poll|_recv|get|put|acquire|__enter__|_?worker")
+# A lock is compiled code and has no frame, so only the text of the line shows it.
+_TAKES_LOCK = re.compile(r"\s*with [\w.\[\]]+:|[^#]*\.acquire\(")
 # By the names of the hooks' functions.
 _PHASE_OF_HOOK = {"step": "steps", "any_step": "steps", "vector_step": "vector", "update": "learning"}
 _PHASE_OF_HOOK |= {f"timed_{phase}": phase for phase in clock.PHASES}
@@ -93,7 +96,8 @@ def spot_of(stack: Stack, package: str) -> Spot:
     below = stack[users[-1] + 1 :] if users else stack
     names = [f"{_module(frame.file)}.{frame.function}" for frame in below if not is_hook(frame)]
     if not names:
-        return Spot(place, caller, "", False, False)
+        locks = bool(_TAKES_LOCK.match(linecache.getline(stack[-1].file, stack[-1].line)))
+        return Spot(place, caller, "", False, locks)
     waits = names[-1].startswith(_COORDINATION) and bool(_WAITS.fullmatch(stack[-1].function))
     if names[-1].startswith(_FRAMEWORKS) or not users:
         return Spot(place, caller, names[-1], True, waits)

@@ -105,10 +105,16 @@ def _overlay_hint(errors: str) -> str:
     return ""
 
 
+def _show_errors(child: Child) -> None:
+    # A progress bar leaves its line open.
+    if errors := own_errors(child):
+        print(errors.removesuffix("\n"), file=sys.stderr)
+
+
 def _check_end(child: Child, overlay: bool) -> None:
     if status := child.poll():
-        print(errors := own_errors(child), end="", file=sys.stderr)
-        hint = _overlay_hint(errors) if overlay else ""
+        _show_errors(child)
+        hint = _overlay_hint(child.errors()) if overlay else ""
         raise Error(f"the script ended with {f'signal {-status}' if status < 0 else f'exit status {status}'}{hint}", 1)
 
 
@@ -177,7 +183,7 @@ def watch(
             # A worker may have failed while the script went on, or waited for it.
             printed_traceback = "Traceback (most recent call last)" in child.errors()
             if printed_traceback or not steps:
-                print(own_errors(child), end="", file=sys.stderr)
+                _show_errors(child)
         journals = _journals(folder)
         _, content = _read_counters(folder)
     members = _members(journals)

@@ -230,6 +230,13 @@ def test_a_script_with_nothing_to_hook_gets_its_line(diagnose):
     assert found["total_steps"] == 0 and "train.py:2" in answer.sections(found)[0][0]
 
 
+def test_an_open_line_of_the_scripts_errors_is_ended(diagnose, capsys):
+    Path("train.py").write_text("import sys\nsys.stderr.write('3/50')\nsys.exit(1)")
+    with pytest.raises(Error):
+        diagnose("train.py")
+    assert capsys.readouterr().err.endswith("3/50\n")
+
+
 def test_the_overlay_is_named_when_it_hides_a_socket(diagnose):
     if why := why_no_overlay():
         pytest.skip(why)
