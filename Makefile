@@ -5,26 +5,26 @@
 ## make test-quick                              after make prl: train every algorithm in every CPU mode, and write a report
 ## make plots [PROFILE=...|RESULTS=folder]      rebuild the report's tables and plots from records alone
 ## make plots ONLY=workers FORMAT=pdf,latex     redraw these studies, also for a paper; STYLE=file applies a Matplotlib style
-## make difference [A=folder] [B=folder]        what differs, and how well timings repeat; by default the reference and your run
+## make difference [A=folder] [B=folder]        compare two result folders; by default the reference and your run
 ## make bench [FILTER=regex]                    run the benchmarks: tables, a figure, one JSON file each
-## make limits [FILTER=regex]                   what this machine can do, which `make bench` then holds its figures against
-## make bench-targets                           the speeds to reach, as ratios in one run (docs/speed-limits.md)
-## make modes [OPTIONS="--env ..."]             which parallel mode is the fastest for a problem like yours (docs/advise.md)
-## make compare [ONLY=name,...]                 other libraries doing the same work beside ours (docs/other-libraries.md)
-## make regress [BASE=commit|record]            is this tree slower than its base, does it count something else?
-## make prl                                     only build/prl, without what autograd needs: the quickest start
-## make build [PRESET=release]                  only build (presets: release dev portable asan-ubsan tsan)
+## make limits [FILTER=regex]                   measure this machine's peak rates, with which `make bench` then compares its figures
+## make bench-targets                           measure what each parallel mode loses against an ideal (docs/speed-limits.md)
+## make modes [OPTIONS="--env ..."]             find the fastest parallel mode for a problem like yours (docs/advise.md)
+## make compare [ONLY=name,...]                 time other libraries beside prl on the same work (docs/other-libraries.md)
+## make regress [BASE=commit|record]            fail if this tree is slower than its base, or if its byte or message counts differ
+## make prl                                     build only the program, without LibTorch's autograd; this is the quickest start
+## make build [PRESET=release]                  build everything (presets: release dev portable asan-ubsan tsan)
 ## make install [PREFIX=/usr/local]             install the runner, and the libraries for find_package(prl)
-## make prerequisites                           only the set-up that the others do first (see below)
-## make peers                                   the libraries that make compare runs, in .venv-peers
+## make prerequisites                           only install what the other targets need (see below)
+## make peers                                   install the libraries for make compare into .venv-peers
 ## make docs                                    build the manual as a site in build/site/; a broken link is an error
-## make lint                                    ruff, mypy, clang-format and clang-tidy on files added since the first release
-## make format, make check, make tidy           rewrite the code's layout; check it and the layers; clang-tidy
+## make lint                                    run ruff, mypy, clang-format and clang-tidy on files added since the first release
+## make format, make check, make tidy           format the C++ code; check its format and layers; run clang-tidy
 ## make clean, make distclean                   remove the builds; remove the Python environments too
 ##
-## Set-up comes by itself: system packages through apt-get, Python packages and LibTorch into .venv.
-## CMAKE_ARGS=...   further arguments for CMake. An own LibTorch: Torch_DIR=... or CMAKE_ARGS=-DCMAKE_PREFIX_PATH=...
-## PYTHON=...       the Python that .venv is made with      JOBS=...  compilers at a time
+## Set-up is automatic: it installs system packages with apt-get, and Python packages and LibTorch into .venv.
+## CMAKE_ARGS=...   further arguments for CMake. For your own LibTorch: Torch_DIR=... or CMAKE_ARGS=-DCMAKE_PREFIX_PATH=...
+## PYTHON=...       the Python that .venv is made with      JOBS=...  compilers or tests at a time
 
 # What a target needs is a stamp file, so nothing is done twice.
 SHELL := /bin/bash
@@ -87,7 +87,7 @@ reproduce: $(build_dir)/configured.stamp $(python_packages) $(ray) | $(if $(filt
 	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}" $(OPTIONS)
 
 test: build $(python_packages) $(ray)
-	@ctest --preset $(PRESET) $(CTEST_ARGS)
+	@ctest --preset $(PRESET) --parallel $(JOBS) $(CTEST_ARGS)
 
 test-quick: prl $(python_packages)
 	@PRL_BUILD_DIR=$(build_dir) $(python) -m pytest -q -p no:cacheprovider -n 2 tests/cli/test_quick.py
