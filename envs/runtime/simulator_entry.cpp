@@ -15,6 +15,9 @@
 namespace prl {
 namespace {
 
+// The instances that one thread evaluates with. They take the episodes in turn, however they are divided.
+using EvaluationSimulators = std::vector<std::shared_ptr<Simulator>>;
+
 class SimulatorEntry final : public EnvironmentEntry {
  public:
   SimulatorEntry(SimulatorBackend backend, const std::atomic<bool>& stop)
@@ -83,13 +86,12 @@ class SimulatorEntry final : public EnvironmentEntry {
                                       .purpose = RandomPurpose::kEvaluationReset,
                                       .stop = &stop,
                                       .image_words = info.observation_size - info.fitted({}).vector_size()};
-    std::shared_ptr<Simulator> simulator = take_idle();
-    if (simulator == nullptr) {
-      const int count = std::min(episodes.count, evaluation_batch_.load());
-      simulator = context_.backend.start(next_number_.fetch_add(count), count, *stop);
-    }
+    EvaluationSimulators simulators = take_idle();
+    if (simulators.empty()) simulators = start_simulators(std::min(episodes.count, kEvaluationBatch), *stop);
     PlayedEpisodes played;
-    for (int done = 0; done < episodes.count;) {
+    std::size_t turn = 0;
+    for (int done = 0; done < episodes.count; ++turn) {
+      const std::shared_ptr<Simulator>& simulator = simulators[turn % simulators.size()];
       const EpisodeRange range{episodes.first + done, std::min(simulator->count(), episodes.count - done)};
       SimulatorVectorEnv environments(simulator, setting, range.first, range.count);
       const std::vector<double> part = play_episodes(environments, layout, parameters, range, seed, mode, *stop);
@@ -100,16 +102,27 @@ class SimulatorEntry final : public EnvironmentEntry {
       done += range.count;
     }
     const std::lock_guard lock(mutex_);
-    idle_.push_back(std::move(simulator));
+    idle_.push_back(std::move(simulators));
     return played;
   }
 
-  std::shared_ptr<Simulator> take_idle() const {
+  // One after another: on a single core, simultaneous imports would use up each other's time-out.
+  EvaluationSimulators start_simulators(int instances, const std::atomic<bool>& stop) const {
+    const int first = next_number_.fetch_add(instances);
+    const int most = evaluation_batch_.load();
+    EvaluationSimulators simulators;
+    for (int started = 0; started < instances; started += most) {
+      simulators.push_back(context_.backend.start(first + started, std::min(most, instances - started), stop));
+    }
+    return simulators;
+  }
+
+  EvaluationSimulators take_idle() const {
     const std::lock_guard lock(mutex_);
-    if (idle_.empty()) return nullptr;
-    std::shared_ptr<Simulator> simulator = std::move(idle_.back());
+    if (idle_.empty()) return {};
+    EvaluationSimulators simulators = std::move(idle_.back());
     idle_.pop_back();
-    return simulator;
+    return simulators;
   }
 
   void warn_of_cut_episode() const {
@@ -127,7 +140,7 @@ class SimulatorEntry final : public EnvironmentEntry {
 
   SimulatorContext context_;
   mutable std::mutex mutex_;
-  mutable std::vector<std::shared_ptr<Simulator>> idle_;  // between evaluations
+  mutable std::vector<EvaluationSimulators> idle_;  // between evaluations
   mutable std::string failure_;
   mutable std::atomic<int> next_number_{0};  // of an environment that evaluates
   mutable std::atomic<int> evaluation_batch_{kEvaluationBatch};

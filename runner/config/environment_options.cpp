@@ -35,8 +35,8 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
                           {{"auto", "auto"}, {"next-step", "next-step"}, {"same-step", "same-step"}},
                           "when a vector environment restarts an episode that has ended [what it declares]");
   add_value(command, "--evaluation-instances", options.evaluation_instances, "N",
-            "instances of a Python environment that an evaluation puts into one interpreter; 0 for as many as in "
-            "training, up to 8");
+            "how many of an evaluation's 8 instances of a Python environment may share an interpreter; 0 for as many "
+            "as in training");
   add_value(command, "--first-worker-index", options.first_worker_index, "N",
             "the smallest worker_index that a factory with this parameter gets");
 }

@@ -143,6 +143,23 @@ class OnlyOne(Sum):
         super().__init__(pay=np.random.uniform())
 
 
+class Numbered(Sum):
+    """Pays its own number. A process can hold `most` instances."""
+
+    running = 0
+
+    def __init__(self, worker_index, most=8):
+        Numbered.running += 1
+        if Numbered.running > most:
+            raise RuntimeError("the engine is already running")
+        super().__init__(length=1)
+        self.number = worker_index
+
+    def step(self, action):
+        observation, _, *rest = super().step(action)
+        return observation, self.number, *rest
+
+
 class Stuck(Sum):
     """Its step never ends. Once it has stepped, close() is slow and leaves a thread that writes the file `closed`."""
 

@@ -137,6 +137,15 @@ def test_evaluations_put_no_more_instances_into_an_interpreter_than_training(tmp
     assert outcome.status == 1 and "already running" in outcome.errors
 
 
+@pytest.mark.parametrize(("mode", "most"), [("--collect serial", 6), (PROCESSES, 3), (MPI, 3)])
+def test_an_evaluation_has_the_same_eight_instances_in_every_mode(tmp_path, mode, most):
+    environment = odd_env("Numbered", most=most)
+    options = "--envs 6 --steps-per-round 48 --rounds 1 --final-episodes 11 --save-policy run.policy"
+    record = train(tmp_path, environment, mode, options)
+    assert record["final_evaluation"]["returns"] == [7 + episode % 8 for episode in range(11)]
+    assert evaluated(tmp_path, environment, "--episodes 11") == [1 + episode % 8 for episode in range(11)]
+
+
 def test_ctrl_c_within_a_step_leaves_time_to_close_and_a_lingering_thread_is_named(tmp_path):
     program = Program(training_words(odd_env("Stuck")), tmp_path)
     program.await_condition((tmp_path / "stepping").exists, "a step")
