@@ -46,6 +46,8 @@ void RunOutputs::warn(const std::string& text) {
 Policy RunOutputs::policy_of(std::span<const float> parameters) const {
   const RunConfiguration& c = configuration_;
   const std::span<const float> acting = parameters.first(NetworkLayout(c.network).acting_count);
+  std::optional<bool> dueling;
+  if (!samples_actions(c)) dueling = exploration_of(c.rule, c.environments).dueling;
   return {.environment = c.environment,
           .network = c.network,
           .parameters = {acting.begin(), acting.end()},
@@ -56,7 +58,8 @@ Policy RunOutputs::policy_of(std::span<const float> parameters) const {
           .rescaled_actions = c.environment_options.rescale_actions,
           .observation_parts = environment_of(c).info().observation_parts,
           .ignored_keys = c.environment_options.ignored_keys,
-          .evaluation_instances = is_python_environment(c.environment) ? evaluation_instances(c) : 0};
+          .evaluation_instances = is_python_environment(c.environment) ? evaluation_instances(c) : 0,
+          .dueling = dueling};
 }
 
 void RunOutputs::after_evaluation(const Evaluation& evaluation, std::span<const float> parameters) {

@@ -33,6 +33,7 @@ const std::set<std::string> kOfParameters = {"/algorithm",
                                              "/hyperparameters/trunk",
                                              "/hyperparameters/recurrent",
                                              "/hyperparameters/sde",
+                                             "/hyperparameters/dueling",
                                              "/hyperparameters/normalise_observations",
                                              "/hyperparameters/normalise_rewards"};
 

@@ -132,6 +132,7 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
   if (!policy.action_space.empty()) header["action_space"] = nlohmann::ordered_json::parse(policy.action_space);
   if (policy.rescaled_actions) header["rescaled_actions"] = true;
   if (policy.evaluation_instances > 0) header["evaluation_instances"] = policy.evaluation_instances;
+  if (policy.dueling) header["dueling"] = *policy.dueling;
   if (policy.evaluation_return) header["evaluation_return"] = *policy.evaluation_return;
   std::string content = header.dump() + "\n";
   const std::size_t text = content.size();
@@ -171,6 +172,7 @@ Policy load_policy(const std::filesystem::path& path) {
     if (header.at("format") != format) refuse(path, "is no policy of this format");
     policy.environment = header.at("environment").get<std::string>();
     policy.action_values = header.value("action_values", false);
+    if (header.contains("dueling")) policy.dueling = header.at("dueling").get<bool>();
     policy.environment_arguments = header.value("environment_arguments", std::vector<std::string>());
     policy.max_episode_steps = header.value("max_episode_steps", 0);
     policy.evaluation_instances = std::max(0, header.value("evaluation_instances", 0));

@@ -28,6 +28,7 @@ struct Policy {
   std::string observation_parts = {};  // JSON of a Python environment's (python/prl/observation_parts.py); or empty
   std::string ignored_keys = {};
   int evaluation_instances = 0;  // that its run's evaluations put into one Python interpreter; 0: not known
+  std::optional<bool> dueling = {};  // of action values: whether the head gives advantages; released files do not say
 };
 
 // Written whole or not at all; throws std::runtime_error.

@@ -34,6 +34,11 @@ Policy initial_policy(const RunConfiguration& c) {
         "normalisation, by an algorithm of the same kind",
         c.initial_policy));
   }
+  if (policy.dueling && *policy.dueling != exploration_of(c.rule, c.environments).dueling) {
+    throw UsageError(fmt::format("--initial-policy {}: its outputs would mean other action values in this run: give "
+                                 "--dueling {}, which it was trained with",
+                                 c.initial_policy, *policy.dueling));
+  }
   return policy;
 }
 

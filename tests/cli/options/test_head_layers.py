@@ -37,10 +37,22 @@ def test_a_checkpoint_of_another_network_is_refused(tmp_path, checkpoint, use, o
     expect_usage_error(run(words, tmp_path), f" {named} ")
 
 
-def test_a_population_cannot_differ_in_its_heads(tmp_path):
-    (tmp_path / "study.toml").write_text('[study]\nrounds = 2\nfirst_rounds = 1\n[space]\nvalue_hidden = ["4", "8"]')
+@pytest.mark.parametrize(("use", "file"), [("--learner-from", "saved"), ("--initial-policy", "policy")])
+@pytest.mark.parametrize(("saved", "other"), [("true", "false"), ("false", "true")])
+def test_advantages_are_not_taken_for_action_values(tmp_path, use, file, saved, other):
+    options = "--algorithm dqn --rounds 1 --dueling"
+    train(tmp_path, options, saved, "--checkpoint saved --save-policy policy")
+    train(tmp_path, options, saved, use, file)
+    words = [*options.split(), other, use, file]
+    expect_usage_error(run(["train", *small(words), *words], tmp_path), "dueling")
+
+
+@pytest.mark.parametrize(("name", "values"), [("value_hidden", '["4", "8"]'), ("dueling", "[true, false]")])
+def test_a_population_cannot_differ_in_its_heads(tmp_path, name, values):
+    study = '[study]\nrounds = 2\nfirst_rounds = 1\n[train]\nalgorithm = "dqn"\n'
+    (tmp_path / "study.toml").write_text(f'{study}[space.{name}]\nkind = "choice"\nvalues = {values}')
     words = ["tune", "--study", "study.toml", "--search", "pbt", "--trials", "2", "--output", "found"]
-    expect_usage_error(run(words, tmp_path), "value_hidden")
+    expect_usage_error(run(words, tmp_path), f"space.{name}")
 
 
 @pytest.mark.parametrize("switch", ["--algorithm dqn --dueling", "--algorithm reinforce --env CartPole-v1 --baseline"])
