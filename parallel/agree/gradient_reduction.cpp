@@ -39,6 +39,16 @@ double sum_gradients_and_squares(std::span<const float* const> parts, std::span<
   return square_sum(sum);
 }
 
+double add_in_place_and_square(const float* other, std::span<float> own) {
+  double total = 0.0;
+  for (std::size_t begin = 0; begin < own.size(); begin += kSquareSumBlock) {
+    const std::span<float> block = own.subspan(begin, std::min(kSquareSumBlock, own.size() - begin));
+    add(other + begin, block.size(), block.data());
+    total += square_sum(block);
+  }
+  return total;
+}
+
 double sum_in_order(std::span<const double> values) {
   double sum = 0.0;
   for (const double value : values) sum += value;

@@ -18,6 +18,9 @@ void sum_gradients(std::span<const float* const> parts, std::size_t count, float
 // The same into a `sum` that is none of the parts. Returns its square_sum().
 double sum_gradients_and_squares(std::span<const float* const> parts, std::span<float> sum);
 
+// Adds `other` to `own`, which it does not overlap, and returns the square_sum() of the result.
+double add_in_place_and_square(const float* other, std::span<float> own);
+
 // Adds the values in order.
 double sum_in_order(std::span<const double> values);
 

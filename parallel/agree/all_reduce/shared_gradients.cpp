@@ -44,10 +44,10 @@ void SharedGradients::update(Learner& learner) {
   check_storage(learner);
   wait_for_all(Purpose::kGradients);
   const double start_seconds = monotonic_seconds();
-  sum_own_ranges();
+  const std::span<const float> sum = sum_own_ranges();
   ledger().add_transfer(Purpose::kGradients, monotonic_seconds() - start_seconds);
   wait_for_all(Purpose::kControl);
-  learner.apply_gradient(range_of_member(member_), board_.sum(), sum_in_order(board_.square_sums()));
+  learner.apply_gradient(range_of_member(member_), sum, sum_in_order(board_.square_sums()));
   wait_for_all(Purpose::kGradients);
   learner.finish_update();
   count_update();
@@ -69,7 +69,17 @@ ParameterRange SharedGradients::range_of_member(int member) const {
   return {range_of(first, board_.shards(), count).begin, range_of(last, board_.shards(), count).end};
 }
 
-void SharedGradients::sum_own_ranges() {
+std::span<const float> SharedGradients::sum_own_ranges() {
+  // Two terms have the same sum in either order. Adding in place spares the cache a third buffer, and is safe since no
+  // other member reads this range of this member's gradient.
+  if (board_.members() == 2 && board_.shards() == 2) {
+    const ParameterRange range = range_of_member(member_);
+    const std::span<float> own = board_.gradient(member_, 0);
+    const float* const other = board_.gradient(1 - member_, 0).data() + range.begin;
+    const double squares = add_in_place_and_square(other, own.subspan(range.begin, range.size()));
+    board_.square_sums()[static_cast<std::size_t>(member_)] = squares;
+    return own;
+  }
   for (int own = 0; own < board_.shards_per_member(); ++own) {
     const int shard = member_ * board_.shards_per_member() + own;
     const ParameterRange range = range_of(shard, board_.shards(), board_.parameters().size());
@@ -79,6 +89,7 @@ void SharedGradients::sum_own_ranges() {
     const std::span<float> sum = board_.sum().subspan(range.begin, range.size());
     board_.square_sums()[static_cast<std::size_t>(shard)] = sum_gradients_and_squares(parts_, sum);
   }
+  return board_.sum();
 }
 
 void SharedGradients::count_update() {

@@ -36,7 +36,8 @@ class SharedGradients final : public GradientAgreement {
  private:
   void wait_for_all(Purpose purpose);
   void check_storage(Learner& learner) const;
-  void sum_own_ranges();
+  // Returns the whole buffer in which they now lie.
+  std::span<const float> sum_own_ranges();
   void count_update();
   // The ranges of a member's shards lie one after the other.
   ParameterRange range_of_member(int member) const;

@@ -104,6 +104,10 @@ TEST_CASE("a sum with its squares in one pass has the bits of two passes") {
   std::vector<float> sum(count);
   CHECK(sum_gradients_and_squares(parts, sum) == square_sum(expected));
   CHECK(sum == expected);
+  if (part_count != 2) return;
+  std::vector<float> second(parts[1], parts[1] + count);
+  CHECK(add_in_place_and_square(parts[0], second) == square_sum(expected));
+  CHECK(second == expected);
 }
 
 TEST_CASE("threads on a board end with the serial parameters for any split") {
