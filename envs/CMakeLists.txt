@@ -65,6 +65,16 @@ prl_hot_sources(prl_simulators runtime/simulator_entry.cpp runtime/simulator_wor
 # The C++ library is linked in where possible, since the interpreter may bring an older one.
 include(CheckLinkerFlag)
 check_linker_flag(CXX -static-libstdc++ PRL_HAS_STATIC_LIBSTDCXX)
+# These CPUs lower their clock for a while after any AVX-512 instruction. Between the steps of an environment, that costs
+# the interpreter more time than inference saves.
+include(CheckCXXSourceCompiles)
+set(CMAKE_REQUIRED_FLAGS -march=native)
+check_cxx_source_compiles([[
+  #if defined(__skylake_avx512__) || defined(__cascadelake__) || defined(__cooperlake__)
+  int main() {}
+  #endif]] PRL_AVX512_LOWERS_CLOCK)
+unset(CMAKE_REQUIRED_FLAGS)
+get_target_property(core_sources prl_core SOURCES)
 foreach(level IN ITEMS "" ${prl_levels})
   if(PRL_SANITIZE)
     break()
@@ -73,7 +83,13 @@ foreach(level IN ITEMS "" ${prl_levels})
   if(level)
     target_link_libraries(prl_acting${level} PRIVATE prl_core_${level})
   endif()
-  target_link_libraries(prl_acting${level} PRIVATE prl_core)
+  if(PRL_NATIVE AND PRL_AVX512_LOWERS_CLOCK)
+    target_sources(prl_acting PRIVATE ${core_sources})
+    target_compile_options(prl_acting PRIVATE -mno-avx512f)
+    target_link_libraries(prl_acting PRIVATE prl_settings ${CMAKE_DL_LIBS})
+  else()
+    target_link_libraries(prl_acting${level} PRIVATE prl_core)
+  endif()
   target_link_options(prl_acting${level} PRIVATE
     LINKER:--exclude-libs,ALL,--gc-sections,--no-undefined,-Bsymbolic $<$<BOOL:${PRL_HAS_STATIC_LIBSTDCXX}>:-static-libstdc++>)
   set_target_properties(prl_acting${level} PROPERTIES
