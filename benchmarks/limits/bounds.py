@@ -54,6 +54,10 @@ def required(result: Result, rates: Rates) -> float:
     return max(overlapping) + waiting + _work(result, "waiting_seconds")
 
 
+def sent_anew(result: Result, rates: Rates) -> float:
+    return max(required(result, rates), _work(result, "crossing_bytes") / rates.new_message_bytes())
+
+
 def stepped(result: Result, rates: Rates) -> float:
     name = short_name(str(result["name"]))
     _, _, environment, scalar, *_ = name.split("/")
@@ -121,6 +125,11 @@ RULES = (
         required,
     ),
     Rule("collection/rollouts/", "flops of acting by multiply-adds from registers; the steps come on top", required),
+    Rule(
+        "collection/weights/new/mpi/",
+        "the MPI library's own time for bytes that the sender has just written; reading them comes on top",
+        sent_anew,
+    ),
     Rule(
         "collection/",
         "weights read once, or the MPI library's own time where they are a message, and a hand-over each way; that "

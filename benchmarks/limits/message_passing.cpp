@@ -3,9 +3,11 @@
 //   limit/mpi/round_trip/bytes:B/ranks:2     a message of B bytes and one of B bytes back; B = 0 gives the latency
 //   limit/mpi/broadcast/bytes:B/ranks:2      from rank 0 to all
 //   limit/mpi/broadcast_huge_pages/...       the same between buffers in huge pages
+//   limit/mpi/new_message/...                the same after the sender has written the bytes, until an empty answer
 //   limit/mpi/all_reduce/bytes:B/ranks:2     sum of floats, known to all
 //
 // B: 0, a page, the parameters of two separate 256x256 networks, 4 MiB.
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
@@ -69,6 +71,22 @@ void measure(benchmark::State& state, const MpiSession& session, Exchange exchan
   if (bytes > 0) set_rate(state, "bytes/s", static_cast<double>(state.iterations()) * moved_bytes);
 }
 
+// The other limits send the same bytes again and again, which the receiver's cache then has. New ones must come from the
+// sender's. Writing them is not timed.
+void measure_new_message(benchmark::State& state, const MpiSession& session, int bytes) {
+  Buffers buffers(bytes);
+  float value = 0.0F;
+  while (state.KeepRunning()) {
+    value += 1.0F;
+    if (session.rank() == 0) std::ranges::fill(buffers.in_huge_pages.span(), value);
+    const double start_seconds = monotonic_seconds();
+    broadcast_huge_pages(buffers, session.rank(), session.communicator());
+    check_mpi(MPI_Barrier(session.communicator()), "answer");
+    state.SetIterationTime(monotonic_seconds() - start_seconds);
+  }
+  set_rate(state, "bytes/s", static_cast<double>(state.iterations()) * bytes);
+}
+
 void register_exchange(const std::string& name, Exchange exchange, int bytes, std::optional<MpiSession>& session) {
   constexpr IterationCount kBatches = 20;
   const IterationCount batch = bytes < 10'000 ? 2000 : 50;
@@ -87,6 +105,8 @@ int main(int argc, char** argv) {
   }
   prl::register_exchange("limit/mpi/broadcast", prl::broadcast, 540'000, session);
   prl::register_exchange("limit/mpi/broadcast_huge_pages", prl::broadcast_huge_pages, 540'000, session);
+  prl::register_mpi("limit/mpi/new_message/bytes:540000/ranks:2", prl::kRanks, 1000,
+                    [&session](benchmark::State& state) { prl::measure_new_message(state, *session, 540'000); });
   prl::register_exchange("limit/mpi/all_reduce", prl::all_reduce, 540'000, session);
   return prl::run_benchmarks_of_ranks(argc, argv);
 }

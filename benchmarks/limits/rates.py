@@ -43,6 +43,12 @@ class Rates:
         names = ("limit/mpi/round_trip", "limit/mpi/broadcast") if by_mpi else ("limit/memory/crossing",)
         return max(self._of_core(name, 1) for name in names)
 
+    def new_message_bytes(self) -> float:
+        """By MPI, of bytes that the sender has just written. Limits of earlier releases have only unchanged ones."""
+        if any(name.startswith("limit/mpi/new_message") for name in self._samples):
+            return self._of_core("limit/mpi/new_message", 1)
+        return self.crossing_bytes(by_mpi=True)
+
     def hand_over_seconds(self, by_mpi: bool) -> float:
         """By whatever is fastest. A round trip is two. The shortest tenth is left out: between two virtual cores that are one
         core of the host for a moment it takes a fifth of the time, but two workers have only one core then."""

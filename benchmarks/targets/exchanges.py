@@ -21,6 +21,7 @@ _LIMITS = {
         "limit/mpi/round_trip/bytes:0/ranks:2",
         "limit/mpi/round_trip/bytes:540000/ranks:2",
         "limit/mpi/broadcast_huge_pages/bytes:540000/ranks:2",
+        "limit/mpi/new_message/bytes:540000/ranks:2",
     ],
 }
 _BENCHMARKS = {

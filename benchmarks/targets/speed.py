@@ -29,7 +29,7 @@ LIMITS = {
     "limits/hand_over": ["limit/hand_over/spinning.*"],
     "limits/message_passing": [
         f"limit/mpi/{name}/ranks:2"
-        for name in ("round_trip/bytes:0", "round_trip/bytes:540000", "broadcast/bytes:540000", "broadcast_huge_pages/bytes:540000")
+        for name in ("round_trip/bytes:0", "round_trip/bytes:540000", "broadcast/bytes:540000", "broadcast_huge_pages/bytes:540000", "new_message/bytes:540000")
     ],
 }
 ON_ONE_CORE = {
