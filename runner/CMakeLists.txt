@@ -52,6 +52,10 @@ endif()
 
 add_executable(prl main.cpp)
 target_link_libraries(prl PRIVATE prl_runner)
+if(PRL_SANITIZE MATCHES "address")
+  # The sanitizers' tables hold millions of pointers, which a position-independent program relocates at every start.
+  target_link_options(prl PRIVATE -no-pie)
+endif()
 # README and experiments call it build/prl.
 set_target_properties(prl PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 prl_keep_runpath(prl)

@@ -73,6 +73,7 @@ class Program:
         arguments: Sequence[str],
         folder: Path,
         *,
+        program: Path = PRL,
         launcher: Sequence[str] = (),
         environment: dict[str, str] | None = None,
         prepare: Callable[[], None] | None = None,
@@ -89,7 +90,7 @@ class Program:
         own = {name: value for name, value in os.environ.items() if not name.startswith(NOT_INHERITED)}
         self._older = set(os.listdir("/proc"))  # reading all of these twenty times a second would take a core
         self.process = subprocess.Popen(
-            [*launcher, str(PRL), *arguments],
+            [*launcher, str(program), *arguments],
             cwd=folder,
             env={**own, **_LOCAL_MPI, "TMPDIR": str(self._scratch), **(environment or {})},
             stdin=subprocess.DEVNULL,

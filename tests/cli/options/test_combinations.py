@@ -6,30 +6,35 @@ A refused draw is changed and tried again until it trains. CONTRIBUTING.md says 
 import os
 import re
 import shlex
+from pathlib import Path
 
 import numpy as np
 import pytest
 from drawn_options import Draw, table_of_options, words_of
-from program import read_json, run
+from program import PRL, read_json, run
 from safetensors.numpy import load_file
 
 from prl import export
 
 FIRST_SEED = int(os.environ.get("PRL_FIRST_DRAW", "0"))
 DRAWS = int(os.environ.get("PRL_DRAWS", "30"))
+# A release build. Under the sanitizers a launch costs ten times as much, mostly for its start and its leak check, and
+# half of all launches are refusals. With this, only some draws get sanitized refusals and leak checks.
+SCREENING_BUILD = os.environ.get("PRL_SCREENING_BUILD_DIR")
+UNSCREENED_EVERY = 4
 
 
-def outcome_of(folder, command, options):
+def outcome_of(folder, command, options, program=PRL):
     words = [command, *words_of(options)]
     print("prl", shlex.join(words))
-    outcome = run(words, folder)
+    outcome = run(words, folder, program=program)
     assert not re.search(r"Sanitizer|runtime error|Assertion", outcome.errors), outcome.errors
     return outcome
 
 
-def refusal_of(folder, draw, options):
+def refusal_of(folder, draw, options, program=PRL):
     """The message; None if it has trained."""
-    outcome = outcome_of(folder, "train", options)
+    outcome = outcome_of(folder, "train", options, program)
     if outcome.status == 0:
         return None
     assert outcome.status == 2, outcome.errors
@@ -45,10 +50,10 @@ def record_of(folder, options, command="train"):
     return read_json(folder / "later.json")
 
 
-def train_first_half(folder, draw):
+def train_first_half(folder, draw, program=PRL):
     half = {"--steps": "720"} if draw.tabular else {"--rounds": "4", "--stop-after": "2", "--save-policy": "policy"}
     files = {"--record": "first.json", "--checkpoint": "checkpoint"}
-    while refusal := refusal_of(folder, draw, draw.options | half | files):
+    while refusal := refusal_of(folder, draw, draw.options | half | files, program):
         # Learners on a GPU and some asynchronous tables have no checkpoints.
         if "--checkpoint" in files and "--checkpoint" in re.findall(r"--[a-z-]+", refusal):
             del files["--checkpoint"]
@@ -93,8 +98,12 @@ def check_policy(folder, draw):
 
 
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + DRAWS))
-def test_a_drawn_combination(tmp_path, seed):
+def test_a_drawn_combination(tmp_path, monkeypatch, seed):
     draw = Draw(seed)
+    if SCREENING_BUILD and seed % UNSCREENED_EVERY != 0:
+        (tmp_path / "screening").mkdir()
+        train_first_half(tmp_path / "screening", draw, Path(SCREENING_BUILD).resolve() / "prl")
+        monkeypatch.setenv("ASAN_OPTIONS", "detect_leaks=0:malloc_context_size=0", prepend=":")
     first = train_first_half(tmp_path, draw)
     print("trained with:", *draw.drawn)
     if (tmp_path / "checkpoint").exists():
