@@ -197,22 +197,11 @@ void ThreadUpdate::sum_range(ParameterRange range, Share& share) {
 void ThreadUpdate::sum_share(Share& share) {
   const TraceSpan span(Activity::kLearn);
   for (const ParameterRange piece : share.pieces) sum_range(piece, share);
-  if (one_barrier_) prefetch_joint_blocks();
   const std::span<const float> gradient = summed_gradient(share);
   for (const std::size_t block : share.blocks) {
     const ParameterRange range = blocks_[block];
     if (shards_ > 1) sum_range(range, share);
     block_square_sums_[block] = square_sum(gradient.subspan(range.begin, range.size()));
-  }
-}
-
-// The last thread at the barrier reads them while the others wait, and by now those have usually written their pieces.
-void ThreadUpdate::prefetch_joint_blocks() const {
-  constexpr std::size_t kFloatsPerLine = kCacheLineBytes / sizeof(float);
-  for (const std::size_t block : joint_blocks_) {
-    for (std::size_t i = blocks_[block].begin; i < blocks_[block].end; i += kFloatsPerLine) {
-      __builtin_prefetch(sum_.data() + i);
-    }
   }
 }
 

@@ -73,7 +73,6 @@ class ThreadUpdate {
   void sum_range(ParameterRange range, Share& share);
   std::span<const float> summed_gradient(const Share& share);
   // By one thread, while the others wait at the barrier.
-  void prefetch_joint_blocks() const;
   void finish_sums(Share& share);
   void finish_update();
   // Runs one phase of a thread's update; a phase that throws makes all threads leave at the end of the update.
