@@ -199,3 +199,22 @@ def test_pytorchs_generator_is_named_once_it_is_drawn_from(seeded, warned):
     assert not warned()
     play(Batch([Drawing(lambda _: torch.rand(1).item())]))
     assert set(warned()) == {Kind.TORCH_RANDOM}
+
+
+@BOTH_MODULES
+@pytest.mark.parametrize("number", [None, 3])
+def test_seeding_a_global_generator_without_a_number_gets_a_warning(module, number, warned, monkeypatch):
+    for each in (random, np.random):
+        monkeypatch.setattr(each, "seed", each.seed)
+    unseeded_generators.watch_global_seeds()
+    module.seed(number)
+    assert bool(warned()) == (number is None)
+    if number is not None:
+        assert module.random() == (random.Random(3) if module is random else np.random.RandomState(3)).random()
+
+
+def test_a_generator_in_a_module_variable_is_shared(warned, monkeypatch):
+    generator = np.random.default_rng(3)
+    monkeypatch.setattr(sys.modules[Drawing.__module__], "NOISE", generator, raising=False)
+    play(Batch([Drawing(lambda _: generator.random()) for _ in range(2)]))
+    assert "NOISE" in str(warned())

@@ -35,14 +35,17 @@ def _generators_in(value: Any, with_spaces: bool) -> Iterator[Any]:
 
 
 def _generators_of(environment: Any, with_spaces: bool) -> dict[Any, tuple[str, bool]]:
-    """Of each generator, the innermost attribute that holds it, and whether that belongs to a class."""
+    """Of each generator, the innermost attribute that holds it, and whether that belongs to a class or module."""
     found = {}
     for layer in layers_of(environment):
-        for holder in (layer, *type(layer).__mro__):
+        module = sys.modules.get(type(layer).__module__)
+        for holder in (module, layer, *type(layer).__mro__):
+            owner = type(layer).__module__ if holder is module else type(layer).__name__
             for attribute, value in list(getattr(holder, "__dict__", {}).items()):
                 name = "np_random" if attribute == "_np_random" else attribute
                 for generator in _generators_in(value, with_spaces):
-                    found[generator] = (f"{type(layer).__name__}.{name}", holder is not layer)
+                    shared = holder is not layer or found.get(generator, ("", False))[1]
+                    found[generator] = (f"{owner}.{name}", shared)
     return found
 
 

@@ -85,7 +85,7 @@ def make_batch(
     from prl.env_host.batch import Batch
     from prl.env_host.constructor_seeds import ConstructorSeeds
     from prl.env_host.loading import Factory, is_vector, keywords_of
-    from prl.env_host.unseeded_generators import start_noting
+    from prl.env_host.unseeded_generators import start_noting, watch_global_seeds
     from prl.env_host.vector_batch import VectorBatch
 
     answer("P")
@@ -96,6 +96,7 @@ def make_batch(
             raise ContractError("--log-info, --ignore-keys and --images none are for gym: and py: environments")
         return AtariBatch(name, count, keywords_of(arguments), setting.rescale)
     start_noting()
+    watch_global_seeds()
     seeding = ConstructorSeeds(setting.seed)
     with seeding.importing():
         factory = Factory(name, arguments, setting.rescale, setting.order)

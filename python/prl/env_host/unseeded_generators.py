@@ -1,15 +1,19 @@
-"""Notes the generators that NumPy makes without a seed, also those that are never stored in an attribute."""
+"""Notices seeds from the system: of new NumPy generators, also those that are never stored, and of the global ones."""
 
 from __future__ import annotations
 
+import functools
 import gc
 import os
+import random
 import sys
 import traceback
 from types import FrameType
 from typing import Any
 
 import numpy as np
+
+from prl.env_host.warn import Kind, warn
 
 # An environment may make a generator in every step, and noting one can take a millisecond.
 _MOST_LOOKS = 256
@@ -34,6 +38,33 @@ def _is_harmless(caller: FrameType) -> bool:
     return importing and f"-packages{os.sep}" in caller.f_code.co_filename
 
 
+def _place_of(caller: FrameType) -> str:
+    return f"{os.path.basename(caller.f_code.co_filename)}:{caller.f_lineno}"
+
+
+def _watch_seed_of(module: Any) -> None:
+    original = module.seed
+
+    @functools.wraps(original)
+    def seed(*arguments: Any, **keywords: Any) -> Any:
+        number = arguments[0] if arguments else keywords.get("seed", keywords.get("a"))
+        caller = sys._getframe(1)
+        if number is None and not _is_harmless(caller):
+            warn(
+                Kind.OWN_GENERATOR,
+                f"{_place_of(caller)} calls {module.__name__}.seed() without a number; if the environment draws from "
+                "that generator, a run does not repeat: seed it only with a number, as reset() mostly gets seed=None",
+            )
+        return original(*arguments, **keywords)
+
+    module.seed = seed
+
+
+def watch_global_seeds() -> None:
+    _watch_seed_of(random)
+    _watch_seed_of(np.random)
+
+
 def start_noting() -> None:
     """Wraps the function by which NumPy asks the system for a seed. The seeds stay as they are."""
     module: Any = np.random.bit_generator
@@ -48,7 +79,7 @@ def start_noting() -> None:
         if looks < _MOST_LOOKS and not _is_harmless(caller):
             looks += 1
             for generator in _being_made():
-                places[generator] = f"{os.path.basename(caller.f_code.co_filename)}:{caller.f_lineno}"
+                places[generator] = _place_of(caller)
         return system_bits(count)
 
     module.randbits = randbits
