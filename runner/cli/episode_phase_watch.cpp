@@ -17,6 +17,12 @@ constexpr long kFewestRoundsOfEpisode = 4;
 // Asynchronous workers drift apart, and each keeps only its own environments in phase.
 int groups_in_phase(const RunConfiguration& c) { return c.free_running() ? c.workers : 1; }
 
+// Episodes of nearly equal length may end in two rollouts, but so do those of few environments by chance.
+int most_rounds_with_ends(const RunConfiguration& c) {
+  const int groups = groups_in_phase(c);
+  return c.environments >= 2 * kFewestInPhase * groups ? 2 * groups : groups;
+}
+
 int laps_to_watch(const RunConfiguration& c) {
   if (c.checkpoint.resumed || c.environments < kFewestInPhase * groups_in_phase(c)) return 0;
   // Warm-up rounds are not counted, so the first lap then shows only the end of an episode.
@@ -59,7 +65,7 @@ std::optional<std::string> EpisodePhaseWatch::after_round(const TrainingResult& 
   round_before_lap_ = round;
   episodes_before_lap_ = so_far.episodes;
 
-  const bool together = rounds_with_ends <= groups_in_phase(c);
+  const bool together = rounds_with_ends <= most_rounds_with_ends(c);
   if (!together || rounds_of_episode < kFewestRoundsOfEpisode * rounds_with_ends) return std::nullopt;
   laps_to_watch_ = 0;
   return fmt::format(

@@ -20,7 +20,7 @@ std::string why_not_staggered(const RunConfiguration& c) {
   }
   if (info.time_limit == 0) {
     return fmt::format(
-        "--stagger-resets needs a time limit, and {} declares none: give the length of its episodes as "
+        "--stagger-resets needs a time limit, and {} has none in its spec: give the length of its episodes as "
         "--max-episode-steps",
         c.environment);
   }

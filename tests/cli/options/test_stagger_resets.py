@@ -29,6 +29,16 @@ class Counter(gymnasium.Env):
         self.steps += 1
         return np.full(1, self.steps, np.float32), 1.0, self.steps == 30, False, {}
 
+class Uneven(Counter):
+    def __init__(self, worker_index=0):
+        super().__init__()
+        self.longer = worker_index % 2
+
+    def reset(self, seed=None, options=None):
+        result = super().reset()
+        self.steps = -self.longer
+        return result
+
 def batch(num_envs=1):
     return gymnasium.make_vec("CartPole-v1", num_envs)
 """
@@ -128,6 +138,11 @@ def test_staggering_over_a_limit_far_beyond_the_episodes_gets_a_warning(tmp_path
     found = phase_warnings(train(tmp_path, task, STAGGERED))
     assert len(found) == warnings
     assert all("--max-episode-steps" in warning for warning in found)
+
+
+def test_episodes_that_end_in_neighbouring_rollouts_get_a_warning(tmp_path):
+    (tmp_path / "counter.py").write_text(COUNTER)
+    assert phase_warnings(train(tmp_path, "--env py:counter.py:Uneven --envs 8 --steps-per-round 16 --rounds 17"))
 
 
 def test_a_table_says_why_it_has_no_such_option(tmp_path):
