@@ -118,7 +118,10 @@ def _test_sections(results: Results, stated: Stated) -> list[Block]:
         tables.cost_table(results),
         stated(workers),
         Heading(3, "Do the results agree with published work?"),
-        Paragraph(f"{papers.setting} These tests count steps to the target, and not final returns."),
+        Paragraph(
+            f"{papers.setting} These tests count steps to the target, and not final returns. A tuned learning rate can "
+            "be worse than the original one by chance, so read the test of minibatches beside the table of their sizes."
+        ),
         tables.papers_table(results),
         stated(papers),
     ]

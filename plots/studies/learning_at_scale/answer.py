@@ -26,7 +26,10 @@ def _workers(results: Results) -> str:
             parts.append(f"{_span(filter(None, counts), 1)} for {label}")
     if not parts:
         return ""
-    return f"Of the worker counts tried, a task's fastest is projected to be {', and '.join(parts)}."
+    return (
+        f"Of the worker counts tried, a task's fastest is projected to be {', and '.join(parts)}. "
+        "Neighbouring counts are often within each other's intervals."
+    )
 
 
 def _critical(critical: dict[str, Estimate]) -> str:
@@ -80,10 +83,13 @@ def _projection(results: Results) -> str:
         return ""
     goal = results.study.experiment("learning_at_scale.workers").parameters["most_error"]
     outcome = "meets" if median(errors) <= goal else "misses"
-    return (
+    text = (
         f"Against whole runs with blocking workers, the projection has a median error of {percent(median(errors))}, "
         f"which {outcome} the goal of {percent(goal)}. Its largest error is {percent(max(errors))}."
     )
+    if native := [abs(check.error) for check in checks(results, "native") if not check.projected.faults]:
+        text += f" With native steps, the largest is {percent(max(native))}."
+    return text
 
 
 def answers(results: Results, critical: dict[str, Estimate]) -> tuple[str, ...]:

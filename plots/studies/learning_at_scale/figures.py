@@ -73,7 +73,7 @@ def seconds_figure(results: Results) -> list[Block]:
         return []
     name = "learning_at_scale_seconds"
     with style(name):
-        drawing, panels = _panels(len(REGIMES), "workers", "seconds to the target")
+        drawing, panels = _panels(len(REGIMES), "workers, with a batch that grows with them", "seconds to the target")
         for axes, (regime, title) in zip(panels, REGIMES.items(), strict=True):
             axes.set(title=title.capitalize(), xticks=[1, 2, 4, 16, 64, 256], xlim=(0.8, 320))
             for task in tasks:
@@ -81,7 +81,11 @@ def seconds_figure(results: Results) -> list[Block]:
                 _draw(axes, results.curve("seconds", task, regime), _colour(results, task), _DOTS)
         svg = _finished(drawing, results, tasks, {"projected": _DASHED, "measured in whole runs": _DOTS})
     description = "Seconds to the target against the number of workers"
-    return [Figure(name, svg, f"{description}. Blocking steps emulate a slow simulator. {_READING}", description)]
+    setting = (
+        "Each worker brings its own environments, so the batch and the steps to the target change too, and each batch "
+        "has a tuned learning rate. Blocking steps emulate a slow simulator, and the table of costs has their length."
+    )
+    return [Figure(name, svg, f"{description}. {setting} {_READING}", description)]
 
 
 def rounds_figure(results: Results) -> list[Block]:
