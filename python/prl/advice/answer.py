@@ -97,7 +97,8 @@ def _advice(found: Record) -> Section:
         title = "Serial is the fastest of the modes that were timed." if others else "Only the serial mode can run."
     else:
         title = f"Fastest with the serial run's batches: {best['mode']}, {ratio_text(best['speedup'])} times serial"
-        title += f" in {best['speedup']['launches']} pairs."
+        pairs = best["speedup"]["launches"]
+        title += " in 1 pair." if pairs == 1 else f" in {pairs} pairs."
         if (best["speedup"]["low"] or 0) <= 1:
             lines.append("These launches do not prove it faster than serial.")
     return title, [*lines, *_sameness(found), *_notes(found, best), *(_rival(row, best) for row in others[:3])]
