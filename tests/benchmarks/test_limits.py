@@ -227,7 +227,7 @@ def test_shares_are_added_where_the_machine_is_known(tmp_path: Path) -> None:
 
 def test_new_weights_are_compared_with_a_new_message_where_that_was_measured() -> None:
     samples = {
-        "limit/mpi/round_trip/bytes:0/ranks:2": Sample([800e-9]),
+        "limit/mpi/round_trip/bytes:540000/ranks:2": rate("bytes/s", 6e9),
         "limit/mpi/broadcast/bytes:540000/ranks:2": rate("bytes/s", 8e9),
     }
     weights = result("collection/weights/new/mpi/workers:2", 100.0, crossing_bytes=200e3)
