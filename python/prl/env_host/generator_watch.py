@@ -36,7 +36,7 @@ def _generators_in(value: Any, with_spaces: bool) -> Iterator[Any]:
 
 def _generators_of(environment: Any, with_spaces: bool) -> dict[Any, tuple[str, bool]]:
     """Of each generator, the innermost attribute that holds it, and whether that belongs to a class or module."""
-    found = {}
+    found: dict[Any, tuple[str, bool]] = {}
     for layer in layers_of(environment):
         module = sys.modules.get(type(layer).__module__)
         for holder in (module, layer, *type(layer).__mro__):
