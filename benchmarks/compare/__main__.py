@@ -1,6 +1,7 @@
 """Runs other libraries beside the suite, doing the same work on the same cores, and says how many times ours is better.
 
-    python -m benchmarks.compare [--only NAME,...] [--peers NAME,...] [--passes N] [--budget SECONDS] [--quick | --report-only]
+    python -m benchmarks.compare [--only NAME,...] [--peers NAME,...] [--passes N] [--budget SECONDS]
+                                 [--time-limit SECONDS] [--quick | --report-only]
 
 Each peer takes turns with ours. Raw samples go to OUTPUT/GROUP.PEER.json, and OUTPUT/report.md is made from all that
 are there, so that groups and peers may be run one at a time; those of --quick go to OUTPUT/quick/. A peer that is not
@@ -12,12 +13,14 @@ from __future__ import annotations
 
 import argparse
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from benchmarks.compare.entrants import PEERS
-from benchmarks.compare.groups import GROUPS, measure, read_measured
+from benchmarks.compare.groups import GROUPS, measure, measure_by_pass, read_measured
 from benchmarks.compare.report import report_blocks
+from benchmarks.compare.time_limit import share_time
 from benchmarks.ending import end_with
 from benchmarks.programs import BenchmarkError
 from benchmarks.targets.setting import Setting
@@ -41,6 +44,8 @@ def parse_arguments(words: Sequence[str] | None = None) -> argparse.Namespace:
     parser.add_argument("--passes", type=int, default=5, metavar="N", help="seeds, or the fewest turns of each side (default: 5)")
     parser.add_argument("--budget", type=float, default=120, metavar="SECONDS",
                         help="of each group and peer, for further turns of speeds that are not yet within 5 %% (default: 120)")  # fmt: skip
+    parser.add_argument("--time-limit", type=float, metavar="SECONDS",
+                        help="of the whole command, start-up included; all peers then take turns, and stay in memory")  # fmt: skip
     parser.add_argument("--quick", action="store_true", help="one pass of short rounds, to see that everything runs")
     parser.add_argument("--report-only", action="store_true", help="run nothing; write the report of what was measured")
     parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
@@ -71,12 +76,33 @@ def measure_all(arguments: argparse.Namespace, groups: Sequence[str], peers: Seq
     if not python.exists():
         print(f"compare: no peer can be run, as {python} is missing: `make peers` installs them", flush=True)
     passes = 1 if setting.quick else arguments.passes
+    budget = 0.0 if setting.quick else arguments.budget
     failures = []
-    for name, peer in ((name, peer) for name in groups for peer in GROUPS[name].PEERS if peer in peers):
+
+    @contextmanager
+    def noting_failure(name: str, peer: str) -> Iterator[None]:
         try:
-            measure(name, peer, setting, passes, build, output, budget_seconds=0.0 if setting.quick else arguments.budget)
+            yield
         except BenchmarkError as error:
             failures.append(f"{name}, {peer}: {error}")
+
+    def until_failure(name: str, peer: str, measurement: Iterator[None]) -> Iterator[None]:
+        with noting_failure(name, peer):
+            yield from measurement
+
+    comparisons = [(name, peer) for name in groups for peer in GROUPS[name].PEERS if peer in peers]
+    if arguments.time_limit is None:
+        for name, peer in comparisons:
+            with noting_failure(name, peer):
+                measure(name, peer, setting, passes, build, output, budget_seconds=budget)
+        return failures
+    with ExitStack() as ending, ExitStack() as running:
+        measurements = []
+        for name, peer in comparisons:
+            measurement = measure_by_pass(name, peer, setting, passes, build, output, budget, ending)
+            running.callback(measurement.close)
+            measurements.append(until_failure(name, peer, measurement))
+        share_time(measurements, arguments.time_limit)
     return failures
 
 
@@ -86,6 +112,8 @@ def main(words: Sequence[str] | None = None) -> int:
         raise UsageError(f"--passes is {arguments.passes}: give at least 1 (an interval needs 2)")
     if not 0 <= arguments.budget < float("inf"):
         raise UsageError(f"--budget is {arguments.budget}: give seconds, from 0")
+    if arguments.time_limit is not None and not 0 < arguments.time_limit < float("inf"):
+        raise UsageError(f"--time-limit is {arguments.time_limit}: give seconds, above 0")
     groups, peers = chosen("--only", arguments.only, GROUPS), chosen("--peers", arguments.peers, PEERS)
     output = arguments.output / "quick" if arguments.quick else arguments.output
     output.mkdir(parents=True, exist_ok=True)

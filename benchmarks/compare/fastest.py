@@ -22,7 +22,7 @@ ELSEWHERE: dict[str, str] = {}
 
 _SHARDED = "--collect threads --workers 2 --agreement all-reduce"
 _BY_NETWORK = "--collect threads --workers 2 --learner-threads 2 --shards 1"
-_TWO_CORES = {"2 threads, all-reduce": _SHARDED, "2 threads, a network each": _BY_NETWORK}
+PPO_MODES = {1: {"serial": ""}, 2: {"2 threads, all-reduce": _SHARDED, "2 threads, a network each": _BY_NETWORK}}
 
 
 @dataclass(frozen=True)
@@ -42,7 +42,7 @@ _PPO = {
 }
 
 
-def _training(setting: Setting, environment: str, variant: str, options: str) -> Entrant:
+def rate_entrant(setting: Setting, environment: str, variant: str, options: str) -> Entrant:
     """Its samples are the rate alone, since a record has thousands of rounds."""
 
     def sample(record: Sample) -> Sample:
@@ -59,8 +59,8 @@ def ppo_entrants(setting: Setting, peer: str, work: Ppo, cores: int) -> list[Ent
         f"--envs {work.environments} --steps-per-round {work.environments * batches.steps} --warmup-rounds 1 "
         f"--learning-rate 3e-4 --activation {work.activation} --steps {2**15 if setting.quick else work.steps}"
     )
-    variants = _TWO_CORES if cores == 2 else {"serial": ""}
-    made = [_training(setting, work.environment, name, f"{options} {mode}") for name, mode in variants.items()]
+    variants = PPO_MODES[cores]
+    made = [rate_entrant(setting, work.environment, name, f"{options} {mode}") for name, mode in variants.items()]
     arguments = f"train --environment {work.environment.removeprefix('gym:')} --environments {work.environments}"
     title = f"PPO 64x64, {work.environment}, {work.environments:,} environments"
     if work.activation != "relu":
@@ -76,27 +76,33 @@ def _sac(setting: Setting, cores: int) -> list[Entrant]:
     options = "--algorithm sac --preset zoo --learning-starts 0 --steps-per-round 128 --warmup-rounds 1 --rounds 3"
     variants = {"2 learner threads": "--learner-threads 2 --shards 1", "2 shards": "--learner-threads 2"}
     made = [
-        _training(setting, "Pendulum-v1", name, f"{options} {mode}")
+        rate_entrant(setting, "Pendulum-v1", name, f"{options} {mode}")
         for name, mode in (variants if cores == 2 else {"serial": ""}).items()
     ]
     made.append(peer_entrant(setting, "Pendulum-v1", "SBX", "", "sac --rounds 3"))
     return [on_cores(replace(entrant, work="SAC 256x256, Pendulum-v1"), cores) for entrant in made]
 
 
-def _cnn(setting: Setting) -> list[Entrant]:
+def benchmark_entrant(setting: Setting, work: str, program: str, benchmark: str, counter: str) -> Entrant:
+    """Its samples are the rate that `counter` names."""
+
     def sample(document: Sample) -> Sample:
         results_of(document)  # raises if it has failed
-        return {"rate": document["benchmarks"][0]["images/s"]}
+        return {"rate": document["benchmarks"][0][counter]}
 
-    work = "Nature CNN gradient, batch 256"
     command = [
-        str(setting.benchmark_programs / "images"),
-        "--benchmark_filter=^image/gradient/batch:256$",
-        f"--benchmark_min_time={0.001 if setting.quick else 0.5}",
+        str(setting.benchmark_programs / program),
+        f"--benchmark_filter=^{benchmark}$",
+        f"--benchmark_min_time={0.001 if setting.quick else 0.25}",
         f"--benchmark_out={OUTPUT}",
         "--benchmark_out_format=json",
     ]
-    made = [Entrant(work, OURS, "serial", Row(f"{OURS}, {work}", command, sample))]
+    return Entrant(work, OURS, "serial", Row(f"{OURS}, {work}", command, sample))
+
+
+def _cnn(setting: Setting) -> list[Entrant]:
+    work = "Nature CNN gradient, batch 256"
+    made = [benchmark_entrant(setting, work, "images", "image/gradient/batch:256", "images/s")]
     made += [
         peer_entrant(setting, work, "PyTorch", form, f"gradient --form {form} --rounds 2")
         for form in ("eager", "compiled")

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Generator, Sequence
+from contextlib import ExitStack, closing
 from dataclasses import asdict
 from functools import partial
 from pathlib import Path
 from typing import Any, Protocol
 
-from benchmarks.compare import atari, fastest, half_cheetah, ppo, sac_trpo, simulators, stepping, tanh
+from benchmarks.compare import atari, fastest, half_cheetah, ppo, sac_trpo, selection, simulators, stepping, tanh
 from benchmarks.compare.entrants import PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line, missing
 from benchmarks.compare.passes import CONTROL, launch_all
@@ -43,6 +44,7 @@ class Group(Protocol):
 
 
 GROUPS: dict[str, Group] = {
+    "selection": selection,
     "fastest": fastest,
     "stepping": stepping,
     "ppo": ppo,
@@ -62,6 +64,17 @@ def _file(output: Path, name: str, peer: str) -> Path:
 
 def measure(name: str, peer: str, setting: Setting, passes: int, build: Build, output: Path, budget_seconds: float = 0.0) -> None:
     """Runs a group's work with one peer beside the suite and writes the samples after every pass. Raises BenchmarkError."""
+    with ExitStack() as ending:
+        list(measure_by_pass(name, peer, setting, passes, build, output, budget_seconds, ending))
+
+
+def measure_by_pass(
+    name: str, peer: str, setting: Setting, passes: int, build: Build, output: Path, budget_seconds: float, ending: ExitStack
+) -> Generator[None, None, None]:
+    """As `measure`, but yields after every pass. Closing it ends the peer's programs.
+
+    A warm peer's CPU time counts as another process's until it has ended, so `ending` writes the samples once more.
+    """
     group = GROUPS[name]
     program = setting.prl.with_name(core_distance.PROGRAM)
     cores = CoreDistance(lambda: core_distance.measure(program))
@@ -79,13 +92,22 @@ def measure(name: str, peer: str, setting: Setting, passes: int, build: Build, o
     def write(taken: Sequence[Taken]) -> None:
         load, control = watch.load(), [[sample["rate"] for sample in one.samples] for one in taken if one.side == CONTROL]
         entrants = [asdict(one) for one in taken if one.side != CONTROL]
+        if name == "selection":  # plots/manual.py shows these
+            document["lines"] = [line.document() for line in group.judge([one for one in taken if one.side != CONTROL], peer)]
         write_json(_file(output, name, peer), document | {"load": {**load.document(), "text": load.text()}, "entrants": entrants, CONTROL: control})
 
     entrants_of = partial(group.entrants, setting, peer)
-    for taken in launch_all(f"{name}, {peer}", entrants_of, passes, setting, cores, budget_seconds, control_rows(setting.prl)):
-        write(taken)
-    # A warm peer's CPU time counts as another process's until it has ended.
-    write(taken)
+    launches = launch_all(f"{name}, {peer}", entrants_of, passes, setting, cores, budget_seconds, control_rows(setting.prl))
+
+    def written_passes() -> Generator[None, None, None]:
+        with closing(launches):
+            for index, taken in enumerate(launches):
+                if index == 0:
+                    ending.callback(write, taken)  # later passes add to the same objects
+                write(taken)
+                yield
+
+    return written_passes()
 
 
 def read_measured(name: str, output: Path) -> Measured:

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from statistics import median
+from typing import Any
 
 from benchmarks.compare.entrants import Taken
 from benchmarks.targets.rows import Sample
+from benchmarks.targets.target import estimate_document
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, whole
 from prl.measuring.decisions import compared
@@ -27,6 +29,13 @@ class Line:
     other: str
     ratio: Estimate | None
     remark: str
+    own_variant: str = ""
+    peer_variant: str = ""
+
+    def document(self) -> dict[str, Any]:
+        fields = asdict(self)
+        del fields["ratio"]
+        return fields | estimate_document(self.ratio)
 
     def row(self) -> Row:
         r = self.ratio
@@ -61,4 +70,4 @@ def speed_line(work: str, peer: str, own: Sequence[Taken], others: Sequence[Take
         return missing(work, peer, next(other.failure for other in others if other.failure), whole(max(map(median, ours.values()))))
     chosen, other, ratio = fastest_over_fastest(ours, theirs)
     remark = f"{compared(ratio).value}; ours {chosen}; {peer} {other}".rstrip()
-    return Line(work, peer, whole(median(ours[chosen])), whole(median(theirs[other])), ratio, remark)
+    return Line(work, peer, whole(median(ours[chosen])), whole(median(theirs[other])), ratio, remark, chosen, other)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 from pathlib import Path
 
 from benchmarks.compare.entrants import OURS, PEERS, Entrant, Taken, why_it_failed
@@ -34,7 +34,7 @@ def launch_all(
     cores: CoreDistance,
     budget_seconds: float = 0.0,
     control: Sequence[Row] = (),
-) -> Iterator[list[Taken]]:
+) -> Generator[list[Taken], None, None]:
     """Yields all that was taken so far after each pass. `entrants_of`: the entrants of a pass, from 0; the same ones each
     time, whose commands may have other seeds. Raises BenchmarkError if the suite itself fails."""
     first = entrants_of(0)

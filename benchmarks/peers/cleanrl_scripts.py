@@ -108,19 +108,20 @@ def run_script(name: str, writer: type[Writer], options: dict[str, Any], argumen
 
 def train(arguments: argparse.Namespace) -> Document:
     (environments,) = arguments.environments
+    steps = arguments.steps_per_round or STEPS_PER_ROUND
     options = {
         "env-id": "Pendulum-v1",
         "num-envs": environments,
-        "num-steps": STEPS_PER_ROUND // environments,
-        "total-timesteps": (arguments.rounds + 1) * STEPS_PER_ROUND,
-        "num-minibatches": STEPS_PER_ROUND // 64,
+        "num-steps": steps // environments,
+        "total-timesteps": (arguments.rounds + 1) * steps,
+        "num-minibatches": steps // 64,
         "update-epochs": 10,
         "learning-rate": 3e-4,
         "anneal-lr": False,
         "clip-vloss": False,
     }
     run_script("ppo_continuous_action.py", RoundWriter, options, arguments)
-    return RoundWriter.rounds.document()
+    return {**RoundWriter.rounds.document(), "steps_per_round": steps}
 
 
 def fast_options(preset: FastPreset) -> dict[str, Any]:
@@ -150,7 +151,7 @@ def reach(arguments: argparse.Namespace) -> Document:
 
 
 _WORKS = {
-    "train": Work(train, "two networks of 64x64, which the script has written in, where the others have one trunk of 256x256"),
+    "train": Work(train, "two networks of 64x64, which the script has written in, as in preset cleanrl; preset d4 has one trunk of 256x256"),
     "reach": Work(
         reach,
         "the scripts have written in tanh, no bootstrap value at the time limit, and for Pendulum-v1 a log standard deviation "

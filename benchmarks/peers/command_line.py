@@ -57,6 +57,7 @@ def run_peer(peer: str, packages: Sequence[str], works: Mapping[str, Work]) -> N
     parser.add_argument("--published", action="store_true", help="reach with the peer's own settings")
     parser.add_argument("--threads", type=int, default=1)
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--steps-per-round", type=int, help="for the works of compare/selection.py; default: the work's own")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--output", type=Path, required=True)
     arguments = parser.parse_args()

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import argparse
+from contextlib import closing
 
 import envpool
 
 from benchmarks.peers.command_line import Document, Work, run_peer
-from benchmarks.peers.stepping import random_actions, time_stepping
+from benchmarks.peers.stepping import random_actions, step_in_rounds, time_stepping
 
 
 def step(arguments: argparse.Namespace) -> Document:
@@ -17,8 +18,10 @@ def step(arguments: argparse.Namespace) -> Document:
             arguments.environment, env_type="gymnasium", num_envs=environments, num_threads=arguments.threads, seed=1
         )
         batch.reset()
-        rates.append(time_stepping(batch.step, random_actions(arguments.environment, environments), environments))
-        batch.close()
+        with closing(batch):
+            if arguments.steps_per_round:
+                return step_in_rounds(batch.step, arguments)
+            rates.append(time_stepping(batch.step, random_actions(arguments.environment, environments), environments))
     return {"rates": rates}
 
 

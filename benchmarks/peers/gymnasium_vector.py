@@ -7,11 +7,12 @@
 from __future__ import annotations
 
 import argparse
+from contextlib import closing
 
 import gymnasium
 
 from benchmarks.peers.command_line import Document, Work, run_peer
-from benchmarks.peers.stepping import random_actions, time_stepping
+from benchmarks.peers.stepping import random_actions, step_in_rounds, time_stepping
 
 
 def step(arguments: argparse.Namespace) -> Document:
@@ -19,8 +20,10 @@ def step(arguments: argparse.Namespace) -> Document:
     for environments in arguments.environments:
         batch = gymnasium.make_vec(arguments.environment, environments, vectorization_mode=arguments.form or "sync")
         batch.reset(seed=1)
-        rates.append(time_stepping(batch.step, random_actions(arguments.environment, environments), environments))
-        batch.close()
+        with closing(batch):
+            if arguments.steps_per_round:
+                return step_in_rounds(batch.step, arguments)
+            rates.append(time_stepping(batch.step, random_actions(arguments.environment, environments), environments))
     return {"rates": rates}
 
 

@@ -35,7 +35,7 @@ def _time_rounds(model: Any, steps: int, arguments: argparse.Namespace) -> Docum
 
 def sac(arguments: argparse.Namespace) -> Document:
     model = SAC("MlpPolicy", arguments.environment, 1e-3, learning_starts=0, device="cpu", seed=arguments.seed)
-    return _time_rounds(model, 128, arguments)
+    return _time_rounds(model, arguments.steps_per_round or 128, arguments)
 
 
 def trpo(arguments: argparse.Namespace) -> Document:

@@ -25,12 +25,13 @@ def sac(arguments: argparse.Namespace) -> Document:
         gradient_steps=UPDATES_AT_ONCE,
         seed=arguments.seed,
     )
+    steps = arguments.steps_per_round or STEPS
     rounds = CountedRounds()
     for _ in range(arguments.rounds + 1):
-        model.learn(STEPS, reset_num_timesteps=False)
+        model.learn(steps, reset_num_timesteps=False)
         jax.block_until_ready(model.policy.actor_state)
         rounds.end_round()
-    return {**rounds.document(), "steps_per_round": STEPS}
+    return {**rounds.document(), "steps_per_round": steps}
 
 
 if __name__ == "__main__":

@@ -123,8 +123,9 @@ def train_normalised(arguments: argparse.Namespace) -> Document:
     form = _vector_form(arguments)
     batch = VecNormalize(make_vec_env(arguments.environment, n_envs=environments, seed=arguments.seed, **form))
     settings = {"learning_rate": lambda left: 3e-4 * left, "clip_range_vf": 0.2, "vf_coef": 0.25}
-    model = PPO("MlpPolicy", batch, n_steps=STEPS_PER_ROUND // environments, device="cpu", seed=arguments.seed, **settings)
-    return time_rounds(model, arguments.rounds)
+    steps = arguments.steps_per_round or STEPS_PER_ROUND
+    model = PPO("MlpPolicy", batch, n_steps=steps // environments, device="cpu", seed=arguments.seed, **settings)
+    return time_rounds(model, arguments.rounds, steps)
 
 
 def time_rounds(model: PPO, rounds: int, steps_per_round: int = STEPS_PER_ROUND) -> Document:

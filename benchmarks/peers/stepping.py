@@ -3,12 +3,16 @@ finished episodes reset on the way."""
 
 from __future__ import annotations
 
+import argparse
 import time
 from collections.abc import Callable, Iterable
+from itertools import cycle, islice
 from typing import Any
 
 import numpy
 from numpy.typing import NDArray
+
+from benchmarks.peers.training import CountedRounds
 
 _ACTION_SETS = 16
 _SIMULATOR_ACTION_SETS = 1024  # as benchmarks/micro/simulator_stepping.cpp has
@@ -47,3 +51,16 @@ def time_stepping(step: Callable[[Any], object], actions: Iterable[Any], environ
     run(_WARM_UP_SECONDS)
     calls, taken = run(_SECONDS)
     return {"environments": environments, "steps": calls * environments, "seconds": taken}
+
+
+def step_in_rounds(step: Callable[[Any], object], arguments: argparse.Namespace) -> dict[str, Any]:
+    """Rounds of `--steps-per-round` steps, between which the program can wait for its turn."""
+    (environments,) = arguments.environments
+    actions = cycle(random_actions(arguments.environment, environments))
+    calls = arguments.steps_per_round // environments
+    rounds = CountedRounds()
+    for _ in range(arguments.rounds + 1):
+        for chosen in islice(actions, calls):
+            step(chosen)
+        rounds.end_round()
+    return {**rounds.document(), "steps_per_round": calls * environments}

@@ -123,13 +123,12 @@ def train(arguments: argparse.Namespace) -> Document:
     environments = make_environments("Pendulum-v1", count)
     network = shared_trunk(environments)
     policy, value = network.get_policy_operator(), network.get_value_operator()
-    collector = Collector(
-        environments, policy, frames_per_batch=STEPS_PER_ROUND, total_frames=(arguments.rounds + 1) * STEPS_PER_ROUND
-    )
+    steps = arguments.steps_per_round or STEPS_PER_ROUND
+    collector = Collector(environments, policy, frames_per_batch=steps, total_frames=(arguments.rounds + 1) * steps)
     learner = Learner(
         GAE(gamma=0.99, lmbda=0.95, value_network=value, average_gae=False),
         clipped_loss(policy, value, clip=0.2, value_coefficient=0.5),
-        minibatches(STEPS_PER_ROUND, _MINIBATCH),
+        minibatches(steps, _MINIBATCH),
         torch.optim.Adam(network.parameters(), lr=3e-4),
         _EPOCHS,
         max_gradient_norm=0.5,
@@ -138,7 +137,7 @@ def train(arguments: argparse.Namespace) -> Document:
     for collected in collector:
         learner.learn(collected)
         rounds.end_round()
-    return rounds.document()
+    return {**rounds.document(), "steps_per_round": steps}
 
 
 def reach(arguments: argparse.Namespace) -> Document:

@@ -12,6 +12,14 @@ from prl.statistics import Estimate
 from prl.text_table import text_table
 
 
+def estimate_document(estimate: Estimate | None) -> dict[str, Any]:
+    """A figure as sample files keep it, and as plots/manual.py reads it."""
+    if estimate is None:
+        return {"value": None, "interval": None, "caveat": "", "n": 0}
+    bounds = None if math.isnan(estimate.low) else [estimate.low, estimate.high]
+    return {"value": estimate.value, "interval": bounds, "caveat": estimate.caveat.strip(" ()"), "n": estimate.n}
+
+
 @dataclass(frozen=True)
 class Target:
     """`estimate` is to be at least `line`, or at most where `at_most`. None where it was not run, with the reason in
@@ -41,13 +49,9 @@ class Target:
         return self.what, number(e.value), interval(e), str(e.n), wanted, self.verdict(), self.remark
 
     def document(self) -> dict[str, Any]:
-        e = self.estimate
         return {
             "what": self.what,
-            "value": None if e is None else e.value,
-            "interval": None if e is None or math.isnan(e.low) else [e.low, e.high],
-            "caveat": "" if e is None else e.caveat.strip(" ()"),
-            "n": 0 if e is None else e.n,
+            **estimate_document(self.estimate),
             "line": self.line,
             "direction": "at most" if self.at_most else "at least",
             "verdict": self.verdict(),
