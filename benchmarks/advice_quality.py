@@ -19,6 +19,7 @@ from typing import Any
 from benchmarks.advice import predictions, sb3, targets
 from benchmarks.advice.rule_of_thumb import rule_of_thumb
 from benchmarks.ending import end_with
+from experiments.machine.build import BuildError, describe_build
 from experiments.running.freshness import write_json
 from prl.advice import workload as workloads
 from prl.advice.candidates import Candidate, candidates
@@ -98,12 +99,17 @@ def judge(problem: Problem) -> dict[str, Any]:
     }
 
 
+def _write(options: argparse.Namespace, kind: str, rows: list[dict[str, Any]]) -> None:
+    build = describe_build(options.build / "prl").build
+    write_json(options.output, {"schema_version": 1, "kind": kind, "build": build, "workloads": rows})
+
+
 def _run_part(options: argparse.Namespace) -> int:
     part, rows = _PARTS[options.part], []
     for index in options.only or range(len(part.WORKLOADS)):
         rows.append(row := part.judge(index, options.build.resolve() / "prl", options.python))
         print(f"{index:2} {row['figure']:.2f} {row['workload']}", flush=True)
-        write_json(options.output, {"schema_version": 1, "kind": f"advice quality: {options.part}", "workloads": rows})
+        _write(options, f"advice quality: {options.part}", rows)
     print(part.summary(rows))
     if options.publish:
         write_json(ERRORS, predictions.errors_by_kind(rows))
@@ -133,11 +139,11 @@ def main() -> int:
         rows.append(row := judge(Problem(options.build.resolve() / "prl", (*WORKLOADS[index].split(), "--envs", "8"))))
         times = f"{row['advice_seconds']:.1f} of {row['sweep_seconds']:.1f} s"
         print(f"{index:2} {row['share_of_best']:.2f} in {times}: {row['advised']} | best: {row['best']}", flush=True)
-        write_json(options.output, {"schema_version": 1, "kind": "advice quality", "workloads": rows})
+        _write(options, "advice quality", rows)
     for who, key in (("advice", "share_of_best"), ("rule of thumb", "rule_share_of_best")):
         print(f"{who} within 10 % of the best: {sum(row[key] >= _NEAR for row in rows)} of {len(rows)}")
     return 0
 
 
 if __name__ == "__main__":
-    end_with("advice_quality", main, (Error, BenchmarkError), "finished workloads are written")
+    end_with("advice_quality", main, (Error, BuildError, BenchmarkError), "finished workloads are written")

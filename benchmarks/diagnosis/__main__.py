@@ -22,6 +22,7 @@ from pathlib import Path
 
 from benchmarks.diagnosis.cases import CURABLE, HEALTHY, PLANTED
 from benchmarks.diagnosis.planted import TIMED
+from benchmarks.regress.revisions import tree_commit
 from prl.advice.answer import ratio_text
 from prl.advice.question import estimate
 from prl.diagnosis.sampler import Sampler
@@ -124,12 +125,13 @@ def main() -> None:
     output = options.output.absolute()
     output.mkdir(parents=True, exist_ok=True)
     os.environ["PYTHONPATH"] = os.pathsep.join(map(str, (ROOT, ROOT / "python")))
+    commit = tree_commit()
     for name in options.parts or parts:
         rows = []
         with tempfile.TemporaryDirectory() as folder:
             os.chdir(folder)
             for row in parts[name]():
-                rows.append(row)
+                rows.append({**row, "commit": commit})
                 print(f"{name}: {row['script']}: {row['result']}{'' if row['right'] else ' (missed)'}", flush=True)
             os.chdir(ROOT)
         text = json.dumps(rows).replace(f"{folder}/", "").replace(f"{ROOT}/", "")

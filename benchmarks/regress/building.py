@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from benchmarks.programs import BenchmarkError
-from benchmarks.regress.revisions import ROOT
+from benchmarks.regress.revisions import ROOT, short_commit
 
 PRESET = "release"
 FOLDER = ROOT / "build" / "regress"  # worktrees and logs
@@ -63,7 +63,7 @@ def build_side(side: Side, setting: BuildSetting, programs: Sequence[str] | None
     wanted = [program for program in known if _is_measured(program)] if programs is None else list(programs)
     present = [program for program in wanted if program in known]
     if not present:
-        raise BenchmarkError(f"the {side.title}, {side.commit[:12]}, has none of the programs {', '.join(wanted)}")
+        raise BenchmarkError(f"the {side.title}, {short_commit(side.commit)}, has none of the programs {', '.join(wanted)}")
     _run(side, "build", ["ninja", "-C", str(side.build), "-j", str(setting.jobs), *present])
 
 
@@ -124,5 +124,5 @@ def _run(side: Side, what: str, command: Sequence[str]) -> None:
         lines = side.log.read_text(encoding="utf-8", errors="replace").splitlines()
         said = next((line.strip() for line in lines if "error" in line.lower()), f"exit status {status}")
         raise BenchmarkError(
-            f"the {side.title}, {side.commit[:12]}, does not {what}: {said[:160]}; the whole output is in {side.log}"
+            f"the {side.title}, {short_commit(side.commit)}, does not {what}: {said[:160]}; the whole output is in {side.log}"
         )

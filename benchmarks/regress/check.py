@@ -24,7 +24,7 @@ from prl.machine_load import Load, LoadWatch
 from benchmarks.regress.record import Check, SavedBase, read_base, write_record
 from benchmarks.regress.report import Outcome, as_markdown, as_text, headline
 from benchmarks.regress.revisions import (
-    ROOT, Revision, check_out, commit_of, default_base, git, is_modified, named_base, named_head, tree_commit,
+    ROOT, Revision, check_out, commit_of, default_base, git, is_modified, named_base, named_head, short_commit, tree_commit,
 )
 from benchmarks.regress.same_code import same_programs
 from benchmarks.regress.selection import Selection, edited_programs, rows_of, select_rows, wanted_rows, worth_timing
@@ -81,7 +81,7 @@ def make_head(request: Request) -> Side:
         commit = named_head(request.head).commit
         side = Side("head", commit, FOLDER / "head", FOLDER / "head" / "build")
         check_out(commit, side.source)
-    say(f"building head, {commit[:12]} (output: {side.log})")
+    say(f"building head, {short_commit(commit)} (output: {side.log})")
     build_side(side, request.build, ["prl", STEADY_LOOPS, *GATED_PROGRAMS] if request.pattern is None else None)
     return side
 
@@ -165,8 +165,7 @@ def notes_of(
     request: Request, base: dict[str, Any], head: dict[str, Any], title: str, new: tuple[str, ...]
 ) -> list[str]:
     setting = request.measure
-    commit, dash, modified = head["commit"].partition("-")
-    notes = [f"base {base['commit'][:12]} ({title}), head {commit[:12]}{dash}{modified}; {setting.rounds} rounds a batch"]
+    notes = [f"base {short_commit(base['commit'])} ({title}), head {short_commit(head['commit'])}; {setting.rounds} rounds a batch"]
     if setting.stop_early:
         notes.append("a benchmark without an interval passed early, because most of its rounds were within the threshold")
     if setting.rounds < LEAST_ROUNDS:

@@ -60,6 +60,12 @@ def tree_commit(root: Path = ROOT) -> str:
     return f"{commit}-modified" if is_modified(root) else commit
 
 
+def short_commit(commit: str) -> str:
+    """Shortens the hash, and keeps the mark of a modified tree."""
+    digits, dash, modified = commit.partition("-")
+    return digits[:12] + dash + modified
+
+
 def _missing_history(root: Path) -> str:
     """Why commits that should be there are not; empty if the history is whole."""
     try:

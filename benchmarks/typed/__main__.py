@@ -31,6 +31,7 @@ from stable_baselines3.common.env_util import make_vec_env
 from stable_baselines3.common.vec_env import VecNormalize
 
 from benchmarks.typed import environments
+from experiments.machine.build import describe_build
 from prl.measuring.estimates import typical
 from prl.measuring.series import in_turns
 
@@ -157,11 +158,13 @@ if __name__ == "__main__":
     chosen = parser.parse_args().parts or list(PARTS)
     if unknown := set(chosen) - PARTS.keys():
         parser.error(f"there is no part {min(unknown)}: give some of {', '.join(PARTS)}")
+    commit = describe_build(PRL).build["commit"]
     for part in chosen:
         for figure, values in PARTS[part]().items():
             middle = typical(values)
             bounds = [middle.low, middle.high, middle.confidence] if middle.n > 1 else None
             line = {
+                "commit": commit,
                 "part": part,
                 "figure": figure,
                 "median": middle.value,

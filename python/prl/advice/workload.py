@@ -35,6 +35,7 @@ class Workload:
     shortened_to: int | None = None  # steps of the round that the seconds are scaled from; 0: only single steps
     cache_line_seconds: float = 100e-9  # from one core to another; the default is of cores that share a cache
     void_timings: str = ""  # why they are, if they are
+    commit: str = "unknown"  # of the program that was timed
 
     @property
     def seconds(self) -> float:
@@ -77,6 +78,7 @@ def _workload(record: Record, profile: Record, start_up: float, steady: str) -> 
         start_up,
         steady,
         void_timings=void_timings(record["machine"]),
+        commit=record.get("provenance", {}).get("commit", "unknown"),
     )
 
 
