@@ -17,6 +17,7 @@ from pathlib import Path
 from statistics import fmean, median
 
 from benchmarks.ending import end_with
+from experiments.machine.build import BuildError, describe_build
 from experiments.running.freshness import RecordError, read_json, write_whole
 from prl import core_distance
 from prl.core_distance import CoreDistance, placements
@@ -27,13 +28,15 @@ from prl.statistics import Estimate
 from prl.text_table import text_table
 
 ROOT = Path(__file__).resolve().parents[1]
-KEPT = ROOT / "results" / "reference" / "noise" / "samples.json"
+# The input on which the estimator is tested. It is no measurement of today's program.
+KEPT = Path(__file__).with_name("recorded_noise.json")
 SIZES = (3, 5, 6, 9, 25, 60)
 _KIND = "noise"
 _EQUAL = "a program against itself"
 
 
 def record(prl: Path, passes: int, output: Path) -> None:
+    build = describe_build(prl).build
     serial, again = control_rows(prl)
     mode = ("--collect", "threads", "--workers", "2", "--agreement", "all-reduce")
     rows = [again, serial, replace(serial, name="parallel", command=[*serial.command, *mode])]
@@ -42,7 +45,8 @@ def record(prl: Path, passes: int, output: Path) -> None:
     speeds = {name: [round(sample["rate"]) for sample in own] for name, own in samples.items()}
     placed = placements([sample["cores"] for sample in samples["parallel"]])
     output.parent.mkdir(parents=True, exist_ok=True)
-    write_whole(output, json.dumps({"schema_version": 1, "kind": _KIND, "speeds": speeds, "placements": placed}) + "\n")
+    document = {"schema_version": 1, "kind": _KIND, "build": build, "speeds": speeds, "placements": placed}
+    write_whole(output, json.dumps(document) + "\n")
 
 
 def recorded_ratios(path: Path) -> dict[str, list[float]]:
@@ -100,4 +104,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    end_with("coverage", main, (RecordError,), "nothing is written")
+    end_with("coverage", main, (BuildError, RecordError), "nothing is written")

@@ -101,5 +101,5 @@ def test_the_users_text_stays_text_on_the_page():
 
 
 def test_the_errors_that_predictions_are_shown_with_are_those_of_the_kept_samples():
-    samples = read_json(ROOT / "results/reference/bench-amd-epyc-avx2-2-cores/advice-predictions.json")
+    samples = read_json(ROOT / "tests/support/advice_predictions.json")
     assert published_errors() == errors_by_kind(samples["workloads"]) != {}

@@ -266,7 +266,7 @@ def test_a_hooks_frame_shows_its_phase(wrap, phase):
 
 
 def test_stored_diagnoses_still_open():
-    stored = ROOT / "results/reference/bench-amd-epyc-avx2-2-cores/diagnosis_causes.json"
+    stored = ROOT / "tests/support/earlier_diagnoses.json"
     today = loop({"rest": 1}, {})
     for row in json.loads(stored.read_text()):
         found = row["diagnosis"]
