@@ -19,10 +19,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from experiments.running.freshness import write_json
-from plots.amendments import amendments_of
+from plots.amendments import Amendments, amendments_of
 from plots.archive import plan_in, records_in, unpacked
 from plots.comparing.export import estimates_document
 from plots.material import Material, gather
+from plots.pages.amendments import AMENDMENTS_TITLE, amendments_page
 from plots.pages.chosen import chosen_studies, first_page, page_for_terminal, relinked, study_names
 from plots.pages.headline import answered_tables
 from plots.pages.machines import write_comparison
@@ -30,38 +31,29 @@ from plots.pages.overview import TITLE, claim_tables, overview_blocks
 from plots.pages.released import *  # noqa: F403
 from plots.pages.run import run_page
 from plots.pages.stale import stale_blocks, stale_text
-from plots.pages.study import commands_table, study_page
-from plots.render.blocks import Block, Figure, Paragraph, Table
+from plots.pages.study import StudyPage, build_page, commands_table
+from plots.render.blocks import Block, Figure, Paragraph
 from plots.render.data import render_csv
 from plots.render.drawing import figure_options
 from plots.render.files import Files, figure_and_table_files, page_files, write_files
-from plots.render.terminal import render_table
+from plots.render.terminal import WIDTH, render_table
+from plots.render.text import plain
 from plots.render.user_style import read_style
 from plots.report_options import parse_options
 from plots.verdict_data import verdict_data
 from prl.records import void_timings
 
 ROOT = Path(__file__).resolve().parent.parent
-# These tables are wider than a terminal, so each group of their columns is printed as a table of its own.
-_HALVES = {
-    "speedup": (("steps/s",), ("speedup", "verdict")),
-    "convergence": (("steps to", "seeds"), ("final", "verdict")),
-    "communication": (("ms,",), ("% of", "verdict")),
-    "reinforce": (("return", "verdict"), ("minutes", "speedup")),
-}
-
-
-def _for_terminal(table: Table) -> list[Table]:
-    if table.id not in _HALVES:
-        return [table]
-    left, right = _HALVES[table.id]
-    return [table.without(*right), replace(table.without(*left), title=f"{table.title}, continued")]
+_NOT_IN_THE_TERMINAL = ("steps/s,", "ms,", "final return,", "minutes,", "verdict")
 
 
 def terminal_text(material: Material, with_claims: bool = True) -> str:
     claims = claim_tables(material, None) if with_claims else []
-    tables = [part for one in answered_tables(material) for part in _for_terminal(one.table)]
-    return "\n\n".join(map(render_table, [*claims, *tables]))
+    parts = [render_table(table) for table in claims]
+    for answered in answered_tables(material):
+        parts.append(render_table(answered.table.without(*_NOT_IN_THE_TERMINAL)))
+        parts.append(textwrap.fill(plain(answered.answer), WIDTH))
+    return "\n\n".join(parts)
 
 
 def _with_warning(material: Material, blocks: list[Block]) -> list[Block]:
@@ -74,10 +66,17 @@ def _files(material: Material, page: str, title: str, blocks: list[Block], latex
     return page_files(page, title, _with_warning(material, blocks)) | figure_and_table_files(page, blocks, latex, void)
 
 
-def _study_files(material: Material, pages: dict[str, list[Block]], latex: bool) -> Files:
+def _amendment_files(material: Material, amendments: Amendments) -> Files:
+    return _files(material, "amendments", AMENDMENTS_TITLE, amendments_page(amendments), latex=False)
+
+
+def _study_files(material: Material, pages: dict[str, StudyPage], latex: bool) -> Files:
     files: Files = {}
+    void = void_timings(material.records.plan["machine"])
     for study in material.studies:
-        files |= _files(material, f"studies/{study.name}", study.title, pages[study.name], latex)
+        path = f"studies/{study.name}"
+        files |= page_files(path, study.title, _with_warning(material, pages[study.name].shown))
+        files |= figure_and_table_files(path, pages[study.name].exported, latex, void)
         files[f"tables/{study.name}/commands.csv"] = render_csv(commands_table(material, study))
     return files
 
@@ -89,17 +88,18 @@ def _printed(material: Material, texts: list[str], output: Path, pages: list[str
 
 def _write_all(material: Material, output: Path, with_claims: bool, print_only: list[str], latex: bool) -> str:
     amendments = amendments_of(material)
-    pages = {study.name: study_page(material, amendments, study) for study in material.studies}
-    figures = {block.name: block for page in pages.values() for block in page if isinstance(block, Figure)}
+    pages = {study.name: build_page(material, amendments, study) for study in material.studies}
+    figures = {block.name: block for page in pages.values() for block in page.exported if isinstance(block, Figure)}
     overview = overview_blocks(material, amendments, figures)
     overview[2:2] = stale_blocks(material.records)
     files = _files(material, "run", TITLE, run_page(material), latex)
     files |= _study_files(material, pages, latex)
+    files |= _amendment_files(material, amendments)
     files |= _files(material, "report", TITLE, overview, latex)
     write_files(output, files)
     write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
     write_json(output / "verdicts.json", verdict_data(material, amendments))
-    texts = [page_for_terminal(pages[name]) for name in print_only] or [terminal_text(material, with_claims)]
+    texts = [page_for_terminal(pages[name].printed) for name in print_only] or [terminal_text(material, with_claims)]
     stale = textwrap.fill(stale_text(material.records), width=100)
     return _printed(material, [*texts, stale], output, [*(f"studies/{name}" for name in print_only), "report"])
 
@@ -108,19 +108,21 @@ def _write_chosen(material: Material, output: Path, print_only: list[str], latex
     """The first page and estimates.json are written only if these studies are all that the folder has."""
     records = material.records
     amendments = amendments_of(material)
-    pages = {study.name: study_page(material, amendments, study) for study in material.studies}
+    pages = {study.name: build_page(material, amendments, study) for study in material.studies}
     is_whole = pages.keys() == set(records.plan.get("only_studies", ()))
-    written = {*pages, "../report"} if is_whole else set(pages)
+    written = {*pages, "../report", "../amendments"} if is_whole else set(pages)
 
     def exists(page: str) -> bool:
         return page in written or (output / "studies" / f"{page}.html").resolve().is_file()
 
-    pages = {name: relinked(page, exists) for name, page in pages.items()}
+    pages = {name: replace(page, shown=relinked(page.shown, exists)) for name, page in pages.items()}
     write_files(output, _study_files(material, pages, latex))
-    texts = [page_for_terminal(page) for name, page in pages.items() if not print_only or name in print_only]
+    texts = [page_for_terminal(page.printed) for name, page in pages.items() if not print_only or name in print_only]
     if not is_whole:
         return _printed(material, texts, output, [f"studies/{name}" for name in pages])
-    blocks = _with_warning(material, first_page(records, pages))
+    if amendments:
+        write_files(output, _amendment_files(material, amendments))
+    blocks = _with_warning(material, first_page(records, {name: page.shown for name, page in pages.items()}))
     write_files(output, page_files("report", material.studies[0].title, blocks))
     write_json(output / "estimates.json", estimates_document(records, material.estimates))
     return _printed(material, texts, output, ["report"])

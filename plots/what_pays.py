@@ -18,7 +18,7 @@ from plots.comparing.estimates import Estimates
 from plots.comparing.measured import FAILED_CHECK, faults_of
 from plots.rankings import headline_rankings, short_timing, stated_entries, stated_modes
 from plots.records import RecordSet
-from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
+from plots.render.blocks import Answer, Block, Figure, MethodNotes, Row, Table
 from plots.render.drawing import BLACK, GREEN, GREY, VERMILION, style, svg_bytes
 from plots.render.formats import NOTHING, inline, interval, number
 from plots.render.text import Link
@@ -123,7 +123,7 @@ def what_pays_figure(found: list[Situation]) -> Figure:
     name = "what-pays"
     lines = sum(len(situation.ways) + 1.6 for situation in found)
     with style(name):
-        drawing, axes = plt.subplots(figsize=(8.6, 0.21 * lines + 0.6))
+        drawing, axes = plt.subplots(figsize=(6.6, 0.21 * lines + 0.6))
         at, places, labels = 0.0, [], []
         for situation in found:
             axes.annotate(situation.when, (0.0, -at), xycoords=("axes fraction", "data"), xytext=(-4, 0),
@@ -136,6 +136,7 @@ def what_pays_figure(found: list[Situation]) -> Figure:
                 if not math.isnan(way.gain.low):
                     axes.plot([way.gain.low, way.gain.high], [-at, -at], color=colour, linewidth=2.2)
                 axes.plot([way.gain.value], [-at], "o", color=colour, markersize=4.5)
+                axes.annotate(number(way.gain.value), (1.01, -at), xycoords=("axes fraction", "data"), va="center", fontsize=9)
                 if way.sooner and 0 < way.sooner.value < math.inf:
                     axes.plot([way.sooner.value], [-at], "D", color=BLACK, markerfacecolor="none", markersize=5)
             at += 1.6
@@ -152,7 +153,8 @@ def what_pays_figure(found: list[Situation]) -> Figure:
         return Figure(
             name,
             svg_bytes(drawing),
-            "Speedup over the baseline, with 95 % intervals. Green is faster and red is slower. Grey is unclear, or failed a check.",
+            "Speedup over each situation's baseline, with 95 % intervals. Green is faster and red is slower. Grey is unclear, "
+            "or failed a check. Step costs, slow workers and the link between hosts are emulated.",
             "Dots with intervals around a line at 1, grouped by situation.",
         )
 
@@ -163,8 +165,10 @@ def what_pays_blocks(records: RecordSet) -> list[Block]:
     if not found:
         return []
     text = (
-        "Find the situation that is most like yours. Rollout workers share the time of steps; all-reduce also shares the "
-        "learner's. Where a mode changes what is learned, its speedup in seconds to a held target stands beside that in "
-        "steps/s. For stragglers it comes from runs whose steps cost a tenth."
+        "Rollout workers divide the time of the steps, and all-reduce also divides the learner's time. If a mode changes "
+        "what is learned, the table also gives its speedup in time to a target return. For stragglers, that figure comes "
+        "from runs whose steps take a tenth of the time."
     )
-    return [Heading(3, "By situation"), Paragraph(text), what_pays_figure(found), what_pays_table(found)]
+    won = sum(any(way.kind is Kind.CONFIRMED for way in situation.ways) for situation in found)
+    answer = Answer((f"In {won} of the {len(found)} situations below, a parallel mode had clearly more steps/s than its baseline.",))
+    return [answer, MethodNotes((text,)), what_pays_figure(found), what_pays_table(found)]

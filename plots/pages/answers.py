@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
 from plots.comparing.estimates import Estimates
+from plots.evidence import Judged
 from plots.material import Material
 from plots.pages.checks import checks_sentence
 from plots.pages.headline import Answered
@@ -99,9 +100,15 @@ def figures_sentence(tables: Iterable[Answered]) -> str:
     return f"Of {len(judged)} figures tested from the documents, {', '.join(clauses)}, and {left} remained undecided."
 
 
-def _claims(material: Material) -> str:
-    # Ids such as D4.f1 are proposals for future work, which claim nothing.
-    verdicts = [claim.verdict for claim in material.claims if ".c" in claim.id]
+def stated_claims(claims: Iterable[Judged]) -> list[Judged]:
+    """Ids such as D4.f1 are proposals for future work, which claim nothing."""
+    return [claim for claim in claims if not claim.id.startswith("D4.f")]
+
+
+def claims_sentence(claims: Iterable[Judged], scope: str = "") -> str:
+    verdicts = [claim.verdict for claim in stated_claims(claims)]
+    if len(verdicts) == 1:
+        return f"The documents' one claim{scope} was {verdicts[0].kind.value}."
     counts = Counter(verdict.kind for verdict in verdicts)
     emulated = Counter(verdict.kind for verdict in verdicts if "emulated" in verdict.reason)
     parts = [
@@ -110,10 +117,10 @@ def _claims(material: Material) -> str:
         for kind in Kind
         if counts[kind]
     ]
-    return f"Of the documents' {len(verdicts)} claims, {_listed(parts)}."
+    return f"Of the documents' {len(verdicts)} claims{scope}, {_listed(parts)}."
 
 
 def answers(material: Material, tables: Iterable[Answered]) -> tuple[str, ...]:
     records = material.records
     checks = checks_sentence(material.estimates)
-    return (*fastest_sentences(records), _claims(material), control_sentence(records), checks)
+    return (*fastest_sentences(records), claims_sentence(material.claims), control_sentence(records), checks)

@@ -62,7 +62,8 @@ def relinked(blocks: Iterable[Block], exists: Callable[[str], bool], prefix: str
 
 def first_page(records: RecordSet, pages: dict[str, list[Block]]) -> list[Block]:
     """`pages`: by study."""
-    blocks = [block for page in pages.values() for block in relinked(page, pages.__contains__, "studies/")]
+    linked = {*pages, "../amendments"}
+    blocks = [block for page in pages.values() for block in relinked(page, linked.__contains__, "studies/")]
     files = (
         "`tables/` has every table as CSV, and `figures/` has every figure as SVG.",
         "`estimates.json` has every estimate unrounded, with its baseline and the outcome of its checks.",
@@ -79,7 +80,7 @@ def first_page(records: RecordSet, pages: dict[str, list[Block]]) -> list[Block]
 
 
 def page_for_terminal(page: list[Block]) -> str:
-    """The sentences that open a page, and its tables apart from the evidence for claims."""
+    """The sentences that open a page, and its tables apart from the folded ones."""
     parts = []
     title, *body = relinked(page, lambda _: False)
     opening = takewhile(lambda block: not isinstance(block, Heading | Table | Figure), body)
@@ -88,10 +89,5 @@ def page_for_terminal(page: list[Block]) -> str:
             parts.append(textwrap.fill(plain(block.text), WIDTH))
         elif isinstance(block, Bullets):
             parts += [textwrap.fill(plain(item), WIDTH) for item in block.items]
-    section = ""
-    for block in body:
-        if isinstance(block, Heading) and block.level == 2:
-            section = block.text
-        elif isinstance(block, Table) and section != "Claims":
-            parts.append(render_table(block))
+    parts += [render_table(block) for block in body if isinstance(block, Table)]
     return "\n\n".join(parts)

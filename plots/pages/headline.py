@@ -234,15 +234,23 @@ def convergence_table(material: Material) -> Table:
     return _convergence(material).table
 
 
-def answered_tables(material: Material) -> list[Answered]:
-    """The PPO report's four in its order, and then the techniques survey's one."""
+def answered_tables_of(material: Material, study: str) -> list[Answered]:
+    """Empty for a study that measures no table of a document."""
+    if study == "reinforce":
+        return [_reinforce(material)]
+    if study != "ppo":
+        return []
     return [
         _speeds(material, "speed", "Training speed of PPO on Pendulum-v1"),
         _convergence(material),
         _speeds(material, "scaling", "Scaling of distributed PPO"),
         _communication(material),
-        _reinforce(material),
     ]
+
+
+def answered_tables(material: Material) -> list[Answered]:
+    """The PPO report's four in its order, and then the techniques survey's one."""
+    return [*answered_tables_of(material, "ppo"), *answered_tables_of(material, "reinforce")]
 
 
 def headline_tables(material: Material) -> list[Table]:

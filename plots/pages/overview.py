@@ -55,6 +55,10 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     def plot(name: str, description: str, caption: str) -> list[Block]:
         return [replace(figures[name], description=description, caption=caption)] if name in figures else []
 
+    def of_study(heading: str, name: str, study: str) -> list[Block]:
+        link = Link("The table and the method behind this figure", f"studies/{study}")
+        return [Heading(2, heading), figures[name], Bullets((link,))] if name in figures else []
+
     def section(one: Answered) -> list[Block]:
         return [Heading(3, one.heading), Paragraph(one.answer), one.table, *one.notes]
 
@@ -79,13 +83,15 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         Bullets(answers(material, tables)),
         Heading(2, "Real workloads"),
         *workload_blocks(records),
+        *of_study("What is faster in which situation", "what-pays", "workers"),
+        *of_study("How many workers are worth it", "learning_at_scale_seconds", "learning_at_scale"),
         Heading(2, "The documents' tables"),
         Paragraph(_READING),
         *section(speed),
         *section(convergence),
         *plot("learning-over-steps", "Return over steps", "Lines are interquartile means over seeds, with 95 % bands."),
         *section(scaling),
-        *plot("speedup", "Speedup by workers", "A hollow mark had more busy workers than cores."),
+        *plot("speedup", "Speedup by workers", "Runs with more busy workers than cores are left out."),
         *section(communication),
         *plot("communication", "Communication by workers", "Only transfers count, and waiting does not."),
         *section(reinforce),
@@ -97,6 +103,7 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
             (
                 Link("All figures with their numbers of pairs, the placement of the cores, machine and files", "run"),
                 *studies,
+                Link("Amendments: criteria that were changed after data was seen", "amendments"),
             )
         ),
     ]

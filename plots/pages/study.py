@@ -1,10 +1,10 @@
-"""A study's page: its tables and plots, each claim with its evidence and amendments, and the commands."""
+"""A study's page: its section in the common shape, the commands, and each claim with its evidence."""
 
 from __future__ import annotations
 
 import re
 import shlex
-from dataclasses import replace
+from dataclasses import dataclass
 from functools import partial
 
 from experiments.criteria.definitions import Experiment
@@ -12,22 +12,51 @@ from experiments.planning.study import Study
 from plots.amendments import Amendments
 from plots.evidence import Judged
 from plots.material import Material, what_would_settle
+from plots.pages.amendments import amendment_table
+from plots.pages.answers import claims_sentence, fastest_sentences, stated_claims
 from plots.pages.checks import failed_check_blocks
+from plots.pages.fastest_figure import fastest_figure
+from plots.pages.headline import answered_tables_of
+from plots.pages.not_run import not_run_blocks, without_rows_not_run
+from plots.pages.outline import Outline, findings, outlines
 from plots.pages.overview import earlier_release
+from plots.pages.shape import shaped
 from plots.pages.stale import stale_blocks
-from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table
-from plots.render.formats import NOTHING
+from plots.pages.verdict_table import verdict_table
+from plots.rankings import headline_rankings
+from plots.render.blocks import (
+    Answer,
+    Block,
+    Bullets,
+    Caveat,
+    Details,
+    Heading,
+    Listing,
+    MethodNotes,
+    Paragraph,
+    Question,
+    Row,
+    Table,
+)
 from plots.render.text import Link, literal
-from plots.studies import section_of
+from plots.studies import StoredStudy, section_of
+from plots.verdicts import Kind
+
+_INTERVALS = (
+    "Brackets hold 95 % intervals, and n counts seeds or pairs of timings. "
+    "Where there are too few runs for that level, the interval names its own or is marked as rough."
+)
 
 
-def _amendment_tables(name: str, amendments: Amendments) -> list[Block]:
-    rows = tuple(
-        Row((one.earlier, one.reason, one.commit or "after f21396c9", one.then or NOTHING, one.outcome or NOTHING))
-        for one in amendments.get(name, [])
-    )
-    columns = ("earlier criterion", "why it changed", "commit", "outcome then", "its outcome on these records")
-    return [Table(f"{name}.amendments", "Amended after data was seen", columns, rows)] if rows else []
+@dataclass(frozen=True)
+class StudyPage:
+    shown: list[Block]
+    exported: list[Block]  # every figure, and every table with all its rows, in the order that numbers their files
+    printed: list[Block]  # for the terminal
+
+
+def _amendment_link(name: str, amendments: Amendments) -> list[Block]:
+    return [Bullets((Link(f"{name} was amended after data was seen", "../amendments"),))] if name in amendments else []
 
 
 def _criterion(experiment: Experiment) -> Bullets:
@@ -45,9 +74,8 @@ def _stated(material: Material, amendments: Amendments, experiment: Experiment) 
     if any(claim.id == experiment.id for claim in material.claims):
         page = material.study_of(experiment.id).name
         return Bullets((Link(f"{experiment.id}: setting, criterion and verdict", page, experiment.id),))
-    amended = _amendment_tables(experiment.id, amendments)
-    summary = f"{experiment.id}: setting and criterion" + (", with amendments" if amended else "")
-    return Details(summary, (_criterion(experiment), *amended))
+    amended = _amendment_link(experiment.id, amendments)
+    return Details(f"{experiment.id}: setting and criterion", (_criterion(experiment), *amended))
 
 
 def claim_section(material: Material, amendments: Amendments, claim: Judged) -> list[Block]:
@@ -58,14 +86,17 @@ def claim_section(material: Material, amendments: Amendments, claim: Judged) -> 
     note, settle = material.documents.claims.get(claim.id, {}).get("note", ""), what_would_settle(claim)
     rows = tuple(Row((e.where, e.what, e.measured, e.bounds, str(e.n), e.verdict), e.n > 0) for e in claim.evidence)
     columns = ("where", "quantity", "measured", "95 % interval", "n", "verdict")
+    evidence = (
+        Paragraph(f"Verdict: **{claim.verdict}**{settle and '; '}{settle}.{decided}{machine}"),
+        *([Table(claim.id, "Evidence", columns, rows, frozenset({2, 3, 4}))] if rows else []),
+        _criterion(experiment),
+        *_amendment_link(claim.id, amendments),
+    )
     return [
         Heading(3, claim.id),
         Paragraph(f"{material.documents.names.get(document, document)}: {literal(claim.text)} {literal(note)}".strip()),
-        Paragraph(f"Verdict: **{claim.verdict}**{settle and '; '}{settle}.{decided}{machine}"),
-        *([Paragraph(claim.note)] if claim.note else []),
-        _criterion(experiment),
-        *([Table(claim.id, "Evidence", columns, rows, frozenset({2, 3, 4}))] if rows else []),
-        *_amendment_tables(claim.id, amendments),
+        *([Paragraph(f"**In this run:** {claim.note}")] if claim.note else []),
+        Details(f"Evidence and criterion ({claim.verdict.kind.value})", evidence),
     ]
 
 
@@ -105,17 +136,54 @@ def study_section(material: Material, amendments: Amendments, study: Study) -> l
     return section_of(study).blocks(study, material.documents, material.records.as_measured(study.name), stated)
 
 
-def study_page(material: Material, amendments: Amendments, study: Study) -> list[Block]:
+def _opening(material: Material, study: Study, outline: Outline, claims: list[Judged]) -> list[Block]:
+    """What the outline, the verdicts and the report's first page add to the section of a built-in study."""
+    blocks: list[Block] = [Question(outline.question)] if outline.question else []
+    sentences = findings(outline, study.name, material.estimates)
+    for answered in answered_tables_of(material, study.name):
+        # The answer on scaling repeats that on speedup, for more workers.
+        if answered.table.id != "scaling" and any(row.measured for row in answered.table.rows):
+            sentences.append(answered.answer)
+    if study.name == "whole_training" and headline_rankings(material.records)[0].whole_training:
+        sentences += fastest_sentences(material.records)
+        blocks += filter(None, [fastest_figure(material.records)])
+    if any(claim.verdict.kind is not Kind.NOT_RUN for claim in claims):
+        sentences.append(claims_sentence(claims, " on this subject"))
+        blocks.append(verdict_table(material, claims))
+    method = (*outline.method, _INTERVALS) if sentences else tuple(outline.method)
+    return [*blocks, Answer(tuple(sentences)), MethodNotes(method)]
+
+
+def build_page(material: Material, amendments: Amendments, study: Study) -> StudyPage:
     claims = [claim for claim in material.claims if claim.id in study.by_id]
     section = study_section(material, amendments, study)
-    return [
+    outline = Outline()
+    if not isinstance(study, StoredStudy):
+        outline = outlines().get(study.name, outline)
+        section = [*_opening(material, study, outline, stated_claims(claims)), *section]
+    if failed := failed_check_blocks(row for row in material.estimates if row.id.startswith(f"{study.name}.")):
+        section = [*section, Caveat("Some estimates fail a check and decide nothing; see 'Failed checks'."), *failed]
+    evidence = [block for claim in claims for block in claim_section(material, amendments, claim)]
+    shape = shaped(section, outline.figure, outline.table)
+    top = [
         Heading(1, literal(study.title)),
-        Bullets((Link("Back to the overview", "../report"),)),
+        *shape.opening,
         *earlier_release(material),
         *stale_blocks(material.records, study.name),
-        *(replace(block, level=max(2, block.level - 1)) if isinstance(block, Heading) else block for block in section),
-        *([Heading(2, "Claims")] if claims else []),
-        *(block for claim in claims for block in claim_section(material, amendments, claim)),
-        *failed_check_blocks(row for row in material.estimates if row.id.startswith(f"{study.name}.")),
-        *_commands(material, study),
+        *not_run_blocks([*section, *evidence]),
     ]
+    shown = [*top, *shape.results, *shape.method, *_commands(material, study)]
+    if shape.further:
+        shown += [Heading(2, "Further results"), *shape.further]
+    if claims:
+        shown += [Heading(2, "Claims"), *without_rows_not_run(evidence)]
+    shown.append(Bullets((Link("Back to the overview", "../report"),)))
+    amended = [amendment_table(name, amendments[name]) for name in study.by_id if name in amendments]
+    # Nobody has chosen a table for a user's study, so the terminal gets those of speed, learning and communication.
+    tables = [block for block in without_rows_not_run(section) if isinstance(block, Table)]
+    printed = tables if outline == Outline() else shape.results
+    return StudyPage(shown, [*section, *evidence, *amended], [*top, *printed])
+
+
+def study_page(material: Material, amendments: Amendments, study: Study) -> list[Block]:
+    return build_page(material, amendments, study).shown

@@ -5,6 +5,7 @@ Text may hold `code` and **bold**, nothing else (plots/render/text.py).
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
 from plots.verdicts import Verdict
@@ -24,6 +25,22 @@ class Paragraph:
 @dataclass(frozen=True)
 class Bullets:
     items: tuple[str, ...]
+
+
+class Question(Paragraph):
+    """What a study asks. This and the next three have fixed places on its page (plots/pages/shape.py)."""
+
+
+class Answer(Bullets):
+    """Sentences that are computed from the records."""
+
+
+class Caveat(Paragraph):
+    """What a reader must know before trusting the answer."""
+
+
+class MethodNotes(Bullets):
+    """How a study measured."""
 
 
 @dataclass(frozen=True)
@@ -87,3 +104,9 @@ class Listing:
 
 
 Block = Heading | Paragraph | Bullets | Table | Figure | Details | Listing
+
+
+def all_blocks(blocks: Iterable[Block]) -> Iterator[Block]:
+    """With every fold opened."""
+    for block in blocks:
+        yield from all_blocks(block.blocks) if isinstance(block, Details) else [block]

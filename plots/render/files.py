@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 
 from experiments.running.freshness import write_whole
-from plots.render.blocks import Block, Details, Figure, Table
+from plots.render.blocks import Block, Figure, Table, all_blocks
 from plots.render.data import render_csv
 from plots.render.drawing import SvgWithPdf
 from plots.render.html import render_html
@@ -17,11 +16,6 @@ from plots.render.latex import render_latex
 from plots.render.markdown import FIGURE_FOLDER, render_markdown
 
 Files = dict[str, str | bytes]
-
-
-def _all_blocks(blocks: Iterable[Block]) -> Iterator[Block]:
-    for block in blocks:
-        yield from _all_blocks(block.blocks) if isinstance(block, Details) else [block]
 
 
 def page_files(page: str, title: str, blocks: list[Block]) -> Files:
@@ -34,7 +28,7 @@ def figure_and_table_files(page: str, blocks: list[Block], latex: bool, warning:
     files: Files = {}
     folder = Path(page).name
     seen = Counter[str]()
-    for block in _all_blocks(blocks):
+    for block in all_blocks(blocks):
         if isinstance(block, Figure):
             files[f"{FIGURE_FOLDER}/{block.name}.svg"] = block.svg
             if isinstance(block.svg, SvgWithPdf):

@@ -7,8 +7,8 @@ import re
 from collections.abc import Iterable, Sequence
 from html import escape
 
-from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Listing, Paragraph, Row, Table
-from plots.render.markdown import FIGURE_FOLDER
+from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Listing, Paragraph, Question, Row, Table
+from plots.render.markdown import FIGURE_FOLDER, verdict_text
 from plots.render.text import Link, plain, spans
 from plots.verdicts import Kind, Verdict
 
@@ -23,9 +23,10 @@ _STYLE = """
   --line: #30363d; --confirmed: #7ee787; --confirmed-bg: #12261e; --refuted: #ff9a92; --refuted-bg: #2d1214;
   --open: #e3b341; --open-bg: #272115; } }
 * { box-sizing: border-box; }
-body { margin: 0 auto; max-width: 68rem; padding: 1rem 1rem 4rem; background: var(--page); color: var(--ink);
+body { margin: 0 auto; max-width: 76rem; padding: 1rem 1rem 4rem; background: var(--page); color: var(--ink);
   font: 16px/1.55 system-ui, -apple-system, "Segoe UI", Roboto, sans-serif; overflow-wrap: break-word; }
 p, li { max-width: 46rem; }
+.question { font-size: 1.15rem; font-weight: 600; }
 ul { padding-left: 1.2rem; } li + li { margin-top: .4rem; }
 h1 { font-size: 1.7rem; line-height: 1.25; margin: 1rem 0; }
 h2 { font-size: 1.3rem; margin: 2.5rem 0 .5rem; padding-top: .6rem; border-top: 1px solid var(--line); }
@@ -40,7 +41,8 @@ caption { text-align: left; font-weight: 600; padding: .3rem 0; }
 th, td { padding: .3rem .6rem; border-bottom: 1px solid var(--line); text-align: left; vertical-align: top; }
 th { color: var(--faint); font-weight: 600; border-bottom-width: 2px; }
 .number { text-align: right; white-space: nowrap; }
-th.number, .number.text, table:has(.words) .number { white-space: normal; }
+th.number, .number.text, table:has(.words) .number, table:has(th:nth-child(10)) .number { white-space: normal; }
+table:has(th:nth-child(10)) .short { white-space: normal; }
 .number.text { min-width: 12rem; }
 tr.strong td:first-child { font-weight: 600; }
 tr.unmeasured { color: var(--faint); }
@@ -81,7 +83,7 @@ def _cell(content: str | Verdict) -> str:
     if isinstance(content, str):
         return _inline(content)
     if content.kind is Kind.NOT_JUDGED:
-        return f'<span class="reason">{_inline(content.short())}</span>'
+        return f'<span class="reason">{_inline(verdict_text(content))}</span>'
     name = content.kind.value
     badge = f'<span class="verdict {name.replace(" ", "-")}">{name}</span>'
     if content.words:
@@ -144,6 +146,8 @@ def _block(block: Block, anchors: frozenset[str], root: str) -> str:
     match block:
         case Heading(level, text):
             return f'<h{level} id="{_anchor(text)}">{_inline(text)}</h{level}>'
+        case Question(text):
+            return f'<p class="question">{_inline(text)}</p>'
         case Paragraph(text):
             return f"<p>{_inline(text)}</p>"
         case Bullets(items):

@@ -31,8 +31,13 @@ def _line(text: str) -> str:
     return re.sub(r"^(\d+(?=[.)] )|(?=[-+#>]))", r"\1\\", _inline(text).lstrip())
 
 
+def verdict_text(verdict: Verdict) -> str:
+    """The exported files keep their released words for a row that decides nothing."""
+    return "context only" if verdict.short() == "beside it" else verdict.short()
+
+
 def _cell(content: str | Verdict) -> str:
-    return _inline(content.short() if isinstance(content, Verdict) else content).replace("|", "\\|")
+    return _inline(verdict_text(content) if isinstance(content, Verdict) else content).replace("|", "\\|")
 
 
 def _table(table: Table) -> str:

@@ -51,9 +51,13 @@ def render_table(table: Table) -> str:
     header = [_plain(column) for column in table.columns]
     natural = [max(len(line[i]) for line in [header, *rows]) for i in range(len(header))]
     textual = [i for i in range(len(header)) if i not in table.numeric] or [0]
+    # Headings wrap before any cell does.
+    unbroken = [max(map(len, ["", *name.split(), *(row[i] for row in rows)])) for i, name in enumerate(header)]
+    while natural != unbroken and sum(natural) + len(GAP) * (len(natural) - 1) > WIDTH:
+        natural[max(range(len(natural)), key=lambda i: natural[i] - unbroken[i])] -= 1
     widths = _fit(natural, textual)
     if sum(widths) + len(GAP) * (len(widths) - 1) > WIDTH:
-        # Headings of figures may take several lines, and an interval may stand below its figure.
+        # An interval may stand below its figure.
         parts = [
             [part for row in rows for part in (_parts(row[i]) if i in table.with_intervals else [row[i]])]
             for i in range(len(header))

@@ -19,6 +19,10 @@ from prl.measuring.estimates import FEWEST
 _NOTABLE_SHARE = 0.05
 
 
+class _Detail(str):
+    """A sentence that a brief answer omits."""
+
+
 def _figure(estimate: Measured) -> str:
     return inline(number(estimate.value), interval(estimate))
 
@@ -52,7 +56,7 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
     elif compared(winner.speedup) is Side.ABOVE:
         yield f"The fastest configuration{among} was **{name}**, at {speed}."
         if winner.speedup.n < in_table.n:
-            yield (
+            yield _Detail(
                 "The best of several is partly lucky, so this was decided on the last "
                 f"{winner.speedup.n} of its {in_table.n} pairs of runs, which gave {_figure(winner.speedup)}."
             )
@@ -63,16 +67,16 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
     else:
         yield f"No configuration{among} was clearly the fastest. With {name}, training ran at {speed}."
         if faster := [other for other in rivals if sides.get(other.name) is Side.ABOVE]:
-            yield f"Over all runs, the interval of the speedup lies above 1 for {titles(faster)}."
-            yield "Naming the fastest takes stronger evidence, since the best of several is partly lucky."
+            yield _Detail(f"Over all runs, the interval of the speedup lies above 1 for {titles(faster)}.")
+            yield _Detail("Naming the fastest takes stronger evidence, since the best of several is partly lucky.")
     if cell.above_bound:
         yield "That speedup is more than its workers can explain, so measure it again with more replicates."
     if cell.emulated:
         yield f"The speed of {name} is emulated."
     if work_factor(cell, baseline) != 1:
         yield f"The work differs: {name} made {number(work_factor(cell, baseline), 2)} times as many updates per step."
-    yield from _where_time_goes(baseline)
-    yield from _what_changed(cell, baseline)
+    yield from map(_Detail, _where_time_goes(baseline))
+    yield from map(_Detail, _what_changed(cell, baseline))
     best = max(1.0, winner.speedup.value)
     ahead = [other for other in rivals if not _competes(other) and other.estimates["speedup"].value > best]
     if ahead and not reason:
@@ -139,7 +143,7 @@ def _target(group: Group) -> Iterator[str]:
         baseline = literal(group.known[winner.speedup.baseline].title)
         if cell not in named:
             named.append(cell)
-            yield _held(cell)
+            yield _Detail(_held(cell))
         unit = winner.speedup.quantity.partition("_")[0]
         if reason := _why_undecided(winner):
             yield f"No configuration is named as the first to get there, since {reason}."
@@ -181,6 +185,9 @@ def _learning(group: Group) -> Iterator[str]:
     yield from _final(group, "error")
 
 
-def answers(group: Group) -> list[str]:
+def answers(group: Group, brief: bool = False) -> list[str]:
     """A paragraph on speed and one on learning, as far as the group measured them."""
-    return list(filter(None, (" ".join(_speed(group)), " ".join(_learning(group)))))
+    paragraphs = []
+    for sentences in (_speed(group), _learning(group)):
+        paragraphs.append(" ".join(text for text in sentences if not (brief and isinstance(text, _Detail))))
+    return list(filter(None, paragraphs))

@@ -31,6 +31,7 @@ from plots.render.drawing import (
     style,
     svg_bytes,
 )
+from plots.render.text import literal
 from plots.standard.curves import Curve, curves_of
 from plots.standard.groups import Cell, Group
 from plots.standard.tables import baseline_words, communicating
@@ -162,6 +163,7 @@ def speed_figure(group: Group) -> list[Figure]:
         else:
             drawing = _speed_drawing(group.having("throughput"), "throughput", "steps/s")
             caption = "Environment steps per second."
+        caption += f" The runs are those of '{literal(group.title)}'."
         if any(len(cell.runs) > 1 for cell in group.cells):
             caption += " Thin lines are the table's intervals."
         if _mark_cut_intervals(drawing):

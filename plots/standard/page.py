@@ -14,7 +14,19 @@ from plots.comparing.estimates import Estimates
 from plots.comparing.fastest import fastest
 from plots.evidence import Judged
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Table
+from plots.render.blocks import (
+    Answer,
+    Block,
+    Bullets,
+    Caveat,
+    Details,
+    Figure,
+    Heading,
+    MethodNotes,
+    Paragraph,
+    Question,
+    Table,
+)
 from plots.render.text import literal
 from plots.standard import figures, notes, tables
 from plots.standard.answer import answers
@@ -61,17 +73,20 @@ def _question(groups: Sequence[Group]) -> str:
 
 def _opening(study: str, records: RecordSet, groups: Sequence[Group]) -> list[Block]:
     items = []
-    missing = []
+    missing: list[Block] = []
+    # A module's tables have rows for what did not run, which its page sums up.
+    is_summed_up = has_module(study) and not _stored(records, study)
     for group in groups:
         lead = f"**{literal(group.title)}:** " if len(groups) > 1 else ""
-        items += [lead + answer for answer in answers(group)]
-        if sentences := " ".join([*notes.limits(group), *notes.missing_runs(group)]):
-            missing.append(Paragraph(lead + sentences))
+        items += [lead + answer for answer in answers(group, brief=len(groups) > 1)]
+        absent = () if is_summed_up else notes.missing_runs(group)
+        if sentences := " ".join([*notes.limits(group), *absent]):
+            missing.append(Caveat(lead + sentences))
     question = literal(_source(records, study).get("question", "")) or _question(groups)
-    left_out = [Paragraph(literal(sentence)) for sentence in _stored(records, study).get("left_out", ())]
+    left_out = [Caveat(literal(sentence)) for sentence in _stored(records, study).get("left_out", ())]
     busy = load_warning(records, (cell.name for group in groups if group.timed for cell in group.cells))
-    warning = [Paragraph(f"**{busy}**")] if busy else []
-    return [*warning, Paragraph(question), *([Bullets(tuple(items))] if items else []), *missing, *left_out]
+    warning = [Caveat(f"**{busy}**")] if busy else []
+    return [*warning, Question(question), *([Answer(tuple(items))] if items else []), *missing, *left_out]
 
 
 def _folded(summary: str, inside: Sequence[Block]) -> list[Block]:
@@ -150,10 +165,16 @@ def standard_blocks(study: Study, records: RecordSet, special: Sequence[Block] =
     is_smoke = records.plan.get("profile", {}).get("name") == "smoke"
     with_figures = not (is_smoke and has_module(study.name))
     for group in measured:
-        made += _group_blocks(group, with_figures)
+        heading, *results = _group_blocks(group, with_figures)
+        in_full = map(Paragraph, answers(group)) if len(groups) > 1 else ()
+        made += [heading, *in_full, *results]
     made += special
     if measured:
-        made += [Heading(3, "Method"), Bullets(tuple(_method(records, measured)))]
+        made.append(MethodNotes(tuple(_method(records, measured))))
+    if has_module(study.name):
+        made.append(Heading(3, "Missing runs, criteria and other layouts"))
+        for group in groups:
+            made += [Paragraph(f"**{literal(group.title)}:** {text}") for text in notes.missing_runs(group)]
     return made
 
 

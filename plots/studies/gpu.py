@@ -14,6 +14,7 @@ from plots.evidence import Evidence, Judged, conclude
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, interval, number, percent, rate_text, time_text
+from plots.render.interval_figure import interval_figure, labelled_estimates
 from plots.render.text import literal
 from plots.rules import Rules, steps_per_second
 from plots.studies import Stated
@@ -162,19 +163,16 @@ def judge_gpu(experiment: Experiment, documents: Documents, rules: Rules) -> Jud
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     rules, experiment = Rules(records, study.name), study.experiment("D4.f2")
     document = records.gpu_kernels
+    speed = speed_table(experiment, rules)
     return [
         Heading(3, "D4.f2: rounds collected on a GPU"),
         stated(experiment),
-        speed_table(experiment, rules),
+        *interval_figure("gpu-speed", "speed in steps/s", labelled_estimates(speed)),
+        speed,
         learning_table(experiment, rules),
         Heading(3, "Kernels"),
         kernels_table(experiment, document),
-        Paragraph(
-            literal(checks_text(document))
-            if document
-            else "On a machine with a GPU, `experiments/gpu.sh` builds the kernels, compares each with the processor, times them, "
-            "and leaves its figures where `make plots` finds them."
-        ),
+        *([Paragraph(literal(checks_text(document)))] if document else []),
     ]
 
 

@@ -7,8 +7,9 @@ from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.evidence import Judged
 from plots.records import RecordSet
-from plots.render.blocks import Block, Paragraph, Row, Table
+from plots.render.blocks import Answer, Block, Caveat, Row, Table
 from plots.render.formats import censored, number
+from plots.render.interval_figure import interval_figure
 from plots.rules import Rules, final_return
 from plots.studies import Stated
 
@@ -19,25 +20,34 @@ def ranked(experiment: Experiment, rules: Rules, names: list[str]) -> list[str]:
     return sorted(names, key=lambda name: (-rules.passage(name, target).reached, -rules.mean(name, final_return).value))
 
 
-def _candidates(study: Study, rules: Rules, group: str) -> Block:
+def _candidates(study: Study, rules: Rules, group: str) -> list[Block]:
     experiment = study.experiment("D4.search")
     title, rows = experiment.parameters["groups"][group], []
     cells = {cell.name.partition(".")[2]: cell for cell in study.cells if cell.group == group}
     if why := rules.why_not(list(cells)):
-        return Paragraph(f"{title}: {why}. Run `make reproduce PROFILE=full ONLY={study.name}`.")
+        return [Caveat(f"A search was {why}. Run `make reproduce PROFILE=full ONLY={study.name}`.")]
+    returns = []
     first = next(iter(cells.values()))
     for name in ranked(experiment, rules, list(cells)):
         changes = " ".join(f"--{key} {value}" for key, value in cells[name].options if first.option(key) != value)
         passage = rules.passage(name, experiment.parameters["threshold_return"])
         steps, final = censored(passage.steps.value, passage.steps_budget), rules.mean(name, final_return).value
         rows.append(Row((changes or "none", f"{passage.reached}/{passage.n}", number(final), steps)))
+        returns.append((changes or "no change", rules.mean(name, final_return)))
     columns = ("changed settings", "held", "final return", "steps")
-    return Table(experiment.id, f"{title}; the best first", columns, tuple(rows), frozenset(range(1, 4)))
+    best, final_of_best = returns[0]
+    answer = f"{title}: the best candidate ({best}) had a mean final return of {number(final_of_best.value)}."
+    return [
+        Answer((answer,)),
+        *interval_figure(f"ppo-search-{group}", "mean final return", returns),
+        Table(experiment.id, f"{title}; the best first", columns, tuple(rows), frozenset(range(1, 4))),
+    ]
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     rules, experiment = Rules(records, study.name), study.experiment("D4.search")
-    return [stated(experiment), *(_candidates(study, rules, group) for group in experiment.parameters["groups"])]
+    groups = experiment.parameters["groups"]
+    return [stated(experiment), *(block for group in groups for block in _candidates(study, rules, group))]
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

@@ -13,7 +13,7 @@ from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.evidence import Judged
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
+from plots.render.blocks import Answer, Block, Bullets, Figure, Heading, Paragraph, Row, Table
 from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
 from plots.render.formats import NOTHING, milliseconds, number, percent
 from plots.simulation import (
@@ -40,12 +40,11 @@ _COLOURS = {
 
 
 _ERRORS = (
-    "Where the simulation errs. Links: ranks that send each other messages of more than 64 KiB do so at the same time only "
-    "while they are in step. Once they begin an exchange further apart than a latency, what one answers to the other's offer "
-    "queues behind its own bytes, directions take turns, and the ranks stay apart: 'in turn' is the time for that. Measured "
-    "ones go from one to the other, so they lie between. Memory: an exchange of 269 kB takes tens of microseconds, of which "
-    "the simulation lacks some 5 for each message, in which the ranks look for it and the kernel copies it. Learning, 'split "
-    "gradients, as is': half of a minibatch takes more than half of its time, and each update waits for the slower rank."
+    "The simulation has three known errors. First, two ranks send large messages (above 64 KiB) at the same time only if "
+    "they start within one latency of each other. Otherwise the two directions take turns, which the column 'in turn' "
+    "predicts. Real runs switch between both cases. Second, in shared memory it omits about 5 microseconds for each "
+    "message, in which the ranks poll and the kernel copies. Third, with split gradients at native cost, half a minibatch "
+    "takes more than half the time, and each update waits for the slower rank."
 )
 
 
@@ -69,7 +68,7 @@ def _exchange_table(experiment: Experiment, records: RecordSet) -> Table:
     return Table(experiment.id, _EXCHANGE_TITLE, _EXCHANGE_COLUMNS, tuple(rows), frozenset(range(2, 8)))
 
 
-_EXCHANGE_TITLE = "Milliseconds of one exchange, simulated: an update; of a central learner a round"
+_EXCHANGE_TITLE = "Simulated milliseconds of communication per update, or per round for a central learner"
 _EXCHANGE_COLUMNS = ("form", "network", *(f"W = {workers:,}" for workers in _SHOWN))
 
 
@@ -91,11 +90,25 @@ def _document_table(experiment: Experiment, documents: Documents, records: Recor
         for row in experiment.parameters["rows"]:
             found = simulated(records, f"{row['name']}-1x-10g")
             if work is not None and found and row["name"] in ("central", *SPLIT):
-                speedups = document_speedups(row["name"], work, found, _updates(experiment))
-                rows.append(_speedup_row(f"{row['label']}, {name}", speedups))
+                if speedups := document_speedups(row["name"], work, found, _updates(experiment)):
+                    rows.append(_speedup_row(f"{row['label']}, {name}", speedups))
     columns = ("form", *(f"W = {workers:,}" for workers in _SHOWN), "largest")
     title = "Predicted speedup of the document's round of 2,048 steps, 10 Gb/s"
     return Table("D4.simulated_speedup", title, columns, tuple(rows), frozenset(range(1, 8)))
+
+
+def _peaks(experiment: Experiment, records: RecordSet) -> list[str]:
+    work = simulated_work(records, "wait")
+    sentences = []
+    for name, label in (("central", "a central learner"), ("ring", "ring all-reduce")):
+        found = simulated(records, f"{name}-1x-10g")
+        if work is not None and (speedups := document_speedups(name, work, found, _updates(experiment))):
+            peak = max(speedups, key=speedups.__getitem__)
+            sentences.append(
+                f"With blocking steps, a fixed batch and links of 10 Gb/s, the highest predicted speedup of {label} is "
+                f"{number(speedups[peak])}, with {peak:,} workers. Up to {max(speedups):,} workers were simulated."
+            )
+    return sentences
 
 
 def _own_table(experiment: Experiment, records: RecordSet) -> Table:
@@ -159,9 +172,9 @@ def _figure(experiment: Experiment, documents: Documents, records: RecordSet) ->
         return Figure(
             name,
             svg_bytes(drawing),
-            "Predicted speedup by workers on hosts with a link of 10 Gb/s each to one switch (dashed grey: as many times as "
-            "workers). On the right, colours as in the middle: larger networks and a faster link. In those two panels "
-            "the batch grows with the workers, so more steps/s need not mean faster learning.",
+            "Predicted speedup when each host has a link of 10 Gb/s to one switch. The dashed grey line is linear "
+            "speedup. The right panel varies the network's size and the link, in the colours of the middle panel. In "
+            "those two panels the batch grows with the workers, so more steps/s need not mean faster learning.",
             "Predicted speedup by workers, strategy, network size and bandwidth, on logarithmic axes.",
         )
 
@@ -218,13 +231,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     figure = _figure(experiment, documents, records)
     checks = checks_tables(experiment, records)
     return [
-        Paragraph(
-            "What this machine has no cores for, simulated: the messages of each form with up to 1,024 workers, on a platform "
-            "that has bandwidth, latency and nothing else (no packet loss, no contention inside the switch, no stragglers), so "
-            "speedups are upper bounds. Seconds of work are measured, and those of learning are scaled to the simulated "
-            "network's number of parameters."
-        ),
-        Paragraph(checks_words(checks, experiment.parameters["tolerance"])),
+        Answer((*_peaks(experiment, records), checks_words(checks, experiment.parameters["tolerance"]))),
         stated(experiment),
         _exchange_table(experiment, records),
         *checks,

@@ -7,10 +7,12 @@ from experiments.planning.study import Study
 from plots.evidence import Judged
 from plots.mode_tables import mode_table
 from plots.records import RecordSet
-from plots.render.blocks import Block, Paragraph
+from plots.render.blocks import Answer, Block, Caveat
 from plots.render.formats import NOTHING, whole
+from plots.render.interval_figure import interval_figure
 from plots.rules import Rules, final_return
 from plots.studies import Stated
+from prl.statistics import Estimate
 
 
 def _returns(rules: Rules, cell: str) -> list[str]:
@@ -20,17 +22,39 @@ def _returns(rules: Rules, cell: str) -> list[str]:
     return [whole(value) for value in (median.value, min(returns), max(returns))]
 
 
+def _beside_published(rules: Rules, cells: list[str], published: dict[str, float | str]) -> list[Block]:
+    """A published return that is text comes from another version of the environment, and is not compared."""
+    gaps = []
+    for cell in cells:
+        theirs = published.get(cell.partition("-")[2])
+        median = rules.estimates.of("zoo.final_return", cell)
+        if median and isinstance(theirs, int | float):
+            gap = Estimate(median.value - theirs, median.low - theirs, median.high - theirs, median.n)
+            gaps.append((cell.partition("-")[2], gap.scaled(100 / abs(theirs))))
+    if not gaps:
+        return []
+    reached = sum(gap.value >= 0 for _, gap in gaps)
+    far_below = sum(gap.value < -10 for _, gap in gaps)
+    sentences = (
+        f"The median seed reached at least the published return in {reached} of {len(gaps)} configurations.",
+        f"In {far_below} of the {len(gaps)}, it fell short by more than 10 %.",
+    )
+    quantity = "median return's difference from the published one, in per cent"
+    return [Answer(sentences), *interval_figure("zoo-returns", quantity, gaps, mark=0)]
+
+
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     rules, experiment = Rules(records, study.name), study.experiment("zoo.returns")
     cells = {cell.name.partition(".")[2]: cell for cell in study.cells}
     if not any(map(rules.runs, cells)):
-        return [stated(experiment), Paragraph(f"Not run. Run `make reproduce PROFILE=full ONLY={study.name}`.")]
+        return [stated(experiment), Caveat(f"Not run. Run `make reproduce PROFILE=full ONLY={study.name}`.")]
     published, entries = experiment.parameters["published"], []
     for name, cell in cells.items():
         labels = [str(cell.option(key)) for key in ("algorithm", "preset", "env", "steps")]
         entries.append(([*labels, str(published.get(name.partition("-")[2], NOTHING))], [name]))
     columns = "algorithm|preset|environment|steps|zoo|median|worst seed|best seed"
-    return [stated(experiment), mode_table(rules, experiment.id, "Final returns", columns, entries, _returns)]
+    table = mode_table(rules, experiment.id, "Final returns", columns, entries, _returns)
+    return [*_beside_published(rules, list(cells), published), stated(experiment), table]
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

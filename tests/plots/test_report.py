@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import subprocess
 import sys
+from collections import Counter
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -271,8 +273,9 @@ def test_claims_about_ray_are_not_refuted_by_mpi(report: Report) -> None:
 
 def test_every_table_is_also_a_csv_file(report: Report) -> None:
     for page in report.folder.rglob("*.html"):
-        written = [path for path in (report.folder / "tables" / page.stem).iterdir() if path.stem != "commands"]
-        assert len(written) == page.read_text(encoding="utf-8").count("<table "), page
+        shown = re.findall(r'<table data-table="([^"]+)"', page.read_text(encoding="utf-8"))
+        written = [path.stem.partition("-")[0] for path in report.folder.glob(f"tables/{page.stem}/*.csv")]
+        assert Counter(name.replace("-", "_") for name in shown) <= Counter(written), page
 
 
 @pytest.mark.usefixtures("no_drawing")

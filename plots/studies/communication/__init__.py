@@ -290,9 +290,8 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     figure, learning = bandwidth_figure(less, records), meetings_figure(meetings, rules)
     return [
         Paragraph(
-            "Three ways to communicate less: gradients that cross in fewer bytes, workers that learn by themselves and meet "
-            "every few rounds, actors that do not wait. What they move and take is measured on one machine; what encoding "
-            "costs says from which bandwidth on it pays elsewhere."
+            "The rows compare three ways to communicate less. Codecs compress the gradients. Workers learn alone and "
+            "synchronise every few rounds. Asynchronous actors do not wait for the learner."
         ),
         stated(less),
         moved_table(less, records),
@@ -310,13 +309,12 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
                       meetings.parameters["threshold_return"]),
         *control_blocks(rules, "communication.synchronisation_gain", periods, _CONTROL),
         *([learning] if learning else []),
-        Heading(3, "From which bandwidth on a codec wins"),
+        Heading(3, "The bandwidth below which a codec saves time"),
         crossover_table(less, records),
         *crossover_words(less, records),
         *([figure] if figure else []),
         Paragraph(
-            "The claims D4.c5 (asynchronous or rarer updates) and D3.c7 (compressed or asynchronous communication) are judged "
-            "by ratios of these rows, which stand with their evidence below."
+            "Ratios of these rows decide the claims D4.c5 and D3.c7."
         ),
     ]
 

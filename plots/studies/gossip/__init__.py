@@ -14,8 +14,9 @@ from experiments.planning.study import Study
 from plots.controls import GAIN, LOSS, NO_GAIN, control_blocks, outcome_of
 from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.records import RecordSet
-from plots.render.blocks import Block, Figure, Paragraph, Row, Table
+from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, interval, number, size
+from plots.render.interval_figure import interval_figure, labelled_estimates
 from plots.rules import Rules
 from plots.studies import Stated
 from plots.studies.gossip.figures import bytes_figure, mixing_figure, seconds_figure
@@ -78,14 +79,12 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     table, mixing, claim = (study.experiment(name) for name in ("D3.gossip", "gossip.mixing", "D3.c2"))
     pairs, target = study.experiment("gossip.pairs"), claim.parameters["threshold_return"]
     left_out = _with_normaliser(rules, [row["cell"] for row in claim.parameters["rows"]])
-    figures: list[Figure | None] = [mixing_figure(mixing, rules), bytes_figure(claim, rules), seconds_figure(pairs, rules)]
-    return [
+    gains, *about_gains = control_blocks(rules, "gossip.gain", claim.parameters["rows"], "the same workers when they never synchronise")
+    gain = "speedup in steps to the target over workers that never synchronise"
+    found: list[Block | None] = [
         Paragraph(
-            "Two ways to make one learner of several that hold all parameters each: a **server** that averages them, through "
-            "which all bytes go, and **gossip**, where every worker averages with its neighbours in a graph and no worker ever "
-            "holds the result. What is evaluated of a gossip is the average of all copies; measuring it is not counted. "
-            "Optimisers' moments stay with the workers in both. **disagreement** is the root mean square distance of the "
-            "copies' weights from their average, a mean over the run's evaluations."
+            "The column **disagreement** is the root mean square distance of the workers' weights from their average. "
+            "It is averaged over a run's evaluations."
         ),
         *([Paragraph(_WITH_NORMALISER)] if left_out else []),
         stated(table),
@@ -96,25 +95,32 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
             "synchronises is also evaluated as the average of its four copies, which start from the same parameters."
         ),
         passage_table("gossip.target", "Time until 475 is held", rules, claim.parameters["rows"], target),
-        *control_blocks(rules, "gossip.gain", claim.parameters["rows"], "the same workers when they never synchronise"),
+        *interval_figure("gossip-gain", gain, labelled_estimates(gains), mark=1),
+        gains,
+        *about_gains,
+        bytes_figure(claim, rules),
         Paragraph(
-            "Per meeting of P workers with S bytes of parameters, the server moves 2 S (P - 1) bytes, S (P - 1) of them its "
-            "own; all-reduce as many, evenly; the ring 2 P S, the exponential graph P log2(P) (S + 8), one-peer and random peer "
-            "P (S + 8), random pairs P S; pairs that wait for nobody (AD-PSGD), every worker averaging with one other, 2 P S. "
-            "These are asserted in the tests and counted in the records."
+            "With P workers and S bytes of parameters, one synchronisation through a server moves 2 S (P - 1) bytes, "
+            "and the server sends half of them. All-reduce moves the same total, spread evenly. A ring and "
+            "asynchronous pairs (AD-PSGD) move 2 P S, and random pairs move P S. The exponential graph moves P "
+            "log2(P) (S + 8). The one-peer and random-peer graphs move P (S + 8)."
         ),
+        Heading(3, "How fast gossip mixes, without learning"),
         stated(mixing),
         mixing_table(mixing, rules),
+        mixing_figure(mixing, rules),
+        Heading(3, "Gossip with a slow worker"),
         Paragraph(
-            "Pairs that **wait for nobody** lie in memory that all share: a worker adds what it has learned to its copy, takes the "
-            "mean with another's, and goes on; the other finds out when it adds its own next steps. What that is for is a worker "
-            "that is slower than the others, which in rounds all wait for."
+            "In **asynchronous gossip**, all copies of the parameters lie in shared memory. A worker applies its "
+            "update, averages its copy with another worker's, and continues without waiting. This is meant for a slow "
+            "worker, which synchronous gossip waits for in every round."
         ),
         stated(pairs),
         pairs_table(pairs, rules),
         passage_table("gossip.slow_target", "Time until 475 is held", rules, pairs.parameters["rows"], target),
-        *[figure for figure in figures if figure is not None],
+        seconds_figure(pairs, rules),
     ]
+    return [block for block in found if block is not None]
 
 
 def _together(rules: Rules, claim: Experiment) -> tuple[Verdict, Evidence]:

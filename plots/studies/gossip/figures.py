@@ -126,9 +126,9 @@ def bytes_figure(claim: Experiment, rules: Rules) -> Figure | None:
         return Figure(
             name,
             svg_bytes(drawing),
-            "A2C on CartPole-v1 with 4 workers that agree after every update of 80 steps, over what they send, all together: "
-            "interquartile means over each line's n seeds. A gossip is evaluated at the average of its copies. All runs have "
-            "the same number of steps: a shorter line sends less.",
+            "The return of A2C over the bytes that all four workers have sent. They synchronise after every update of "
+            "80 steps. Lines are interquartile means over n seeds. All runs take the same number of steps, so a line "
+            "that ends further left sends less.",
             "Learning curves over megabytes, a line for each synchronisation strategy.",
         )
 

@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-import math
 import statistics
 from typing import Any
-
-from matplotlib import pyplot as plt
-from matplotlib.ticker import FuncFormatter
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
@@ -15,16 +11,15 @@ from experiments.planning.study import Study
 from plots.evidence import Judged
 from plots.hosts import (
     Crossing,
-    communication_seconds,
     crossing,
     crossing_of,
     model_seconds,
     share_of_round,
 )
 from plots.records import Record, RecordSet
-from plots.render.blocks import Block, Figure, Paragraph, Row, Table
-from plots.render.drawing import BLUE, GREEN, GREY, SKY, VERMILION, style, svg_bytes
+from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, interval, milliseconds, number, percent, whole
+from plots.render.interval_figure import interval_figure
 from plots.studies import Stated
 from plots.studies.hosts.codecs import codecs_table
 from plots.studies.hosts.scaling import scaling_figure, scaling_table
@@ -65,7 +60,7 @@ def _table(experiment: Experiment, records: RecordSet) -> Table:
     columns = ("bytes", "messages", "measured ms", "95 % interval", "model ms", "measured / model", "of the round")
     return Table(
         experiment.id,
-        "Communication between two hosts: a round of a central learner, an update of split gradients",
+        "Communication between two hosts, per round for a central learner and per update for split gradients",
         ("form", "link", *columns, "steps/s", "n", "model"),
         tuple(_row(experiment, *found) for found in _crossings(experiment, records)),
         frozenset(range(2, 2 + _FIGURES)),
@@ -99,42 +94,10 @@ def _figure(experiment: Experiment, records: RecordSet) -> Figure | None:
     found = [entry for entry in _crossings(experiment, records) if entry[2].why is None]
     if not found:
         return None
-    name, colours = "hosts-communication", dict(zip((form["name"] for form in experiment.parameters["forms"]),
-                                                    (BLUE, VERMILION, SKY, GREEN), strict=False))  # fmt: skip
-    with style(name):
-        drawing, axes = plt.subplots(figsize=(6.4, 4.6))
-        places = []
-        for form, link, own in found:
-            across, up = 1e3 * own.of(model_seconds).value, own.of(communication_seconds).scaled(1e3)
-            places += [across, up.value]
-            if not math.isnan(up.low):
-                axes.plot([across, across], [max(up.low, 1e-3), up.high], color=colours[form["name"]], linewidth=1.2)
-            axes.plot([across], [up.value], "o" if "split" not in form["name"] else "s", color=colours[form["name"]])
-            if form["name"] in ("central", "split"):
-                below = -16 if link["label"] == "1 Gb/s" else -9  # clear of the label of the same link with a delay
-                offset = (6, below) if form["name"] == "central" else (-6, 5)
-                axes.annotate(link["label"], (across, up.value), xytext=offset, textcoords="offset points", fontsize=7.5,
-                              ha="left" if form["name"] == "central" else "right", color=colours[form["name"]])  # fmt: skip
-        ends = [min(places) / 2, max(places) * 2]
-        axes.plot(ends, ends, color=GREY, linewidth=1, linestyle=(0, (4, 3)), zorder=0)
-        for form in experiment.parameters["forms"]:
-            marker = "o" if "split" not in form["name"] else "s"
-            if any(entry[0] is form for entry in found):
-                axes.plot([], [], marker, color=colours[form["name"]], label=form["label"])
-        for set_scale in (axes.set_xscale, axes.set_yscale):
-            set_scale("log")
-        for axis in (axes.xaxis, axes.yaxis):
-            axis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}"))
-        axes.set_xlabel("bytes / bandwidth + messages x delay (ms)")
-        axes.set_ylabel("measured (ms)")
-        axes.legend(fontsize=8.5, loc="upper left")
-        return Figure(
-            name,
-            svg_bytes(drawing),
-            "Communication between two hosts, a round of a central learner or an update of split gradients: measured over "
-            "modelled, with 95 % intervals. On the dashed line the model is right.",
-            "Measured over modelled milliseconds of communication by form and link, on logarithmic axes.",
-        )
+    ratios = []
+    for form, link, own in found:
+        ratios.append((f"{form['label']}, {link['label']}", own.rules.estimates.of("hosts.measured_over_model", own.cell)))
+    return interval_figure("hosts-communication", "measured communication time over the model's", ratios, mark=1)[0]
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
@@ -142,22 +105,16 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     scaling, codecs = study.experiment("D4.hosts_scaling"), study.experiment("D4.hosts_codecs")
     figure, scaled = _figure(experiment, records), scaling_figure(scaling, documents, records)
     return [
-        Paragraph(
-            "D4.communication and D4.scaling with a real network stack and a link of known bandwidth and delay between two "
-            "hosts: the unchanged program under `mpirun`, a rank a host. 'of the round' is communication's share of a round; "
-            "as is, a round's steps cost nothing, so it is an upper bound, and split gradients pay for each of 320 updates of "
-            "2,048 steps. Where `wait` rows have fewer steps a round than the document's 2,048, their share is larger than "
-            "the document's round would have. The model knows neither TCP's slow start after a pause, nor the two further "
-            "delays by which Open MPI asks for room before a message of more than 64 KiB, nor that both directions take turns once "
-            "ranks are out of step, nor the processors' time. The simulation below knows all but the first and the last."
-        ),
+        Paragraph("A row with blocking steps and fewer than 2,048 steps in a round overstates communication's share."),
         stated(experiment),
         _table(experiment, records),
         _links_table(experiment, records),
         *([figure] if figure is not None else []),
+        Heading(3, "Speedup with workers on two hosts"),
         stated(scaling),
         scaling_table(scaling, documents, records),
         *([scaled] if scaled is not None else []),
+        Heading(3, "Compressed gradients over a link"),
         stated(codecs),
         codecs_table(codecs, records),
     ]

@@ -68,7 +68,7 @@ def scaling_figure(experiment: Experiment, documents: Documents, records: Record
     name = "hosts-scaling"
     with style(name):
         drawing, axes = plt.subplots(figsize=(6.4, 4.0))
-        axes.plot(workers, [claimed[count] for count in workers], "x--", color=BLACK, linewidth=1, label="document D4")
+        axes.plot(workers, [claimed[count] for count in workers], "x--", color=BLACK, linewidth=1, label="PPO report")
         for label, colour, speedups in lines:
             shown = [(count, speedup) for count, speedup in zip(workers, speedups, strict=True) if speedup is not None]
             if not shown:
@@ -88,7 +88,7 @@ def scaling_figure(experiment: Experiment, documents: Documents, records: Record
         return Figure(
             name,
             svg_bytes(drawing),
-            "Speedup by workers whose steps wait, with 95 % intervals: on one machine, with half of them behind a link, and as the "
-            "document has it.",
+            "Speedup with blocking steps, and its interval. The workers run on one machine, or half of them run "
+            "behind a link.",
             "Speedup over the serial code by number of workers, for links of two speeds and for one machine.",
         )

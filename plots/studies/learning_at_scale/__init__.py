@@ -7,7 +7,7 @@ from experiments.planning.study import Study
 from experiments.running.tuning import FIRST_SEED
 from plots.evidence import Judged
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Details, Heading, Paragraph
+from plots.render.blocks import Answer, Block, Caveat, Details, Heading, MethodNotes, Paragraph, Question
 from plots.standard.groups import load_warning
 from plots.studies import Stated
 from plots.studies.learning_at_scale import figures, tables
@@ -76,6 +76,7 @@ def _equal_batch_section(results: Results) -> list[Block]:
         ),
         *figures.equal_batch_figure(results),
         tables.ratio_table(results, "equal_batch", title, labels, "together-1"),
+        Heading(3, "Do staggered resets change the final return?"),
         Paragraph(
             "A run with many environments can reach its target before any episode meets the time limit, which leaves "
             "staggering little to change. The runs below have a fixed length, and preset `fast` without tuning. "
@@ -129,14 +130,14 @@ def _test_sections(results: Results, stated: Stated) -> list[Block]:
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     results = Results(study, records)
-    page: list[Block] = [Paragraph(_QUESTION)]
+    page: list[Block] = [Question(_QUESTION)]
     if not any(map(results.settings, results.labels)):
-        return [*page, Paragraph("This study was not run for these records.")]
+        return [*page, Caveat("This study was not run for these records.")]
     critical = critical_batches(results)
     if sentences := answers(results, critical):
-        page.append(Bullets(sentences))
+        page.append(Answer(sentences))
     if warning := load_warning(records, (cell.name for cell in study.cells)):
-        page.append(Paragraph(f"**{warning}**"))
+        page.append(Caveat(f"**{warning}**"))
     return [
         *page,
         *figures.seconds_figure(results),
@@ -145,8 +146,8 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         *_equal_batch_section(results),
         *_lag_section(results),
         *_test_sections(results, stated),
-        Heading(3, "Method"),
-        Bullets(_METHOD),
+        MethodNotes(_METHOD),
+        Heading(3, "Tasks and configurations"),
         tables.tasks_table(results),
         Details("Every configuration, with the seeds that missed", (tables.settings_table(results),)),
     ]

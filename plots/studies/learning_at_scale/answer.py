@@ -48,8 +48,9 @@ def _growth(results: Results) -> str:
     ratios = [*more.values(), *larger.values()]
     if not more or more.keys() != larger.keys() or any(math.isnan(ratio.value) or ratio.faults for ratio in ratios):
         return ""
+    tasks = results.labels[next(iter(more))] if len(more) == 1 else f"{len(more)} tasks"
     return (
-        "With 16 times the environments and the same learning rate, a run needs "
+        f"With 16 times the environments and the same learning rate ({tasks}), a run needs "
         f"{_span(ratio.value for ratio in more.values())} times the steps if the minibatch size stays. "
         f"It needs {_span(ratio.value for ratio in larger.values())} times the steps if the minibatches grow too."
     )

@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterable, Sequence
 
 from plots.comparing.measured import Measured
-from plots.render.blocks import Block, Paragraph, Row, Table
+from plots.render.blocks import Block, Row, Table
 from plots.render.formats import NOTHING, inline, interval, number, percent, whole
 from plots.studies.learning_at_scale.critical_batch import largest_misfit
 from plots.studies.learning_at_scale.projection import REGIMES, checks, fastest_workers, projected_seconds
@@ -45,8 +45,6 @@ def _table(
     name: str, title: str, columns: Sequence[str], rows: list[list[str]], intervals: Iterable[int] = (), texts: int = 1
 ) -> Block:
     """The first `texts` columns are text, and the others are figures."""
-    if not rows:
-        return Paragraph(f"{title}: {_NOT_RUN}.")
     numeric = frozenset(range(texts, len(columns)))
     body = tuple(Row(tuple(row)) for row in rows)
     return Table(f"learning_at_scale.{name}", title, tuple(columns), body, numeric, frozenset(intervals))

@@ -196,19 +196,19 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     coordination = study.experiment("parameter_servers.coordination")
     return [
         Paragraph(
-            "Workers of one table that learn on tables of their own and agree through a server. 'Changes' are of the server's "
-            "table: meetings, merges, or single updates. A meeting uses a transition of every worker, a merge one worker's. "
-            "In the mean a meeting moves a cell as far as one learner's update does, so averaging takes noise away, not bias. "
-            "'Oscillation' is the standard deviation of log10 error about its line, 'lag' the merges by others since a worker "
-            "last received the table. Four workers on two cores are oversubscribed: their updates count, their seconds do not."
+            "'Changes' counts the updates of the server's table. A synchronous update uses one transition from every "
+            "worker, and an asynchronous merge uses one worker's. On average, a synchronous update moves a value as "
+            "far as a single learner's does, so averaging reduces noise but not bias. 'Oscillation' is the standard "
+            "deviation of log10 error about its trend. 'Lag' counts the other workers' merges since a worker last "
+            "received the table. With more workers than cores, counts of updates are valid, but seconds are not."
         ),
         *(stated(study.experiment(name)) for name in ("D2.c1", "D2.c2")),
         servers_table(tabular, "servers", "D2.servers", "Servers of tables, synchronised after every update"),
         *([forms] if forms else []),
         Paragraph(
-            "A worker that merges its whole table brings the cells that it has not touched as they were when it received them, "
-            "and so takes back what others have learned of them since. Updates of single cells keep it "
-            "(`tests/parallel/tabular/tabular_merges_test.cpp` has both by hand)."
+            "A worker that merges its whole table also sends stale values for the entries that it did not update. "
+            "That undoes part of what other workers have learned about those entries. Sending only the updated "
+            "entries avoids this."
         ),
         undone_table(tabular),
         *control_blocks(rules, "parameter_servers.table_gain", server_rows(tabular), "a single learner"),
@@ -231,9 +231,10 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         coordination_table(coordination, tabular),
         Heading(3, "The asynchronous server with A2C"),
         Paragraph(
-            "The same asynchronous server for a network: in memory that processes share, and as ranks of an MPI job that "
-            "serve a range of the parameters each. 'at the server' is worker 0's part of the time of the run. Ranks that "
-            "serve have no core of their own here: a worker waits while it is served."
+            "Here the asynchronous server holds a neural network. It lies either in shared memory, or on MPI ranks "
+            "that each serve a range of the parameters. The column 'at the server' is the share of the run that "
+            "worker 0 spends there. The serving ranks have no cores of their own, and a worker waits while it is "
+            "served."
         ),
         networks_table(tabular),
         passage_table("D2.networks_target", "Time until 475 is held", rules, networks, 475.0),

@@ -115,7 +115,7 @@ def forms_figure(tabular: Tabular) -> Figure | None:
     return Figure(
         name,
         svg,
-        "The error of a random table of 64 pairs, by how 2 workers agree after every update. Lines are medians over seeds, and bands span their errors.",
+        "The error on a random MDP with 64 state-action pairs, by synchronisation strategy. Two workers synchronise after every update. Lines are medians over seeds, and bands span all seeds.",
         "Three panels of the distance to Q* over changes of the table, transitions and seconds, a line for each form.",
     )
 

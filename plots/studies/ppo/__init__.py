@@ -7,7 +7,7 @@ from experiments.planning.study import Study
 from plots import settings
 from plots.evidence import Judged
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Heading, Paragraph
+from plots.render.blocks import Block, Bullets, Caveat, Heading, Paragraph
 from plots.studies import Stated
 from plots.studies.ppo import bits, learning_figures, timing_figures
 from plots.studies.ppo.audit import audit_blocks
@@ -21,7 +21,7 @@ from plots.studies.ppo.speed_tables import speed_tables
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     if not records.calibration:
-        return [Paragraph("Not run: there is no record yet.")]
+        return [Caveat("Not run: there is no record yet.")]
     speed, convergence, scaling, communication = (
         study.experiment(f"D4.{name}") for name in ("speed", "convergence", "scaling", "communication")
     )
@@ -36,9 +36,9 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         stated(speed),
         *speed_tables(speed, documents, records),
         Paragraph(
-            "`W` workers collect; rank 0 collects and learns, except with central inference, where workers only step "
-            "environments and rank 0 computes every action. Split gradients: every worker learns from its own "
-            "environments."
+            "`W` is the number of rollout workers. Rank 0 both collects and learns. With central inference, the workers "
+            "only step their environments, and rank 0 computes every action. With split gradients, every worker "
+            "learns from its own environments."
         ),
         timing_figures.phase_figure(speed, records),
         Heading(3, "Convergence"),

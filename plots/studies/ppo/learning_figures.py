@@ -19,14 +19,14 @@ from plots.studies.ppo.convergence_tables import measured_rows
 from plots.timing import Timing, rate
 
 _CURVES = (
-    ("learning.document-n1", "the report's settings, 1 environment", BLACK),
-    ("learning.document-n4", "the report's settings, 4 environments", GREY),
-    ("learning.d4-n1", "preset d4, 1 environment", BLUE),
-    ("learning.d4-n4", "preset d4, 4 environments", ORANGE),
+    ("learning.document-n1", "the report's settings, 1 environment", BLUE),
+    ("learning.document-n4", "the report's settings, 4 environments", ORANGE),
+    ("learning.d4-n1", "preset d4, 1 environment", GREEN),
+    ("learning.d4-n4", "preset d4, 4 environments", BLACK),
     ("learning.d4-n16", "preset d4, 16 environments", VERMILION),
     ("learning.faithful-n4", "best faithful (the document's design)", SKY),
     ("learning.best-n4", "best with deviations", PURPLE),
-    ("learning.tuned-n16", "preset tuned, 16 environments", GREEN),
+    ("learning.tuned-n16", "preset tuned, 16 environments", GREY),
 )
 # The last two lie on each other where processes and ranks are equally fast: dashes show both.
 _LINES = ((BLUE, "solid"), (ORANGE, "solid"), (VERMILION, (0, (3, 3))))
@@ -111,7 +111,6 @@ def curves_over_seconds(experiment: Experiment, records: RecordSet) -> Figure | 
         return Figure(
             name,
             svg_bytes(drawing),
-            "The same curves over seconds, composed of the steps and the measured steps per second of each mode: as is, the "
-            "learner sets the pace; with a step cost, workers do.",
+            "The same curves over seconds. The seconds are the steps divided by each mode's measured steps/s.",
             "Return of evaluations over composed seconds, at native cost and with blocking steps, by collection mode.",
         )

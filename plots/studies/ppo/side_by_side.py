@@ -146,7 +146,8 @@ def bounds_table(experiment: Experiment, documents: Documents, records: RecordSe
         for one in speedups(experiment, documents, records)
     ]
     for one in transfers(experiment, documents, records, as_share=False):
-        label = f"milliseconds, {one.label}, {one.workers} workers" + ", projected for the link" * is_projected(one)
+        what = one.label.replace("together", "all communication")
+        label = f"milliseconds, {what}, {one.workers} workers" + ", projected for the link" * is_projected(one)
         rows.append(
             Row((label, REGIME_NAMES[one.regime], f"{one.document:.1f}", *_sides(one), one.verdict), bool(one.ours))
         )

@@ -18,17 +18,20 @@ from plots.render.blocks import Figure
 from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
 from plots.render.formats import number
 from plots.timing import Timing, phases, rate, share
+from prl.statistics import Estimate
 
 _WORKERS = (1, 2, 4, 8, 16)
-# Label, cells, their baseline, colour, marker and its size. Later markers are smaller, so that equal rows do not hide.
+# Label, cells, their baseline and colour.
 _FAMILIES = (
-    ("PyTorch: Ray actors", "torch-ray-{}", "torch-single", ORANGE, "D", 7.0),
-    ("PyTorch: vector processes", "torch-parallel-{}", "torch-single", SKY, "P", 7.0),
-    ("prl: MPI", "mpi-{}", "serial", VERMILION, "o", 9.5),
-    ("prl: MPI, all-reduce", "mpi-{}-split", "serial", PURPLE, "s", 5.5),
-    ("prl: processes", "processes-{}", "serial", BLUE, "^", 6.5),
-    ("prl: threads", "threads-{}", "serial", GREEN, "v", 4.0),
+    ("PyTorch: Ray actors", "torch-ray-{}", "torch-single", ORANGE),
+    ("PyTorch: vector processes", "torch-parallel-{}", "torch-single", SKY),
+    ("prl: MPI", "mpi-{}", "serial", VERMILION),
+    ("prl: MPI, all-reduce", "mpi-{}-split", "serial", PURPLE),
+    ("prl: processes", "processes-{}", "serial", BLUE),
+    ("prl: threads", "threads-{}", "serial", GREEN),
 )
+_BAR_WIDTH = 0.14
+Bar = tuple[str, str, Estimate]  # label, colour and speedup
 
 
 def _title(regime: str) -> str:
@@ -47,53 +50,56 @@ def _across(timing: Timing, pattern: str) -> str:
     return hosts_suffix(timing.hosts(pattern.format(workers)) for workers in _WORKERS)
 
 
-def _speedup_line(axes: Axes, timing: Timing, family: tuple[str, str, str, str, str, float]) -> None:
-    label, pattern, baseline, colour, marker, size = family
-    points = []
-    for workers in _WORKERS:
-        cell = pattern.format(workers)
-        speedup = timing.estimates.of("ppo.speedup", cell, baseline)
-        if speedup is not None:
-            points.append((workers, speedup, timing.oversubscribed(cell)))
-    axes.plot([w for w, _, _ in points], [s.value for _, s, _ in points], color=colour, linewidth=1.2, zorder=2)
-    for workers, speedup, over in points:
-        bars = [[max(0.0, speedup.value - speedup.low)], [max(0.0, speedup.high - speedup.value)]]
-        axes.errorbar(
-            [workers], [speedup.value], yerr=None if np.isnan(speedup.low) else bars, fmt=marker, color=colour,
-            markerfacecolor="white" if over else colour, markersize=size, capsize=3, zorder=3,
-        )  # fmt: skip
-    axes.plot([], [], color=colour, marker=marker, label=label + _across(timing, pattern))
+def _speedup_bars(timing: Timing) -> dict[int, list[Bar]]:
+    """By number of workers, without oversubscribed runs and failed checks."""
+    bars: dict[int, list[Bar]] = {}
+    for workers in _WORKERS[1:]:
+        for label, pattern, baseline, colour in _FAMILIES:
+            cell = pattern.format(workers)
+            speedup = timing.estimates.of("ppo.speedup", cell, baseline)
+            if speedup is not None and not speedup.faults and not timing.oversubscribed(cell):
+                bars.setdefault(workers, []).append((label + _across(timing, pattern), colour, speedup))
+    return bars
+
+
+def _speedup_panel(axes: Axes, bars: dict[int, list[Bar]], reported: dict[int, float]) -> None:
+    for at, (workers, group) in enumerate(bars.items()):
+        for index, (label, colour, speedup) in enumerate(group):
+            place = at + _BAR_WIDTH * (index - (len(group) - 1) / 2)
+            axes.bar(place, speedup.value, _BAR_WIDTH, color=colour, label=label)
+            axes.plot([place, place], [speedup.low, speedup.high], color=BLACK, linewidth=1)
+        axes.hlines(reported[workers], at - 0.45, at + 0.45, BLACK, "dashed", linewidth=1.2, label="reported for distributed PPO")
+    axes.axhline(1, color=GREY, linewidth=1)
+    axes.set_xticks(range(len(bars)), map(str, bars))
+    axes.set_xlabel("workers")
+    axes.set_ylim(bottom=0)
+    axes.grid(axis="x", visible=False)
 
 
 def speedup_figure(documents: Documents, records: RecordSet) -> Figure | None:
-    if records.any_record is None:
+    found = {regime: bars for regime in REGIMES if (bars := _speedup_bars(Timing(records, regime)))}
+    if not found:
         return None
     name = "speedup"
-    scaling = documents.rows("D4.scaling")
+    reported = {row["workers"]: row["speedup"] for row in documents.rows("D4.scaling")}
     with style(name):
-        drawing, panels = plt.subplots(1, 3, figsize=(9.6, 4.0), sharey=True, gridspec_kw={"wspace": 0.08})
-        for axes, regime in zip(panels, REGIMES, strict=True):
-            axes.plot(_WORKERS, _WORKERS, color=GREY, linestyle=(0, (4, 3)), linewidth=1.2, label="ideal: W")
-            axes.plot([r["workers"] for r in scaling], [r["speedup"] for r in scaling], color=BLACK, marker="x",
-                      linestyle=(0, (1, 2)), linewidth=1, label="reported")  # fmt: skip
-            for family in _FAMILIES:
-                _speedup_line(axes, Timing(records, regime), family)
-            _doubling_axis(axes)
-            axes.set_yscale("log", base=2)
-            axes.set_title(_title(regime))
-        ticks = [2.0**power for power in range(-8, 6)]
-        panels[0].yaxis.set_major_locator(FixedLocator(ticks))
-        panels[0].yaxis.set_minor_locator(NullLocator())
-        panels[0].yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}"))
+        widths = [len(bars) + 0.5 for bars in found.values()]
+        drawing, (panels,) = plt.subplots(1, len(found), figsize=(9.6, 3.4), squeeze=False, width_ratios=widths)
+        drawing.subplots_adjust(wspace=0.3)
+        legend = {}
+        for axes, (regime, bars) in zip(panels, found.items(), strict=True):
+            _speedup_panel(axes, bars, reported)
+            axes.set_title(_title(regime).replace(" (", "\n("))
+            handles, labels = axes.get_legend_handles_labels()
+            legend.update(zip(labels, handles, strict=True))
         panels[0].set_ylabel("speedup over the single process")
-        handles, labels = panels[2].get_legend_handles_labels()
-        drawing.legend(handles, labels, loc="lower center", ncols=4, bbox_to_anchor=(0.5, -0.16), fontsize=9)
+        drawing.legend(legend.values(), legend.keys(), loc="upper center", ncols=4, bbox_to_anchor=(0.5, -0.03), fontsize=9)
         return Figure(
             name,
             svg_bytes(drawing),
-            "Speedup over the serial code by number of workers and regime, both axes doubling. Bars: 95 % intervals. Hollow: "
-            "more workers than usable cores, which gives no verdict.",
-            "Speedup by workers against ideal and against the document, for steps without cost, busy and waiting steps.",
+            "Speedup over the serial code, with its interval. Each panel has its own scale. Runs with more busy workers "
+            "than cores are left out, as are those that fail a check.",
+            "Speedup by workers beside the reported one, at native cost and with CPU-bound and blocking steps.",
         )
 
 

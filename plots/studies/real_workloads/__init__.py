@@ -19,7 +19,7 @@ from plots.mode_tables import (
     with_interval,
 )
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Heading, Paragraph
+from plots.render.blocks import Block, Bullets, Caveat, Heading
 from plots.render.formats import number, whole
 from plots.render.text import Link
 from plots.rules import Rules, final_return, steps_per_second
@@ -126,7 +126,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     rules = Rules(records, study.name)
     return [
         *standard_blocks(study, records, _special_blocks(study, rules, stated)),
-        Paragraph("The speedups cover the first rounds of training, with an untrained policy."),
+        Caveat("The speedups cover the first rounds of training, with an untrained policy."),
         Bullets((Link("Whole trainings to a target return, with start-up", "whole_training"),)),
         stated(study.experiment("real.speedup")),
         stated(study.experiment("real.convergence")),

@@ -129,8 +129,8 @@ def pool_figure(experiment: Experiment, documents: Documents, records: RecordSet
         return Figure(
             name,
             svg_bytes(drawing),
-            "Where processes begin to pay: speedup of the whole training if a step waits for T, composed of the seconds as is "
-            "and the steps of the busiest worker. Points are measured "
-            "regimes with 95 % intervals, hollow ones with more workers than usable cores.",
+            "The lines project the speedup of a whole training if each step blocks for a time T. They follow from the "
+            "seconds at native cost and the steps of the busiest worker. Points are measurements with 95 % intervals, "
+            "and hollow ones had more workers than cores.",
             "Speedup of 2 and 4 processes over the cost of a step, with the measured regimes as points.",
         )

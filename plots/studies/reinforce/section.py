@@ -24,11 +24,10 @@ def _calibration_text(records: RecordSet) -> str:
     minutes = found["target_seconds"] / 60
     return (
         f"At native cost, the whole serial training of {found['epochs']} epochs and {whole(found['steps'])} steps takes "
-        f"{seconds(found['seconds_without_cost'])}, where the document's takes {number(minutes, 2)} minutes. So `busy` and "
-        f"`wait` charge T = ({whole(found['target_seconds'])} s − that) / {whole(found['steps'])} = "
-        f"{number(1e6 * found['step_cost_seconds'], 4)} µs a step. Totals with a step cost are **composed**: a few epochs and "
-        "a held-out one pay it, all others run as is; the column `held-out` says how far off the held-out epoch was "
-        "predicted."
+        f"{seconds(found['seconds_without_cost'])}, where the document's takes {number(minutes, 2)} minutes. To match that, "
+        f"the emulated rows add T = {number(1e6 * found['step_cost_seconds'], 4)} µs to each step. Only a few epochs pay "
+        "this cost, and the total time is **composed** from them. One more epoch checks that projection, and the column "
+        "`held-out` gives its error."
     )
 
 

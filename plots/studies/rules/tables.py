@@ -159,7 +159,7 @@ def _rate_and_lag(rules: Rules, cell: str) -> tuple[str, ...]:
 
 
 def forms_table(experiment: Experiment, records: RecordSet) -> Table:
-    title = "Gradients in, parameters out: until 475 on CartPole-v1, workers that wait for each other and that do not"
+    title = "Synchronous A2C and asynchronous A3C on CartPole-v1, until a return of 475 is held"
     columns = ("steps/s", "mean lag", "largest lag")
     return _side_by_side("D3.a3c", title, experiment, records, columns, _rate_and_lag)
 

@@ -154,7 +154,7 @@ def stragglers_table(experiment: Experiment, rules: Rules) -> Table:
             rows.append(Row((label, *figures)))
     speeds = ("steps/s", "95 % interval", "over the first", "95 % interval")
     columns = ("schedule", *speeds, "mean lag", "largest lag")
-    return _table("D3.stragglers", "Four workers and what slows them, steps that block for 250 us", columns, rows)
+    return _table("D3.stragglers", "Speed of four workers by schedule and kind of straggler, with steps that block for 250 us", columns, rows)
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
@@ -184,14 +184,14 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         stated(held_back),
         stated(slowest),
         Paragraph(
-            "The adaptive load balancing that D4 leaves to future work, in two forms that stay bitwise identical to the synchronous run. With stealing, "
-            "threads take one environment at a time from those that nobody has begun, so a slow worker takes fewer of them. "
-            "Balanced, environments move between rounds to workers that were measured to be faster, in processes and ranks as "
-            "well. Every worker steps at least one environment, which limits both methods: a worker that is 8 times slower "
-            "takes as long for one environment as the others take for eight. "
-            "DD-PPO's early cut stops the slowest once 60 % of the workers are done, after a quarter of its steps at least (2 "
-            "of 5 here); what it did not take is not counted. A mean with Pareto's tail is not that of a short run: most launches draw less than the mean, and "
-            "a few far more; what counts is how far the schedules are apart at the same draws."
+            "Two forms of load balancing stay bitwise identical to the synchronous run. With work stealing, each "
+            "thread takes the next environment that nobody has started, so a slow worker takes fewer. With balancing, "
+            "environments move between rounds to the workers that were measured to be faster. Every worker steps at "
+            "least one environment, which limits both methods. A worker that is 8 times slower takes as long for one "
+            "environment as the others take for eight. DD-PPO's early cut stops the slowest workers once 60 % of the "
+            "workers are done, but not before they have taken a quarter of their steps. Steps that were cut are not "
+            "counted. Heavy-tailed step times vary widely between short runs, so compare the schedules with each "
+            "other: they draw the same times."
         ),
         stragglers_table(slowest, rules),
         *[figure for figure in figures[1:] if figure is not None],

@@ -72,6 +72,7 @@ def stragglers_figure(experiment: Experiment, rules: Rules) -> Figure | None:
     schedules = [s for s in parameters["schedules"] if rules.seeds(f"stragglers-{s['name']}-slow-8")]
     if not schedules or not rules.seeds(base):
         return None
+    burdens = [burden for burden in burdens if any(rules.seeds(f"stragglers-{s['name']}-{burden['name']}") for s in schedules)]
     name = "schedules-stragglers"
     with style(name):
         drawing, axes = plt.subplots(figsize=(8.6, 3.6))

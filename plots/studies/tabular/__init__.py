@@ -6,14 +6,17 @@ from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.evidence import Judged
 from plots.records import RecordSet
-from plots.render.blocks import Block, Paragraph
+from plots.render.blocks import Block
+from plots.render.interval_figure import interval_figure, labelled_estimates
 from plots.studies import Stated
 from plots.studies.tabular.claims import judge_tabular_claims
-from plots.studies.tabular.tables import tabular_tables
+from plots.studies.tabular.tables import speed_table, tabular_tables
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
-    return [Paragraph("Q* of these tables is known, so learning is measured as an error."), *tabular_tables(records)]
+    speedups = labelled_estimates(speed_table(records))
+    figure = interval_figure("tabular-speedup", "speedup in updates/s over the serial code", speedups, mark=1)
+    return [*figure, *tabular_tables(records)]
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

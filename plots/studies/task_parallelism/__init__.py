@@ -196,9 +196,9 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         return Figure(
             name,
             svg_bytes(drawing),
-            "Steps a second of a set of four models, process starts included, by the way in which the same two cores are shared out: "
-            "median over launches (diamond) with its 95 % interval, and each launch (dots). Grey is serial, blue one kind of "
-            "parallelism, red a hybrid.",
+            "The combined steps/s of four models, with process start-up included. A diamond is the median, its line "
+            "is the interval, and dots are single runs. Grey is serial training, blue is one kind of parallelism, and "
+            "red is a hybrid.",
             "Throughput of training four models, by way of sharing out the cores, where steps wait and where they burn time.",
         )
 
@@ -216,7 +216,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         stated(tasks),
         search_table(tasks, rules),
         *([searches] if searches else []),
-        Heading(3, "D0.c6: ways to share the same cores out"),
+        Heading(3, "D0.c6: ways to divide the same cores among four models"),
         stated(hybrid),
         ways_table(hybrid, rules),
         *([ways] if ways else []),

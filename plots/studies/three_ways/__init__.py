@@ -137,7 +137,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         stated(ways),
         ways_table(ways, rules),
         *([learned] if learned else []),
-        Heading(3, "D3.c8: what distributed sampling and a parameter server spread"),
+        Heading(3, "D3.c8: distributed sampling beside a parameter server"),
         stated(spread),
         spread_table(spread, rules),
         Paragraph(

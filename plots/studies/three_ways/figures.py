@@ -41,8 +41,8 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         return Figure(
             name,
             svg_bytes(drawing),
-            "V-trace in the three ways, the same number of steps: a line for each seed, a dot where it first holds "
-            f"{threshold:.0f} (dashed). A shorter line is a faster way.",
+            f"Each line is one seed of V-trace, and its dot marks where it first holds a return of {threshold:.0f} (dashed). "
+            "All runs take the same number of steps, so a shorter line is a faster run.",
             "Return of evaluations over training seconds, a panel for each of three ways to parallelise.",
         )
 
@@ -81,6 +81,6 @@ def spread_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         return Figure(
             name,
             svg_bytes(drawing),
-            "Where the time of a step goes, by what is spread over the workers (mean over launches): shorter is faster.",
+            "The mean time of an environment step by phase, for each parallel mode. A shorter bar is faster.",
             "Bars of sampling and learning for distributed sampling and a parameter server in each setting.",
         )

@@ -13,7 +13,7 @@ from plots.evidence import Judged
 from plots.mode_tables import setting_sentence
 from plots.rankings import Ranking, whole_trainings
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Heading, Paragraph, Row, Table
+from plots.render.blocks import Block, Bullets, Caveat, Heading, MethodNotes, Paragraph, Row, Table
 from plots.render.formats import NOTHING, number, percent, whole
 from plots.studies import Stated
 from plots.studies.whole_training.quantities import holds_target, target_of
@@ -113,12 +113,12 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     rankings = whole_trainings(records)
     settings = tuple(_setting(records, ranking.baseline) for ranking in rankings if ranking.baseline in records.runs)
     if not settings:
-        return [Paragraph(f"This study was not run. Run `make reproduce ONLY={study.name}`.")]
+        return [Caveat(f"This study was not run. Run `make reproduce ONLY={study.name}`.")]
     labels = ("environment", "parallel mode")
     speed = ("speedup of the whole training", "steady speedup", "start-up, s", "share of evaluation", "n")
     target = ("wall time to target, s", "speedup to target", "steps over the serial run's")
     return [
-        Paragraph(COLUMNS_EXPLAINED),
+        MethodNotes((COLUMNS_EXPLAINED, CHOICE_EXPLAINED)),
         Bullets(settings),
         stated(study.experiment("whole_training.speedup")),
         Table(
@@ -130,7 +130,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
             with_intervals=frozenset({2, 3}),
         ),
         Paragraph(
-            f"{CHOICE_EXPLAINED} Start-up includes the exit, and the time by which the first round exceeds a steady "
+            "Start-up includes the exit, and the time by which the first round exceeds a steady "
             "one. Every mode evaluates on one thread, so evaluation takes a larger share of a faster mode's wall time."
         ),
         Heading(3, "Time to the target, with the luck of the seeds"),

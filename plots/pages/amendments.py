@@ -1,0 +1,57 @@
+"""The page of amendments, which states each once, and their tables by experiment for the CSV files."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+
+from plots.amendments import Amendment, Amendments
+from plots.render.blocks import Block, Bullets, Details, Heading, Paragraph, Row, Table
+from plots.render.formats import NOTHING
+from plots.render.text import Link
+
+AMENDMENTS_TITLE = "Amendments"
+
+
+def amendment_table(experiment: str, amendments: list[Amendment]) -> Table:
+    rows = []
+    for entry in amendments:
+        outcomes = (entry.then or NOTHING, entry.outcome or NOTHING)
+        rows.append(Row((entry.earlier, entry.reason, entry.commit or "after f21396c9", *outcomes)))
+    columns = ("earlier criterion", "why it changed", "commit", "outcome then", "its outcome on these records")
+    return Table(f"{experiment}.amendments", "Amended after data was seen", columns, tuple(rows))
+
+
+def _amendment_blocks(by_experiment: dict[str, Amendment]) -> list[Block]:
+    stated = next(iter(by_experiment.values()))
+    parts = {
+        "Earlier criterion": stated.earlier,
+        "Why it changed": stated.reason,
+        "Commit": stated.commit,
+        "Outcome at that time": stated.then,
+        "Another verdict by the earlier criterion": ", ".join(
+            name for name, entry in by_experiment.items() if entry.changes_verdict
+        ),
+    }
+    blocks: list[Block] = [
+        Heading(3, "The method of all studies" if stated.general else ", ".join(by_experiment)),
+        Bullets(tuple(f"**{label}:** {text}" for label, text in parts.items() if text)),
+    ]
+    if outcomes := tuple(f"**{name}:** {entry.outcome}" for name, entry in by_experiment.items() if entry.outcome):
+        blocks.append(Details("These records, judged by the earlier criterion", (Bullets(outcomes),)))
+    return blocks
+
+
+def amendments_page(amendments: Amendments) -> list[Block]:
+    distinct: dict[tuple[str, ...], dict[str, Amendment]] = defaultdict(dict)
+    for experiment, entries in sorted(amendments.items()):
+        for entry in entries:
+            distinct[entry.earlier, entry.reason, entry.commit, entry.then][experiment] = entry
+    return [
+        Heading(1, AMENDMENTS_TITLE),
+        Bullets((Link("Back to the overview", "report"),)),
+        Paragraph(
+            "An amendment is a change to a criterion or a setting that was made after its data had been seen. "
+            "Each stands under the claims and tables that it affects."
+        ),
+        *(block for by_experiment in distinct.values() for block in _amendment_blocks(by_experiment)),
+    ]

@@ -1,0 +1,48 @@
+"""Takes the rows that did not run out of a page's tables, and sums them up in one sentence."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from dataclasses import replace
+
+from plots.render.blocks import Block, Details, Paragraph, Row, Table, all_blocks
+
+_NOT_RUN = re.compile(r"(?:0, )?not run(?:[:,] (?P<reason>.*))?", re.DOTALL)
+_TOO_FEW_CORES = re.compile(r"\d+ workers that .* on \d+ cores?")
+
+
+def _reason(row: Row) -> str | None:
+    """None for a row that ran, and empty for one that does not say why it did not."""
+    if not row.measured:
+        for cell in reversed(row.cells):
+            if found := _NOT_RUN.fullmatch(str(cell)):
+                return _TOO_FEW_CORES.sub("more busy workers than cores", found["reason"] or "")
+    return None
+
+
+def without_rows_not_run(blocks: Iterable[Block]) -> list[Block]:
+    """A table or a fold that has nothing left goes too."""
+    kept: list[Block] = []
+    for block in blocks:
+        if isinstance(block, Table):
+            if rows := tuple(row for row in block.rows if _reason(row) is None):
+                kept.append(replace(block, rows=rows))
+        elif isinstance(block, Details):
+            if inside := without_rows_not_run(block.blocks):
+                kept.append(replace(block, blocks=tuple(inside)))
+        else:
+            kept.append(block)
+    return kept
+
+
+def not_run_blocks(blocks: Iterable[Block]) -> list[Block]:
+    rows = [row for block in all_blocks(blocks) if isinstance(block, Table) for row in block.rows]
+    reasons = [reason for reason in map(_reason, rows) if reason is not None]
+    if not reasons:
+        return []
+    count = "one row that was" if len(reasons) == 1 else f"{len(reasons)} rows that were"
+    sentence = f"This page omits {count} not run"
+    if distinct := "; ".join(dict.fromkeys(filter(None, reasons))):
+        sentence += f" ({distinct})"
+    return [Paragraph(f"{sentence}.")]

@@ -1,0 +1,62 @@
+"""The shape of every study's page: question, answer, one figure, one table, method, commands, and the rest folded."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TypeVar
+
+from plots.pages.not_run import without_rows_not_run
+from plots.render.blocks import Answer, Block, Caveat, Details, Figure, Heading, MethodNotes, Question, Table
+
+_Kind = TypeVar("_Kind")
+_SECTION_LEVEL = 3
+
+
+@dataclass(frozen=True)
+class Shape:
+    opening: list[Block]
+    results: list[Block]
+    method: list[Block]
+    further: list[Block]
+
+
+def _all(blocks: Sequence[Block], kind: type[_Kind]) -> list[_Kind]:
+    return [block for block in blocks if isinstance(block, kind)]
+
+
+def _folded(blocks: Sequence[Block]) -> list[Block]:
+    """One fold under each heading. That of a subsection also names its section."""
+    section = "The main experiment"
+    parts: list[tuple[str, list[Block]]] = [(section, [])]
+    for block in blocks:
+        if not isinstance(block, Heading):
+            parts[-1][1].append(block)
+        elif block.level <= _SECTION_LEVEL:
+            section = block.text
+            parts.append((section, []))
+        else:
+            parts.append((f"{section}: {block.text.lower()}", []))
+    folds: list[Block] = []
+    for title, inside in parts:
+        kept = without_rows_not_run(inside)
+        nothing_ran = _all(inside, Table) and not _all(kept, Table) and not _all(kept, Figure)
+        if kept and not nothing_ran:
+            folds.append(Details(title, tuple(kept)))
+    return folds
+
+
+def shaped(section: Sequence[Block], figure: str = "", table: str = "") -> Shape:
+    """The first question counts. Where the named figure or table is missing, the first one takes its place."""
+    figures = sorted(_all(section, Figure), key=lambda block: block.name != figure)
+    tables = [block for block in _all(section, Table) if without_rows_not_run([block])]
+    tables.sort(key=lambda block: block.id != table)
+    shown: list[Block] = [*figures[:1], *tables[:1]]
+    sentences = tuple(item for block in _all(section, Answer) for item in block.items)
+    answer = Answer(sentences or ("These records do not answer this question.",))
+    opening: list[Block] = [*_all(section, Question)[:1], answer, *dict.fromkeys(_all(section, Caveat))]
+    notes = tuple(item for block in _all(section, MethodNotes) for item in block.items)
+    method: list[Block] = [Heading(2, "Method"), MethodNotes(notes)] if notes else []
+    rest = [block for block in section if not isinstance(block, Question | Answer | Caveat | MethodNotes)]
+    further = _folded([block for block in rest if block not in shown])
+    return Shape(opening, without_rows_not_run(shown), method, further)

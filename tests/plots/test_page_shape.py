@@ -1,0 +1,94 @@
+"""The common shape of the studies' pages, on the records of a release."""
+
+import math
+from dataclasses import replace
+from unittest import mock
+
+import pytest
+from program import ROOT
+
+from experiments.planning.study import load_studies
+from plots.amendments import Amendment
+from plots.comparing.measured import Measured
+from plots.evidence import Evidence, Judged
+from plots.material import gather
+from plots.pages.amendments import amendments_page
+from plots.pages.outline import PLACE, Outline, findings, outlines
+from plots.pages.overview import overview_blocks
+from plots.pages.study import build_page
+from plots.pages.verdict_table import deciding_evidence
+from plots.render.blocks import Answer, Figure, Heading, Listing, MethodNotes, Question, Table, all_blocks
+from plots.render.markdown import render_markdown
+from plots.verdicts import Kind, Verdict
+
+AMENDMENT = Amendment("an earlier threshold", "a reason", "", "", "", changes_verdict=False, general=False)
+AMENDMENTS = {"D4.c1": [AMENDMENT], "D4.speed": [AMENDMENT]}
+
+
+@pytest.fixture(scope="module")
+def material():
+    return gather(ROOT / "tests/released/4d877aed/records")
+
+
+@pytest.fixture(scope="module")
+def pages(material):
+    with mock.patch("matplotlib.figure.Figure.savefig"):
+        return {study.name: build_page(material, AMENDMENTS, study) for study in material.studies}
+
+
+def rows_of(blocks):
+    return [row for block in all_blocks(blocks) if isinstance(block, Table) for row in block.rows]
+
+
+def test_every_page_has_each_part_at_most_once_and_in_order(pages):
+    order = [Question, Answer, Figure, Table, MethodNotes, Listing]
+    for name, page in pages.items():
+        kinds = [type(block) for block in page.shown]
+        assert kinds[:3] == [Heading, Question, Answer], name
+        assert [kind for kind in kinds if kind in order] == [kind for kind in order if kind in kinds], name
+
+
+def test_only_rows_that_did_not_run_leave_the_page_and_they_stay_in_its_files(material):
+    runs = {cell: own for cell, own in material.records.runs.items() if cell != "wait.mpi-4"}
+    records = replace(material.records, runs=runs, missing=material.records.missing | {"wait.mpi-4": "out of memory"})
+    with mock.patch("matplotlib.figure.Figure.savefig"):
+        page = build_page(replace(material, records=records), {}, material.study_of("D4.speed"))
+    assert render_markdown(page.shown).count("out of memory") == 1
+    assert "out of memory" in str(rows_of(page.exported))
+    assert {row for row in rows_of(page.exported) if row.measured} <= set(rows_of(page.shown))
+
+
+def test_an_amendment_is_stated_once_and_keeps_its_files(pages):
+    assert render_markdown([*pages["ppo"].shown, *amendments_page(AMENDMENTS)]).count(AMENDMENT.earlier) == 1
+    assert sum(AMENDMENT.earlier in row.cells for row in rows_of(pages["ppo"].exported)) == len(AMENDMENTS)
+
+
+def test_a_finding_needs_a_sound_estimate():
+    outline = Outline(findings=["{speedup:a/b}"])
+    estimate = Measured(1.5, 1.25, 1.75, 9, id="mine.speedup:a/b")
+    assert findings(outline, "mine", [estimate]) == ["1.50 [1.25, 1.75]"]
+    for change in ({"faults": ("too fast",)}, {"value": math.inf}, {"id": "other.speedup:a/b"}):
+        assert findings(outline, "mine", [replace(estimate, **change)]) == []
+
+
+def test_findings_name_estimates_that_their_study_declares():
+    studies = {study.name: study for study in load_studies()}
+    for name, outline in outlines().items():
+        cells = [cell.name for cell in studies[name].cells]
+        declared = set()
+        for entry in studies[name].comparisons:
+            for row in entry.rows(cells):
+                declared.add(f"{entry.id}:{'/'.join(filter(None, row))}".replace(f"{name}.", ""))
+        assert {place["id"] for place in PLACE.finditer(" ".join(outline.findings))} <= declared
+
+
+def test_a_verdict_stands_beside_evidence_that_gives_it():
+    met, missed = (Evidence("", "", "1", "", 5, Verdict(kind)) for kind in (Kind.CONFIRMED, Kind.REFUTED))
+    for kind, expected in ((Kind.REFUTED, [missed]), (Kind.MIXED, [met, missed]), (Kind.NOT_COMPARABLE, [])):
+        assert deciding_evidence(Judged("", "", Verdict(kind), "", (met, missed))) == expected
+
+
+@pytest.mark.parametrize("study", ["workers", "learning_at_scale"])
+def test_the_first_page_has_the_figure_of(material, study):
+    figure = Figure(outlines()[study].figure, b"", "", "")
+    assert figure in overview_blocks(material, {}, {figure.name: figure})
