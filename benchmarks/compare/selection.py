@@ -79,7 +79,9 @@ _COMPARISONS = {
     "EnvPool": [
         Comparison(
             "stepping HalfCheetah-v5, 8 environments",
-            Stepping("simulator_stepping", "simulator/step/HalfCheetah-v5/environments:8/workers:2/sync:1", "2 workers"),
+            Stepping(
+                "simulator_stepping", "simulator/step/HalfCheetah-v5/environments:8/workers:2/sync:1", "2 workers"
+            ),
             8000,
             "step --environment HalfCheetah-v5 --environments 8",
             {"1 thread": "--threads 1", "2 threads": "--threads 2"},
@@ -92,7 +94,7 @@ _COMPARISONS = {
             Stepping(
                 "simulator_stepping", "simulator/step/gym:LunarLander-v3/environments:8/workers:2/sync:1", "2 workers"
             ),
-            4096,
+            2048,
             "step --environment LunarLander-v3 --environments 8",
             {"SyncVectorEnv": "--form sync", "AsyncVectorEnv": "--form async"},
             cores=2,

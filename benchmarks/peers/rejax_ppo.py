@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import argparse
-import sys
-from pathlib import Path
 
 import jax
 from rejax import PPO
 
 from benchmarks.peers.command_line import Document, Work, run_peer
 from benchmarks.peers.equal_ppo import BATCHES, EPOCHS, HIDDEN
+from benchmarks.peers.jax_cache import keep_compiled_programs
 from benchmarks.peers.training import CountedRounds
 
 # A call has so many steps, so that Python's share is nothing.
@@ -19,9 +18,7 @@ STEPS_OF_A_CALL = 65_536
 
 def train(arguments: argparse.Namespace) -> Document:
     """`--form` names the activation."""
-    # A comparison launches this program many times, and compiling takes longer than all rounds of a launch.
-    jax.config.update("jax_compilation_cache_dir", str(Path(sys.prefix) / "compiled"))
-    jax.config.update("jax_persistent_cache_min_compile_time_secs", 0)
+    keep_compiled_programs()
     (environments,) = arguments.environments
     batches = BATCHES[environments]
     steps = environments * batches.steps

@@ -8,6 +8,7 @@ import jax
 from sbx import SAC
 
 from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.jax_cache import keep_compiled_programs
 from benchmarks.peers.training import CountedRounds
 
 STEPS = 128
@@ -16,6 +17,7 @@ UPDATES_AT_ONCE = 32
 
 
 def sac(arguments: argparse.Namespace) -> Document:
+    keep_compiled_programs()
     model = SAC(
         "MlpPolicy",
         arguments.environment,
@@ -26,6 +28,8 @@ def sac(arguments: argparse.Namespace) -> Document:
         seed=arguments.seed,
     )
     steps = arguments.steps_per_round or STEPS
+    # The second call can compile too, and a round may have only one.
+    model.learn(UPDATES_AT_ONCE)
     rounds = CountedRounds()
     for _ in range(arguments.rounds + 1):
         model.learn(steps, reset_num_timesteps=False)
