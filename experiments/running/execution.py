@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import math
 import os
 import sys
@@ -19,7 +18,7 @@ from typing import Any
 
 from experiments.machine.build import Build
 from experiments.machine.hosts import command_across
-from experiments.running.freshness import RecordError, check_provenance, is_fresh, read_measurement, remove_stale
+from experiments.running.freshness import RecordError, append_fields, check_provenance, is_fresh, read_measurement, remove_stale
 from experiments.planning.runs import THEN, Run, Stage
 from experiments.running.progress import Progress, warn
 from experiments.running.sittings import compared_cells, to_repeat
@@ -308,7 +307,7 @@ class Execution:
         if run.hosts and len(record.get("hosts", run.hosts)) != len(run.hosts):
             return f"its ranks were to span {len(run.hosts)} hosts, but ran on {len(record['hosts'])}"
         if seen:
-            written.write_text(json.dumps({**record, **seen}, indent=1) + "\n", encoding="utf-8")
+            append_fields(written, seen)
         final = self.records / run.record
         written.replace(final)
         remove_stale(final, self.kept)

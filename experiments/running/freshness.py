@@ -108,9 +108,16 @@ def remove_stale(path: Path, kept: Container[str] = ()) -> None:
     """Removes the records that `path`, just written, replaces: same cell and replicate, another hash, not `kept`."""
     stem = path.name[: -len("-.json") - _HASH_LENGTH]
     pattern = re.compile(rf"{re.escape(stem)}-[0-9a-f]{{{_HASH_LENGTH}}}\.json")
-    for other in path.parent.iterdir():
-        if other.name != path.name and pattern.fullmatch(other.name) and other.name not in kept:
-            other.unlink()
+    for name in filter(pattern.fullmatch, os.listdir(path.parent)):
+        if name != path.name and name not in kept:
+            path.with_name(name).unlink()
+
+
+def append_fields(path: Path, fields: dict[str, Any]) -> None:
+    """Adds to a record's text, because encoding thousands of rounds again can take longer than training them."""
+    members = path.read_text(encoding="utf-8").rstrip().removesuffix("}").rstrip()
+    added = json.dumps(fields, indent=1).removeprefix("{")
+    path.write_text(f"{members},{added}\n", encoding="utf-8")
 
 
 def write_json(path: Path, data: dict[str, Any]) -> None:
