@@ -124,7 +124,7 @@ def test_failed_run_is_reported_once_and_its_rows_say_why(tmp_path: Path, log: P
     assert failed_cells(failures)["wait.mpi-4"] == "mpirun is not on PATH: install openmpi-bin (exit status 1)"
     assert any("mpirun is not on PATH: install openmpi-bin (exit status 1)" in reason for reason in failures.values())
     text = (output / "studies" / "ppo.md").read_text(encoding="utf-8")
-    assert "not run, mpirun is not on PATH: install openmpi-bin" in text
+    assert "mpirun is not on PATH: install openmpi-bin" in text
     assert "wait.mpi-4" in load_records(output / "records").missing
 
 

@@ -36,7 +36,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         stated(speed),
         *speed_tables(speed, documents, records),
         Paragraph(
-            "`W` is the number of rollout workers. Rank 0 both collects and learns. With central inference, the workers "
+            "`W` is the number of rollout workers. Rank 0 both collects and learns. With central inference, workers "
             "only step their environments, and rank 0 computes every action. With split gradients, every worker "
             "learns from its own environments."
         ),
