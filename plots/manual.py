@@ -70,7 +70,7 @@ def libraries(folder: Path) -> list[Block]:
     title = "The speed of prl and of other libraries at the same work"
     table = Table("libraries", title, columns, tuple(rows), frozenset({2, 3, 4, 5}))
     versions = Bullets(tuple(map(_versions, documents)))
-    return [table, _origin(documents), Details("The libraries' versions", (versions,))]
+    return [table, _origin(documents), Details("Versions of the libraries", (versions,))]
 
 
 def overheads(folder: Path) -> list[Block]:
