@@ -170,5 +170,5 @@ def what_pays_blocks(records: RecordSet) -> list[Block]:
         "from runs whose steps take a tenth of the time."
     )
     won = sum(any(way.kind is Kind.CONFIRMED for way in situation.ways) for situation in found)
-    answer = Answer((f"In {won} of the {len(found)} situations below, a parallel mode had clearly more steps/s than its baseline.",))
+    answer = Answer((f"A parallel mode was shown to have more steps/s than its baseline in {won} of {len(found)} measured situations.",))
     return [answer, MethodNotes((text,)), what_pays_figure(found), what_pays_table(found)]

@@ -163,11 +163,13 @@ def _figure(experiment: Experiment, documents: Documents, records: RecordSet) ->
                     speedups = own_speedups(as_is, own, updates, _SCALES[network])
                     panels[2].plot(list(speedups), list(speedups.values()), look, color=_COLOURS[form])
         for (network, title), look in zip(_NETWORKS, ("-", ":", "--", "-."), strict=True):
-            panels[2].plot([], [], look, color=GREY, label=title)
+            if any(simulated(records, f"{form}-{network}") for form in found):
+                panels[2].plot([], [], look, color=GREY, label=title)
         titles = ("document's round, steps that wait", "own minibatches, native cost", "own minibatches: network and link")
         for axes, title in zip(panels, titles, strict=True):
             _decorate(axes, title, 1024 if any(1024 in own for own in found.values()) else 256)
-            axes.legend(fontsize=7.5, loc="upper left")
+            if axes.get_legend_handles_labels()[0]:
+                axes.legend(fontsize=7.5, loc="upper left")
         panels[0].set_ylabel("predicted speedup in steps/s")
         return Figure(
             name,

@@ -141,11 +141,12 @@ def synchronous_forms_figure(tabular: Tabular) -> Figure | None:
 
 def sizes_figure(tabular: Tabular) -> Figure | None:
     forms = (("shared", "one shared table"), ("merge", "merged, rate 1/2"), ("average", "averaged"))
-    if not any(tabular.runs(f"limits-{form}-{size}") for form, _ in forms for size in STEP_SIZES):
+    forms = [(form, title) for form, title in forms if any(tabular.runs(f"limits-{form}-{size}") for size in STEP_SIZES)]
+    if not forms:
         return None
     name = "servers-step-sizes"
     with style(name):
-        drawing, panels = plt.subplots(1, 3, figsize=(11.4, 3.6), sharey=True, gridspec_kw={"wspace": 0.3})
+        drawing, (panels,) = plt.subplots(1, len(forms), figsize=(3.8 * len(forms), 3.6), sharey=True, squeeze=False, gridspec_kw={"wspace": 0.3})
         for axes, (form, title) in zip(panels, forms, strict=True):
             ends = []
             for size, (text, colour) in STEP_SIZES.items():

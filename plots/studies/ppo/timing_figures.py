@@ -186,7 +186,7 @@ def phase_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
         panels[-1].set_xlabel("share of a round on rank 0 (%), its speed to the right")
         handles = [Rectangle((0, 0), 1, 1, color=colour) for _, colour in _PHASES]
         names = ["collect", "wait for a peer", "transfer", "learn"]
-        drawing.legend(handles, names, loc="upper center", ncols=4, bbox_to_anchor=(0.5, 0.925), fontsize=9)
+        drawing.legend(handles, names, loc="lower center", ncols=4, bbox_to_anchor=(0.5, 0.92), fontsize=9)
         return Figure(
             name,
             svg_bytes(drawing),
