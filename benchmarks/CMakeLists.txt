@@ -16,11 +16,21 @@ add_library(prl_torch_policy STATIC micro/support/torch_policy.cpp)
 target_precompile_headers(prl_torch_policy REUSE_FROM prl_torch_library)
 target_link_libraries(prl_torch_policy PUBLIC prl_core PRIVATE prl_torch)
 
+# The headers that most benchmarks include, compiled once.
+file(CONFIGURE OUTPUT headers.cpp CONTENT "")
+add_library(prl_benchmark_headers OBJECT headers.cpp)
+target_link_libraries(prl_benchmark_headers PRIVATE prl_settings benchmark::benchmark)
+target_precompile_headers(prl_benchmark_headers PRIVATE ${prl_standard_headers} <filesystem> <benchmark/benchmark.h>)
+
 # prl_add_benchmark(NAME LIBRARY...): the program of benchmarks/NAME.cpp.
 function(prl_add_benchmark path)
   get_filename_component(name ${path} NAME)
   add_executable(${name} ${path}.cpp)
   target_link_libraries(${name} PRIVATE prl_benchmark ${ARGN})
+  # These two libraries add compiler options, which a precompiled header would have to share.
+  if(NOT "prl_torch" IN_LIST ARGN AND NOT "prl_environment_loops" IN_LIST ARGN)
+    target_precompile_headers(${name} REUSE_FROM prl_benchmark_headers)
+  endif()
 endfunction()
 
 prl_add_benchmark(micro/codecs)
