@@ -130,21 +130,49 @@ endforeach()
 # The program itself and the Python side.
 add_test(NAME include_layers
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_include_layers.py ${CMAKE_SOURCE_DIR})
-# Most tests of the program wait for its start-up and its messages, and hold no times against each other: several files at a
-# time, but for the one that limits how many processes its user may have.
+
 function(prl_add_pytest name)
-  add_test(NAME pytest_${name} COMMAND ${Python3_EXECUTABLE} -m pytest -q -p no:cacheprovider ${ARGN}
+  add_test(NAME pytest_${name} COMMAND ${Python3_EXECUTABLE} -m pytest -q -p no:cacheprovider --durations=100 ${ARGN}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(pytest_${name} PROPERTIES TIMEOUT 1800 RUN_SERIAL ON ENVIRONMENT "PRL_BUILD_DIR=${CMAKE_BINARY_DIR}")
+  set_tests_properties(pytest_${name} PROPERTIES TIMEOUT 3600 ENVIRONMENT "PRL_BUILD_DIR=${CMAKE_BINARY_DIR}")
 endfunction()
-set(prl_alone tests/cli/faults/test_process_limit.py)
+
+# These count all processes of a user, or all network namespaces of the machine, so nothing may run beside them.
+set(prl_counts_processes tests/cli/faults/test_process_limit.py)
+set(prl_counts_namespaces tests/cli/modes/test_hosts.py::test_nothing_is_left_however_it_ends)
+prl_add_pytest(process_limit ${prl_counts_processes})
+prl_add_pytest(namespaces ${prl_counts_namespaces})
+set_tests_properties(pytest_process_limit pytest_namespaces PROPERTIES RUN_SERIAL ON)
+
+# The long groups follow all tests above. They often wait for a program, so two groups run at a time, with more workers
+# than cores.
+get_directory_property(prl_short_tests TESTS)
 include(ProcessorCount)
 ProcessorCount(prl_cores)
-math(EXPR prl_cores_and_one "${prl_cores} + 1")
-prl_add_pytest(python -n ${prl_cores} --dist loadfile tests/python tests/experiments tests/plots tests/tools)
-prl_add_pytest(cli -n ${prl_cores_and_one} --dist loadfile --ignore ${prl_alone} tests/cli)
-prl_add_pytest(process_limit ${prl_alone})
-prl_add_pytest(benchmarks -n ${prl_cores} --dist loadfile tests/benchmarks)
-if(PRL_NATIVE AND CMAKE_BUILD_TYPE STREQUAL "Release")
-  prl_add_pytest(package -n 2 --dist loadfile tests/package)
+if(prl_cores LESS 2)
+  set(prl_half_of_cores 1)
+else()
+  math(EXPR prl_half_of_cores "${prl_cores} / 2")
 endif()
+math(EXPR prl_cores_and_one "${prl_cores} + 1")
+math(EXPR prl_half_and_one "${prl_half_of_cores} + 1")
+
+# prl_add_long_pytest(NAME COST ARGUMENT...): the group with the highest cost, roughly its CPU seconds, starts first.
+function(prl_add_long_pytest name cost)
+  prl_add_pytest(${name} --dist loadfile ${ARGN})
+  set_tests_properties(pytest_${name} PROPERTIES COST ${cost} PROCESSORS ${prl_half_of_cores} DEPENDS "${prl_short_tests}")
+endfunction()
+# xdist would leave the files with the fewest tests to the end, and some of those take longest.
+prl_add_long_pytest(cli 1000 -n ${prl_cores_and_one} --no-loadscope-reorder
+  --ignore ${prl_counts_processes} --deselect ${prl_counts_namespaces} tests/cli)
+prl_add_long_pytest(python 300 -n ${prl_half_and_one} tests/python tests/experiments tests/plots tests/tools)
+if(PRL_NATIVE AND CMAKE_BUILD_TYPE STREQUAL "Release")
+  prl_add_long_pytest(package 150 -n 2 tests/package)
+endif()
+prl_add_long_pytest(benchmarks 70 -n ${prl_half_and_one} tests/benchmarks)
+
+# Tests start some thousand interpreters, which would each compile the same modules. All ranks are on this host, so
+# Open MPI need not search for network hardware at each launch.
+get_directory_property(prl_all_tests TESTS)
+set_tests_properties(${prl_all_tests} PROPERTIES
+  ENVIRONMENT_MODIFICATION "PYTHONDONTWRITEBYTECODE=unset:;OMPI_MCA_pml=set:ob1")
