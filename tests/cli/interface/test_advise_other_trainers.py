@@ -9,7 +9,7 @@ from program import PRL, ROOT, expect_usage_error, run
 from scripted_clock import ScriptedClock
 
 import prl
-from prl.advice import command, other_trainers
+from prl.advice import command, other_trainers, race
 from prl.advice.answer import text
 from prl.advice.other_trainers import subject_of
 from prl.advice.page import page
@@ -30,6 +30,7 @@ def test_blocking_steps_get_subprocesses_and_code_that_runs(tmp_path, monkeypatc
     ScriptedClock(monkeypatch)
     monkeypatch.setattr(other_trainers, "_KEPT_AFTER_PASS", (1,))
     monkeypatch.setattr(other_trainers, "_MOST_FRESH_PAIRS", 1)
+    monkeypatch.setattr(race, "FEWEST_LAUNCHES", 1)
     monkeypatch.setenv("PRL_PROGRAM", str(PRL))
     options = f"--env {ENVIRONMENTS}:sleeper --n_envs 8 --n_steps 8 --n_epochs 1 --steps 128 --budget 60s --json"
     assert command.main(["--for", trainer, *options.split(), "--python", sys.executable]) == 0

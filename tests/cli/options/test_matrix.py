@@ -119,9 +119,10 @@ def test_a_gpu_is_named_or_its_absence_explained(tmp_path: Path) -> None:
 def test_people_see_the_same(tmp_path: Path) -> None:
     text = run(["list", "--reasons"], tmp_path).output
     standard = {"lock-step": "sync", "free-running": "async"}  # the JSON keeps the released values
+    lines = {tuple(line.split()[:6]): line for line in text.splitlines()}
     for cell in LIST["cells"]:
         words = ["+" if cell["available"] else "-", *(standard.get(cell[part], cell[part]) for part in PARTS)]
-        assert any(line.split()[:6] == words and cell["reason"] in line for line in text.splitlines())
+        assert cell["reason"] in lines[tuple(words)]
     text = run(["list"], tmp_path).output
     for named in (*LIST["environments"], *LIST["presets"], *LIST["known_names"]):
         assert named["name"] in text
