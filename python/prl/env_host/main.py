@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import faulthandler
+import gc
 import os
 import signal
 import sys
@@ -80,6 +81,8 @@ def prepare_process() -> None:
 def make_batch(
     name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack
 ) -> Batch | AtariBatch | VectorBatch:
+    # NumPy and Gymnasium stay until the exit, and searching their objects for garbage takes a fifth of a short run.
+    gc.disable()
     # Imported here, so that a missing package is reported like any other error.
     from prl.env_host.atari import AtariBatch
     from prl.env_host.batch import Batch
@@ -88,6 +91,8 @@ def make_batch(
     from prl.env_host.unseeded_generators import start_noting, watch_global_seeds
     from prl.env_host.vector_batch import VectorBatch
 
+    gc.freeze()
+    gc.enable()
     answer("P")
     setting, arguments = split_words(arguments)
     first = setting.first_index
