@@ -162,7 +162,7 @@ def main(arguments: list[str] | None = None) -> int:
         return 2
     for name, folder, data in zip("AB", folders, (a, b), strict=True):
         machine = f"{data['machine']['cpu']}, {data['machine']['usable_cores']} cores"
-        commit = data["build"].get("commit", "unknown")[:8]
+        commit = data["build"].get("commit", "unknown")
         print(plain(literal(f"{name}: {folder} ({machine}, profile {data['profile']}, commit {commit})")))
     for name, material in zip("AB", materials, strict=True):
         if stale := stale_text(material.records):
