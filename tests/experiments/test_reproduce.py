@@ -146,6 +146,7 @@ def test_a_failure_is_named_and_is_the_exit_status(
     task = small_task(tmp_path / "results", FEW_CELLS[:3], launches=1)
     monkeypatch.setattr("experiments.reproduce.load_task", lambda _: task)
     monkeypatch.setattr("experiments.reproduce.report", lambda *_, **__: None)
+    monkeypatch.setattr("experiments.running.execution.RUN_LIMIT", 1.0)  # other tests keep the machine busy
     assert main([]) == 1
     assert capsys.readouterr().err == f"reproduce: pendulum_optimum failed: {OPTIMUM_MISSING}\n"
 
