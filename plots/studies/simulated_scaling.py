@@ -171,12 +171,16 @@ def _figure(experiment: Experiment, documents: Documents, records: RecordSet) ->
             if axes.get_legend_handles_labels()[0]:
                 axes.legend(fontsize=7.5, loc="upper left")
         panels[0].set_ylabel("predicted speedup in steps/s")
+        third_panel = " The third panel repeats the second for other sizes of the network and other links."
+        if not any(simulated(records, f"{form}-{network}") for form in found for network, _ in _NETWORKS[1:]):
+            panels[2].remove()
+            third_panel = ""
         return Figure(
             name,
             svg_bytes(drawing),
             "Predicted speedup when each host has a link of 10 Gb/s to one switch. The dashed grey line is linear "
-            "speedup. The right panel varies the network's size and the link, in the colours of the middle panel. In "
-            "those two panels the batch grows with the workers, so more steps/s need not mean faster learning.",
+            "speedup. In the second panel the batch grows with the workers, so more steps/s need not mean faster "
+            f"learning.{third_panel}",
             "Predicted speedup by workers, strategy, network size and bandwidth, on logarithmic axes.",
         )
 

@@ -80,6 +80,13 @@ def test_the_first_page_is_short_and_no_link_is_broken(reference, tmp_path, monk
             assert path.is_file() and (not anchor or f'id="{anchor}"' in path.read_text()), (page, target, anchor)
 
 
+def test_the_reference_is_from_one_clean_commit_and_fails_no_check(reference):
+    records = [record for runs in reference.records.runs.values() for record in runs.values()]
+    (commit,) = {record["provenance"]["commit"] for record in records}
+    assert re.fullmatch("[0-9a-f]+", commit)
+    assert [estimate.id for estimate in reference.estimates if estimate.faults] == []
+
+
 def test_the_tables_of_a_whole_run_fit_a_terminal(reference):
     assert max(map(len, terminal_text(reference).splitlines())) <= 100
 

@@ -62,7 +62,7 @@ def speedup_answer(timing: Timing, workers: int, reported: float) -> str:
     if learning and limit < reported:
         text += (
             f" Without the report's GPU, PyTorch spends {percent(learning.value)} of a serial round learning, "
-            f"so Amdahl's law limits it to {number(limit)}."
+            f"so Amdahl's law limits it to about {number(limit)}."
         )
     return text
 
