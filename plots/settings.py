@@ -59,7 +59,7 @@ def settings_blocks(records: RecordSet) -> list[Block]:
         "'given' is the document's own figure; 'chosen' is what it leaves open, the same for every mode. Preset `tuned` "
         "shows what PPO can do on Pendulum-v1; no figure of the document is held against it."
     )
-    text += " Column `d4` has the settings of the timed runs, and the next one those of the convergence table."
+    text += " Column `d4` has the settings of the timed runs, whatever their preset, and the next one those of the convergence table."
     return [Paragraph(text), Table("settings", "Hyper-parameters", ("setting", "document", "d4", "d4-faithful" if records.runs.get("learning.document-n4") else "best case", "tuned"), rows)]
 
 

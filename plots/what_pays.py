@@ -109,7 +109,7 @@ def what_pays_table(found: list[Situation]) -> Table:
     rows = []
     for situation in found:
         for way in situation.ways:
-            unmeasured = ("not run" if way.changes_learning else "the same", NOTHING)
+            unmeasured = ("not run" if way.changes_learning else NOTHING, NOTHING)
             sooner = (number(way.sooner.value), interval(way.sooner)) if way.sooner else unmeasured
             verdict = FAILED_CHECK if faults_of(way.gain) else compared(way.gain).value
             gain = (number(way.gain.value), interval(way.gain), str(way.gain.n), verdict)
@@ -166,7 +166,7 @@ def what_pays_blocks(records: RecordSet) -> list[Block]:
         return []
     text = (
         "Rollout workers divide the time of the steps, and all-reduce also divides the learner's time. If a mode changes "
-        "what is learned, the table also gives its speedup in time to a target return. For stragglers, that figure comes "
+        "the batches or the policy lag, the table also gives its speedup in time to a target return. For stragglers, that figure comes "
         "from runs whose steps take a tenth of the time."
     )
     won = sum(any(way.kind is Kind.CONFIRMED for way in situation.ways) for situation in found)

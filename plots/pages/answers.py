@@ -72,7 +72,11 @@ def _ranking_sentences(records: RecordSet, ranking: Ranking) -> str:
     names = {cell: label.replace(", ", " with ") for cell, label in ranking.labels.items()}
     if not ranking.fastest:
         reason = ", since there were more workers than cores" if speedup.oversubscribed else ""
-        return f"{opening} {names[ranking.chosen]}. No mode is named as the fastest{reason}."
+        sentences = [f"{opening} {names[ranking.chosen]}."]
+        for cell in ranking.simplest_and_chosen:
+            if cell != ranking.chosen:
+                sentences.append(f"On {names[cell]} the speedup was {with_interval(ranking.speedups[cell])}.")
+        return " ".join([*sentences, f"No mode is named as the fastest{reason}."])
     chosen, *tied = (f"**{names[cell]}**" for cell in ranking.fastest)
     if tied:
         return f"{opening} {chosen}. That mode could not be told apart from {_listed(tied)}."

@@ -71,6 +71,8 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     marks = any("‡" in str(row.cells[0]) for table in claims for row in table.rows)
     amended = " A claim marked ‡ had its criterion or setting amended, and has not been tested on unseen seeds since."
     frozen = " Criteria were frozen before these seeds were run." if material.tested and not marks else ""
+    if any(claim.verdict.runs_to_settle for claim in material.claims):
+        frozen += " A predicted number of runs includes those already made."
     return [
         Heading(1, TITLE),
         Paragraph(

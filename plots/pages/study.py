@@ -113,6 +113,15 @@ def commands_table(material: Material, study: Study) -> Table:
     return Table("commands", "Runs", ("configuration", "replicate", "record", "command"), tuple(rows))
 
 
+def _profile_for(material: Material, study: Study) -> str:
+    """That of the records, unless it asks for no run of the study."""
+    profile = str(material.records.profile["name"])
+    amounts = study.amounts.get(profile)
+    if amounts is None or any(cell.count(amounts, material.records.usable_cores) for cell in study.cells):
+        return profile
+    return "full"
+
+
 def _commands(material: Material, study: Study) -> list[Block]:
     rows = commands_table(material, study).rows
     lines = [line for row in rows if row.cells[1] == "1" for line in (f"# {row.cells[0]}", str(row.cells[3]))]
@@ -121,7 +130,7 @@ def _commands(material: Material, study: Study) -> list[Block]:
         "Other replicates differ in `--seed` at most."
     )
     first: list[Block] = [Paragraph(text), Details("The first run of each configuration", (Listing(tuple(lines)),))]
-    whole = f"make reproduce PROFILE={literal(material.records.profile['name'])} ONLY={study.name}"
+    whole = f"make reproduce PROFILE={literal(_profile_for(material, study))} ONLY={study.name}"
     if stored := material.records.plan.get("studies", {}).get(study.name):
         whole = literal(shlex.join(["prl", "reproduce", "--study", f"{study.name}.toml", "--output", "FOLDER"]))
         if (profile := material.records.profile["name"]) != "default":
@@ -164,13 +173,15 @@ def build_page(material: Material, amendments: Amendments, study: Study) -> Stud
     if failed := failed_check_blocks(row for row in material.estimates if row.id.startswith(f"{study.name}.")):
         section = [*section, Caveat("Some estimates fail a check and decide nothing; see 'Failed checks'."), *failed]
     evidence = [block for claim in claims for block in claim_section(material, amendments, claim)]
+    if not_run := not_run_blocks([*section, *evidence]):
+        section = [*section, MethodNotes(("The settings and notes on this page also describe the omitted rows.",))]
     shape = shaped(section, outline.figure, outline.table)
     top = [
         Heading(1, literal(study.title)),
         *shape.opening,
         *earlier_release(material),
         *stale_blocks(material.records, study.name),
-        *not_run_blocks([*section, *evidence]),
+        *not_run,
     ]
     shown = [*top, *shape.results, *shape.method, *_commands(material, study)]
     if shape.further:

@@ -132,7 +132,8 @@ def _table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: 
     headings = ("configuration", *(heading for heading, _ in filled))
     numeric = frozenset(range(1, len(headings)))
     workload = workload_name(cell.configuration for cell in cells)
-    title += literal(f" ({'; '.join(filter(None, (workload, group.title)))})")
+    subjects = [group.title] if workload.lower() in group.title.lower() else [workload, group.title]
+    title += literal(f" ({'; '.join(filter(None, subjects))})")
     for letter, meaning in _MARKS.items():
         if any(letter in letters for letters in marks):
             title += f"; ({letter}) marks {meaning}"

@@ -16,7 +16,9 @@ from plots import difference, precision
 from plots.amendments import amendments_of
 from plots.material import gather
 from plots.pages.headline import headline_tables
+from plots.pages.study import study_page
 from plots.readme import REFERENCE, with_tables
+from plots.render.markdown import render_markdown
 from plots.report import terminal_text, write_report
 from plots.rules import Rules
 from plots.time_to_target import updates
@@ -164,3 +166,9 @@ def test_every_page_of_a_run_with_assumed_cores_says_that_its_timings_are_void(t
     monkeypatch.setattr("plots.report.amendments_of", lambda _: {})
     assert "void" in write_report(RELEASED, tmp_path, with_claims=False)
     assert all("void" in page.read_text() for page in [*tmp_path.rglob("*.md"), tmp_path / "report.html"])
+
+
+def test_a_page_names_a_profile_that_runs_its_study(reference):
+    for name, profile in (("zoo", "full"), ("atari", "default")):
+        (study,) = [study for study in reference.studies if study.name == name]
+        assert f"PROFILE={profile} ONLY={name}" in render_markdown(study_page(reference, {}, study))

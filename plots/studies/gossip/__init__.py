@@ -91,7 +91,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         traffic_table(claim, rules),
         Paragraph(
             "Workers that average parameters each **clip the gradient** of their own 20 steps, where all-reduce clips the mean "
-            "of all 80. The rows without clipping show how much of the differences that explains. The row that never "
+            "of all 80. The full profile also runs them without clipping. The row that never "
             "synchronises is also evaluated as the average of its four copies, which start from the same parameters."
         ),
         passage_table("gossip.target", "Time until 475 is held", rules, claim.parameters["rows"], target),

@@ -82,6 +82,7 @@ def seconds_figure(results: Results) -> list[Block]:
         svg = _finished(drawing, results, tasks, {"projected": _DASHED, "measured in whole runs": _DOTS})
     description = "Seconds to the target against the number of workers"
     setting = (
+        "The lines are projected for a machine with a core for each worker, and the dots are measured. "
         "Each worker brings its own environments, so the batch and the steps to the target change too, and each batch "
         "has a tuned learning rate. Blocking steps emulate a slow simulator, and the table of costs has their length."
     )

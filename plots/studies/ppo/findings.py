@@ -82,6 +82,7 @@ def scaling_text(documents: Documents, figures: list[Comparison], shown_regime: 
     rows = [row for row in documents.rows("D4.scaling") if row["workers"] > 1]
     implied = fit_serial_share([row["workers"] for row in rows], [row["speedup"] for row in rows])
     text = f"The reported speedups imply that at most {percent(implied, 1)} of a serial round went into learning."
+    text += " Amdahl's bounds are estimated from the serial runs, so a speedup can lie a little above them."
     native = [
         f"{with_interval(figure.design)} with {figure.workers} workers"
         for figure in figures

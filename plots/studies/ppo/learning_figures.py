@@ -78,7 +78,7 @@ def curves_over_steps(experiment: Experiment, records: RecordSet, documents: Doc
             svg_bytes(drawing),
             "Learning curves: interquartile mean over seeds with its 95 % band, mean action. All collection "
             "modes with the same number of environments follow the same curve.",
-            "Return of evaluations over environment steps for preset d4, the best cases and the tuned preset, with the document's points.",
+            "Return of evaluations over environment steps, with the document's points.",
         )
 
 

@@ -55,13 +55,14 @@ def _break_even_texts(experiment: Experiment, records: RecordSet) -> list[str]:
     for found in break_evens(experiment, records):
         cost = found.cost_seconds.scaled(1e6)
         cell = f"as_is-{found.row['cell']}"
-        over = " (oversubscribed)" if Reinforce(records).oversubscribed(cell) else ""
+        if Reinforce(records).oversubscribed(cell):
+            continue
         workers = Reinforce(records).definition(cell)["workers"]
-        what = f"{workers} {found.row['label']}{over}: faster than the serial code"
+        what = f"{workers} {found.row['label']}: projected to be faster than the serial code"
         if cost.value > 0:
             texts.append(f"{what} once a step waits for {number(cost.value, 2)} µs or more")
         elif cost.high > 0:
-            texts.append(f"{what} whatever a step costs, by the median; the interval reaches to {number(cost.high, 2)} µs")
+            texts.append(f"{what} once a step waits for {number(cost.high, 2)} µs or more; below that it is undecided")
         else:
             texts.append(f"{what} whatever a step costs")
     return texts

@@ -175,7 +175,7 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         stated(study.experiment("D4.f1")),
         Paragraph(
             "A pipeline acts with parameters that are one round old. An asynchronous learner also takes each worker's segment "
-            "as a batch, which is a quarter of the round here. The rows separate the two effects: a synchronous run with the "
+            "as a batch, which is a quarter of the round here. The full profile separates the two effects, by a synchronous run with the "
             "small batch, and an asynchronous one with the large batch. Preset `stable` adds normalisation."
         ),
         passage_table("D0.pipeline_learning", "PPO on Pendulum-v1 until -200 is held, medians over seeds", rules,
