@@ -33,7 +33,7 @@ def _amendment_blocks(by_experiment: dict[str, Amendment]) -> list[Block]:
         ),
     }
     blocks: list[Block] = [
-        Heading(3, "The method of all studies" if stated.general else ", ".join(by_experiment)),
+        Heading(2, "The method of all studies" if stated.general else ", ".join(by_experiment)),
         Bullets(tuple(f"**{label}:** {text}" for label, text in parts.items() if text)),
     ]
     if outcomes := tuple(f"**{name}:** {entry.outcome}" for name, entry in by_experiment.items() if entry.outcome):

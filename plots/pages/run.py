@@ -8,15 +8,33 @@ from plots.pages.checks import failed_check_blocks
 from plots.pages.stale import stale_blocks
 from plots.precision import precision_blocks
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Heading, Paragraph
+from plots.render.blocks import Block, Bullets, Heading, Listing, Paragraph
 from plots.render.text import Link, literal
 from plots.summary import summary_table
 
 
 def failure_blocks(records: RecordSet) -> list[Block]:
-    by_run = {record.rpartition("-")[0]: why for record, why in records.plan["failures"].items()}
-    failures = tuple(literal(f"{run}: {why}") for run, why in sorted(by_run.items()))
-    return [Heading(2, "Runs that failed"), Bullets(failures)] if failures else []
+    """A configuration's later runs are skipped with the reason of the one that failed, which alone is listed."""
+    reasons = dict(records.plan["failures"])
+    seen = set()
+    commands = []
+    for run in records.plan["runs"]:
+        if run["record"] not in reasons:
+            continue
+        failure = (run["cell"], reasons[run["record"]])
+        if failure in seen:
+            del reasons[run["record"]]
+        elif run.get("command"):
+            commands.append(literal(run["command"]))
+        seen.add(failure)
+    if not reasons:
+        return []
+    failures = tuple(literal(f"{record.rpartition('-')[0]}: {why}") for record, why in sorted(reasons.items()))
+    blocks: list[Block] = [Heading(2, "Runs that failed"), Bullets(failures)]
+    if commands:
+        text = "After a failure, a configuration's remaining runs are skipped. To repeat the failed runs:"
+        blocks += [Paragraph(text), Listing(tuple(commands))]
+    return blocks
 
 
 def closing_blocks(material: Material) -> list[Block]:
