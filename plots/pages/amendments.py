@@ -33,7 +33,7 @@ def _amendment_blocks(by_experiment: dict[str, Amendment]) -> list[Block]:
         ),
     }
     blocks: list[Block] = [
-        Heading(2, "The method of all studies" if stated.general else ", ".join(by_experiment)),
+        Heading(3, "The method of all studies" if stated.general else ", ".join(by_experiment)),
         Bullets(tuple(f"**{label}:** {text}" for label, text in parts.items() if text)),
     ]
     if outcomes := tuple(f"**{name}:** {entry.outcome}" for name, entry in by_experiment.items() if entry.outcome):
@@ -53,5 +53,6 @@ def amendments_page(amendments: Amendments) -> list[Block]:
             "An amendment is a change to a criterion or a setting that was made after its data had been seen. "
             "Each stands under the claims and tables that it affects."
         ),
+        Heading(2, "What was changed"),
         *(block for by_experiment in distinct.values() for block in _amendment_blocks(by_experiment)),
     ]
