@@ -103,7 +103,9 @@ class Program:
         self._ended = threading.Event()
         self._has_ranks = "mpi" in arguments or bool(launcher)
         self._waits_long = LONG_WAIT[1] in arguments
-        if self._has_ranks:
+        # A run can also get its MPI mode from a file. Open MPI's daemon then cleans up in a session of its own.
+        self._may_have_ranks = self._has_ranks or "--resume" in arguments or "--config" in arguments
+        if self._may_have_ranks:
             threading.Thread(target=self._watch_shared_files, daemon=True).start()
 
     @classmethod
@@ -126,7 +128,7 @@ class Program:
     def members(self) -> list[int]:
         """Its living processes, itself included; also those whose parent has died, and what MPI starts in other sessions."""
         pids = map(int, filter(str.isdigit, set(os.listdir("/proc")) - self._older))
-        return [pid for pid in pids if _is_alive_in(pid, self.process.pid) or (self._has_ranks and self._is_of_run(pid))]
+        return [pid for pid in pids if _is_alive_in(pid, self.process.pid) or (self._may_have_ranks and self._is_of_run(pid))]
 
     def _is_of_run(self, pid: int) -> bool:
         try:
@@ -193,7 +195,8 @@ class Program:
 
     def assert_nothing_left(self) -> None:
         self.await_end_of_members(10.0)
-        assert self.left_files() == []
+        left = self.left_files()
+        assert not left, f"files left after status {self.process.returncode}: {left}\n{self.errors()}"
 
     def await_end_of_members(self, seconds: float) -> None:
         deadline = time.monotonic() + seconds
