@@ -21,7 +21,11 @@ void EnvironmentWarnings::raise(WarningKind kind, const std::string& text) {
   if (slot.taken.exchange(true)) return;
   text.copy(slot.text.data(), kLongest - 1);
   slot.written.store(true);
-  if (!quiet_.load()) print_warning(text);
+  if (forward_) {
+    forward_(kind, text);
+  } else if (!quiet_.load()) {
+    print_warning(text);
+  }
 }
 
 std::string EnvironmentWarnings::text_of(WarningKind kind) const {

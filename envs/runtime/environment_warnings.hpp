@@ -7,7 +7,9 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace prl {
@@ -48,6 +50,8 @@ class EnvironmentWarnings {
   // Any thread of any forked worker. The first of its kind is kept, and printed unless this process is quiet.
   void raise(WarningKind kind, const std::string& text);
   void set_quiet(bool quiet) { quiet_.store(quiet); }
+  // Later warnings go to `forward` and are not printed. Call it before any worker starts.
+  void forward_to(std::function<void(WarningKind, const std::string&)> forward) { forward_ = std::move(forward); }
 
   // Empty if there was none.
   std::string text_of(WarningKind kind) const;
@@ -63,6 +67,7 @@ class EnvironmentWarnings {
 
   Slots* slots_;
   std::atomic<bool> quiet_{false};
+  std::function<void(WarningKind, const std::string&)> forward_;
 };
 
 }  // namespace prl

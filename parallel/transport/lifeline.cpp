@@ -107,6 +107,18 @@ Socket& Socket::operator=(Socket&& other) noexcept {
 
 int Socket::release() { return std::exchange(descriptor_, -1); }
 
+void Lifeline::receive_texts(const TextHandler& handle) {
+  char byte = 0;
+  while (recv(socket_.get(), &byte, 1, MSG_DONTWAIT) == 1) {
+    if (byte != '\0') {
+      unfinished_text_ += byte;
+      continue;
+    }
+    if (handle) handle(unfinished_text_);
+    unfinished_text_.clear();
+  }
+}
+
 bool Lifeline::broken() const {
   char byte = 0;
   const ssize_t got = recv(socket_.get(), &byte, 1, MSG_DONTWAIT | MSG_PEEK);
@@ -174,6 +186,18 @@ LifelineCall::LifelineCall(std::string_view address, const LifelineCaller& calle
   std::thread([state = state_] { watch(*state); }).detach();
 }
 
+void LifelineCall::send_text(const std::string& text) const {
+  send(state_->socket.get(), text.c_str(), std::strlen(text.c_str()) + 1, MSG_NOSIGNAL);
+}
+
+void LifelineCall::expect_end() {
+  state_->end_expected.store(true);
+  std::thread([] {
+    std::this_thread::sleep_for(kTimeToLeave);
+    _exit(0);
+  }).detach();
+}
+
 void LifelineCall::watch(State& state) {
   char byte = 0;
   ssize_t got = 1;
@@ -183,9 +207,7 @@ void LifelineCall::watch(State& state) {
     if (got == 0) break;
     if (got > 0) state.told_to_stop.store(true);
   }
-  const bool expected = state.end_expected.load();
-  if (expected) std::this_thread::sleep_for(kTimeToLeave);
-  _exit(expected ? 0 : 1);
+  if (!state.end_expected.load()) _exit(1);
 }
 
 }  // namespace prl

@@ -1,12 +1,15 @@
-// A connection that says one thing: whether the process at its other end still lives. The kernel closes the sockets of a
+// A connection that says whether the process at its other end still lives. The kernel closes the sockets of a
 // process that dies, however it does, so the other end sees it within milliseconds, on whatever host it is. MPI tells
 // nobody of a death, and messages to and from the dead never end.
+//
+// The caller may also send short texts, such as warnings, which then do not depend on its reaching the end of the run.
 //
 // TCP over IPv4. Whoever calls shows the listener's token; what does not is hung up on.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -40,13 +43,17 @@ struct LifelineCaller {
   std::uint32_t process = 0;
 };
 
+using TextHandler = std::function<void(const std::string&)>;
+
 // The end of the one that is called.
 class Lifeline {
  public:
   Lifeline(Socket socket, const LifelineCaller& caller) : socket_(std::move(socket)), caller_(caller) {}
 
   const LifelineCaller& caller() const { return caller_; }
-  // Whether the caller has died, or has let go. Costs a system call.
+  // Gives `handle` each text that has arrived whole since the last call; never waits.
+  void receive_texts(const TextHandler& handle);
+  // Whether the caller has died or has let go, and all that it sent has been received. Costs a system call.
   bool broken() const;
   // The caller is to stop soon; destroying the line tells it to leave at once.
   void tell_to_stop() const;
@@ -54,6 +61,7 @@ class Lifeline {
  private:
   Socket socket_;
   LifelineCaller caller_;
+  std::string unfinished_text_;
 };
 
 class LifelineListener {
@@ -82,8 +90,11 @@ class LifelineCall {
 
   // Set when the other end says that this one is to stop soon.
   const std::atomic<bool>& told_to_stop() const { return state_->told_to_stop; }
-  // From here on a break is no more than the end of the run: the process has a few seconds to leave by itself.
-  void expect_end() { state_->end_expected.store(true); }
+  // Any thread may call it. It never waits, so it suits only the few kilobytes that a socket's buffer holds.
+  void send_text(const std::string& text) const;
+  // From here on a break is no more than the end of the run. The process has a few seconds to leave by itself and is
+  // then ended, because the other end may be waiting for that.
+  void expect_end();
   // Whether the other end is on this host.
   bool local() const { return local_; }
 

@@ -139,7 +139,9 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   if (!options.trace.empty()) trace_into(options.trace, launched_ranks());
   check_initial_policy(configuration);
   const NetworkLayout layout(configuration.network);
-  if (launched_rank() == 0 && options.progress != ProgressStyle::kNone) announce(options, configuration, layout);
+  // A spawned actor is rank 0 too, of a job of its own.
+  const bool leads = launched_rank() == 0 && configuration.spawn.place.empty();
+  if (leads && options.progress != ProgressStyle::kNone) announce(options, configuration, layout);
   const EnvironmentEntry& environment = environment_of(configuration);
   TrainingResult result;
   const CheckpointWatch kept(configuration.checkpoint.file);

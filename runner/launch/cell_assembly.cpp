@@ -207,7 +207,9 @@ void run_freely_as_rank(const CellParts& parts, MpiSession& session, const Learn
     return learn_beside(parts, std::make_unique<MpiActors>(parts.plan, c.queue_depth, session), learner_main);
   }
   auto spawner = std::make_unique<MpiSpawner>(c.spawn.command, SpawnSetting::place_word);
-  learn_beside(parts, std::make_unique<MpiActors>(parts.plan, c.queue_depth, session, std::move(spawner)),
+  EnvironmentWarnings* const warnings = environment_of(c).warnings();
+  const TextHandler receiver = warnings != nullptr ? receiver_of_warnings(*warnings) : nullptr;
+  learn_beside(parts, std::make_unique<MpiActors>(parts.plan, c.queue_depth, session, std::move(spawner), receiver),
                learner_main);
 }
 
@@ -241,8 +243,12 @@ void work_as_rank(const CellParts& parts, MpiSession& session, const LearnerMain
 
 bool run_in_ranks(const CellParts& parts, const LearnerMain& learner_main) {
   const RunConfiguration& c = parts.configuration;
+  EnvironmentWarnings* const warnings = environment_of(c).warnings();
   if (!c.spawn.place.empty()) {
-    serve_starting_learner(parts.plan, parts.actors, parse_spawned_place(c.spawn.place));
+    const auto connected = [warnings](const LifelineCall& line) {
+      if (warnings != nullptr) send_warnings_to_learner(*warnings, line);
+    };
+    serve_starting_learner(parts.plan, parts.actors, parse_spawned_place(c.spawn.place), connected);
     return false;
   }
   std::optional<JobBeside> beside;
@@ -256,7 +262,6 @@ bool run_in_ranks(const CellParts& parts, const LearnerMain& learner_main) {
       throw std::runtime_error(
           "--cut-stragglers: the ranks need shared memory and are on several hosts; start them on one, or omit it");
     }
-    EnvironmentWarnings* const warnings = environment_of(c).warnings();
     const int first_actor = c.central_learner_runs_free() ? 1 : 0;
     if (warnings != nullptr) quieten_later_ranks(*warnings, session.rank(), first_actor);
     work_as_rank(parts, session, learner_main);

@@ -1,6 +1,7 @@
 #include "runner/launch/rank_warnings.hpp"
 
 #include <array>
+#include <string>
 #include <vector>
 
 #include "parallel/transport/mpi/mpi_error.hpp"
@@ -27,6 +28,20 @@ void gather_warnings(EnvironmentWarnings& warnings, const MpiSession& session, i
       if (all[rank][kind].front() != '\0') warnings.raise(static_cast<WarningKind>(kind), all[rank][kind].data());
     }
   }
+}
+
+void send_warnings_to_learner(EnvironmentWarnings& warnings, const LifelineCall& line) {
+  warnings.forward_to([line](WarningKind kind, const std::string& text) {
+    line.send_text(std::to_string(static_cast<int>(kind)) + " " + text);
+  });
+}
+
+TextHandler receiver_of_warnings(EnvironmentWarnings& warnings) {
+  return [&warnings](const std::string& message) {
+    std::size_t digits = 0;
+    const auto kind = static_cast<WarningKind>(std::stoi(message, &digits));
+    warnings.raise(kind, message.substr(digits + 1));
+  };
 }
 
 }  // namespace prl

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "envs/runtime/environment_warnings.hpp"
+#include "parallel/transport/lifeline.hpp"
 
 namespace prl {
 
@@ -12,5 +13,11 @@ void quieten_later_ranks(EnvironmentWarnings& warnings, int rank, int first_acto
 
 // All ranks call it after the run. Rank 0 then has the warnings of all, and has printed those that nobody had.
 void gather_warnings(EnvironmentWarnings& warnings, const MpiSession& session, int first_actor);
+
+// A spawned actor is no rank of the learner's job and may not live to the end, so it sends each warning at once.
+void send_warnings_to_learner(EnvironmentWarnings& warnings, const LifelineCall& line);
+
+// Raises in the learner what its spawned actors send.
+TextHandler receiver_of_warnings(EnvironmentWarnings& warnings);
 
 }  // namespace prl

@@ -176,3 +176,19 @@ class Stuck(Sum):
             writer = threading.Timer(2, Path("closed").touch)
             writer.name = "video writer"
             writer.start()
+
+
+class SlowToClose(Sum):
+    """Logs its making, and its closing once that has finished."""
+
+    def __init__(self, pay=1.0):
+        super().__init__(pay=pay)
+        self._log("made")
+
+    def close(self):
+        time.sleep(0.1)
+        self._log("closed")
+
+    def _log(self, event):
+        with open("events", "a") as events:
+            print(event, file=events)

@@ -10,7 +10,6 @@ namespace prl {
 namespace {
 
 constexpr double kSecondsBetweenLooks = 0.001;
-constexpr double kMostEndingSeconds = 3.0;
 constexpr int kMostVainStarts = 3;
 
 // As workers beside a learner are numbered everywhere.
@@ -19,20 +18,21 @@ std::string name_of_worker(int actor) { return "worker " + std::to_string(actor 
 }  // namespace
 
 MpiActorPlaces::MpiActorPlaces(const CollectionPlan& plan, std::unique_ptr<MpiSpawner> spawner, MpiSession& session,
-                               ParameterVersions& versions, TrajectoryQueues& queues)
+                               ParameterVersions& versions, TrajectoryQueues& queues, TextHandler handle_text)
     : plan_(plan),
       session_(session),
       versions_(versions),
       queues_(queues),
       spawner_(std::move(spawner)),
+      handle_text_(std::move(handle_text)),
       places_(static_cast<std::size_t>(plan.workers)) {
   for (int actor = 0; actor < plan_.workers; ++actor) spawner_->start(static_cast<std::uint32_t>(actor), 0);
 }
 
 bool MpiActorPlaces::tend(Links& links, bool ending) {
   const double now_seconds = monotonic_seconds();
-  if (ending && !ending_seconds_) {
-    ending_seconds_ = now_seconds;
+  if (ending && !ending_) {
+    ending_ = true;
     spawner_->forget_asked();
     for (const Place& place : places_) {
       if (place.line) place.line->tell_to_stop();
@@ -46,8 +46,10 @@ bool MpiActorPlaces::tend(Links& links, bool ending) {
     changed = true;
   }
   for (int actor = 0; actor < plan_.workers; ++actor) {
-    const std::optional<Lifeline>& line = places_[static_cast<std::size_t>(actor)].line;
-    if (!line || !line->broken()) continue;
+    std::optional<Lifeline>& line = places_[static_cast<std::size_t>(actor)].line;
+    if (!line) continue;
+    line->receive_texts(handle_text_);
+    if (!line->broken()) continue;
     bury(actor, links[static_cast<std::size_t>(actor)]);
     changed = true;
   }
@@ -65,7 +67,7 @@ void MpiActorPlaces::take_in(Links& links, MpiSpawner::Outcome outcome) {
   }
   vain_starts_ = 0;
   place.line = std::move(outcome.line);
-  if (ending_seconds_) place.line->tell_to_stop();
+  if (ending_) place.line->tell_to_stop();
   links[outcome.asked.place] = std::make_unique<MpiActorLink>(
       plan_, actor, MpiPeer{outcome.communicator, 0}, LinkBuffers::kOwn, outcome.asked.start > 0, versions_, queues_);
   if (outcome.asked.start > 0) replaced_.fetch_add(1);
@@ -87,7 +89,7 @@ void MpiActorPlaces::bury(int actor, std::unique_ptr<MpiActorLink>& link) {
 }
 
 void MpiActorPlaces::fill_again(int actor, const std::string& what) {
-  if (ending_seconds_) return;
+  if (ending_) return;
   Place& place = places_[static_cast<std::size_t>(actor)];
   if (place.fruitless < kMostFruitlessStarts && vain_starts_ < kMostVainStarts) {
     write_line("prl: " + what + "; another takes its place");
@@ -102,10 +104,6 @@ void MpiActorPlaces::fill_again(int actor, const std::string& what) {
   if (left == 0) throw WorkerDied(given_up + "; no other worker is left: see what they said, and run again");
   write_line("prl: " + given_up + "; the run continues with " + std::to_string(left) + " of " +
              std::to_string(plan_.workers) + " workers");
-}
-
-bool MpiActorPlaces::starting() const {
-  return spawner_->busy() && !(ending_seconds_ && monotonic_seconds() - *ending_seconds_ > kMostEndingSeconds);
 }
 
 FaultCounts MpiActorPlaces::counts() const {

@@ -28,15 +28,15 @@ class MpiActorPlaces {
 
   // Asks for an actor in each place of the plan. All but the spawner must outlive this; so must links.
   MpiActorPlaces(const CollectionPlan& plan, std::unique_ptr<MpiSpawner> spawner, MpiSession& session,
-                 ParameterVersions& versions, TrajectoryQueues& queues);
+                 ParameterVersions& versions, TrajectoryQueues& queues, TextHandler handle_text = {});
 
   // Takes the dead from `links`, puts those that have been started in, and asks for successors unless the run is
   // `ending`: then the living are told to stop. Returns whether anything has changed. Throws WorkerDied once no place is
   // left.
   bool tend(Links& links, bool ending);
 
-  // Whether a process is being started that is worth waiting for at the end.
-  bool starting() const;
+  // Whether a process is being started. MPI must not be finalised before that has succeeded or failed.
+  bool starting() const { return spawner_->busy(); }
 
   // Of a segment that an actor was let begin.
   void count_begun() { begun_.fetch_add(1, std::memory_order_relaxed); }
@@ -60,10 +60,11 @@ class MpiActorPlaces {
   ParameterVersions& versions_;
   TrajectoryQueues& queues_;
   std::unique_ptr<MpiSpawner> spawner_;
+  TextHandler handle_text_;
   std::vector<Place> places_;  // by actor
   int vain_starts_ = 0;        // in a row, whoever they were for
   double looked_seconds_ = 0.0;
-  std::optional<double> ending_seconds_;  // since when
+  bool ending_ = false;
   std::atomic<long> ended_{0};
   std::atomic<long> replaced_{0};
   std::atomic<long> begun_{0};

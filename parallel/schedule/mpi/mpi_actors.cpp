@@ -54,10 +54,11 @@ MpiActors::MpiActors(const CollectionPlan& plan, int queue_depth, MpiSession& se
 }
 
 MpiActors::MpiActors(const CollectionPlan& plan, int queue_depth, MpiSession& session,
-                     std::unique_ptr<MpiSpawner> spawner)
+                     std::unique_ptr<MpiSpawner> spawner, TextHandler handle_text)
     : MpiActors(plan, queue_depth, session, Unmanned{}) {
   check_mpi_messages(plan);
-  places_ = std::make_unique<MpiActorPlaces>(plan_, std::move(spawner), session, versions_, queues_);
+  places_ =
+      std::make_unique<MpiActorPlaces>(plan_, std::move(spawner), session, versions_, queues_, std::move(handle_text));
   courier_ = std::thread([this] { carry(); });
 }
 
@@ -124,7 +125,7 @@ void MpiActors::carry() {
   leave_core_share();
   try {
     while (!all_ended()) {
-      session_.waiting().until([this] { return look(); });
+      session_.waiting().until([this] { return look() || all_ended(); });
     }
   } catch (...) {
     failure_ = std::current_exception();
@@ -133,8 +134,10 @@ void MpiActors::carry() {
 }
 
 bool MpiActors::all_ended() const {
-  if (places_ != nullptr && (!ending_.load() || places_->starting())) return false;
-  return std::all_of(links_.begin(), links_.end(), [](const auto& link) { return link == nullptr || link->ended(); });
+  if (places_ == nullptr) return std::ranges::all_of(links_, [](const auto& link) { return link->ended(); });
+  if (!ending_.load() || places_->starting()) return false;
+  // A spawned actor loses its link when it exits. Leaving before that would end it while it closes its environments.
+  return std::ranges::all_of(links_, [](const auto& link) { return link == nullptr; });
 }
 
 bool MpiActors::any_acting() const {
@@ -216,10 +219,12 @@ void serve_mpi_learner(const CollectionPlan& plan, const ActorFactory& make_acto
   act_at(post, plan, make_actor, session, session.stop());
 }
 
-void serve_starting_learner(const CollectionPlan& plan, const ActorFactory& make_actor, const SpawnedPlace& place) {
+void serve_starting_learner(const CollectionPlan& plan, const ActorFactory& make_actor, const SpawnedPlace& place,
+                            const std::function<void(const LifelineCall&)>& connected) {
   LifelineCaller caller = place.caller;
   caller.process = static_cast<std::uint32_t>(getpid());
   LifelineCall line(place.address, caller);
+  if (connected) connected(line);
   const auto actor = static_cast<int>(caller.place);
   MpiSession session(JobBeside{actor + kLearners, plan.workers + kLearners});
   if (!line.local()) leave_core_share();

@@ -46,9 +46,11 @@ class MpiActors final : public SegmentSource {
   // On rank 0, of plan.workers + 1 ranks; the others run serve_mpi_learner(). `session`, which must outlive it, is the
   // courier's from here on. Throws std::invalid_argument for a plan that cannot be or a depth below 1.
   MpiActors(const CollectionPlan& plan, int queue_depth, MpiSession& session);
-  // Starts the plan's workers by `spawner`, beside the session's one rank.
-  MpiActors(const CollectionPlan& plan, int queue_depth, MpiSession& session, std::unique_ptr<MpiSpawner> spawner);
-  // Tells the actors to return; those of this host leave the segment that they are at.
+  // Starts the plan's workers by `spawner`, beside the session's one rank. The courier gives `handle_text` what they send
+  // on their lifelines.
+  MpiActors(const CollectionPlan& plan, int queue_depth, MpiSession& session, std::unique_ptr<MpiSpawner> spawner,
+            TextHandler handle_text = {});
+  // Tells the actors to return; those of this host leave the segment that they are at. Waits for spawned actors to exit.
   ~MpiActors() override;
   MpiActors(const MpiActors&) = delete;
   MpiActors& operator=(const MpiActors&) = delete;
@@ -98,7 +100,9 @@ class MpiActors final : public SegmentSource {
 void serve_mpi_learner(const CollectionPlan& plan, const ActorFactory& make_actor, MpiSession& session);
 
 // What a process that a learner has started by MpiSpawner does, MPI included, until that tells it to return. It begins anew
-// where it takes the place of another. Ends the process when the learner ends.
-void serve_starting_learner(const CollectionPlan& plan, const ActorFactory& make_actor, const SpawnedPlace& place);
+// where it takes the place of another. Ends the process when the learner ends. `connected` gets the lifeline before any
+// environment is made.
+void serve_starting_learner(const CollectionPlan& plan, const ActorFactory& make_actor, const SpawnedPlace& place,
+                            const std::function<void(const LifelineCall&)>& connected = {});
 
 }  // namespace prl

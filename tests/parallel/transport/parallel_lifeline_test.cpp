@@ -65,6 +65,33 @@ TEST_CASE("a killed caller breaks its line, and says before who it is") {
   CHECK(exit_status_of(caller) == -SIGKILL);
 }
 
+TEST_CASE("the texts of a caller that has died arrive before its line counts as broken") {
+  LifelineListener listener;
+  std::optional<Lifeline> line;
+  const pid_t caller = start_caller(listener, line, [](LifelineCall& call) {
+    call.send_text("one");
+    call.send_text("two\nlines");
+  });
+  CHECK(exit_status_of(caller) == 42);
+  CHECK_FALSE(line->broken());
+  std::vector<std::string> texts;
+  CHECK(comes_true([&] {
+    line->receive_texts([&texts](const std::string& text) { texts.push_back(text); });
+    return line->broken();
+  }));
+  CHECK(texts == std::vector<std::string>{"one", "two\nlines"});
+}
+
+TEST_CASE("a caller that hangs after it expected the end is ended, although the other end waits") {
+  LifelineListener listener;
+  std::optional<Lifeline> line;
+  const pid_t caller = start_caller(listener, line, [](LifelineCall& call) {
+    call.expect_end();
+    sleep_for_good(call);
+  });
+  CHECK(exit_status_of(caller) == 0);
+}
+
 TEST_CASE("a caller leaves at once when the other end is gone") {
   LifelineListener listener;
   std::optional<Lifeline> line;
