@@ -8,6 +8,7 @@ Continuous integration calls it. Exit status: 0, or 1 naming what is missing.
 from __future__ import annotations
 
 import argparse
+import csv
 import re
 import sys
 from html.parser import HTMLParser
@@ -50,9 +51,22 @@ def measured_rows_markdown(text: str) -> dict[str, int]:
     return rows
 
 
-def missing(folder: Path) -> list[str]:
+def _left_out_by_profile(folder: Path, table: str) -> bool:
+    """The pages omit rows that were not run, but the table's CSV file has each one's reason in its last column."""
+    path = next(folder.glob(f"tables/*/{table}.csv"), None)
+    if path is None:
+        return False
+    with path.open(encoding="utf-8", newline="") as file:
+        rows = list(csv.reader(file))[1:]
+    return bool(rows) and all(row[-1].endswith("not part of this profile") for row in rows)
+
+
+def missing(folder: Path, profile: str = "default") -> list[str]:
     """What the report in `folder` lacks, one line each."""
-    tables = [table for study in load_studies() for table in study.tables]
+    tables = [table for study in load_studies() if profile not in study.on_request_in for table in study.tables]
+    # The smoke profile exists to try every table.
+    if profile != "smoke":
+        tables = [table for table in tables if not _left_out_by_profile(folder, table)]
     found = []
     for name, count in (("report.md", measured_rows_markdown), ("report.html", measured_rows_html)):
         path = folder / name
@@ -70,7 +84,7 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument("--profile", default="default")
     parser.add_argument("--report", type=Path, help="folder of the report (default: results/PROFILE)")
     options = parser.parse_args(arguments)
-    lacks = missing(options.report or ROOT / "results" / options.profile)
+    lacks = missing(options.report or ROOT / "results" / options.profile, options.profile)
     for line in lacks:
         print(f"check_report: {line}", file=sys.stderr)
     return 1 if lacks else 0

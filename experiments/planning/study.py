@@ -53,7 +53,7 @@ class Study:
     amounts: dict[str, dict[str, int]]  # by profile
     cells: tuple[StudyCell, ...]
     experiments: tuple[Experiment, ...]
-    tables: tuple[str, ...]  # ids of those that have a measured row in every profile
+    tables: tuple[str, ...]  # ids of those that have a measured row in every profile that runs their cells
     amounts_function: str = ""  # module:function that takes the amounts from a Profile
     headline: bool = False  # the report is written as soon as this study is measured
     questions: dict[str, tuple[Comparison, ...]] = field(default_factory=dict)  # by group

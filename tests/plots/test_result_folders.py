@@ -12,6 +12,7 @@ import pytest
 from matplotlib.figure import Figure
 from program import ROOT
 
+from experiments.check_report import missing
 from plots import difference, precision
 from plots.amendments import amendments_of
 from plots.material import gather
@@ -70,12 +71,14 @@ def test_the_readme_has_the_tables_of_the_reference(reference, monkeypatch):
     assert stale != readme and with_tables(stale, REFERENCE / "records") == readme
 
 
-def test_the_first_page_is_short_and_no_link_is_broken(reference, tmp_path, monkeypatch):
+def test_the_first_page_is_short_and_no_table_or_link_is_missing(reference, tmp_path, monkeypatch):
     assert len((REFERENCE / "report.md").read_text().split()) <= 3800
     monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
     monkeypatch.setattr("plots.report.gather", lambda _: reference)
     monkeypatch.setattr("plots.report.amendments_of", lambda _: {})
     write_report(REFERENCE, tmp_path)
+    assert missing(tmp_path, "default") == []
+    assert any("real.prediction" in line for line in missing(tmp_path, "smoke"))
     for page in tmp_path.rglob("*.html"):
         for target, anchor in re.findall(r'(?:href|src)="(?!data:)([^"#]*)#?([^"]*)"', page.read_text()):
             path = page.parent / target if target else page
