@@ -65,9 +65,14 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     records, tables = material.records, answered_tables(material)
     speed, convergence, scaling, communication, reinforce = tables
     machine = literal(f"{records.usable_cores} cores of {records.plan['machine']['cpu']}")
-    studies = (Link(literal(study.title.partition(":")[0]), f"studies/{study.name}") for study in material.studies)
+    measured = {records.study_of(cell) for cell in records.runs}
+    studies = []
+    for study in material.studies:
+        title = literal(study.title.partition(":")[0])
+        studies.append(Link(title if study.name in measured else f"{title} (not run)", f"studies/{study.name}"))
     claims = claim_tables(material, amendments)
-    failed = [Paragraph(f"**{len(failures)} runs failed.**")] if (failures := records.plan["failures"]) else []
+    failures = len(records.plan["failures"])
+    failed = [Paragraph(f"**{failures} runs failed or were skipped after a failure.**")] if failures else []
     marks = any("‡" in str(row.cells[0]) for table in claims for row in table.rows)
     amended = " A claim marked ‡ had its criterion or setting amended, and has not been tested on unseen seeds since."
     frozen = " Criteria were frozen before these seeds were run." if material.tested and not marks else ""

@@ -135,7 +135,7 @@ def _commands(material: Material, study: Study) -> list[Block]:
         whole = literal(shlex.join(["prl", "reproduce", "--study", f"{study.name}.toml", "--output", "FOLDER"]))
         if (profile := material.records.profile["name"]) != "default":
             whole += f" --profile {literal(profile)}"
-        source = Listing(tuple(map(literal, stored["source"].splitlines())))
+        source = Listing(tuple(map(literal, stored["source"].splitlines())), "toml")
         first.append(Details(f"The study file {literal(study.name)}.toml", (source,)))
     return [Heading(2, "Commands"), Listing((whole,)), *(first if lines else [])]
 

@@ -98,9 +98,10 @@ class Details:
 
 @dataclass(frozen=True)
 class Listing:
-    """Commands, one a line."""
+    """Commands, one a line, or the lines of a file."""
 
     lines: tuple[str, ...]
+    language: str = "sh"
 
 
 Block = Heading | Paragraph | Bullets | Table | Figure | Details | Listing

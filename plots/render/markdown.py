@@ -64,10 +64,10 @@ def _block(block: Block, root: str) -> str:
         case Figure():
             description = re.sub(r"[\[\]]", r"\\\g<0>", _inline(literal(block.description)))
             return f"![{description}]({root}{FIGURE_FOLDER}/{block.name}.svg)\n\n*{_inline(block.caption)}*"
-        case Listing(lines):
+        case Listing(lines, language):
             text = "\n".join(map(plain, lines))
             fence = "```" + max(re.findall("`+", text), default="")
-            return f"{fence}sh\n{text}\n{fence}"
+            return f"{fence}{language}\n{text}\n{fence}"
         case Details(summary, blocks):
             return f"<details><summary>{escape(plain(summary))}</summary>\n\n{_join(blocks, root)}\n\n</details>"
 
