@@ -34,8 +34,9 @@ enum class WarningKind : std::uint8_t {
   kOwnGenerator,
   kShorterLimit,
   kSlowExit,
+  kFailedClose,
 };
-inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kSlowExit) + 1;
+inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kFailedClose) + 1;
 
 class EnvironmentWarnings {
  public:

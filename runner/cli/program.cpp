@@ -6,16 +6,19 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstdio>
 #include <cstring>
 #include <exception>
 #include <memory>
 #include <stdexcept>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "core/process/error_text.hpp"
 #include "core/simulator.hpp"
+#include "runner/cli/actor_command.hpp"
 #include "runner/cli/add_option.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/distinct_files.hpp"
@@ -197,17 +200,14 @@ int run(std::vector<std::string> arguments) {
   hand_over_to_python(arguments);
   const bool profiles = !arguments.empty() && arguments.front() == "profile";
   if (profiles) arguments.front() = "train";
-  std::string place;
-  if (arguments.size() > 2 && arguments.front() == kActorCommand) {
-    place = arguments[1];
-    arguments.erase(arguments.begin(), arguments.begin() + 2);
-  }
-  const bool tabular = asks_for_table(arguments);
+  const std::string place = take_actor_words(arguments);
+  const bool tabular = place.empty() && asks_for_table(arguments);
   CommandLine line(tabular);
   const bool asks_for_help = !arguments.empty() && (arguments.front() == "-h" || arguments.front() == "--help");
   std::vector<std::string> words = arguments;
   const CLI::App& command = asks_for_help ? line.app : command_of(line.app, arguments);
-  if (!asks_for_help) words = from_all_sources(arguments, option_names(command));
+  if (!asks_for_help && place.empty()) words = from_all_sources(arguments, option_names(command));
+  line.train_options.parsed_words = words;
   std::reverse(words.begin(), words.end());  // CLI11 takes them from the back.
   try {
     line.app.parse(words);
@@ -240,6 +240,17 @@ void flush_output() {
   }
 }
 
+// Mostly all ranks have the error. The host's first one then tells it, and the launcher stops the others while they wait.
+void tell_error_of_some_ranks(const char* error) {
+  if (launched_rank_on_host() == 0) return fmt::print(stderr, "prl: {}\n", error);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(3);
+  while (std::chrono::steady_clock::now() < deadline) {
+    if (stop_requested().load()) return;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  fmt::print(stderr, "prl: rank {}: {}\n", launched_rank(), error);
+}
+
 }  // namespace
 
 int run_program(int argc, char** argv) {
@@ -250,6 +261,10 @@ int run_program(int argc, char** argv) {
     return status;
   } catch (const EnvironmentStopped&) {
     return kExitInterrupted;
+  } catch (const UnusableEnvironment& error) {
+    tell_error_of_some_ranks(error.what());
+    let_other_ranks_start();
+    return kExitUsage;
   } catch (const UsageError& error) {
     // All ranks of a launcher's job have the same command line, and those of a host the same files: one of them says what is
     // wrong.

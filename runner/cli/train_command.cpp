@@ -2,6 +2,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <exception>
@@ -16,6 +17,7 @@
 #include "parallel/transport/process_group.hpp"
 #include "parallel/transport/usable_cores.hpp"
 #include "parallel/transport/worker_died.hpp"
+#include "runner/cli/actor_command.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/episode_phase_watch.hpp"
 #include "runner/cli/progress.hpp"
@@ -81,11 +83,14 @@ void start_where_it_runs(const RunConfiguration& c, const RunOutputs& outputs,
   }
 }
 
-// What starts an actor of the run that `arguments` describe.
-std::vector<std::string> actor_command(const std::vector<std::string>& arguments) {
-  std::vector<std::string> words = {kActorCommand, SpawnSetting::place_word};
-  words.insert(words.end(), arguments.begin(), arguments.end());
-  return own_command(words);
+// They start one after the other while the run is under way.
+void warn_of_idle_actors(const RunConfiguration& c, const TrainingResult& result, RunOutputs& outputs) {
+  const auto idle = std::ranges::count(result.worker_collect_seconds, 0.0);
+  if (!c.spawn.actors || result.interrupted || idle == 0) return;
+  outputs.warn(
+      fmt::format("{} of {} spawned actors had delivered no rollout when the run ended, so its speed is that of fewer "
+                  "workers: give more --steps",
+                  idle, c.workers));
 }
 
 // With a declared time limit they will. Most that have none end within a thousand steps.
@@ -127,7 +132,9 @@ void announce(const TrainOptions& options, const RunConfiguration& c, const Netw
 int run_train(const TrainOptions& options, const std::vector<std::string>& arguments) {
   const double begin = monotonic_seconds();
   RunConfiguration configuration = going_on(configure(options));
-  if (configuration.spawn.actors) configuration.spawn.command = actor_command(arguments);
+  if (configuration.spawn.actors) {
+    configuration.spawn.command = actor_command(options.parsed_words.empty() ? arguments : options.parsed_words);
+  }
   expect_memory(configuration);
   host_topology();  // once, before workers start and clocks run
   std::optional<Checkpoint> other;
@@ -173,6 +180,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     result.start_up_seconds = start_up_seconds;
     progress.finish();
     warn_if_no_episode_ends(configuration, result, true, outputs);
+    warn_of_idle_actors(configuration, result, outputs);
     if (result.updates == 0 && !result.interrupted) {
       outputs.warn("the run made no update: give more --steps, or lower --learning-starts");
     }

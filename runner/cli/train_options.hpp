@@ -47,6 +47,7 @@ struct TrainOptions {
   std::filesystem::path tensorboard = {};
   ProgressStyle progress = ProgressStyle::kAuto;
   std::set<std::string> given;  // options that were; presets and shorthands choose the others
+  std::vector<std::string> parsed_words = {};  // the command line with the options of --config and --resume
 };
 
 // Of all environments together; of whole episodes, the most that they can take.

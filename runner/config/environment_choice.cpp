@@ -56,7 +56,7 @@ SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& o
                                 .time_limit = options.max_episode_steps};
     return python_backend(request, stop_requested());
   } catch (const EnvironmentError& error) {
-    throw UsageError(fmt::format("{}: {}", name, error.what()));
+    throw UnusableEnvironment(fmt::format("{}: {}", name, error.what()));
   }
 }
 

@@ -209,6 +209,12 @@ class UsageError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+// The environment could not be made. Unlike a wrong option, that may happen to only some ranks of a host.
+class UnusableEnvironment : public UsageError {
+ public:
+  explicit UnusableEnvironment(const std::string& cause) : UsageError(cause) {}
+};
+
 // Checks ranges and the combination; throws UsageError.
 void validate(const RunConfiguration& configuration);
 

@@ -192,3 +192,21 @@ class SlowToClose(Sum):
     def _log(self, event):
         with open("events", "a") as events:
             print(event, file=events)
+
+
+def logged(worker_index, pay=1.0, fails_from=None):
+    with open("made", "a") as made:
+        print(worker_index, pay, file=made)
+    if fails_from is not None and worker_index >= fails_from:
+        raise RuntimeError("no licence")
+    return Sum(pay=pay)
+
+
+class FailsToClose(Sum):
+    def close(self):
+        raise RuntimeError("flush failed")
+
+
+class NewSpaceEachStep(Sum):
+    def observe(self):
+        return spaces.Box(0, 1, (2,), np.float64).sample()

@@ -6,7 +6,9 @@ import contextlib
 import signal
 import sys
 import threading
+import traceback
 from collections.abc import Iterator
+from typing import Any
 
 from prl.env_host.warn import Kind, warn
 
@@ -21,6 +23,17 @@ def interruptible() -> Iterator[None]:
         yield
     finally:
         signal.signal(INTERRUPT, signal.SIG_IGN)
+
+
+def close(environment: Any) -> None:
+    """An exception is only a warning, since the training is done and other instances are still to be closed."""
+    try:
+        if hasattr(environment, "close"):
+            environment.close()
+    except Exception as error:
+        frame = traceback.extract_tb(error.__traceback__)[-1]
+        place = f"{frame.filename}:{frame.lineno}"
+        warn(Kind.FAILED_CLOSE, f"the environment's close() raised {type(error).__name__} at {place}: {error}")
 
 
 def warn_of_leftovers() -> None:

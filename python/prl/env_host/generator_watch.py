@@ -101,7 +101,10 @@ class GeneratorWatch:
         for environment in self._environments:
             for generator, (name, of_class) in _generators_of(environment, with_spaces).items():
                 held[generator] = (name, of_class or generator in held)
-        noted = {generator: (place, False) for generator, place in unseeded_generators.places.copy().items()}
+        places = unseeded_generators.places.copy()
+        if with_spaces:
+            places.update(unseeded_generators.places_of_spaces)
+        noted = {generator: (place, False) for generator, place in places.items()}
         return noted | held
 
     def _has_drawn(self, generator: Any) -> bool:

@@ -88,7 +88,7 @@ def make_batch(
     from prl.env_host.batch import Batch
     from prl.env_host.constructor_seeds import ConstructorSeeds
     from prl.env_host.loading import Factory, is_vector, keywords_of
-    from prl.env_host.unseeded_generators import start_noting, watch_global_seeds
+    from prl.env_host.unseeded_generators import start_noting, start_noting_spaces, watch_global_seeds
     from prl.env_host.vector_batch import VectorBatch
 
     gc.freeze()
@@ -101,6 +101,7 @@ def make_batch(
             raise ContractError("--log-info, --ignore-keys and --images none are for gym: and py: environments")
         return AtariBatch(name, count, keywords_of(arguments), setting.rescale)
     start_noting()
+    start_noting_spaces()
     watch_global_seeds()
     seeding = ConstructorSeeds(setting.seed)
     with seeding.importing():
@@ -112,9 +113,11 @@ def make_batch(
             made = factory.single(factory.call(index)) if environments else factory.first(index, count)
         if is_vector(made):
             remake = (lambda seeds: factory.call(first, num_envs=count, seed=seeds)) if factory.takes("seed") else None
-            return closing.enter_context(contextlib.closing(VectorBatch(made, setting, remake)))
+            vector = VectorBatch(made, setting, remake)
+            closing.callback(ending.close, vector)
+            return vector
         environments.append(made)
-        closing.callback(getattr(made, "close", lambda: None))
+        closing.callback(ending.close, made)
     if setting.autoreset != "auto":
         raise ContractError("--autoreset is for a vector environment, and prl resets this one itself: omit it")
     return Batch(environments, setting)
@@ -151,6 +154,7 @@ def main(words: Sequence[str]) -> None:
                 serve(name, int(count), arguments, closing)
         except BaseException as error:  # an environment may also call sys.exit()
             answer("E" + explain(error))
+    _send_warnings()
     # It fires only if something keeps the interpreter from exiting.
     timer = threading.Timer(_SLOW_EXIT_SECONDS, _report_slow_exit)
     timer.daemon = True

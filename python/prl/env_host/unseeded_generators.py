@@ -12,6 +12,7 @@ from types import FrameType
 from typing import Any
 
 import numpy as np
+from gymnasium import Space
 
 from prl.env_host.warn import Kind, warn
 
@@ -20,6 +21,7 @@ _MOST_LOOKS = 256
 
 # Of each bit generator, the file and line that made it.
 places: dict[Any, str] = {}
+places_of_spaces: dict[Any, str] = {}
 
 
 def _being_made() -> list[Any]:
@@ -83,3 +85,21 @@ def start_noting() -> None:
         return system_bits(count)
 
     module.randbits = randbits
+
+
+def start_noting_spaces() -> None:
+    """Gymnasium asks for the seed before it makes the generator, so start_noting() does not find a space's."""
+    space_class: Any = Space
+    original = space_class.seed
+
+    @functools.wraps(original)
+    def seed(space: Any, seed: Any = None) -> Any:
+        used = original(space, seed)
+        if seed is None and len(places_of_spaces) < _MOST_LOOKS:
+            caller = sys._getframe(1)
+            while caller.f_back and caller.f_globals.get("__name__", "").startswith("gymnasium.spaces"):
+                caller = caller.f_back
+            places_of_spaces[space.np_random.bit_generator] = f"the space at {_place_of(caller)}"
+        return used
+
+    space_class.seed = seed

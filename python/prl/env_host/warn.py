@@ -23,6 +23,7 @@ class Kind(IntEnum):
     OWN_GENERATOR = 15
     SHORTER_LIMIT = 16
     SLOW_EXIT = 17
+    FAILED_CLOSE = 18
 
 
 unsent: list[tuple[Kind, str]] = []

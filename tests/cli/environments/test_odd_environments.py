@@ -159,3 +159,16 @@ def test_an_old_python_is_refused_with_the_version_needed(tmp_path, monkeypatch)
     (tmp_path / "sitecustomize.py").write_text("import sys; sys.version_info = (3, 8, 0)")
     monkeypatch.setenv("PYTHONPATH", str(tmp_path))
     expect_usage_error(run(training_words(odd_env("Sum")), tmp_path), "3.9")
+
+
+@pytest.mark.parametrize(("name", "named"), [("FailsToClose", "flush failed"), ("NewSpaceEachStep", "odd_envs.py:")])
+def test_a_failing_close_and_a_space_that_is_never_stored_get_one_warning(tmp_path, name, named):
+    outcome = run(training_words(odd_env(name), "--rounds 1"), tmp_path)
+    assert outcome.status == 0 and "Traceback" not in outcome.errors
+    warnings = read_json(tmp_path / "record.json")["warnings"]
+    assert sum(named in warning and "--preset" not in warning for warning in warnings) == 1
+
+
+def test_an_environment_that_only_a_later_rank_cannot_make_is_named(tmp_path):
+    outcome = run(training_words(odd_env("logged", fails_from=1), MPI), tmp_path)
+    assert outcome.status == 2 and "no licence" in outcome.own_errors[0]

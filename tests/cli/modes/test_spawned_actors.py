@@ -1,7 +1,10 @@
 """Actors that an MPI learner starts itself end and warn like the launcher's ranks."""
 
+import os
+import signal
+
 import pytest
-from program import read_json, run, skip_unless_it_spawns, train
+from program import Program, command_of, read_json, run, skip_unless_it_spawns, train
 from workloads import FREE, MPI, odd_env, training_words
 
 SPAWNED = f"{MPI} {FREE} --spawn-actors true"
@@ -32,3 +35,36 @@ def test_only_the_learner_announces_a_resumed_run(tmp_path):
     outcome = run(["train", "--resume", "kept"], tmp_path)
     assert outcome.status == 0, outcome.errors
     assert outcome.errors.count("--save-policy") == 1
+
+
+def test_a_replacement_has_the_first_options_and_no_actor_makes_an_extra_instance(tmp_path):
+    config = tmp_path / "run.toml"
+    config.write_text("env_arg = { pay = 2 }")
+    made = tmp_path / "made"
+    made.touch()
+    options = "--workers 1 --envs 1 --rounds 100000 --config run.toml"
+    program = Program(training_words(odd_env("logged"), SPAWNED, options), tmp_path)
+
+    def actors():
+        return [pid for pid in program.members() if command_of(pid) == "prl-actor"]
+
+    program.await_condition(lambda: actors() and "1 2" in made.read_text(), "start its actor")
+    config.write_text("env_arg = { pay = 3 }")
+    os.kill(actors()[0], signal.SIGKILL)
+    program.await_condition(lambda: made.read_text().count("\n") >= 3, "replace its actor")
+    program.interrupt()
+    assert program.finish().status == 130
+    assert made.read_text().splitlines() == ["0 2", "1 2", "1 2"]
+
+
+def test_a_failing_constructor_is_the_environments_fault(tmp_path):
+    outcome = run(training_words(odd_env("logged", fails_from=1), SPAWNED, "--workers 1"), tmp_path)
+    assert outcome.status == 1 and "no licence" in outcome.errors
+    assert read_json(tmp_path / "record.json")["environment_failed"]
+
+
+@pytest.mark.parametrize("workers", [1, 4])
+def test_actors_that_delivered_nothing_get_a_warning(tmp_path, workers):
+    record = train(tmp_path, SPAWNED, f"--workers {workers} --rounds 1")
+    idle = any(worker["collect"] == 0 for worker in record["seconds"]["workers"])
+    assert any("no rollout" in warning for warning in record["warnings"]) == idle
