@@ -1,5 +1,6 @@
 #include "runner/cli/actor_command.hpp"
 
+#include "core/process/warning.hpp"
 #include "envs/external/python_backend.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/io/run_record.hpp"
@@ -11,7 +12,12 @@ std::vector<std::string> actor_command(const std::vector<std::string>& parsed_wo
   // Linux allows 128 KiB for one argument. With longer descriptions, the actor reads the spaces itself.
   constexpr std::size_t kLongestDescriptions = 100'000;
   std::string descriptions = Json(known_descriptions()).dump(-1, ' ', true, Json::error_handler_t::replace);
-  if (descriptions.size() > kLongestDescriptions) descriptions = "{}";
+  if (descriptions.size() > kLongestDescriptions) {
+    descriptions = "{}";
+    print_warning(
+        "the spaces are too large to hand to spawned actors, so each must import and make the environment within about "
+        "10 s: if they cannot be started, omit --spawn-actors");
+  }
   std::vector<std::string> words = {kActorCommand, SpawnSetting::place_word, descriptions};
   words.insert(words.end(), parsed_words.begin(), parsed_words.end());
   return own_command(words);

@@ -83,10 +83,14 @@ void start_where_it_runs(const RunConfiguration& c, const RunOutputs& outputs,
   }
 }
 
-// They start one after the other while the run is under way.
-void warn_of_idle_actors(const RunConfiguration& c, const TrainingResult& result, RunOutputs& outputs) {
+void warn_of_missing_actors(const RunConfiguration& c, const TrainingResult& result, RunOutputs& outputs) {
+  if (!c.spawn.actors || result.failure) return;
+  if (result.faults && result.faults->ended > result.faults->replaced) {
+    outputs.warn("a spawned actor could not be started or was not replaced, so part of the run had fewer workers");
+  }
+  // They start one after the other while the run is under way.
   const auto idle = std::ranges::count(result.worker_collect_seconds, 0.0);
-  if (!c.spawn.actors || result.interrupted || idle == 0) return;
+  if (result.interrupted || idle == 0) return;
   outputs.warn(
       fmt::format("{} of {} spawned actors had delivered no rollout when the run ended, so its speed is that of fewer "
                   "workers: give more --steps",
@@ -132,7 +136,7 @@ void announce(const TrainOptions& options, const RunConfiguration& c, const Netw
 int run_train(const TrainOptions& options, const std::vector<std::string>& arguments) {
   const double begin = monotonic_seconds();
   RunConfiguration configuration = going_on(configure(options));
-  if (configuration.spawn.actors) {
+  if (configuration.spawn.actors && configuration.spawn.place.empty()) {
     configuration.spawn.command = actor_command(options.parsed_words.empty() ? arguments : options.parsed_words);
   }
   expect_memory(configuration);
@@ -180,7 +184,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     result.start_up_seconds = start_up_seconds;
     progress.finish();
     warn_if_no_episode_ends(configuration, result, true, outputs);
-    warn_of_idle_actors(configuration, result, outputs);
+    warn_of_missing_actors(configuration, result, outputs);
     if (result.updates == 0 && !result.interrupted) {
       outputs.warn("the run made no update: give more --steps, or lower --learning-starts");
     }

@@ -204,9 +204,14 @@ def logged(worker_index, pay=1.0, fails_from=None):
 
 class FailsToClose(Sum):
     def close(self):
-        raise RuntimeError("flush failed")
+        raise SystemExit("flush failed")
 
 
 class NewSpaceEachStep(Sum):
+    def __init__(self):
+        super().__init__()
+        for _ in range(50):
+            spaces.Discrete(2).sample()
+
     def observe(self):
         return spaces.Box(0, 1, (2,), np.float64).sample()

@@ -30,7 +30,7 @@ def close(environment: Any) -> None:
     try:
         if hasattr(environment, "close"):
             environment.close()
-    except Exception as error:
+    except (Exception, SystemExit) as error:
         frame = traceback.extract_tb(error.__traceback__)[-1]
         place = f"{frame.filename}:{frame.lineno}"
         warn(Kind.FAILED_CLOSE, f"the environment's close() raised {type(error).__name__} at {place}: {error}")

@@ -95,7 +95,10 @@ def start_noting_spaces() -> None:
     @functools.wraps(original)
     def seed(space: Any, seed: Any = None) -> Any:
         used = original(space, seed)
-        if seed is None and len(places_of_spaces) < _MOST_LOOKS:
+        if seed is None:
+            if len(places_of_spaces) >= _MOST_LOOKS:
+                oldest = next(iter(places_of_spaces.copy()))
+                places_of_spaces.pop(oldest, None)
             caller = sys._getframe(1)
             while caller.f_back and caller.f_globals.get("__name__", "").startswith("gymnasium.spaces"):
                 caller = caller.f_back

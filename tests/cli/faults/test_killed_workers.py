@@ -115,3 +115,4 @@ def test_a_place_whose_actors_die_at_once_is_given_up(tmp_path: Path) -> None:
     program.await_condition(lambda: len(actors(program)) == 1 and actors(program) != [first[1]], "replace the other")
     program.interrupt()
     assert program.finish().status == 130
+    assert any("not replaced" in warning for warning in read_json(tmp_path / "record.json")["warnings"])
