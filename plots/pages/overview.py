@@ -69,7 +69,7 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     studies = []
     for study in material.studies:
         title = literal(study.title.partition(":")[0])
-        studies.append(Link(title if study.name in measured else f"{title} (not run)", f"studies/{study.name}"))
+        studies.append(Link(title if study.name in measured else f"{title} (no results)", f"studies/{study.name}"))
     claims = claim_tables(material, amendments)
     failures = len(records.plan["failures"])
     failed = [Paragraph(f"**{failures} runs failed or were skipped after a failure.**")] if failures else []

@@ -77,6 +77,8 @@ def test_the_first_page_is_short_and_no_table_or_link_is_missing(reference, tmp_
     monkeypatch.setattr("plots.report.gather", lambda _: reference)
     monkeypatch.setattr("plots.report.amendments_of", lambda _: {})
     write_report(REFERENCE, tmp_path)
+    unmeasured = re.findall(r"no results\W+studies/(\w+)", (tmp_path / "report.md").read_text())
+    assert "zoo" in unmeasured and "ppo" not in unmeasured
     assert missing(tmp_path, "default") == []
     assert any("real.prediction" in line for line in missing(tmp_path, "smoke"))
     for page in tmp_path.rglob("*.html"):

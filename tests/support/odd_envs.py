@@ -204,6 +204,11 @@ def logged(worker_index, pay=1.0, fails_from=None):
 
 class FailsToClose(Sum):
     def close(self):
+        raise OSError("disk full")
+
+
+class ExitsInClose(Sum):
+    def close(self):
         raise SystemExit("flush failed")
 
 
@@ -215,3 +220,10 @@ class NewSpaceEachStep(Sum):
 
     def observe(self):
         return spaces.Box(0, 1, (2,), np.float64).sample()
+
+
+class ManyBounds(Sum):
+    def __init__(self):
+        super().__init__()
+        bounds = np.linspace(1, 2, 5000, dtype=np.float32)
+        self.action_space = spaces.Box(-bounds, bounds)

@@ -161,7 +161,10 @@ def test_an_old_python_is_refused_with_the_version_needed(tmp_path, monkeypatch)
     expect_usage_error(run(training_words(odd_env("Sum")), tmp_path), "3.9")
 
 
-@pytest.mark.parametrize(("name", "named"), [("FailsToClose", "flush failed"), ("NewSpaceEachStep", "odd_envs.py:")])
+@pytest.mark.parametrize(
+    ("name", "named"),
+    [("FailsToClose", "disk full"), ("ExitsInClose", "flush failed"), ("NewSpaceEachStep", "odd_envs.py:")],
+)
 def test_a_failing_close_and_a_space_that_is_never_stored_get_one_warning(tmp_path, name, named):
     outcome = run(training_words(odd_env(name), "--rounds 1"), tmp_path)
     assert outcome.status == 0 and "Traceback" not in outcome.errors

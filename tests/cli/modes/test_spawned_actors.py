@@ -68,3 +68,9 @@ def test_actors_that_delivered_nothing_get_a_warning(tmp_path, workers):
     record = train(tmp_path, SPAWNED, f"--workers {workers} --rounds 1")
     idle = any(worker["collect"] == 0 for worker in record["seconds"]["workers"])
     assert any("no rollout" in warning for warning in record["warnings"]) == idle
+
+
+def test_spaces_that_do_not_fit_a_command_line_train_with_a_warning(tmp_path):
+    outcome = run(training_words(odd_env("ManyBounds"), SPAWNED, "--workers 1 --rounds 1"), tmp_path)
+    assert outcome.status == 0, outcome.errors
+    assert outcome.errors.count("--spawn-actors") == 1
