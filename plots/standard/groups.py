@@ -11,6 +11,7 @@ from typing import Any
 
 from experiments.criteria.quantities import SAME_WORK, hosts_of, updates_per_step
 from experiments.planning.comparison import MODE_OPTIONS, Declaration
+from experiments.planning.configuration import Configuration
 from experiments.planning.standard_comparisons import SIZE_OPTIONS, STANDARD
 from plots.comparing.checks import OUT_OF_TURN
 from plots.comparing.declared import declarations
@@ -154,17 +155,25 @@ def _mode(settings: dict[str, Any]) -> str:
     return " + ".join(filter(None, parts))
 
 
+def _planned(records: RecordSet, name: str) -> dict[str, Any]:
+    """The cell's entry in the plan. Early plans lack `workers` and the other fields that follow from the options."""
+    stored: dict[str, Any] = records.plan["cells"][name]
+    options = tuple(stored.get("options", {}).items())
+    bare = Configuration(name, group="", title="", replicates=0, timed=False, seconds=0.0, options=options)
+    return bare.as_dict() | stored
+
+
 def _cell(records: RecordSet, name: str, estimates: dict[str, Measured], target: float | None) -> Cell:
-    planned = records.plan["cells"][name]
-    options = dict(planned.get("options", {}))
+    planned = _planned(records, name)
+    options = dict(planned["options"])
     runs = records.runs.get(name, {})
     record = next(iter(runs.values()), {})
     # The record also knows what an alias or a default stood for.
     actual = options | planned | record.get("configuration", {})
-    implied = _NAMED_BY_MODE | SIZE_OPTIONS if planned.get("scaling") == "weak" else _NAMED_BY_MODE
+    implied = _NAMED_BY_MODE | SIZE_OPTIONS if planned["scaling"] == "weak" else _NAMED_BY_MODE
     settings = {key: value for key, value in options.items() if key not in implied}
-    hosts = hosts_of(record) if record else planned.get("hosts", 1)
-    return Cell(name, _mode(actual), actual.get("workers", 1), hosts, settings, runs, estimates, target)
+    hosts = hosts_of(record) if record else planned["hosts"]
+    return Cell(name, _mode(actual), actual["workers"], hosts, settings, runs, estimates, target)
 
 
 def _told_apart(cells: list[Cell], prefix: str) -> list[Cell]:
