@@ -12,6 +12,8 @@ from prl.errors import Error
 
 Record = dict[str, Any]
 SCHEMA_VERSION = 1
+# The newest version of each kind whose layout has changed. Its earlier versions still open.
+_NEWEST_VERSION = {"diagnosis": 2, "regression check": 2}
 
 
 def read_json(path: str | os.PathLike[str]) -> Record:
@@ -31,8 +33,10 @@ def load_record(path: str | os.PathLike[str]) -> Record:
     record = read_json(path)
     if "kind" not in record:
         raise Error(f"{path} is no record: give a file that --record wrote")
-    if (version := record.get("schema_version")) != SCHEMA_VERSION:
-        raise Error(f"{path} has schema version {version}, and this prl reads {SCHEMA_VERSION}")
+    version = record.get("schema_version")
+    newest = _NEWEST_VERSION.get(str(record["kind"]), SCHEMA_VERSION)
+    if version not in range(1, newest + 1):
+        raise Error(f"{path} has schema version {version}, and this prl reads {newest}")
     return record
 
 
