@@ -26,6 +26,7 @@ from prl.diagnosis.page import page as page_of_diagnosis
 
 RELEASED, SECOND, THIRD = (ROOT / "tests/released" / commit for commit in ("f21396c9", "1ba96ee3", "6e872db0"))
 FOURTH = ROOT / "tests/released/4d877aed"
+FIFTH = ROOT / "tests/released/96d99820"
 RUNS = {folder: tomllib.loads((folder / "runs.toml").read_text()) for folder in (RELEASED, SECOND, THIRD, FOURTH)}
 
 
@@ -112,9 +113,10 @@ def test_trainer_advice_is_shown_and_a_subject_record_opens():
     assert rate(freshness.read_measurement(THIRD / "subject.json", "subject")) > 0
 
 
-def test_a_diagnosis_opens_and_is_shown_with_its_causes_and_its_race():
-    found = prl.load_record(FOURTH / "diagnosis.json")
-    assert found == read_json(FOURTH / "diagnosis.json")
+@pytest.mark.parametrize("release", [FOURTH, FIFTH], ids=lambda release: release.name)
+def test_a_diagnosis_opens_and_is_shown_with_its_causes_and_its_race(release):
+    found = prl.load_record(release / "diagnosis.json")
+    assert found == read_json(release / "diagnosis.json")
     said = [cause["verdict"] for cause in found["causes"]]
     said.append(found["race"]["advised"]["edits"][0]["new"])
     whole_page = html.unescape(page_of_diagnosis(found))
@@ -182,6 +184,11 @@ def test_limits_open():
 def test_a_regress_record_is_a_base():
     ((name, rounds),) = read_json(RELEASED / "regress.json")["first"].items()
     assert read_base(RELEASED / "regress.json").seconds == {name: [head for _, head in rounds]}
+
+
+@pytest.mark.parametrize("release", [RELEASED, FIFTH], ids=lambda release: release.name)
+def test_a_regress_record_opens_in_the_package(release):
+    assert prl.load_record(release / "regress.json") == read_json(release / "regress.json")
 
 
 def test_a_history_is_extended(tmp_path):
