@@ -17,7 +17,7 @@ prl_group(parsers cli/help_format.cpp cli/option_spellings.cpp cli/option_values
 prl_group(launch launch/*.cpp)
 prl_group(trainers trainers/*.cpp)
 # It changes with every commit.
-set_source_files_properties(io/run_record.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(io/build_description.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*.cpp)
 list(REMOVE_ITEM sources io/atomic_file.cpp)

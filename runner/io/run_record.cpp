@@ -8,9 +8,9 @@
 #include <functional>
 
 #include "algorithms/networks/network_setting.hpp"
-#include "build_info.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
+#include "runner/io/build_description.hpp"
 #include "runner/io/placement.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/trainers/resident_rounds.hpp"
@@ -155,16 +155,17 @@ Json earlier_warnings() {
 }  // namespace
 
 Json build_json() {
-  return {{"commit", PRL_BUILD_COMMIT},
-          {"source_digest", PRL_BUILD_SOURCE_DIGEST},
-          {"compiler", PRL_BUILD_COMPILER},
-          {"flags", PRL_BUILD_FLAGS},
-          {"build_type", PRL_BUILD_TYPE},
+  const BuildDescription build = describe_build();
+  return {{"commit", build.commit},
+          {"source_digest", build.source_digest},
+          {"compiler", build.compiler},
+          {"flags", build.flags},
+          {"build_type", build.type},
           {"instruction_set", describe_machine().instruction_set},
           {"libraries",
-           {{"libtorch", PRL_BUILD_TORCH_VERSION},
-            {"onetbb", PRL_BUILD_TBB_VERSION},
-            {"mpi", open_mpi_version().empty() ? PRL_BUILD_MPI_VERSION : open_mpi_version()},
+           {{"libtorch", build.torch_version},
+            {"onetbb", build.tbb_version},
+            {"mpi", open_mpi_version().empty() ? build.mpi_version : open_mpi_version()},
             {"cuda", std::string(cuda_toolkit_version())}}}};
 }
 
