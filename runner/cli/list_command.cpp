@@ -109,6 +109,15 @@ Json cells_json() {
   return json;
 }
 
+// A build without LibTorch must still be able to describe itself on a machine that has a GPU.
+std::string why_no_gpu_learner() {
+  try {
+    return torch_has_gpu() ? "" : "this build's LibTorch does not compute on the GPU";
+  } catch (const std::runtime_error& error) {
+    return error.what();
+  }
+}
+
 Json gpu_json() {
   const CudaDeviceAnswer answer = find_cuda_device();
   if (!answer.device) return {{"device", nullptr}, {"reason", answer.reason}, {"learner_reason", answer.reason}};
@@ -120,7 +129,7 @@ Json gpu_json() {
             {"multiprocessors", device.multiprocessors},
             {"memory_bytes", device.memory_bytes}}},
           {"reason", ""},
-          {"learner_reason", torch_has_gpu() ? "" : "this build's LibTorch does not compute on the GPU"}};
+          {"learner_reason", why_no_gpu_learner()}};
 }
 
 Json tables_json() {
