@@ -11,6 +11,17 @@ prl_hot_sources(prl_algorithms */*_loss.cpp actor_critic/actor_critic.cpp dqn/dq
   networks/flat_network.cpp networks/image_network.cpp networks/initialisation.cpp networks/lstm_passes.cpp networks/mlp.cpp networks/policy_*.cpp normalisation/*.cpp
   optimisers/*.cpp returns/vtrace.cpp)
 
+# Tabular rules: no LibTorch, no threads.
+add_library(prl_tabular STATIC
+  tabular/epsilon_schedule.cpp
+  tabular/number_list.cpp
+  tabular/step_size.cpp)
+target_link_libraries(prl_tabular PUBLIC prl_core)
+
+if(NOT TARGET prl_torch)
+  return()
+endif()
+
 # What includes LibTorch's C++ frontend: the network by autograd, and rules on tensors for rollouts that lie in a GPU's
 # memory. It is loaded when first needed (core/process/torch_symbol.hpp), so prl can be built without it. It has its own copy of
 # what it needs from prl_algorithms.
@@ -43,10 +54,3 @@ if(NOT PRL_SANITIZE)
   target_link_options(prl_torch_library PRIVATE LINKER:--no-undefined)
 endif()
 install(TARGETS prl_torch_library LIBRARY DESTINATION lib)
-
-# Tabular rules: no LibTorch, no threads.
-add_library(prl_tabular STATIC
-  tabular/epsilon_schedule.cpp
-  tabular/number_list.cpp
-  tabular/step_size.cpp)
-target_link_libraries(prl_tabular PUBLIC prl_core)

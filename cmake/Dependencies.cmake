@@ -18,7 +18,9 @@ if(SKBUILD)
     endif()
   endforeach()
 endif()
-include(Torch)
+if(PRL_WITH_TORCH)
+  include(Torch)
+endif()
 
 find_package(Threads REQUIRED)
 find_package(TBB REQUIRED)
@@ -53,7 +55,10 @@ function(prl_read_version output header major minor patch)
   set(${output} "${version}" PARENT_SCOPE)
 endfunction()
 
-prl_read_version(prl_torch_version ${prl_torch_root}/include/torch/headeronly/version.h
-                 TORCH_VERSION_MAJOR TORCH_VERSION_MINOR TORCH_VERSION_PATCH)
+set(prl_torch_version "")
+if(PRL_WITH_TORCH)
+  prl_read_version(prl_torch_version ${prl_torch_root}/include/torch/headeronly/version.h
+                   TORCH_VERSION_MAJOR TORCH_VERSION_MINOR TORCH_VERSION_PATCH)
+endif()
 find_file(prl_mpi_header mpi.h HINTS ${MPI_C_INCLUDE_DIRS} NO_CACHE)
 prl_read_version(prl_mpi_version "${prl_mpi_header}" OMPI_MAJOR_VERSION OMPI_MINOR_VERSION OMPI_RELEASE_VERSION)

@@ -24,6 +24,8 @@ set_target_properties(core_distance PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_
 add_subdirectory(gpu)
 
 # What `make reproduce` runs. It needs no test and only one benchmark.
-add_custom_target(reproduce_programs)
-add_dependencies(reproduce_programs
-  prl prl_torch_library pendulum_optimum gossip_mixing delay_relay exchange_seconds core_distance codecs)
+if(PRL_WITH_TORCH)
+  add_custom_target(reproduce_programs)
+  add_dependencies(reproduce_programs
+    prl prl_torch_library pendulum_optimum gossip_mixing delay_relay exchange_seconds core_distance codecs)
+endif()

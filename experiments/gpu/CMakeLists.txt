@@ -8,7 +8,7 @@ target_link_libraries(gpu_kernels PRIVATE prl_gpu_rows)
 set_target_properties(gpu_kernels PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 # Where there is a LibTorch, its learner on the kernels' memory.
-if(TARGET prl_algorithms)
+if(TARGET prl_torch_library)
   add_executable(gpu_learning ../programs/gpu_learning.cpp)
   target_link_libraries(gpu_learning PRIVATE prl_gpu_rows prl_algorithms)
   add_dependencies(gpu_learning prl_torch_library)
