@@ -1,3 +1,4 @@
+## make reproduce PROFILE=quick                 ten minutes: the PPO report's tables, every mode on four tasks, and a pass or fail
 ## make reproduce [PROFILE=smoke|default|full]  train, measure, and write results/PROFILE/report.md and report.html
 ## make reproduce ONLY=real_workloads,...       the same, running only these studies
 ## make reproduce OPTIONS="--env ..."           the three tables for your problem (docs/your-problem.md), or "--study FILE"
@@ -6,6 +7,7 @@
 ## make plots [PROFILE=...|RESULTS=folder]      rebuild the report's tables and plots from records alone
 ## make plots ONLY=workers FORMAT=pdf,latex     redraw these studies, also for a paper; STYLE=file applies a Matplotlib style
 ## make difference [A=folder] [B=folder]        compare two result folders; by default the reference and your run
+## make difference STRICT=1                     the same, and fail if a verdict or a learning figure has changed
 ## make bench [FILTER=regex]                    run the benchmarks: tables, a figure, one JSON file each
 ## make limits [FILTER=regex]                   measure this machine's peak rates, with which `make bench` then compares its figures
 ## make bench-targets                           measure what each parallel mode loses against an ideal (docs/speed-limits.md)
@@ -44,7 +46,7 @@ filter = '$(value FILTER)'
 JOBS ?= $(shell nproc)
 CLANG_FORMAT ?= clang-format
 
-profiles := smoke default full
+profiles := smoke default full quick
 presets := release dev portable asan-ubsan tsan
 ifeq (,$(filter $(profiles),$(PROFILE)))
   $(error PROFILE=$(PROFILE) is not known; it is one of: $(profiles))
@@ -66,12 +68,35 @@ libtorch := .venv/requirements-torch.stamp
 ray := .venv/requirements-ray.stamp
 peer_stamps := $(patsubst benchmarks/peers/requirements/%.txt,.venv-peers/%.stamp,$(wildcard benchmarks/peers/requirements/*.txt))
 
+# A library that is there must fit the program that loads it.
+program_targets := prl core_distance $(if $(wildcard $(build_dir)/lib/libprl_torch.so),prl_torch_library)
+
 # With an own LibTorch the wheel is not installed.
 own_torch := $(if $(Torch_DIR),-DTorch_DIR="$(Torch_DIR)")
 prefixes := $(subst ;, ,$(subst =, ,$(filter -DCMAKE_PREFIX_PATH%,$(subst \,,$(subst ',,$(subst ",,$(CMAKE_ARGS)))))))
 torch_in_prefix := $(wildcard $(foreach below,. Torch share/cmake/Torch,$(prefixes:%=%/$(below)/TorchConfig.cmake)))
 ifneq (,$(own_torch)$(findstring Torch_DIR,$(CMAKE_ARGS))$(torch_in_prefix))
   libtorch :=
+endif
+
+reproduce_programs := reproduce_programs
+reproduce_needs := $(ray)
+reference := results/reference/amd-epyc-avx2-2-cores
+cmake_options := $(own_torch) $(CMAKE_ARGS)
+
+# The quick profile needs neither LibTorch nor Ray. The program is compiled alike with and without them, so a later
+# `make test` keeps its objects. A LibTorch that is already there stays in the build.
+ifeq (quick,$(PROFILE))
+  reference := results/machines/amd-epyc-avx2-2-cores.tar.xz
+  ifeq (,$(filter-out reproduce prl plots difference,$(MAKECMDGOALS)))
+    ifneq ($(libtorch),$(wildcard $(libtorch)))
+      cmake_options += -DPRL_WITH_TORCH=OFF
+      program_targets := prl core_distance
+    endif
+    libtorch :=
+    reproduce_needs :=
+    reproduce_programs := $(program_targets)
+  endif
 endif
 
 # The suite's own workloads run in its pinned packages, whatever Python environment is active.
@@ -81,9 +106,9 @@ help:
 	@sed -n 's/^## \{0,1\}//p' Makefile
 
 # A wrong name is reported before the build.
-reproduce: $(build_dir)/configured.stamp $(python_packages) $(ray) | $(if $(filter build test bench install,$(MAKECMDGOALS)),build)
-	@$(python) -m experiments.reproduce --list --only "$${ONLY-}" $(OPTIONS) >/dev/null
-	@ninja -C $(build_dir) -j $(JOBS) reproduce_programs
+reproduce: $(build_dir)/configured.stamp $(python_packages) $(reproduce_needs) | $(if $(filter build test bench install,$(MAKECMDGOALS)),build)
+	@$(python) -m experiments.reproduce --list --profile $(PROFILE) --only "$${ONLY-}" $(OPTIONS) >/dev/null
+	@ninja -C $(build_dir) -j $(JOBS) $(reproduce_programs)
 	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}" $(OPTIONS)
 
 test: build $(python_packages) $(ray)
@@ -102,7 +127,7 @@ plots: $(python_packages)
 	  $(if $(value ONLY),--only "$$ONLY") $(if $(value FORMAT),--format "$$FORMAT") $(if $(value STYLE),--style "$$STYLE")
 
 difference: $(python_packages)
-	@$(python) -m plots.difference "$${A:-results/reference/amd-epyc-avx2-2-cores}" "$${B:-results/$(PROFILE)}"
+	@$(python) -m plots.difference "$${A:-$(reference)}" "$${B:-results/$(PROFILE)}" $(if $(filter-out 0,$(STRICT)),--strict)
 
 bench: build $(python_packages)
 	@$(python) -m benchmarks.run_all --build $(build_dir) --filter=$(filter)
@@ -135,9 +160,8 @@ regress: build $(python_packages)
 build: $(build_dir)/configured.stamp
 	@ninja -C $(build_dir) -j $(JOBS)
 
-# A library that is there must fit the program that loads it.
 prl: $(build_dir)/configured.stamp
-	@ninja -C $(build_dir) -j $(JOBS) prl core_distance $(if $(wildcard $(build_dir)/lib/libprl_torch.so),prl_torch_library)
+	@ninja -C $(build_dir) -j $(JOBS) $(program_targets)
 
 install: build
 	@cmake --install $(build_dir) --prefix "$(PREFIX)"
@@ -201,7 +225,7 @@ peer_settings :=
 # --- configuring
 
 # Holds what the configuration depends on beside files, so that another argument or a moved folder configures anew.
-export configure_arguments := $(CURDIR) $(own_torch) $(CMAKE_ARGS)
+export configure_arguments := $(CURDIR) $(cmake_options)
 $(build_dir)/configure-arguments: FORCE
 	@mkdir -p $(build_dir)
 	@cmp -s $@ <<<"$$configure_arguments" || printf '%s\n' "$$configure_arguments" >$@
@@ -210,7 +234,7 @@ $(build_dir)/configured.stamp: $(build_dir)/configure-arguments CMakePresets.jso
                                | $(packages) $(python_packages)
 	@echo "setup: configuring $(build_dir) (output: $(build_dir)/configure.log)"
 	@rm -f $(build_dir)/CMakeCache.txt
-	@cmake --preset $(PRESET) -DPython3_EXECUTABLE="$(CURDIR)/$(python)" $(own_torch) $(CMAKE_ARGS) \
+	@cmake --preset $(PRESET) -DPython3_EXECUTABLE="$(CURDIR)/$(python)" $(cmake_options) \
 	  >$(build_dir)/configure.log 2>&1 \
 	  || { grep -A 6 'CMake Error' $(build_dir)/configure.log >&2 || tail -n 20 $(build_dir)/configure.log >&2; exit 1; }
 	@touch $@

@@ -14,6 +14,7 @@ from pathlib import Path
 from experiments.machine.build import describe_build
 from experiments.machine.hosts import Host, find_hosts
 from experiments.planning.profile import load_profile, profile_names
+from experiments.planning.quick import MEASURING_SECONDS, QUICK, studies_of_profile
 from experiments.planning.runner_check import checked, with_default_options
 from experiments.planning.study import ROOT, Study, check_distinct, load_studies, load_study
 from experiments.planning.study_file import nearest_name
@@ -32,6 +33,7 @@ from prl.options import typed
 _BUDGET = "10m"
 _DESCRIPTION = "Measures speedup, convergence and communication: of the built-in studies, your study, or your problem."
 _EXAMPLES = """With --env, all other options are those of prl train. Examples:
+  prl reproduce --profile quick
   prl reproduce --profile smoke --only workers
   prl reproduce --study my_study.toml --output out
   prl reproduce --env py:my_env.py:MyEnv --preset cleanrl --target-return 200 --output out"""
@@ -48,6 +50,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--list", action="store_true", help="list the studies; run nothing")
     add("--dry-run", action="store_true", help="say what would be run and how long it takes; write nothing")
     add("--tune-learning-rates", action="store_true", help="only search the learning rates of cells with tuning_seeds")
+    add("--store-digests", action="store_true", help="only renew the digests that the quick profile's runs must have")
     add("--hostfile", type=Path, metavar="FILE", help="MPI rows span these hosts (default: a Slurm allocation's)")
     add("--study", type=Path, metavar="FILE", help="run only the study in this TOML file")
     add("--env", metavar="NAME", help="write a study of this environment into the output folder, and run it")
@@ -85,6 +88,9 @@ def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
         parser.error("--budget needs --env or --study; --profile sets the length of the built-in studies")
     if options.tune_learning_rates and (has_problem or options.budget or options.dry_run):
         parser.error("--tune-learning-rates cannot be combined with --env, --budget or --dry-run")
+    others = has_problem or options.study or options.only or options.dry_run or options.tune_learning_rates
+    if options.store_digests and (options.profile != QUICK or others):
+        parser.error(f"--store-digests needs --profile {QUICK}, and no option that chooses other work")
     if not math.isfinite(options.target_return or 0):
         parser.error("--target-return must be a finite number")
     options.problem = problem if options.env is None else ["--env", options.env, *problem]
@@ -110,9 +116,12 @@ def load_task(options: argparse.Namespace) -> Task:
 
 
 def _suite_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]) -> Task:
-    studies = [replace(study, hosts=hosts) for study in load_studies()]
+    planned = studies_of_profile(load_studies(), task.profile.name, task.build.physical_cores)
+    studies = [replace(study, hosts=hosts) for study in planned]
     only = chosen_names(options.only, studies)
-    check_output(task.output, None)
+    check_output(task.output, None, task.is_quick)
+    if task.is_quick:
+        task = replace(task, deadline=time.monotonic() + MEASURING_SECONDS)
     for index, study in enumerate(studies):
         counts = (cell.count(amounts, sys.maxsize) for cell in study.cells for amounts in study.amounts.values())
         if study.name in only and not any(counts):

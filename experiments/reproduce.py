@@ -1,10 +1,11 @@
 """Regenerates the documents' tables and claims: runs what has no fresh record, then writes the report.
 
-    python -m experiments.reproduce --profile smoke|default|full
+    python -m experiments.reproduce --profile quick|smoke|default|full
     python -m experiments.reproduce --study FILE
     python -m experiments.reproduce --env NAME [OPTIONS OF prl train]
 
-Exit status: 0, 1 if a planned run failed (its row reads 'not run'), 2 on bad input, 130 after Ctrl-C.
+Exit status: 0, 1 if a planned run failed (its row reads 'not run') or a quick run ended with other parameters than
+expected, 2 on bad input, 130 after Ctrl-C.
 """
 
 from __future__ import annotations
@@ -25,14 +26,17 @@ from typing import Any
 from experiments.command_line import load_task as load_task
 from experiments.command_line import parse_arguments as parse_arguments
 from experiments.costs import calibration
-from experiments.running import optimum
+from experiments.running import optimum, packing
 from experiments.machine.build import BuildError
 from experiments.machine.hosts import check_hosts, hostfile_warnings
 from experiments.criteria.documents import load_documents
 from experiments.planning.estimate import slowness, wall_seconds
+from experiments.running.digest_check import check_digests
 from experiments.running.earlier_plan import EarlierPlan
 from experiments.running.execution import Execution, budget_key
+from experiments.running.expected_digests import store_digests
 from experiments.running.freshness import RecordError, is_fresh, read_json, read_measurement, read_run_record, write_json
+from experiments.planning.quick import studies_of_profile
 from experiments.planning.runs import Run, Stage
 from experiments.running.plan_file import plan_of, postponed_text
 from experiments.running.progress import Progress, clock, warn
@@ -119,7 +123,7 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
     stages = [stage for stage in stages if task.chosen(stage)]
     runs = [run for stage in stages for run in stage.runs]
     machine = task.build.machine
-    repeats = expected_repeats(stages, due, task.records) if task.outside else {}
+    repeats = expected_repeats(stages, due, task.records) if task.outside or task.is_quick else {}
     for run, seconds in repeats.items():
         progress.added(run.record, seconds, "repeats")
     due = due | {run.record for run in repeats}
@@ -187,7 +191,7 @@ def execute(
     optimum.remove_if_torn(task.optimum_record())
     costs = calibrate(task, execution)
     execution.deadline = task.deadline
-    execution.repeats_passes = bool(task.outside)
+    execution.repeats_passes = bool(task.outside) or task.is_quick
     stages = task.stages(costs)
     due = {run.record for stage in stages for run in stage.runs if task.chosen(stage) and execution.due(run)}
     progress = Progress(estimates(task, stages, due, slowness(costs)))
@@ -305,12 +309,30 @@ def report_headline(task: Task) -> None:
     print()
 
 
+def _name_failures(failures: dict[str, str]) -> None:
+    for cell, reason in failed_cells(failures).items():
+        print(f"reproduce: {cell} failed: {reason}", file=sys.stderr)
+
+
+def _finish_quick(task: Task, failures: dict[str, str]) -> int:
+    """Returns the exit status. The report comes last, since its last line says whether the run reproduced."""
+    archive = task.output / packing.FILE_NAME
+    packing.pack(task.records, archive)
+    print(f"packed for sharing: {archive}\n", flush=True)
+    _name_failures(failures)
+    report(task)
+    return 1 if failures or check_digests(task.records).differing else 0
+
+
 def main(arguments: list[str] | None = None) -> int:
     options = parse_arguments(arguments)
     stop_by_signals()
     try:
         if options.list:
-            studies = (load_study(options.study, outside=True),) if options.study else load_studies()
+            if options.study:
+                studies = [load_study(options.study, outside=True)]
+            else:
+                studies = studies_of_profile(load_studies(), options.profile, cores=1)
             chosen_names("" if options.problem else options.only, studies)
             print("\n".join(f"{study.name:18} {study.title}" for study in studies))
             return 0
@@ -320,11 +342,16 @@ def main(arguments: list[str] | None = None) -> int:
             if options.dry_run:
                 dry_run(task)
                 return 0
+            if options.store_digests:
+                store_digests(task.profile, task.build)
+                return 0
             with sole_user(task.records):
                 if options.tune_learning_rates:
                     tune_learning_rates(task)
                     return 0
                 failures = execute(task, report_headline, open_claims_of)
+                if task.is_quick:
+                    return _finish_quick(task, failures)
                 report(task)
     except (ValueError, BuildError, RecordError, Error) as error:
         print(f"reproduce: {error}", file=sys.stderr)
@@ -337,8 +364,7 @@ def main(arguments: list[str] | None = None) -> int:
     except KeyboardInterrupt:
         print("\nreproduce: stopped; finished runs are kept, the next call goes on from here", file=sys.stderr)
         return 130
-    for cell, reason in failed_cells(failures).items():
-        print(f"reproduce: {cell} failed: {reason}", file=sys.stderr)
+    _name_failures(failures)
     return 1 if failures else 0
 
 

@@ -1,4 +1,4 @@
-"""Records that are kept in archives: one for each study in the folder, or the whole folder as FOLDER.tar.xz."""
+"""Records that are kept in archives: one for each study in the folder, or one that stands for the whole folder."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def records_in(folder: Path) -> Path:
 @contextmanager
 def unpacked(folder: Path, pattern: str = "*.tar.xz") -> Iterator[Path]:
     """The folder itself, or a temporary one with its files and those of its archives. Raises RecordError."""
-    candidates = sorted(folder.glob(pattern)) if folder.exists() else [Path(f"{folder}.tar.xz")]
+    candidates = sorted(folder.glob(pattern)) if folder.is_dir() else [folder, Path(f"{folder}.tar.xz")]
     if not (archives := [path for path in candidates if path.is_file()]):
         yield folder
         return

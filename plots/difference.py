@@ -5,7 +5,7 @@
 Both are judged from their records by today's criteria. Figures differ when their 95 % intervals do not overlap, or,
 without intervals, by more than 10 %. A timing that has halved or doubled is always listed.
 The last table says how well the timings repeat.
-Exit status: 0; 2 for missing, torn or foreign records.
+Exit status: 0; 1 with --strict if a verdict or a learning figure differs; 2 for missing, torn or foreign records.
 """
 
 from __future__ import annotations
@@ -21,11 +21,13 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from plots.archive import records_in
+from experiments.planning.quick import is_quick
+from plots.archive import plan_in, records_in
 from plots.comparing.estimates import TIMING_ESTIMATORS
 from plots.comparing.export import numbers_of
 from plots.comparing.measured import Measured
 from plots.material import Material, gather
+from plots.pages.quick import quick_material
 from plots.pages.stale import stale_text
 from plots.precision import native_speedups
 from plots.render.blocks import Row, Table
@@ -111,16 +113,37 @@ def _table(name: str, pairs: list[tuple[Entry, Entry]], field: str) -> Table:
     return Table(name, f"{len(rows)} differ", ("id", "what", "A", "B", "machine-dependent"), rows)
 
 
+def _verdicts(data: Entry) -> dict[tuple[str, str | None], Entry]:
+    return {(entry["id"], entry.get("what")): entry for entry in (*data["figures"], *data["claims"])}
+
+
+def _in_both(a: dict[Any, Entry], b: dict[Any, Entry]) -> list[tuple[Entry, Entry]]:
+    return [(entry, b[key]) for key, entry in a.items() if key in b]
+
+
+def _changed(verdicts: list[tuple[Entry, Entry]]) -> list[tuple[Entry, Entry]]:
+    return [(a, b) for a, b in verdicts if a["verdict"] != b["verdict"]]
+
+
 def differences(a: Entry, b: Entry) -> list[Table]:
-    judged = [{(one["id"], one.get("what")): one for one in (*data["figures"], *data["claims"])} for data in (a, b)]
-    verdicts, figures = (
-        [(one, second[key]) for key, one in first.items() if key in second]
-        for first, second in (judged, [_figures(a), _figures(b)])
-    )
     return [
-        _table("verdicts", [(one, other) for one, other in verdicts if one["verdict"] != other["verdict"]], "verdict"),
-        _table("figures", _differing(figures), "shown"),
+        _table("verdicts", _changed(_in_both(_verdicts(a), _verdicts(b))), "verdict"),
+        _table("figures", _differing(_in_both(_figures(a), _figures(b))), "shown"),
     ]
+
+
+def _strict_status(a: Entry, b: Entry) -> int:
+    """Says whether the verdicts and the learning figures agree. Timings never count, since machines differ."""
+    verdicts = _in_both(_verdicts(a), _verdicts(b))
+    learning = [pair for pair in _in_both(_figures(a), _figures(b)) if not pair[0]["depends_on_machine"]]
+    if not verdicts and not learning:
+        print("plots.difference: the folders have no verdict and no learning figure in common", file=sys.stderr)
+        return 2
+    changed_verdicts = len(_changed(verdicts))
+    changed_figures = len(_differing(learning))
+    print(f"\n{changed_verdicts} of {len(verdicts)} verdicts differ.")
+    print(f"{changed_figures} of {len(learning)} learning figures differ.")
+    return 1 if changed_verdicts or changed_figures else 0
 
 
 def _median_half_width(ratios: Iterable[Estimate]) -> str:
@@ -148,14 +171,20 @@ def repeatability(a: Material, b: Material) -> Table:
     return Table("repeatability", title, ("figure", "A", "B"), rows, frozenset({1, 2}))
 
 
+def _material(folder: Path) -> Material:
+    return quick_material(folder) if is_quick(plan_in(folder)) else gather(records_in(folder))
+
+
 def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(
         prog="plots.difference", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("folders", nargs=2, type=Path, metavar="FOLDER")
-    folders = parser.parse_args(arguments).folders
+    parser.add_argument("--strict", action="store_true", help="fail if a verdict or a learning figure differs")
+    options = parser.parse_args(arguments)
+    folders = options.folders
     try:
-        materials = [gather(records_in(folder)) for folder in folders]
+        materials = list(map(_material, folders))
         a, b = map(compared_data, materials)
     except (ValueError, OSError) as error:
         print(f"plots.difference: {error}", file=sys.stderr)
@@ -172,7 +201,7 @@ def main(arguments: list[str] | None = None) -> int:
     if alone := len(_figures(a).keys() ^ _figures(b).keys()):
         print(f"\n{alone} figures are in only one of the folders.")
     print(f"\n{render_table(repeatability(*materials))}")
-    return 0
+    return _strict_status(a, b) if options.strict else 0
 
 
 if __name__ == "__main__":

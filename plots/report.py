@@ -1,6 +1,6 @@
 """The report of a profile, rebuilt from its records alone: its pages, figures, tables and verdicts. `make plots` calls it.
 
-    python -m plots.report --profile smoke|default|full
+    python -m plots.report --profile quick|smoke|default|full
     python -m plots.report --records DIR --output DIR
     python -m plots.report FOLDER --only STUDY --format pdf,latex --style FILE
     python -m plots.report FOLDER FOLDER... --output DIR
@@ -18,15 +18,19 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from experiments.planning.quick import is_quick
+from experiments.running.digest_check import check_digests
 from experiments.running.freshness import write_json
 from plots.amendments import Amendments, amendments_of
 from plots.archive import plan_in, records_in, unpacked
 from plots.comparing.export import estimates_document
 from plots.material import Material, gather
+from plots.pages import quick
 from plots.pages.amendments import AMENDMENTS_TITLE, amendments_page
 from plots.pages.chosen import chosen_studies, first_page, page_for_terminal, relinked, study_names
 from plots.pages.headline import answered_tables
 from plots.pages.machines import write_comparison
+from plots.pages.not_run import without_empty_rows
 from plots.pages.overview import TITLE, claim_tables, overview_blocks
 from plots.pages.released import *  # noqa: F403
 from plots.pages.run import run_page
@@ -36,8 +40,8 @@ from plots.render.blocks import Block, Figure, Paragraph
 from plots.render.data import render_csv
 from plots.render.drawing import figure_options
 from plots.render.files import Files, figure_and_table_files, page_files, write_files
-from plots.render.terminal import WIDTH, render_table
-from plots.render.text import plain
+from plots.render.terminal import WIDTH, blocks_for_terminal, render_table
+from plots.render.text import literal, plain
 from plots.render.user_style import read_style
 from plots.report_options import parse_options
 from plots.verdict_data import verdict_data
@@ -51,8 +55,11 @@ def terminal_text(material: Material, with_claims: bool = True) -> str:
     claims = claim_tables(material, None) if with_claims else []
     parts = [render_table(table) for table in claims]
     for answered in answered_tables(material):
-        parts.append(render_table(answered.table.without(*_NOT_IN_THE_TERMINAL)))
-        parts.append(textwrap.fill(plain(answered.answer), WIDTH))
+        table = answered.table.without(*_NOT_IN_THE_TERMINAL)
+        # Without the claims these are the first tables of a run, which has yet to measure the other studies.
+        if shown := [table] if with_claims else without_empty_rows([table]):
+            parts.append(blocks_for_terminal(shown))
+            parts.append(textwrap.fill(plain(answered.answer), WIDTH))
     return "\n\n".join(parts)
 
 
@@ -96,6 +103,8 @@ def _write_all(material: Material, output: Path, with_claims: bool, print_only: 
     files |= _study_files(material, pages, latex)
     files |= _amendment_files(material, amendments)
     files |= _files(material, "report", TITLE, overview, latex)
+    if not with_claims:
+        files |= page_files("report", TITLE, _with_warning(material, without_empty_rows(overview)))
     write_files(output, files)
     write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
     write_json(output / "verdicts.json", verdict_data(material, amendments))
@@ -128,6 +137,17 @@ def _write_chosen(material: Material, output: Path, print_only: list[str], latex
     return _printed(material, texts, output, ["report"])
 
 
+def _write_quick(folder: Path, output: Path, latex: bool) -> str:
+    material = quick.quick_material(folder)
+    check = check_digests(folder)
+    results = quick.result_blocks(material)
+    write_files(output, _files(material, "report", quick.TITLE, results + quick.closing_blocks(material, check), latex))
+    write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
+    remarks = [textwrap.fill(plain(literal(text)), WIDTH) for text in (*check.differences, *check.remarks)]
+    printed = _printed(material, [blocks_for_terminal(results)], output, ["report"])
+    return "\n".join([printed, "", *remarks, check.verdict])
+
+
 def write_report(
     records: Path,
     output: Path,
@@ -139,6 +159,11 @@ def write_report(
 ) -> str:
     """Writes the report of the records in `records` into `output`; returns its tables for a terminal."""
     plan = plan_in(records)
+    if is_quick(plan):
+        if only:
+            raise ValueError("a run of the quick profile has one page for all its studies: omit --only")
+        with unpacked(records_in(records)) as folder:
+            return _write_quick(folder, output, latex)
     known = study_names(plan)
     printed = chosen_studies(print_only, known)
     if chosen := chosen_studies(only or plan.get("only_studies", ()), known):

@@ -25,7 +25,7 @@ def _parser(program: str) -> argparse.ArgumentParser:
     description = "Rebuilds a report's pages, figures and tables from its records, or compares several machines."
     parser = argparse.ArgumentParser(prog=program, description=description)
     add = parser.add_argument
-    add("folders", nargs="*", type=Path, metavar="FOLDER", help="a result folder, or several to compare their scaling")
+    add("folders", nargs="*", type=Path, metavar="FOLDER", help="a result folder or packed run; several are compared")
     add("--profile", default="default", help="the profile whose records are read (default: default)")
     add("--records", type=Path, help="folder of records (default: results/PROFILE/records)")
     add("--output", type=Path, help="folder of the report (default: FOLDER, or else results/PROFILE)")
@@ -42,6 +42,8 @@ def _parser(program: str) -> argparse.ArgumentParser:
 
 def _result_folder(folder: Path) -> Path:
     """A report stands beside its records, not among them."""
+    if folder.is_file():
+        return folder.with_name(folder.name.removesuffix(".tar.xz"))
     return folder.parent if folder.name == "records" and records_in(folder) == folder else folder
 
 

@@ -14,6 +14,7 @@ from experiments.criteria.documents import load_documents
 from experiments.machine.build import Build
 from experiments.machine.hosts import Host
 from experiments.planning.profile import Profile
+from experiments.planning.quick import QUICK
 from experiments.planning.runs import Run, Stage
 from experiments.planning.study import Study, study_named
 from experiments.running import optimum
@@ -54,6 +55,10 @@ class Task:
     def outside(self) -> Study | None:
         """The study from outside the tree, which then is the only one."""
         return next((study for study in self.studies if study.directory), None)
+
+    @property
+    def is_quick(self) -> bool:
+        return self.profile.name == QUICK and not self.outside
 
     @property
     def hosts(self) -> tuple[Host, ...]:
@@ -127,7 +132,7 @@ class Task:
         return reinforce_cost.calibrate(record, run.record, reinforce_cost.target_seconds(load_documents()))
 
     def optimum_due(self) -> bool:
-        if self.outside:
+        if self.outside or self.is_quick:
             return False
         return (not self.only or "ppo" in self.only) and not self.optimum_record().is_file()
 

@@ -102,9 +102,10 @@ _ORIGIN = _fields(
     reinforce=_fields("epochs steps seconds_without_cost step_cost_seconds target_seconds", "record"),
 )
 _PLAN = _fields(
+    "postponed",
     texts="optimum",
     cells={"*": _fields("workers environments", "study group regime collect")},
-    runs=[_fields("replicate", "cell record kind command")],
+    runs=[_fields("replicate", "cell record kind command", expected=_fields(texts="digest may_differ"))],
     unavailable=_fields(texts="*"),
     failures=_fields(texts="*"),
     studies={"*": _fields(texts="title source file", left_out=[_TEXT])},

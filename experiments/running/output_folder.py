@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from experiments.planning.quick import is_quick
 from experiments.planning.study import Study
 from experiments.running.freshness import RecordError, read_json
 
@@ -22,15 +23,15 @@ def has_results_of(output: Path, study: Study) -> bool:
     return _plan_in(output).get("only_studies") == [study.name]
 
 
-def check_output(output: Path, study: Study | None) -> None:
+def check_output(output: Path, study: Study | None, quick: bool = False) -> None:
     """Raises ValueError if `study`, or without one the suite, would replace other results there."""
     if output.exists() and not output.is_dir():
         raise ValueError(f"--output {output} is a file: give a folder")
-    if other := _other_results(output, study):
+    if other := _other_results(output, study, quick):
         raise ValueError(f"{output} holds {other}, which this run would replace: give another --output")
 
 
-def _other_results(output: Path, study: Study | None) -> str:
+def _other_results(output: Path, study: Study | None, quick: bool) -> str:
     plan = _plan_in(output)
     for name in plan.get("only_studies", ()):
         if study is None or name != study.name:
@@ -41,6 +42,9 @@ def _other_results(output: Path, study: Study | None) -> str:
             return f"the results of {earlier}"
         return ""
     if study is None:
+        # The quick profile has other studies and pages than the rest.
+        if plan and is_quick(plan) != quick:
+            return f"the results of the profile {plan['profile']['name']}"
         return ""
     if plan:
         return "the results of the built-in studies"

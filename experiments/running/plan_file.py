@@ -12,6 +12,7 @@ from experiments.planning.runs import Stage, plan_document
 from experiments.planning.study import Study
 from experiments.planning.task import Costs, Task
 from experiments.running.execution import Execution
+from experiments.running.expected_digests import ExpectedDigests
 from experiments.running.freshness import read_json
 
 
@@ -25,6 +26,14 @@ def postponed_text(execution: Execution) -> str:
     return (
         f"The budget ended before {len(execution.postponed)} of the planned runs. The same command continues with them."
     )
+
+
+def _add_expected_digests(document: dict[str, Any], task: Task, stages: list[Stage]) -> None:
+    """The plan keeps them, so that a stored run is still held to the digests of its own commit."""
+    expected = ExpectedDigests(task.build)
+    arguments = {run.record: run.arguments for stage in stages for run in stage.runs}
+    for run in document["runs"]:
+        run["expected"] = expected.of(arguments[run["record"]])
 
 
 def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs) -> dict[str, Any]:
@@ -41,6 +50,9 @@ def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs)
     document["runs"] = [run for run in document["runs"] if run["record"] not in execution.postponed]
     for cell in set(execution.postponed.values()) - {run["cell"] for run in document["runs"]}:
         document["unavailable"][cell] = "the budget ended before its first run"
+    if task.is_quick:
+        _add_expected_digests(document, task, stages)
+        document["postponed"] = len(execution.postponed)
     if task.outside:
         left_out = [postponed_text(execution)] if execution.postponed else []
         document["studies"] = {task.outside.name: _study_entry(task.outside, task.output, left_out)}

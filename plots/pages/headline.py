@@ -13,7 +13,7 @@ from plots.render.blocks import Block, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, inline, interval, number, whole
 from plots.studies.ppo import findings
 from plots.studies.ppo.convergence_tables import judge_row, measured_rows
-from plots.studies.ppo.side_by_side import Comparison, has_design, speedups, transfers
+from plots.studies.ppo.side_by_side import Comparison, has_design, shown_regime, speedups, transfers
 from plots.studies.reinforce.runs import Reinforce
 from plots.studies.reinforce.section import returns_text
 from plots.studies.reinforce.tables import return_rows, time_rows
@@ -77,7 +77,7 @@ def _speeds(material: Material, name: str, title: str) -> Answered:
     """The speed table or the scaling table. All rows of a table have the same kind of steps, so that they compare."""
     experiment, records = material.experiments["D4.programs"], material.records
     theirs = material.documents.rows(f"D4.{name}")
-    timing = Timing(records, "as_is" if theirs[-1]["workers"] <= records.usable_cores else "wait")
+    timing = Timing(records, shown_regime(records, theirs[-1]["workers"]))
     judged = speedups(experiment, material.documents, records)
     by_row = {(figure.label, figure.workers): figure for figure in judged}
     our_cells = {row["design"]: row["ours"] for row in experiment.parameters["speedups"]}

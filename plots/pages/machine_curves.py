@@ -62,6 +62,7 @@ def folder_names(folders: Sequence[Path]) -> list[str]:
     """The shortest end of each path that no other has. Raises ValueError if a folder is given twice."""
     paths = [folder.resolve() for folder in folders]
     paths = [path.parent if path.name == "records" else path for path in paths]
+    paths = [path.with_name(path.name.removesuffix(".tar.xz")) for path in paths]
     names = []
     for path in paths:
         if paths.count(path) > 1:

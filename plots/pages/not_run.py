@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from plots.render.blocks import Block, Details, Paragraph, Row, Table, all_blocks
@@ -21,19 +21,28 @@ def _reason(row: Row) -> str | None:
     return None
 
 
-def without_rows_not_run(blocks: Iterable[Block]) -> list[Block]:
+def _with_rows(blocks: Iterable[Block], is_kept: Callable[[Row], bool]) -> list[Block]:
     """A table or a fold that has nothing left goes too."""
     kept: list[Block] = []
     for block in blocks:
         if isinstance(block, Table):
-            if rows := tuple(row for row in block.rows if _reason(row) is None):
+            if rows := tuple(filter(is_kept, block.rows)):
                 kept.append(replace(block, rows=rows))
         elif isinstance(block, Details):
-            if inside := without_rows_not_run(block.blocks):
+            if inside := _with_rows(block.blocks, is_kept):
                 kept.append(replace(block, blocks=tuple(inside)))
         else:
             kept.append(block)
     return kept
+
+
+def without_rows_not_run(blocks: Iterable[Block]) -> list[Block]:
+    return _with_rows(blocks, lambda row: _reason(row) is None)
+
+
+def without_empty_rows(blocks: Iterable[Block]) -> list[Block]:
+    """Keeps only the rows that have a measured figure, whether or not the others say why they have none."""
+    return _with_rows(blocks, lambda row: row.measured)
 
 
 def not_run_blocks(blocks: Iterable[Block]) -> list[Block]:

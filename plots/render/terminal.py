@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Container
+from collections.abc import Container, Iterable
 from itertools import zip_longest
 
-from plots.render.blocks import Table
+from plots.render.blocks import Block, Heading, Paragraph, Table
 from plots.render.data import figure_and_interval
 from plots.render.text import plain
 from plots.verdicts import Verdict
@@ -68,3 +68,14 @@ def render_table(table: Table) -> str:
     for row in rows:
         lines += _lines(row, widths, table.numeric, table.with_intervals)
     return "\n".join(lines)
+
+
+def blocks_for_terminal(blocks: Iterable[Block]) -> str:
+    """The headings, paragraphs and tables among these blocks, in their order."""
+    parts = []
+    for block in blocks:
+        if isinstance(block, Table):
+            parts.append(render_table(block))
+        elif isinstance(block, Heading | Paragraph):
+            parts.append(textwrap.fill(plain(block.text), WIDTH))
+    return "\n\n".join(parts)

@@ -137,7 +137,7 @@ def test_cells_that_the_runner_refuses_are_left_out_with_its_reason() -> None:
 
 def test_unknown_profile_lists_the_known_ones() -> None:
     with pytest.raises(ValueError, match="smoke, default, full"):
-        load_profile("quick")
+        load_profile("hasty")
 
 
 def test_timing_cells_exist_in_their_regimes_alone() -> None:

@@ -268,7 +268,7 @@ def test_two_at_once_are_refused(hanging: subprocess.Popen[str], tmp_path: Path,
 @pytest.mark.parametrize(
     ("arguments", "says"),
     [
-        (["--profile", "quick"], "smoke, default, full"),
+        (["--profile", "hasty"], "smoke, default, full"),
         (["--prl", "/nowhere/prl"], "make build"),
         (["--prl", "/bin/true"], "no description of its build"),
     ],

@@ -17,7 +17,8 @@ from experiments.costs.calibration import StepCosts
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import load_documents
 from experiments.running.execution import Execution
-from experiments.planning.profile import load_profile
+from experiments.planning.profile import load_profile, profile_names
+from experiments.planning.quick import studies_of_profile
 from experiments.planning.study import Study, StudyCell, load_studies, load_study
 from plots.records import RecordSet
 from plots.render.blocks import Block, Paragraph
@@ -183,9 +184,10 @@ STUDIES = load_studies()
 def test_every_study_has_a_section_and_runs_in_every_profile(own: Study) -> None:
     section = section_of(own)
     assert callable(section.blocks) and callable(section.judge)
-    assert set(own.amounts) == {"smoke", "default", "full"}
-    for profile in own.amounts:
-        for cell in own.cells:
+    assert set(own.amounts) >= {"smoke", "default", "full"}
+    for profile in profile_names():
+        planned = [other for other in studies_of_profile(STUDIES, profile, 2) if other.name == own.name]
+        for cell in (cell for other in planned for cell in other.cells):
             assert isinstance(cell.replicates, int) or cell.replicates in own.amounts[profile], cell.name
     names = [cell.name for cell in own.cells]
     assert len(set(names)) == len(names)

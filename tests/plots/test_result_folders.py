@@ -24,6 +24,7 @@ from plots.report import terminal_text, write_report
 from plots.rules import Rules
 from plots.time_to_target import updates
 from plots.verdict_data import verdict_data
+from plots.verdicts import not_run
 
 RELEASED = ROOT / "tests/released/f21396c9/records"
 
@@ -142,6 +143,26 @@ def test_only_what_differs_is_listed(reference):
     verdicts, figures = difference.differences(a, b)
     assert [row.cells[1::2] for row in verdicts.rows] == [(apart["what"], "not reached")]
     assert [row.cells[1::2] for row in figures.rows] == [(apart["what"], "99")]
+
+
+def test_a_strict_difference_fails_for_a_changed_verdict(reference, monkeypatch):
+    first, *others = reference.claims
+    changed = replace(reference, claims=[replace(first, verdict=not_run("it failed")), *others])
+    monkeypatch.setattr(difference, "_material", lambda folder: changed if folder.name == "changed" else reference)
+    monkeypatch.setattr(
+        difference, "verdict_data", lambda material, _: verdict_data(replace(material, only=("ppo",)), {})
+    )
+    assert difference.main(["same", "same", "--strict"]) == 0
+    assert difference.main(["same", "changed", "--strict"]) == 1
+
+
+def test_the_first_tables_of_a_run_leave_out_what_is_not_measured_yet(reference):
+    runs = {cell: runs for cell, runs in reference.records.runs.items() if not cell.startswith("reinforce.")}
+    missing = dict.fromkeys(reference.records.runs.keys() - runs.keys(), "no record yet") | reference.records.missing
+    early = replace(reference, records=replace(reference.records, runs=runs, missing=missing))
+    assert "REINFORCE" in terminal_text(reference, with_claims=False)
+    printed = terminal_text(early, with_claims=False)
+    assert "Pendulum-v1" in printed and "REINFORCE" not in printed
 
 
 def test_a_folder_without_records_is_named(tmp_path, capsys):

@@ -5,6 +5,8 @@ import re
 import shutil
 import subprocess
 import sys
+from importlib.util import find_spec
+from pathlib import Path
 
 import pytest
 from program import PRL, ROOT
@@ -18,6 +20,43 @@ def test_the_torch_wheel_is_left_out_only_for_a_prefix_that_has_libtorch(tmp_pat
     words = ["make", "-nB", "prerequisites", f"CMAKE_ARGS=-DCMAKE_PREFIX_PATH='/missing;{tmp_path}'"]
     planned = subprocess.check_output(words, cwd=ROOT, env={"PATH": os.environ["PATH"]}, text=True)
     assert ("requirements-torch.txt" in planned) != has_torch
+
+
+def planned_by_make(folder, *words):
+    """What make would run in a clone that has no build yet."""
+    for name in ("tools", "CMakePresets.json", *(path.name for path in ROOT.glob("requirements*.txt"))):
+        if not (folder / name).exists():
+            (folder / name).symlink_to(ROOT / name)
+    command = ["make", "-n", "-f", ROOT / "Makefile", *words]
+    return subprocess.check_output(command, cwd=folder, env={"PATH": os.environ["PATH"]}, text=True)
+
+
+def test_only_the_quick_profile_goes_without_libtorch_and_ray(tmp_path):
+    quick = planned_by_make(tmp_path, "reproduce", "PROFILE=quick")
+    assert "requirements.txt" in quick and "-DPRL_WITH_TORCH=OFF" in quick
+    assert "requirements-torch" not in quick and "requirements-ray" not in quick
+    for words in (["reproduce"], ["prl"], ["test", "PROFILE=quick"]):
+        planned = planned_by_make(tmp_path, *words)
+        assert "requirements-torch" in planned and "PRL_WITH_TORCH" not in planned
+
+
+def test_the_quick_profile_keeps_an_installed_libtorch_in_the_build(tmp_path):
+    (tmp_path / ".venv").mkdir()
+    (tmp_path / ".venv/requirements-torch.stamp").touch()
+    assert "PRL_WITH_TORCH" not in planned_by_make(tmp_path, "reproduce", "PROFILE=quick")
+
+
+def test_the_program_is_compiled_alike_with_and_without_libtorch(tmp_path):
+    compiler = re.search(r"^CMAKE_CXX_COMPILER:\w+=(.*)", (PRL.parent / "CMakeCache.txt").read_text(), re.MULTILINE)
+    torch = Path(find_spec("torch").origin).parent
+    configure = ["cmake", "-G", "Ninja", "-S", ROOT, "-B", tmp_path, "-DBUILD_TESTING=OFF"]
+    configure += [f"-DCMAKE_CXX_COMPILER={compiler[1]}", f"-DPython3_EXECUTABLE={sys.executable}"]
+    commands = []
+    for option in ("-DPRL_WITH_TORCH=OFF", "-DPRL_WITH_TORCH=ON"):
+        subprocess.run([*configure, option, f"-DPRL_TORCH_PACKAGE={torch}"], check=True, capture_output=True)
+        listed = subprocess.check_output(["ninja", "-t", "commands", "prl"], cwd=tmp_path, text=True)
+        commands.append({line for line in listed.splitlines() if " -c " in line})
+    assert commands[0] and commands[0] == commands[1]
 
 
 def test_the_named_python_counts_ccache_is_optional_and_mpich_is_named(tmp_path):

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
+from experiments.planning.quick import is_quick
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, percent_interval
@@ -48,8 +49,9 @@ def has_design(records: RecordSet) -> bool:
     return any(".torch-" in name for name in records.plan["cells"])
 
 
-def _regime(records: RecordSet, workers: int) -> str:
-    return "as_is" if workers <= records.usable_cores else "wait"
+def shown_regime(records: RecordSet, workers: int) -> str:
+    """Native cost where every worker has a core. The quick profile has only emulated steps."""
+    return "as_is" if workers <= records.usable_cores and not is_quick(records.plan) else "wait"
 
 
 def out_of_reach(timing: Timing, cell: str, baseline: str, needed: float) -> Verdict | None:
@@ -81,7 +83,7 @@ def speedups(experiment: Experiment, documents: Documents, records: RecordSet) -
     for row in experiment.parameters["speedups"]:
         theirs = documents.row(row["table"], *row["document"])
         workers, figure, cell = int(theirs["workers"]), float(theirs["speedup"]), row["design"]
-        timing = Timing(records, _regime(records, workers))
+        timing = Timing(records, shown_regime(records, workers))
         if timing.exists(cell) and timing.oversubscribed(cell):
             timing = Timing(records, "wait")
         verdict = _judge_speedup(experiment, timing, cell, figure) if has_design(records) else WITHOUT_DESIGN
@@ -98,7 +100,7 @@ def transfers(experiment: Experiment, documents: Documents, records: RecordSet, 
     """Milliseconds or shares of a round: the document's two rows, then their sum."""
     counts, tolerance = experiment.parameters["communication_workers"], experiment.parameters["tolerance"]
     workers = next((count for count in counts if count <= records.usable_cores), counts[0])
-    timing, found = Timing(records, _regime(records, workers)), []
+    timing, found = Timing(records, shown_regime(records, workers)), []
     cell = f"torch-ray-{workers}"
     for name, purposes, milliseconds, share in document_rows(documents):
         figure = share if as_share else milliseconds

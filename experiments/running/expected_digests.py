@@ -1,0 +1,153 @@
+"""The digests of the parameters with which the quick profile's runs must end (docs/reproducing.md).
+
+A synchronous or pipelined run is bitwise identical to one serial run. expected_digests.json has the options of each
+such serial run with its digest, so all modes of a task are held to the same few entries.
+"""
+
+from __future__ import annotations
+
+import platform
+import subprocess
+import sys
+import tempfile
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+from experiments.costs.calibration import StepCosts
+from experiments.machine.build import Build
+from experiments.machine.interpreter import describe_interpreter
+from experiments.machine.software import is_mujoco_task
+from experiments.planning.profile import FOLDER, Profile
+from experiments.planning.quick import GRID_WORKERS, quick_studies
+from experiments.planning.study import load_studies
+from experiments.running.freshness import read_json, read_run_record, write_json
+from prl.executable import interpreter
+
+FILE = FOLDER / "expected_digests.json"
+_KIND = "expected_digests"
+_WITH_FUSED_MULTIPLY_ADD = ("AVX2", "AVX-512", "NEON")
+# These options change where and how fast a run works, or how it is evaluated, but not what it learns.
+_WITHOUT_EFFECT = (
+    *("collect", "workers", "inference", "learner-threads", "step-cost"),
+    *("evaluate-every", "evaluation-episodes", "evaluation-action", "final-episodes"),
+)
+
+Platform = dict[str, dict[str, str]]
+
+
+def _options(arguments: Sequence[str]) -> dict[str, str]:
+    names = (word.removeprefix("--") for word in arguments[1::2])
+    return dict(zip(names, arguments[2::2], strict=True))
+
+
+def serial_equivalent(arguments: Sequence[str]) -> str:
+    """The options of the serial run that ends with the same parameters, or '' for an asynchronous run."""
+    options = _options(arguments)
+    schedule = options.pop("schedule", "lock-step")
+    if schedule == "free-running":
+        return ""
+    if schedule == "pipelined":
+        options["lag"] = "1"
+    if options.get("shards") == "1":
+        del options["shards"]
+    if options.pop("agreement", "none") == "all-reduce":
+        options["shards"] = options["workers"]
+    return " ".join(f"--{name} {value}" for name, value in sorted(options.items()) if name not in _WITHOUT_EFFECT)
+
+
+def _versions(python: str, *packages: str) -> dict[str, str]:
+    installed = describe_interpreter(python).versions(packages)
+    return {package: installed.get(package, "none") for package in packages}
+
+
+def this_platform(build: Build) -> Platform:
+    """For each kind of simulator that is not prl's own, what may change how it rounds."""
+    system = {
+        "instruction set": build.build.get("instruction_set", "unknown"),
+        "C library": " ".join(platform.libc_ver()).strip() or "unknown",
+    }
+    return {
+        "MuJoCo": system | _versions(sys.executable, "mujoco", "gymnasium"),
+        "Python environments": system | _versions(interpreter(""), "gymnasium", "numpy"),
+    }
+
+
+def _simulator(environment: str) -> str:
+    if environment.startswith(("gym:", "py:")):
+        return "Python environments"
+    return "MuJoCo" if is_mujoco_task(environment) else ""
+
+
+def _fuses_multiply_add(build: Build) -> bool:
+    return build.build.get("instruction_set") in _WITH_FUSED_MULTIPLY_ADD
+
+
+class ExpectedDigests:
+    def __init__(self, build: Build):
+        stored = read_json(FILE, _KIND)
+        self._build = build
+        self._digests: dict[str, str] = stored["digests"]
+        self._stored_platform: Platform = stored["platform"]
+        self._platform = this_platform(build)
+
+    def of(self, arguments: Sequence[str]) -> dict[str, str]:
+        """A run's entry `expected` in the plan. It is empty for a run whose result is not fixed."""
+        serial = serial_equivalent(arguments)
+        if not serial:
+            return {}
+        if serial not in self._digests:
+            return {"digest": "", "may_differ": "no digest is stored for their options"}
+        return {"digest": self._digests[serial], "may_differ": self._why_it_may_differ(_options(arguments)["env"])}
+
+    def _why_it_may_differ(self, environment: str) -> str:
+        if not _fuses_multiply_add(self._build):
+            return "this build has no fused multiply-add, and so rounds differently"
+        simulator = _simulator(environment)
+        differences = []
+        for part, there in self._stored_platform.get(simulator, {}).items():
+            here = self._platform[simulator][part]
+            if here != there:
+                differences.append(f"{part} is {here} and was {there}")
+        if not differences:
+            return ""
+        return f"{simulator} may round differently than where the digests were stored ({'; '.join(differences)})"
+
+
+def serial_runs(profile: Profile, build: Build) -> list[str]:
+    """The serial equivalents of the quick profile's runs on machines of every size."""
+    studies = load_studies()
+    found = set()
+    for workers in GRID_WORKERS:
+        for study in quick_studies(studies, workers):
+            amounts = study.amounts_of(profile)
+            for cell in study.cells_on(build):
+                for replicate in range(1, cell.count(amounts, workers) + 1):
+                    found.add(serial_equivalent(cell.arguments(amounts, replicate, StepCosts())))
+    return sorted(found - {""})
+
+
+def digest_of_run(program: Path, options: str) -> str:
+    """Trains with these options. Raises ValueError if that fails."""
+    with tempfile.TemporaryDirectory() as folder:
+        record = Path(folder, "record.json")
+        command = [str(program), "train", *options.split(), "--progress", "none", "--record", str(record)]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise ValueError(f"prl train {options} failed: {done.stderr.strip()}")
+        return str(read_run_record(record)["parameters_digest"])
+
+
+def store_digests(profile: Profile, build: Build) -> None:
+    """Raises ValueError, and leaves the file as it is, if a run fails or this build cannot give the usual digests."""
+    if not _fuses_multiply_add(build):
+        raise ValueError("this build has no fused multiply-add, so other machines would not get its digests")
+    runs = serial_runs(profile, build)
+    print(f"training {len(runs)} serial runs", flush=True)
+    with ThreadPoolExecutor(build.real_cores) as pool:
+        digests = list(pool.map(lambda options: digest_of_run(build.program, options), runs))
+    document: dict[str, Any] = {"schema_version": 1, "kind": _KIND, "platform": this_platform(build)}
+    document["digests"] = dict(zip(runs, digests, strict=True))
+    write_json(FILE, document)
+    print(f"wrote {FILE}")

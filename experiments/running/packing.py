@@ -1,0 +1,56 @@
+"""Packs a quick run into one small archive that can be shared, without host names, user names or paths."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+from pathlib import Path
+from typing import Any
+
+from experiments.reference import compact, names_in, rename_hosts, write_archive
+from experiments.running.freshness import read_json
+
+FILE_NAME = "packed.tar.xz"
+# Diagnostics and the distances between cores make most of a record's size, and warnings may quote paths.
+_LEFT_OUT = ("diagnostics", "cores", "warnings")
+_FAILED = "the run failed, and the packed run leaves out its message"
+
+
+def _without_kernel_names(document: Any) -> None:
+    """A kernel's release may end with the name of whoever built it."""
+    if isinstance(document, list):
+        for member in document:
+            _without_kernel_names(member)
+    elif isinstance(document, dict):
+        if isinstance(document.get("kernel"), str):
+            document["kernel"] = re.sub(r"(\d+\.\d+).*", r"\1", document["kernel"])
+        _without_kernel_names(list(document.values()))
+
+
+def _shared_record(record: dict[str, Any]) -> dict[str, Any]:
+    shared = {key: value for key, value in record.items() if key not in _LEFT_OUT}
+    shared["seconds"] = {**record["seconds"], "workers": []}
+    # The program's path is the first word, and the record's path follows --record.
+    _, *words = shlex.split(record["command"].partition(" --record")[0])
+    shared["command"] = shlex.join(["prl", *words])
+    return shared
+
+
+def pack(records: Path, archive: Path) -> None:
+    """Raises RecordError for a damaged plan."""
+    plan = read_json(records / "plan.json", "plan")
+    plan["failures"] = dict.fromkeys(plan["failures"], _FAILED)
+    # Today's study files declare them for all records.
+    del plan["comparisons"]
+    documents = {"plan.json": plan}
+    for name in names_in(plan, records):
+        document = json.loads((records / name).read_text(encoding="utf-8"))
+        documents[name] = _shared_record(document) if document["kind"] == "train" else document
+    aliases: dict[str, str] = {}
+    for document in documents.values():
+        rename_hosts(document, aliases)
+        _without_kernel_names(document)
+    unfinished = archive.with_name(f".{archive.name}.tmp")
+    write_archive(unfinished, {name: compact(document) + "\n" for name, document in documents.items()})
+    unfinished.replace(archive)

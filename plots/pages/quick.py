@@ -1,0 +1,159 @@
+"""The one page of the quick profile: the grid, the PPO report's tables, and whether the run reproduced."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import replace
+from pathlib import Path
+
+from experiments.criteria.documents import load_documents
+from experiments.planning.study import study_named
+from experiments.running.digest_check import DigestCheck
+from plots.comparing.estimates import FinalRecords
+from plots.material import Material
+from plots.pages.grid import grid_figure, grid_of, grid_table
+from plots.pages.headline import answered_tables_of
+from plots.pages.not_run import without_empty_rows
+from plots.pages.run import failure_blocks
+from plots.pages.stale import stale_blocks
+from plots.records import RecordSet, load_records
+from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Table
+from plots.render.formats import milliseconds
+from plots.render.text import literal
+from plots.settings import machine_blocks
+from plots.standard.groups import load_warning
+from plots.standard.notes import listed
+
+TITLE = "Parallel reinforcement learning: the quick profile"
+REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "amd-epyc-avx2-2-cores.tar.xz"
+_STUDIES = ("ppo", "workers")
+_GRID = (
+    "Rollout workers only collect experience, and with all-reduce they also share the learning. Pipelined and "
+    "asynchronous workers collect while the learner learns, so they act with older weights, and the learner needs one "
+    "more core. An oversubscribed mode has more busy threads than cores. The timings leave out start-up. An "
+    "asynchronous run starts with empty queues, which can lower its speedup by up to a tenth."
+)
+# The title of each table, and the column of timings that the reference has too.
+_PPO_TABLES = {
+    "speedup": ("Training speed of PPO on Pendulum-v1, with emulated steps", "speedup, prl"),
+    "scaling": ("Scaling of distributed PPO on MPI ranks, with emulated steps", "speedup, prl"),
+    "convergence": ("Convergence of PPO on Pendulum-v1: five evaluations in a row must reach the return", ""),
+    "communication": ("Communication in a round of distributed PPO on 8 ranks, with emulated steps", "ms, prl"),
+}
+
+
+def quick_material(folder: Path) -> Material:
+    """The profile has too few runs to judge the documents' claims."""
+    records = load_records(folder)
+    missing = {cell: literal(reason) for cell, reason in records.missing.items()}
+    final = FinalRecords(**vars(replace(records, missing=missing)))
+    studies = tuple(map(study_named, _STUDIES))
+    experiments = {name: experiment for study in studies for name, experiment in study.by_id.items()}
+    return Material(final, load_documents(), experiments, [], studies, _STUDIES)
+
+
+def _machine(records: RecordSet) -> str:
+    return literal(f"{records.usable_cores} cores of {records.plan['machine']['cpu']}")
+
+
+def _not_measured(records: RecordSet) -> list[Block]:
+    titles: dict[str, set[str]] = defaultdict(set)
+    for name, reason in records.missing.items():
+        titles[reason].add(literal(records.plan["cells"][name]["title"]))
+    blocks: list[Block] = []
+    for reason, groups in titles.items():
+        names = listed([f"'{title}'" for title in sorted(groups)])
+        blocks.append(Paragraph(f"Rows of {names} are left out: {reason}."))
+    return blocks
+
+
+def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]:
+    grid = grid_of(records)
+    if grid is None:
+        return []
+    theirs = grid_of(reference) if reference else None
+    title = f"Speedup over the serial run with {grid.workers} workers, at native cost"
+    blocks: list[Block] = [Heading(2, "Every mode on every task"), grid_figure(grid, theirs)]
+    blocks += [grid_table(grid, "grid", title), Paragraph(_GRID)]
+    if reference and theirs:
+        title = f"The reference for comparison: {theirs.workers} workers on {_machine(reference)}"
+        blocks.append(grid_table(theirs, "reference_grid", title))
+    return blocks
+
+
+def _beside(table: Table, reference: Table, heading: str) -> Table:
+    """The table with the reference's column of this heading after its last one."""
+    source = reference.columns.index(heading)
+    rows = []
+    for row, theirs in zip(table.rows, reference.rows, strict=True):
+        rows.append(replace(row, cells=(*row.cells, theirs.cells[source])))
+    added = {len(table.columns)}
+    return replace(
+        table,
+        columns=(*table.columns, heading.replace("prl", "reference")),
+        rows=tuple(rows),
+        numeric=table.numeric | added,
+        with_intervals=table.with_intervals | added,
+    )
+
+
+def _ppo_tables(material: Material) -> dict[str, Table]:
+    return {answered.table.id: answered.table.without("verdict") for answered in answered_tables_of(material, "ppo")}
+
+
+def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
+    ours = _ppo_tables(material)
+    theirs = _ppo_tables(reference) if reference else {}
+    tables: list[Block] = []
+    for name, (title, timings) in _PPO_TABLES.items():
+        table = replace(ours[name], title=title)
+        if timings and theirs:
+            table = _beside(table, theirs[name], timings)
+        tables += without_empty_rows([table])
+    if not tables:
+        return []
+    cost = milliseconds(material.records.calibration["step_cost_seconds"], 2)
+    text = (
+        "The columns marked 'reported' are from a report on PPO that used PyTorch and Ray. Its steps are emulated "
+        f"here: each sleeps for {cost} ms, which gives one process the reported speed and lets many workers run on few "
+        "cores. Parallel PPO has worker processes, and distributed PPO has MPI ranks. Both learn the same, so their "
+        "rows of the convergence table show the same runs. A round is one training iteration."
+    )
+    return [Heading(2, "The PPO report's tables"), Paragraph(text), *tables]
+
+
+def _check_blocks(check: DigestCheck) -> list[Block]:
+    blocks: list[Block] = [Heading(2, "Did it reproduce?")]
+    blocks.append(Paragraph(" ".join([f"**{check.verdict}**", *map(literal, check.remarks)])))
+    if check.differing:
+        commands = {run["cell"]: literal(run["command"]) for run in reversed(check.differing)}
+        blocks.append(Bullets(tuple(map(literal, check.differences))))
+        blocks.append(Listing(tuple(commands[cell] for cell in sorted(commands))))
+    return blocks
+
+
+def result_blocks(material: Material) -> list[Block]:
+    """The part of the page that the terminal shows too."""
+    records = material.records
+    reference = quick_material(REFERENCE) if REFERENCE.is_file() else None
+    timed = [runs for cell, runs in records.runs.items() if records.plan["cells"][cell]["timed"]]
+    counts = sorted({len(runs) for runs in timed})
+    text = f"These runs were made on {_machine(records)}. Brackets hold 95 % intervals."
+    if counts:
+        times = f"{counts[0]} to {counts[-1]}" if len(counts) > 1 else str(counts[0])
+        text += f" The number of timings of each row is {times}, and they took turns with the serial run's."
+    busy = load_warning(records, records.runs)
+    return [
+        Heading(1, TITLE),
+        Paragraph(text),
+        *([Paragraph(f"**{busy}**")] if busy else []),
+        *stale_blocks(records),
+        *_not_measured(records),
+        *_grid_blocks(records, reference.records if reference else None),
+        *_ppo_blocks(material, reference),
+    ]
+
+
+def closing_blocks(material: Material, check: DigestCheck) -> list[Block]:
+    machine = Details("Machine and versions", tuple(machine_blocks(material.records)))
+    return [*_check_blocks(check), *failure_blocks(material.records), machine]
