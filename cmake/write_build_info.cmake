@@ -1,6 +1,10 @@
 # Run by the target prl_build_info_file with SOURCE_DIR, OUTPUT, COMPILER, FLAGS_FILE, BUILD_TYPE and library versions set.
 find_program(git git)
 set(commit "unknown")
+# A copy of the sources without their history, as in a container, can name its commit itself.
+if("$ENV{PRL_COMMIT}" MATCHES "^[0-9a-f]+$")
+  string(SUBSTRING $ENV{PRL_COMMIT} 0 12 commit)
+endif()
 if(git)
   execute_process(COMMAND ${git} -C ${SOURCE_DIR} rev-parse --short=12 HEAD
                   OUTPUT_VARIABLE head OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET RESULT_VARIABLE failed)

@@ -1,4 +1,4 @@
-# On every pull request: the tests, the smoke profile from nothing to its report, and whether anything has become slower or
+# On every pull request: the tests, the quick and the smoke profile from nothing to their reports, and whether anything has become slower or
 # counts something else than the commit that it branched from. The table goes to the job's summary and, where the token may
 # write (not for forks), into one comment that later pushes renew.
 name: pull request
@@ -73,6 +73,30 @@ jobs:
         with:
           name: smoke
           path: results/smoke/report.html
+          if-no-files-found: ignore
+
+  # Without a compiler cache, as a newcomer runs it. The packed run can be added to results/machines/.
+  quick:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+
+      - name: Reproduce the quick profile
+        run: make reproduce PROFILE=quick
+
+      - name: Keep the packed run and its page
+        if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: quick-${{ matrix.runner }}
+          path: |
+            results/quick/packed.tar.xz
+            results/quick/report.html
           if-no-files-found: ignore
 
   # On a machine of its own, so that it neither waits for the tests nor inherits what they leave running.

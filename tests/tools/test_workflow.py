@@ -25,6 +25,7 @@ def test_it_tests_reproduces_and_compares() -> None:
     assert targets
     assert "python -m benchmarks.regress --base" in commands
     assert "make reproduce PROFILE=smoke" in commands
+    assert "make reproduce PROFILE=quick" in commands
     known = (ROOT / "Makefile").read_text()
     assert all(re.search(rf"^{target}:", known, re.MULTILINE) for target in targets)
 
