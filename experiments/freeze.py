@@ -1,10 +1,12 @@
 """Freezes the criteria of all claims, so that a run on unseen seeds tests them.
 
     python -m experiments.freeze
+    python -m experiments.freeze --carry-over REASON
 
 First give profiles default and full a `seed_offset` beyond all seeds used so far, then commit frozen.json before the
-run. A claim counts as tested while its parameters, its amendments, its study's comparisons and options, and the
-meaning of the code that judges it stay as frozen, in records with those seeds that are not stale.
+run. A claim counts as tested while its parameters, its amendments, its study's options, the comparisons that its
+study's judge reads, and the meaning of the code that judges it stay as frozen, in records with those seeds that are not
+stale. A change that leaves the reference run's verdicts.json as it is can be carried over without new seeds.
 """
 
 from __future__ import annotations
@@ -12,10 +14,14 @@ from __future__ import annotations
 import argparse
 import hashlib
 import json
+import subprocess
 import sys
+import tempfile
 import tomllib
-from collections.abc import Sequence
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import asdict
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -28,6 +34,7 @@ from experiments.planning.study import Study, load_studies
 from experiments.running.freshness import write_json
 
 FILE = FOLDER / "frozen.json"
+REFERENCE = FOLDER.parent / "results" / "reference" / "amd-epyc-avx2-2-cores"
 # It reads the records and the studies, calls each study's `judge`, and may overrule its verdicts.
 _JUDGES_ALL = "plots.material.gather"
 
@@ -36,11 +43,14 @@ def amendment_entries() -> list[dict[str, Any]]:
     return list(tomllib.loads((FOLDER / "amendments.toml").read_text(encoding="utf-8"))["amendment"])
 
 
-def _judging(study: Study, code: JudgingCode) -> list[Any]:
-    """The study's comparisons, and the code that makes verdicts of its records."""
-    comparisons = [asdict(comparison) for comparison in study.comparisons]
-    declared = json.dumps([comparisons, [experiment.parameters for experiment in study.experiments]])
-    return [comparisons, code.digest([_JUDGES_ALL, f"plots.studies.{study.name}.judge", *named_functions(declared)])]
+def _digest(value: Any) -> str:
+    return hashlib.sha256(json.dumps(value, sort_keys=True).encode()).hexdigest()[:12]
+
+
+def _judging(study: Study, code: JudgingCode) -> str:
+    """The digest of the code that makes verdicts of the study's records."""
+    parameters = json.dumps([experiment.parameters for experiment in study.experiments])
+    return code.digest([_JUDGES_ALL, f"plots.studies.{study.name}.judge", *named_functions(parameters)])
 
 
 def _runs(study: Study) -> list[Any]:
@@ -52,44 +62,122 @@ def _runs(study: Study) -> list[Any]:
     ]
 
 
+def _code(root: Path) -> JudgingCode:
+    return JudgingCode([root, FOLDER.parent, Path(prl.__file__).parents[1]])
+
+
 def digests(
     experiments: dict[str, Experiment], studies: Sequence[Study] = (), root: Path = FOLDER.parent
 ) -> dict[str, str]:
     """By claim. Other parameters, amendments, options of its study's runs or judging code give another digest."""
     entries, found = amendment_entries(), {}
     claims = load_documents().claims
-    code = JudgingCode([root, FOLDER.parent, Path(prl.__file__).parents[1]])
+    code = _code(root)
     for study in studies or load_studies():
         names = claims.keys() & experiments.keys() & study.by_id.keys()
         common = [_judging(study, code), _runs(study)] if names else []
         for name in names:
             amendments = sum(name in entry.get("of", [name]) for entry in entries)
-            criterion = json.dumps([experiments[name].parameters, amendments, common], sort_keys=True)
-            found[name] = hashlib.sha256(criterion.encode()).hexdigest()[:12]
+            found[name] = _digest([experiments[name].parameters, amendments, common])
     return found
 
 
-def tested_claims(experiments: dict[str, Experiment], profile: dict[str, Any], file: Path = FILE) -> set[str]:
-    """Those whose criteria were frozen before the seeds of `profile`, a plan's, were first run."""
+def _declarations(studies: Sequence[Study]) -> dict[str, list[dict[str, Any]]]:
+    by_id = defaultdict(list)
+    for study in studies:
+        for declaration in study.comparisons:
+            by_id[declaration.id].append(asdict(declaration))
+    return by_id
+
+
+def _comparison_digests(studies: Sequence[Study], ids: Iterable[str]) -> dict[str, str]:
+    """By id, the digest of a comparison's declarations and of the functions that they name."""
+    declarations = _declarations(studies)
+    code = _code(FOLDER.parent)
+    reached = cache(code.digest)
+    found = {}
+    for name in ids:
+        functions = frozenset(named_functions(json.dumps(declarations[name])))
+        found[name] = _digest([declarations[name], reached(functions)])
+    return found
+
+
+def tested_claims(
+    experiments: dict[str, Experiment],
+    profile: dict[str, Any],
+    file: Path = FILE,
+    read: Mapping[str, Collection[str]] | None = None,
+) -> set[str]:
+    """The claims whose criteria were frozen before the seeds of `profile`, a plan's, were first run.
+
+    `read` has the ids of the comparisons that each study's judge has read. Without it, all of a study's count.
+    """
     frozen = json.loads(file.read_text(encoding="utf-8"))
     if not frozen["seed_offset"] or profile.get("seed_offset") != frozen["seed_offset"]:
         return set()
-    return {name for name, digest in digests(experiments).items() if frozen["criteria"].get(name) == digest}
+    studies = load_studies()
+    if read is None:
+        read = {study.name: list(_declarations([study])) for study in studies}
+    current = _comparison_digests(studies, {name for ids in read.values() for name in ids})
+    changed = {name for name, digest in current.items() if frozen.get("comparisons", {}).get(name) != digest}
+    tested = {name for name, digest in digests(experiments, studies).items() if frozen["criteria"].get(name) == digest}
+    for study in studies:
+        if changed.intersection(read.get(study.name, ())):
+            tested -= study.by_id.keys()
+    return tested
+
+
+def _frozen_now(experiments: dict[str, Experiment]) -> dict[str, Any]:
+    studies = load_studies()
+    comparisons = _comparison_digests(studies, _declarations(studies))
+    return {"criteria": digests(experiments, studies), "comparisons": comparisons}
 
 
 def freeze(experiments: dict[str, Experiment], seed_offset: int, file: Path = FILE) -> None:
     """Raises ValueError if criteria have changed and the seeds are not new."""
-    frozen, criteria = json.loads(file.read_text(encoding="utf-8")), digests(experiments)
-    changed = sorted(name for name in criteria if frozen["criteria"].get(name) != criteria[name])
-    if changed and seed_offset <= frozen["seed_offset"]:
+    frozen = json.loads(file.read_text(encoding="utf-8"))
+    now = _frozen_now(experiments)
+    if seed_offset > frozen["seed_offset"]:
+        write_json(file, {"seed_offset": seed_offset, **now})
+        return
+    changed = sorted(name for name, digest in now["criteria"].items() if frozen["criteria"].get(name) != digest)
+    if changed:
         raise ValueError(f"{', '.join(changed)} changed: raise seed_offset in profiles.toml above the seeds run so far")
-    write_json(file, {"seed_offset": seed_offset, "criteria": criteria})
+    # The seeds have been seen, so the comparisons stay as they were frozen.
+    write_json(file, frozen | {"seed_offset": seed_offset})
+
+
+def _verdicts_today(reference: Path) -> Any:
+    """Judges the reference's records again, in a program of its own because plots/ builds on this package."""
+    with tempfile.TemporaryDirectory() as folder:
+        command = [sys.executable, "-m", "plots.report", str(reference), "--output", folder]
+        done = subprocess.run(command, cwd=FOLDER.parent, capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise ValueError(f"{reference} cannot be judged: {done.stderr.strip()}")
+        return json.loads(Path(folder, "verdicts.json").read_text(encoding="utf-8"))
+
+
+def carry_over(experiments: dict[str, Experiment], reason: str, file: Path = FILE, reference: Path = REFERENCE) -> None:
+    """Freezes today's code on the same seeds. Raises ValueError if a verdict or its evidence has changed."""
+    if not reason.strip():
+        raise ValueError("--carry-over needs a reason, which frozen.json keeps")
+    stored = reference / "verdicts.json"
+    if _verdicts_today(reference) != json.loads(stored.read_text(encoding="utf-8")):
+        raise ValueError(f"today's code does not give {stored}, so the change needs new seeds")
+    frozen = json.loads(file.read_text(encoding="utf-8"))
+    reasons = [*frozen.get("carried_over", ()), reason]
+    write_json(file, frozen | _frozen_now(experiments) | {"carried_over": reasons})
 
 
 def main() -> int:
-    argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--carry-over", metavar="REASON", help="keep the seeds if the reference's verdicts stay")
+    options = parser.parse_args()
     try:
-        freeze(load_experiments(), load_profile("default").seed_offset)
+        if options.carry_over is None:
+            freeze(load_experiments(), load_profile("default").seed_offset)
+        else:
+            carry_over(load_experiments(), options.carry_over)
     except (ValueError, OSError) as error:
         print(f"freeze: {error}", file=sys.stderr)
         return 2

@@ -16,6 +16,7 @@ from experiments.planning.study import Study, load_studies
 from plots.comparing.estimates import FinalRecords
 from plots.comparing.export import declared_estimates
 from plots.comparing.measured import FAILED_CHECK, Measured
+from plots.comparing.reading import comparisons_read
 from plots.evidence import Judged
 from plots.lazy_record import read_lazily
 from plots.records import RecordSet, load_records
@@ -36,12 +37,13 @@ class Material:
     claims: list[Judged]
     studies: tuple[Study, ...]
     only: tuple[str, ...] = ()  # the names of its studies, if it has only chosen ones
+    read: dict[str, set[str]] | None = None  # by study, the ids of the comparisons that its judge has read
 
     @cached_property
     def tested(self) -> set[str]:
         """Claims that these records test under a frozen criterion, on unseen seeds."""
         run = {claim.id for claim in self.claims if claim.verdict.kind is not Kind.NOT_RUN}
-        tested = run & tested_claims(self.experiments, self.records.profile)
+        tested = run & tested_claims(self.experiments, self.records.profile, read=self.read)
         if not self.records.stale:
             return tested
         # A claim rests on stale records if anything about it changes without them.
@@ -136,6 +138,11 @@ def gather(folder: Path, only: Sequence[str] = ()) -> Material:
     records = replace(records, missing={cell: literal(why) for cell, why in records.missing.items()})
     records = FinalRecords(**vars(records))
     experiments = {name: experiment for study in studies for name, experiment in study.by_id.items()}
-    claims = [claim for study in studies for claim in judge_study(study, documents, records)]
+    claims = []
+    read = {}
+    for study in studies:
+        with comparisons_read() as read[study.name]:
+            claims += judge_study(study, documents, records)
     claims += not_measured(experiments, documents, claims)
-    return Material(records, documents, experiments, sorted(claims, key=lambda claim: claim.id), studies, tuple(only))
+    claims.sort(key=lambda claim: claim.id)
+    return Material(records, documents, experiments, claims, studies, tuple(only), read)

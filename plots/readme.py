@@ -12,6 +12,7 @@ import sys
 from collections.abc import Mapping
 from pathlib import Path
 
+from experiments import freeze
 from experiments.running.freshness import read_json, write_whole
 from plots import manual
 from plots.material import Material, gather
@@ -24,7 +25,7 @@ from plots.what_pays import fastest_table
 from prl.advice import answer
 
 ROOT = Path(__file__).resolve().parent.parent
-REFERENCE = ROOT / "results" / "reference" / "amd-epyc-avx2-2-cores"
+REFERENCE = freeze.REFERENCE
 BENCH_SAMPLES = REFERENCE.with_name(f"bench-{REFERENCE.name}")
 COMPARE_SAMPLES = REFERENCE.with_name(f"compare-{REFERENCE.name}")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"

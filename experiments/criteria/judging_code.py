@@ -1,7 +1,8 @@
 """The meaning of the code that some functions reach, as a digest.
 
 It follows names through imports, one top-level definition at a time. So a function that only makes a table does not
-count, although its module also judges. A class counts whole. Nothing is imported or run.
+count, although its module also judges. A method counts if its class is reached, and any reached code reads an attribute
+of that name. Nothing is imported or run.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import hashlib
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from copy import copy
 from dataclasses import dataclass, field
 from functools import cache
 from importlib.util import resolve_name
@@ -24,6 +26,9 @@ _NOT_JUDGING = (
     "experiments.running.",
     "experiments.machine.",
     "experiments.freeze.",
+    # These read the studies' files. The freeze has their results, so a new key in those files changes nothing.
+    "experiments.planning.study.load_studies.",
+    "experiments.planning.study.study_named.",
 )
 _NO_MEANING = ("annotation", "returns", "type_comment", "type_params", "kind", "ctx")
 _NAMED_FUNCTION = re.compile(r"\w+(?:\.\w+)+:\w+")
@@ -72,13 +77,47 @@ def _meaning(node: Any, used: set[str], in_class: bool = False) -> str:
     return f"{type(node).__name__}({','.join(parts)})"
 
 
+def _attributes(node: ast.AST) -> set[str]:
+    """The names of all attributes that the code may read, each with a leading dot."""
+    names = set()
+    for inner in ast.walk(node):
+        match inner:
+            case ast.Attribute(attr=name):
+                names.add(f".{name}")
+            case ast.Call(func=ast.Name(id="getattr" | "hasattr"), args=[_, ast.Constant(value=str(name)), *_]):
+                names.add(f".{name}")
+    return names
+
+
+def _split_class(definition: ast.ClassDef) -> tuple[ast.ClassDef, list[ast.FunctionDef]]:
+    """The class without its ordinary methods, and those methods. Python itself calls the special ones, so they stay."""
+    statements = [member for member in definition.body if not isinstance(member, ast.FunctionDef)]
+    aliased = {node.id for member in statements for node in ast.walk(member) if isinstance(node, ast.Name)}
+    shell = copy(definition)
+    shell.body = []
+    methods = []
+    for member in definition.body:
+        if isinstance(member, ast.FunctionDef) and not member.name.endswith("__") and member.name not in aliased:
+            methods.append(member)
+        else:
+            shell.body.append(member)
+    return shell, methods
+
+
 @dataclass
 class _Module:
-    """By top-level name. The empty name has the statements that define nothing, and "*" the imports of everything."""
+    """By top-level name. The empty name has the statements that define nothing, and "*" the imports of everything.
+
+    A method has the name Class.method.
+    """
 
     meanings: dict[str, str] = field(default_factory=lambda: defaultdict(str))
     uses: dict[str, set[str]] = field(default_factory=lambda: defaultdict(set))
     imports: dict[str, set[str]] = field(default_factory=lambda: defaultdict(set))
+
+    def define(self, name: str, definition: ast.stmt) -> None:
+        self.meanings[name] += _meaning(definition, self.uses[name])
+        self.uses[name] |= _attributes(definition)
 
 
 def _defined_names(statement: ast.stmt) -> list[str]:
@@ -112,9 +151,14 @@ def _parsed(source: bytes, package: str) -> _Module:
     for name, target in _bindings(tree, package):
         module.imports[name].add(target)
     for statement in filter(_has_meaning, tree.body):
-        if not isinstance(statement, ast.Import | ast.ImportFrom):
+        if isinstance(statement, ast.ClassDef):
+            shell, methods = _split_class(statement)
+            module.define(statement.name, shell)
+            for method in methods:
+                module.define(f"{statement.name}.{method.name}", method)
+        elif not isinstance(statement, ast.Import | ast.ImportFrom):
             for name in _defined_names(statement):
-                module.meanings[name] += _meaning(statement, module.uses[name])
+                module.define(name, statement)
     return module
 
 
@@ -160,6 +204,8 @@ class JudgingCode:
                 first = used.partition(".")[0]
                 if used.startswith(":"):
                     yield used[1:]
+                elif used.startswith("."):
+                    yield used
                 elif first in module.meanings or first in module.imports or "*" in module.imports:
                     yield f"{place}.{used}"
         for target in module.imports.get(name, ()):
@@ -168,6 +214,16 @@ class JudgingCode:
                 yield ".".join([target, *attributes])
         for target in module.imports.get("*", ()):
             yield target.removesuffix("*") + ".".join(path)
+
+    def _read_methods(self, attributes: set[str], found: dict[str, str]) -> Iterator[str]:
+        """Adds the found classes' methods that `attributes` name, and yields the names that they lead to."""
+        for place in {key.partition(":")[0] for key in found}:
+            module = self._module(place)
+            assert module is not None
+            for name in module.meanings:
+                owner, dot, method = name.partition(".")
+                if dot and f"{place}:{owner}" in found and f".{method}" in attributes:
+                    yield from self._member(place, module, [name], found)
 
     def reached(self, names: Iterable[str]) -> dict[str, str]:
         """The meaning of every definition and import that these dotted names lead to."""
@@ -178,7 +234,10 @@ class JudgingCode:
             name = waiting.pop()
             if name not in seen and not f"{name}.".startswith(_NOT_JUDGING):
                 seen.add(name)
-                waiting += self._follow(name, found)
+                if not name.startswith("."):
+                    waiting += self._follow(name, found)
+            if not waiting:
+                waiting += self._read_methods(seen, found)
         return found
 
     def digest(self, names: Iterable[str]) -> str:

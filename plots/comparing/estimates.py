@@ -17,6 +17,7 @@ from plots.comparing.declared import declarations
 from plots.comparing.measured import Measured
 from plots.comparing.pairing import Runs, pairs_of, ratio_in_pairs
 from plots.comparing.quantities import bound_of, quantity_of
+from plots.comparing.reading import note_read
 from plots.method import Method
 from plots.records import RecordSet
 from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean, median
@@ -111,6 +112,7 @@ class Estimates:
 
     def declared(self, comparison: str) -> list[Declaration]:
         """Raises ValueError if no study declares it."""
+        note_read(comparison)
         found = [declaration for declaration in declarations(self._plan) if declaration.id == comparison]
         if not found:
             raise ValueError(f"no study declares the comparison {comparison}")
@@ -148,6 +150,7 @@ class Estimates:
 
     def measure(self, declaration: Declaration, subject: str, baseline: str, after: int = 0) -> Measured | None:
         """Of configurations that are named in full, from their replicates beyond `after`."""
+        note_read(declaration.id)
         known = self.records.estimated if isinstance(self.records, FinalRecords) else {}
         key = repr((declaration, subject, baseline, after))
         if key not in known:

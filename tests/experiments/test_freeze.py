@@ -37,12 +37,43 @@ def test_only_unchanged_criteria_on_the_frozen_seeds_are_tested(frozen, monkeypa
     assert freeze.tested_claims(EXPERIMENTS, {"seed_offset": 500}, frozen) == CLAIMS - {"D0.c1"}
 
 
-def test_the_digest_covers_the_options_of_the_runs_and_the_comparisons():
+def test_the_digest_covers_the_options_of_the_runs():
     study = study_named("gossip")
     cells = (replace(study.cells[0], options=(("steps", "1"),)), *study.cells[1:])
-    comparisons = (*study.comparisons, Declaration("gossip.more", "gossip", "final_return", ("gossip.*",)))
-    for changed in (replace(study, cells=cells), replace(study, comparisons=comparisons)):
-        assert freeze.digests(EXPERIMENTS, [changed]) != freeze.digests(EXPERIMENTS, [study])
+    assert freeze.digests(EXPERIMENTS, [replace(study, cells=cells)]) != freeze.digests(EXPERIMENTS, [study])
+
+
+def test_only_a_comparison_that_a_judge_reads_is_frozen(frozen, monkeypatch):
+    studies = {study.name: study for study in load_studies()}
+    gossip = studies["gossip"]
+    first, *others = gossip.comparisons
+    added = Declaration("gossip.more", "gossip", "final_return", ("gossip.*",))
+    studies["gossip"] = replace(gossip, comparisons=(replace(first, among=99), *others, added))
+    monkeypatch.setattr(freeze, "load_studies", lambda: list(studies.values()))
+    # Freezing again on the seeds that were seen must not accept the changes.
+    freeze.freeze(EXPERIMENTS, 500, frozen)
+
+    def untested(read):
+        return CLAIMS - freeze.tested_claims(EXPERIMENTS, {"seed_offset": 500}, frozen, read)
+
+    of_gossip = CLAIMS & gossip.by_id.keys()
+    assert untested({"gossip": {other.id for other in others} - {first.id}}) == set()
+    assert of_gossip and untested({"gossip": {first.id}}) == untested({"gossip": {added.id}}) == of_gossip
+    assert untested(None) == of_gossip
+    assert untested({"ppo": {first.id}}) == CLAIMS & studies["ppo"].by_id.keys()
+
+
+def test_a_change_is_carried_over_only_if_the_references_verdicts_stay(frozen, tmp_path, monkeypatch):
+    (tmp_path / "verdicts.json").write_text('{"claims": ["confirmed"]}')
+    before = frozen.read_text()
+    monkeypatch.setattr(freeze, "_verdicts_today", lambda _: {"claims": ["refuted"]})
+    with pytest.raises(ValueError, match="new seeds"):
+        freeze.carry_over(CHANGED, "a module has moved", frozen, tmp_path)
+    assert frozen.read_text() == before
+    monkeypatch.setattr(freeze, "_verdicts_today", lambda _: {"claims": ["confirmed"]})
+    freeze.carry_over(CHANGED, "a module has moved", frozen, tmp_path)
+    assert freeze.tested_claims(CHANGED, {"seed_offset": 500}, frozen) == CLAIMS
+    assert "a module has moved" in frozen.read_text()
 
 
 def test_code_that_judges_changes_every_digest_and_its_docstrings_none(tmp_path):
@@ -101,6 +132,36 @@ def test_only_the_meaning_of_what_is_reached_counts(tmp_path, old, new, counts):
         (tmp_path / f"toy/{name}.py").write_text(text.replace(old, new), encoding="utf-8")
     # The digest is written out because every version of Python must give the same one.
     assert (JudgingCode([tmp_path]).digest(["toy.judge"])[:12] != "ffdc36285c7c") == counts
+
+
+CLASSES = """
+class Base:
+    def inherited(self): return 1
+class Runs(Base):
+    limit: int = 2
+    def __len__(self): return 3
+    def speed(self): return self._helper() + self.inherited()
+    def _helper(self): return outside()
+    @property
+    def named(self): return 4
+    def aliased(self): return 5
+    alias = aliased
+    def curve(self): return drawn() + 6
+class Unused:
+    def speed(self): return 7
+def outside(): return 8
+def drawn(): return 9
+def judge(): return Runs().speed() + getattr(Runs(), "named") + Runs().alias()
+"""
+
+
+@pytest.mark.parametrize("number", "123456789")
+def test_a_method_counts_only_if_the_judge_may_call_it(tmp_path, number):
+    digests = set()
+    for text in (CLASSES, CLASSES.replace(number, "0")):
+        (tmp_path / "toy.py").write_text(text)
+        digests.add(JudgingCode([tmp_path]).digest(["toy.judge"]))
+    assert (len(digests) == 1) == (number in "679")
 
 
 def test_a_changed_criterion_is_not_frozen_on_seeds_that_were_seen(frozen):

@@ -133,6 +133,15 @@ def test_every_figure_of_the_verdicts_is_the_estimate_that_it_names(reference):
         assert row["value"] == pytest.approx(estimates[row["estimate"]] * row["factor"]), row["what"]
 
 
+def test_a_judge_is_known_to_read_the_comparisons_of_its_evidence_and_not_all_of_its_study(reference):
+    for claim in reference.claims:
+        estimates = [getattr(evidence.bounds, "estimate", None) for evidence in claim.evidence]
+        declared = [one for one in estimates if getattr(one, "estimator", "") not in ("", "derived")]
+        assert {one.comparison for one in declared} <= reference.read[reference.study_of(claim.id).name], claim.id
+    (ppo,) = [study for study in reference.studies if study.name == "ppo"]
+    assert set() < reference.read["ppo"] < {declaration.id for declaration in ppo.comparisons}
+
+
 def test_only_what_differs_is_listed(reference):
     a = verdict_data(reference, {})
     assert [table.rows for table in difference.differences(a, a)] == [(), ()]
