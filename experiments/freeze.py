@@ -6,7 +6,7 @@
 First give profiles default and full a `seed_offset` beyond all seeds used so far, then commit frozen.json before the
 run. A claim counts as tested while its parameters, its amendments, its study's options, the comparisons that its
 study's judge reads, and the meaning of the code that judges it stay as frozen, in records with those seeds that are not
-stale. A change that leaves the reference run's verdicts.json as it is can be carried over without new seeds.
+stale. A claim whose entry in the reference run's verdicts.json stays the same can be carried over without new seeds.
 """
 
 from __future__ import annotations
@@ -157,27 +157,34 @@ def _verdicts_today(reference: Path) -> Any:
         return json.loads(Path(folder, "verdicts.json").read_text(encoding="utf-8"))
 
 
-def carry_over(experiments: dict[str, Experiment], reason: str, file: Path = FILE, reference: Path = REFERENCE) -> None:
-    """Freezes today's code on the same seeds. Raises ValueError if a verdict or its evidence has changed."""
+def carry_over(
+    experiments: dict[str, Experiment], reason: str, file: Path = FILE, reference: Path = REFERENCE
+) -> list[str]:
+    """Freezes today's code on the same seeds, for each claim whose entry in the reference's verdicts.json is unchanged.
+
+    Returns the other claims, which stay untested until they are frozen for new seeds.
+    """
     if not reason.strip():
         raise ValueError("--carry-over needs a reason, which frozen.json keeps")
-    stored = reference / "verdicts.json"
-    if _verdicts_today(reference) != json.loads(stored.read_text(encoding="utf-8")):
-        raise ValueError(f"today's code does not give {stored}, so the change needs new seeds")
+    stored = json.loads((reference / "verdicts.json").read_text(encoding="utf-8"))["claims"]
+    unchanged = {claim["id"] for claim in _verdicts_today(reference)["claims"] if claim in stored}
     frozen = json.loads(file.read_text(encoding="utf-8"))
-    reasons = [*frozen.get("carried_over", ()), reason]
-    write_json(file, frozen | _frozen_now(experiments) | {"carried_over": reasons})
+    now = _frozen_now(experiments)
+    lapsed = sorted(name for name in now["criteria"] if name not in unchanged or not frozen["criteria"].get(name))
+    now["criteria"] |= dict.fromkeys(lapsed, "")
+    write_json(file, frozen | now | {"carried_over": [*frozen.get("carried_over", ()), reason]})
+    return lapsed
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--carry-over", metavar="REASON", help="keep the seeds if the reference's verdicts stay")
+    parser.add_argument("--carry-over", metavar="REASON", help="keep the seeds for claims whose evidence stays")
     options = parser.parse_args()
     try:
         if options.carry_over is None:
             freeze(load_experiments(), load_profile("default").seed_offset)
-        else:
-            carry_over(load_experiments(), options.carry_over)
+        elif lapsed := carry_over(load_experiments(), options.carry_over):
+            print(f"not carried over, and untested until a run on new seeds: {', '.join(lapsed)}")
     except (ValueError, OSError) as error:
         print(f"freeze: {error}", file=sys.stderr)
         return 2

@@ -14,7 +14,6 @@ from plots.comparing.fastest import fastest
 from plots.comparing.measured import Measured
 from plots.records import RecordSet
 from plots.render.text import literal
-from plots.verdicts import Kind, judge_above
 
 _WHOLE_TRAINING = "whole_training"
 
@@ -30,9 +29,10 @@ class Ranking:
     baseline: str
     labels: dict[str, str]  # by configuration, the simplest mode first; each begins with its number of workers
     against: str = "serial"
-    speedups: dict[str, Measured] = field(default_factory=dict)  # the chosen one's is from pairs that did not choose it
-    chosen: str = ""
-    fastest: tuple[str, ...] = ()  # the chosen one and those tied with it; none unless it is shown to beat the baseline
+    speedups: dict[str, Measured] = field(default_factory=dict)
+    chosen: str = ""  # the one with the highest speedup among those that nobody beats
+    fastest: tuple[str, ...] = ()  # all that nobody beats, the chosen one first; none unless the baseline is beaten
+    has_winner: bool = False  # the chosen one beats each rival
 
     @property
     def whole_training(self) -> bool:
@@ -78,12 +78,12 @@ def _ranked(records: RecordSet, ranking: Ranking) -> Ranking:
         return ranking
     chosen = choice.speedup.subject
     speedups = {cell: speedup for cell in ranking.labels if (speedup := estimates.of(ranking.comparison, cell))}
-    speedups[chosen] = choice.speedup
+    speedups.setdefault(chosen, choice.speedup)
     ranking = replace(ranking, speedups=speedups, chosen=chosen)
-    is_faster = judge_above(choice.speedup, 1.0).kind is Kind.CONFIRMED
-    if choice.speedup.oversubscribed or not choice.qualified or not is_faster:
+    if choice.speedup.oversubscribed or choice.speedup.faults or not choice.qualified:
         return ranking
-    return replace(ranking, fastest=(chosen, *(cell for cell in speedups if cell in choice.tied)))
+    named = tuple(cell for cell in choice.named if cell in speedups)
+    return replace(ranking, fastest=named, has_winner=choice.winner == chosen)
 
 
 def short_timing(records: RecordSet, stated: dict[str, Any]) -> Ranking:

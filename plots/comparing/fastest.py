@@ -1,13 +1,15 @@
-"""Which of a comparison's subjects is fastest.
+"""Which of a comparison's configurations is fastest.
 
-The best of several was partly lucky in the passes that chose it, so its speedup comes from the later passes. A subject
-counts among the fastest until another is shown to be faster in their own pairs. Those intervals are widened for the
-number of rivals, so that the set contains the truly fastest one (subset selection; Gupta, Technometrics 7, 1965).
+Every two configurations, the baseline among them, are compared in all their own pairs. One that beats each rival is the
+fastest. Otherwise those that nobody beats are named together. The intervals are widened for the number of rivals, so
+that this set contains the truly fastest one (subset selection; Gupta, Technometrics 7, 1965).
 """
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass, replace
+from itertools import permutations
 
 from experiments.planning.comparison import Declaration
 from plots.comparing.estimates import Estimates
@@ -15,41 +17,36 @@ from plots.comparing.measured import Measured
 from plots.comparing.pairing import ratio_in_pairs
 from plots.comparing.quantities import quantity_of
 from prl.measuring.decisions import Side, compared
-from prl.measuring.estimates import FEWEST, choose
-
-# The speed of a run that never reaches its target. The choice takes logarithms, so it is not 0.
-_NO_SPEED = 1e-30
+from prl.measuring.estimates import FEWEST
 
 
 @dataclass(frozen=True)
 class Fastest:
-    speedup: Measured  # of the chosen subject over the chosen baseline
-    tied: tuple[str, ...]  # the full names of the other subjects that are not shown to be slower
+    """Configurations are named in full."""
+
+    speedup: Measured  # the highest of a subject that nobody beats, with its interval widened for that choice
+    tied: tuple[str, ...]  # the other subjects that nobody beats
     qualified: bool  # false if no subject meets the comparison's `only_if`
+    winner: str = ""  # the subject or the baseline that beats each rival, if there is one
+    baseline_is_beaten: bool = False
+
+    @property
+    def named(self) -> tuple[str, ...]:
+        """The subjects that nobody beats. None is named unless the baseline is beaten."""
+        return (self.speedup.subject, *self.tied) if self.baseline_is_beaten else ()
 
 
-def _choose(estimates: Estimates, declaration: Declaration, cells: list[str]) -> tuple[str, int]:
-    """The fastest, and the last replicate that chose it. That is 0 if all of them did."""
+def _victories(estimates: Estimates, declaration: Declaration, cells: list[str]) -> set[tuple[str, str]]:
+    """Each pair of these configurations in which the first is shown to be faster than the second."""
     quantity = quantity_of(declaration, estimates.method)
-    power = -1 if declaration.inverse else 1
-    speeds = {}
-    for cell in cells:
-        runs = estimates.records.runs[cell]
-        speeds[cell] = [max(_NO_SPEED, quantity(runs[number]) ** power) for number in sorted(runs)]
-    chosen, passes = choose(speeds)
-    return chosen, sorted(estimates.records.runs[chosen])[passes - 1] if passes else 0
-
-
-def _unbeaten(estimates: Estimates, declaration: Declaration, cells: list[str]) -> list[str]:
-    quantity = quantity_of(declaration, estimates.method)
-
-    def beats(rival: str, cell: str) -> bool:
-        above, below = (cell, rival) if declaration.inverse else (rival, cell)
-        runs = estimates.records.runs
+    runs = estimates.records.runs
+    found = set()
+    for first, second in permutations(cells, 2):
+        above, below = (second, first) if declaration.inverse else (first, second)
         ratio = ratio_in_pairs(estimates.method, runs[above], runs[below], quantity, len(cells) - 1)
-        return ratio is not None and compared(ratio) is Side.ABOVE
-
-    return [cell for cell in cells if not any(beats(rival, cell) for rival in cells if rival != cell)] or cells
+        if ratio is not None and compared(ratio) is Side.ABOVE:
+            found.add((first, second))
+    return found
 
 
 def _qualifies(estimates: Estimates, declaration: Declaration, cell: str) -> bool:
@@ -62,6 +59,19 @@ def _qualifies(estimates: Estimates, declaration: Declaration, cell: str) -> boo
     return 2 * sum(map(condition, runs)) > len(runs)
 
 
+def _gain(row: Measured) -> float:
+    """A ratio is not a number where both sides miss their target, and such a row comes last."""
+    return -math.inf if math.isnan(row.value) else row.value
+
+
+def _fastest_baseline(rows: list[Measured]) -> str:
+    """The baseline over which the best subject gains least."""
+    best: dict[str, float] = {}
+    for row in rows:
+        best[row.baseline] = max(best.get(row.baseline, -math.inf), _gain(row))
+    return min(best, key=best.__getitem__)
+
+
 def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
     """Of a comparison with `fastest = true`; None without runs. Rows that fail a check compete only if all do."""
     (declaration,) = (entry for entry in estimates.declared(comparison) if entry.fastest)
@@ -72,27 +82,22 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
     rows = [row for row in rows if row.n >= FEWEST] or rows
     if not rows:
         return None
-    subjects = list(dict.fromkeys(row.subject for row in rows))
-    baselines = list(dict.fromkeys(row.baseline for row in rows))
-    unbeaten = _unbeaten(estimates, declaration, subjects)
-    subject, after = _choose(estimates, declaration, subjects)
-    if subject not in unbeaten:
-        # The later passes overturned the choice, so they have chosen too.
-        subject, _ = _choose(estimates, declaration, unbeaten)
-        after = 0
-    baseline, baseline_after = _choose(estimates, declaration, baselines)
+    baseline = _fastest_baseline(rows)
+    by_subject = {row.subject: row for row in rows if row.baseline == baseline}
+    rivals = [*by_subject, baseline]
+    victories = _victories(estimates, declaration, rivals)
+    beaten = {second for _, second in victories}
+    unbeaten = [cell for cell in by_subject if cell not in beaten]
+    best = max((by_subject[cell] for cell in unbeaten or by_subject), key=_gain)
+    winners = [cell for cell in rivals if all((cell, other) in victories for other in rivals if other != cell)]
 
-    among = declaration.among
-    if not after:
-        among *= len(subjects)
-    if not baseline_after:
-        among *= len(baselines)
-    speedup = estimates.measure(replace(declaration, among=among), subject, baseline, max(after, baseline_after))
-    if speedup is None:
-        speedup = estimates.measure(replace(declaration, among=declaration.among * len(rows)), subject, baseline)
-    if speedup is None:
-        return None
+    widened = estimates.measure(replace(declaration, among=declaration.among * len(rows)), best.subject, baseline)
+    assert widened is not None
     cells = tuple(dict.fromkeys(cell for row in all_rows for cell in row.cells))
-    faults = [row.faults for row in all_rows if row.id == speedup.id and row.faults]
-    speedup = replace(speedup, id=f"{comparison}:fastest", cells=cells, faults=faults[0] if faults else speedup.faults)
-    return Fastest(speedup, tuple(cell for cell in unbeaten if cell != subject), bool(qualified))
+    return Fastest(
+        speedup=replace(widened, id=f"{comparison}:fastest", cells=cells, faults=best.faults),
+        tied=tuple(cell for cell in unbeaten if cell != best.subject),
+        qualified=bool(qualified),
+        winner=winners[0] if winners else "",
+        baseline_is_beaten=baseline in beaten,
+    )

@@ -80,7 +80,9 @@ def _ranking_sentences(records: RecordSet, ranking: Ranking) -> str:
     chosen, *tied = (f"**{names[cell]}**" for cell in ranking.fastest)
     if tied:
         return f"{opening} {chosen}. That mode could not be told apart from {_listed(tied)}."
-    return f"{opening} {chosen}, the fastest mode."
+    if ranking.has_winner:
+        return f"{opening} {chosen}, the fastest mode."
+    return f"{opening} {chosen}, the only mode that no other one beat."
 
 
 def fastest_sentences(records: RecordSet) -> list[str]:

@@ -12,7 +12,7 @@ from plots.render.text import literal
 from plots.standard.groups import Cell, Group, work_factor
 from plots.standard.notes import listed, titles
 from plots.standard.tables import held_seeds
-from prl.measuring.decisions import Side, compared, side_of
+from prl.measuring.decisions import Side, side_of
 from prl.measuring.estimates import FEWEST
 
 # Less communication than this share of the time explains nothing.
@@ -49,26 +49,19 @@ def _fastest(group: Group, winner: Fastest) -> Iterator[str]:
     in_table = cell.estimates.get("speedup", winner.speedup)
     speed = f"{_figure(in_table)} times the steps/s of {literal(baseline.title)}"
     rivals = [other for other in group.having("speedup") if other.baseline == baseline.name]
-    sides = {other.name: compared(other.estimates["speedup"]) for other in rivals if _competes(other)}
     among = f" of those compared with {literal(baseline.title)}" if len(group.baselines) > 1 else ""
     if reason := _why_undecided(winner):
         yield f"No configuration is named as the fastest, since {reason}. With {name}, training ran at {speed}."
-    elif compared(winner.speedup) is Side.ABOVE:
+    elif winner.winner == cell.name:
         yield f"The fastest configuration{among} was **{name}**, at {speed}."
-        if winner.speedup.n < in_table.n:
-            yield _Detail(
-                "The best of several is partly lucky, so this was decided on the last "
-                f"{winner.speedup.n} of its {in_table.n} pairs of runs, which gave {_figure(winner.speedup)}."
-            )
-        yield from _ties(group, winner)
-    elif set(sides.values()) == {Side.BELOW}:
+    elif winner.winner == baseline.name:
         yield f"The fastest configuration{among} was **{literal(baseline.title)}**."
         yield f"With {name}, training ran at {speed}."
+    elif winner.named:
+        yield f"No configuration{among} beat **{name}**, at {speed}."
+        yield from _ties(group, winner)
     else:
-        yield f"No configuration{among} was clearly the fastest. With {name}, training ran at {speed}."
-        if faster := [other for other in rivals if sides.get(other.name) is Side.ABOVE]:
-            yield _Detail(f"Over all runs, the interval of the speedup lies above 1 for {titles(faster)}.")
-            yield _Detail("Naming the fastest takes stronger evidence, since the best of several is partly lucky.")
+        yield f"No configuration{among} clearly beat {literal(baseline.title)}. With {name}, training ran at {speed}."
     if cell.above_bound:
         yield "That speedup is more than its workers can explain, so measure it again with more replicates."
     if cell.emulated:
@@ -147,8 +140,10 @@ def _target(group: Group) -> Iterator[str]:
         unit = winner.speedup.quantity.partition("_")[0]
         if reason := _why_undecided(winner):
             yield f"No configuration is named as the first to get there, since {reason}."
-        elif compared(winner.speedup) is Side.ABOVE:
+        elif winner.winner == cell.name:
             yield f"The fewest {unit} were needed by **{literal(cell.title)}**."
+        elif winner.named:
+            yield f"No configuration was shown to need fewer {unit} than **{literal(cell.title)}**."
             yield from _ties(group, winner)
         else:
             yield f"The seeds do not show that {literal(cell.title)} needs fewer {unit} than {baseline}."

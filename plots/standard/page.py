@@ -134,9 +134,8 @@ def _method(records: RecordSet, groups: Sequence[Group]) -> Iterator[str]:
             yield "These records lack start times, so they do not show whether the runs of a pair took turns."
     if compared or any(entry.fastest for group in groups for entry in group.declared):
         yield (
-            "Naming the best of several configurations takes more than a table's interval. It is picked in the first "
-            "runs and tested in the later ones. If there are too few, or they overturn the pick, all runs are used "
-            "and the interval is widened for the number of candidates (Bonferroni correction), as it is for ties."
+            "A configuration is the fastest if it beats each rival in their own pairs, with intervals that are widened "
+            "for the number of rivals (Bonferroni correction). Otherwise those that nobody beats are named together."
         )
     if any(group.timed for group in groups):
         yield "A round is one training iteration. Times leave out start-up, warm-up rounds and evaluations."
@@ -197,7 +196,8 @@ def _comparison_blocks(estimates: Estimates, declaration: Declaration) -> Iterat
             title += tables.widening([declaration])
         yield tables.comparison_table(estimates.records, declaration.study, title, rows)
     if declaration.fastest and (winner := fastest(estimates, declaration.id)):
-        unbeaten = [literal(cell.removeprefix(prefix)) for cell in (winner.speedup.subject, *winner.tied)]
+        cells = winner.named or (winner.speedup.baseline,)
+        unbeaten = [literal(cell.removeprefix(prefix)) for cell in cells]
         yield Paragraph(f"No other of these configurations was shown to beat {notes.listed(unbeaten)}.")
     planned = {subject for subject, _ in declaration.rows(estimates.records.plan["cells"])}
     if absent := sorted(planned - {row.subject for row in rows}):

@@ -1,5 +1,6 @@
 """Which claims count as tested under a frozen criterion, and the seeds that test them."""
 
+import json
 import shutil
 from dataclasses import replace
 from pathlib import Path
@@ -63,16 +64,15 @@ def test_only_a_comparison_that_a_judge_reads_is_frozen(frozen, monkeypatch):
     assert untested({"ppo": {first.id}}) == CLAIMS & studies["ppo"].by_id.keys()
 
 
-def test_a_change_is_carried_over_only_if_the_references_verdicts_stay(frozen, tmp_path, monkeypatch):
-    (tmp_path / "verdicts.json").write_text('{"claims": ["confirmed"]}')
-    before = frozen.read_text()
-    monkeypatch.setattr(freeze, "_verdicts_today", lambda _: {"claims": ["refuted"]})
-    with pytest.raises(ValueError, match="new seeds"):
-        freeze.carry_over(CHANGED, "a module has moved", frozen, tmp_path)
-    assert frozen.read_text() == before
-    monkeypatch.setattr(freeze, "_verdicts_today", lambda _: {"claims": ["confirmed"]})
-    freeze.carry_over(CHANGED, "a module has moved", frozen, tmp_path)
-    assert freeze.tested_claims(CHANGED, {"seed_offset": 500}, frozen) == CLAIMS
+def test_a_claim_is_carried_over_only_if_its_verdict_in_the_reference_stays(frozen, tmp_path, monkeypatch):
+    stored = {"claims": [{"id": name, "verdict": "confirmed"} for name in CLAIMS]}
+    today = {"claims": [{"id": name, "verdict": "refuted" if name == "D0.c1" else "confirmed"} for name in CLAIMS]}
+    monkeypatch.setattr(freeze, "_verdicts_today", lambda _: today)
+    # A second call, after the reference has been redrawn, must not accept what the first one refused.
+    for verdicts in (stored, today):
+        (tmp_path / "verdicts.json").write_text(json.dumps(verdicts))
+        assert freeze.carry_over(CHANGED, "a module has moved", frozen, tmp_path) == ["D0.c1"]
+        assert freeze.tested_claims(CHANGED, {"seed_offset": 500}, frozen) == CLAIMS - {"D0.c1"}
     assert "a module has moved" in frozen.read_text()
 
 

@@ -109,10 +109,27 @@ def test_four_workers_on_two_cores_gain_more_than_two_only_if_their_steps_block(
     assert not speedup(records).faults
 
 
-def test_the_winner_is_reported_from_pairs_that_did_not_choose_it():
-    records = records_of({"lucky": [1.9] * 6 + [1.5] * 6, "even": [1.5] * 12, "slow": [1.1] * 12}, fastest=True)
+def test_the_best_mode_is_reported_from_all_its_pairs_like_every_other():
+    records = records_of({"a": [1.9] * 6 + [1.5] * 6, "even": [1.5] * 12, "slow": [1.1] * 12}, fastest=True)
     choice = fastest(Estimates(records), "mine.speedup")
-    assert (choice.speedup.subject, choice.speedup.value, choice.tied) == ("mine.lucky", 1.5, ("mine.even",))
+    assert (choice.speedup.value, choice.speedup.n) == (speedup(records).value, 12)
+    assert choice.named == ("mine.a", "mine.even") and not choice.winner
+
+
+@pytest.mark.parametrize(
+    ("speeds", "winner", "named"),
+    [
+        # One slow pair in the later half does not outweigh fifteen victories over each rival.
+        ({"a": [1.6] * 12 + [0.97] + [1.6] * 3, "b": [1.4] * 12 + [0.9] + [1.4] * 3}, "a", ["a"]),
+        ({"a": [1.4, 1.7] * 8, "b": [1.6, 1.4] * 8}, "", ["a", "b"]),
+        ({"a": [0.8] * 16, "b": [0.7] * 16}, "serial", []),
+        ({"a": [0.8, 1.3] * 8, "b": [0.7] * 16}, "", []),
+    ],
+)
+def test_the_fastest_beats_each_rival_and_otherwise_the_unbeaten_are_named_together(speeds, winner, named):
+    choice = fastest(Estimates(records_of(speeds, fastest=True)), "mine.speedup")
+    assert choice.winner.removeprefix("mine.") == winner
+    assert [name.removeprefix("mine.") for name in choice.named] == named
 
 
 def test_modes_are_told_apart_by_their_own_pairs_although_their_intervals_overlap():

@@ -66,7 +66,8 @@ def test_pages_tables_verdicts_and_the_readme_show_the_moved_estimates_and_other
     speedup = rows[f"workers.speedup:{winner.removeprefix('workers.')}/native-serial"]
     for name in ("studies/workers.md", "studies/workers.html", "tables/workers/workers.sweep.csv"):
         assert number(speedup["value"]) in (after / name).read_text()
-    successor = next(row for name, row in rows.items() if name.endswith(":fastest"))
+    best = next(row for name, row in rows.items() if name.endswith(":fastest"))
+    successor = rows[f"{best['comparison']}:{best['subject'].removeprefix('workers.')}/native-serial"]
     for text in ((after / "report.md").read_text(), with_tables("<!-- text: answers -->\n<!-- end -->", after)):
         assert f"{number(successor['value'])} [{successor['low']:.2f}," in text
 

@@ -26,8 +26,8 @@ COLUMNS_EXPLAINED = (
     "start-up and evaluation, and is what a long run gets. A mode is ranked only if most of its seeds hold the target."
 )
 CHOICE_EXPLAINED = (
-    "Bold rows are the fastest mode and those that cannot be told apart from it. Where there are enough pairs of "
-    "timings, the first ones choose the fastest mode and the later ones give its speedup."
+    "Bold rows are the modes that no other one beat in their own pairs of timings, with intervals that are widened for "
+    "the number of rivals. No row is bold unless the serial run was beaten."
 )
 _SEED_NOISE = (
     "Rollout threads and learner threads do the serial run's arithmetic, so they stop at the same step, and their "

@@ -16,6 +16,7 @@ from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.rules import Rules
 from plots.studies import task_parallelism as section
+from plots.verdicts import Kind
 
 STUDY = next(study for study in load_studies() if study.name == "task_parallelism")
 
@@ -79,13 +80,13 @@ def test_a_hybrid_is_held_against_the_best_single_kind_in_both_regimes() -> None
     assert verdicts(records({**better, "wait-data": 1.5, "busy-data": 1.5}))["D0.c6"] == "refuted"
 
 
-def test_the_launches_that_choose_a_hybrid_do_not_judge_it() -> None:
+def test_all_launches_judge_a_hybrid_so_some_lucky_ones_confirm_nothing() -> None:
     made = records({"wait-tasks-data": 3.2}, launches=11)
     for launch in range(1, 6):
-        made.runs["task_parallelism.wait-tasks-data"][launch]["steps_per_second"] *= 3
-    speedup = section.judge(STUDY, load_documents(), made)[1].evidence[0].bounds.estimate
-    assert speedup.n == 6
-    assert math.isclose(speedup.high, 4.0 / 3.2)
+        made.runs["task_parallelism.wait-tasks"][launch]["steps_per_second"] *= 3
+    evidence = section.judge(STUDY, load_documents(), made)[1].evidence[0]
+    assert evidence.n == 11
+    assert evidence.verdict.kind is Kind.INCONCLUSIVE
 
 
 def test_a_set_is_there_when_its_last_model_is() -> None:
