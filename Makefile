@@ -127,7 +127,7 @@ plots: $(python_packages)
 	  $(if $(value ONLY),--only "$$ONLY") $(if $(value FORMAT),--format "$$FORMAT") $(if $(value STYLE),--style "$$STYLE")
 
 difference: $(python_packages)
-	@$(python) -m plots.difference "$${A:-$(reference)}" "$${B:-results/$(PROFILE)}" $(if $(filter-out 0,$(STRICT)),--strict)
+	@$(python) -m plots.difference "$${A:-$(reference)}" "$${B:-results/$(PROFILE)}" $(if $(filter-out 0 no false,$(STRICT)),--strict)
 
 bench: build $(python_packages)
 	@$(python) -m benchmarks.run_all --build $(build_dir) --filter=$(filter)

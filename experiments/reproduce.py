@@ -229,7 +229,7 @@ def execute(
             show_headline(task)
         execution.run_stages(chosen, due, progress)
         progress.close()
-        if execution.postponed:
+        if execution.postponed and not task.is_quick:
             print(postponed_text(execution))
         if due:
             known = all(run.estimate_seconds for stage in chosen for run in stage.runs)
@@ -321,7 +321,7 @@ def _finish_quick(task: Task, failures: dict[str, str]) -> int:
     print(f"packed for sharing: {archive}\n", flush=True)
     _name_failures(failures)
     report(task)
-    return 1 if failures or check_digests(task.records).differing else 0
+    return 0 if check_digests(task.records).passed else 1
 
 
 def main(arguments: list[str] | None = None) -> int:

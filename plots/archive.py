@@ -55,6 +55,8 @@ def unpacked(folder: Path, pattern: str = "*.tar.xz") -> Iterator[Path]:
 
 def plan_in(folder: Path) -> dict[str, Any]:
     """The plan of a result folder, without unpacking the studies' archives. Raises RecordError."""
+    if folder.name.endswith(".tar.xz") and not folder.exists():
+        raise RecordError(f"{folder} is missing")
     for pattern in ("plan.tar.xz", "*.tar.xz"):
         with unpacked(records_in(folder), pattern) as files:
             if (files / "plan.json").is_file():

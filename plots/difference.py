@@ -22,7 +22,8 @@ from statistics import median
 from typing import Any
 
 from experiments.planning.quick import is_quick
-from plots.archive import plan_in, records_in
+from experiments.running.digest_check import check_digests
+from plots.archive import plan_in, records_in, unpacked
 from plots.comparing.estimates import TIMING_ESTIMATORS
 from plots.comparing.export import numbers_of
 from plots.comparing.measured import Measured
@@ -110,7 +111,9 @@ def _table(name: str, pairs: list[tuple[Entry, Entry]], field: str) -> Table:
         Row((a["id"], a.get("what", "the claim"), a[field], b[field], "yes" if a["depends_on_machine"] else "no"))
         for a, b in pairs
     )
-    return Table(name, f"{len(rows)} differ", ("id", "what", "A", "B", "machine-dependent"), rows)
+    return Table(
+        name, f"{name.capitalize()} that differ: {len(rows)}", ("id", "what", "A", "B", "machine-dependent"), rows
+    )
 
 
 def _verdicts(data: Entry) -> dict[tuple[str, str | None], Entry]:
@@ -132,18 +135,33 @@ def differences(a: Entry, b: Entry) -> list[Table]:
     ]
 
 
-def _strict_status(a: Entry, b: Entry) -> int:
-    """Says whether the verdicts and the learning figures agree. Timings never count, since machines differ."""
+def _digest_faults(folder: Path) -> list[str]:
+    """A quick run's seeds are fixed, so its digests show a change that is too small for the intervals."""
+    if not is_quick(plan_in(folder)):
+        return []
+    with unpacked(records_in(folder)) as records:
+        return [mismatch.sentence for mismatch in check_digests(records).first_mismatches]
+
+
+def _strict_status(a: Entry, b: Entry, digest_faults: list[str]) -> int:
+    """Names the verdicts and the learning figures that differ. Timings never count, since machines differ."""
     verdicts = _in_both(_verdicts(a), _verdicts(b))
     learning = [pair for pair in _in_both(_figures(a), _figures(b)) if not pair[0]["depends_on_machine"]]
     if not verdicts and not learning:
         print("plots.difference: the folders have no verdict and no learning figure in common", file=sys.stderr)
         return 2
-    changed_verdicts = len(_changed(verdicts))
-    changed_figures = len(_differing(learning))
-    print(f"\n{changed_verdicts} of {len(verdicts)} verdicts differ.")
-    print(f"{changed_figures} of {len(learning)} learning figures differ.")
-    return 1 if changed_verdicts or changed_figures else 0
+    faults = list(digest_faults)
+    for pairs, field in ((_changed(verdicts), "verdict"), (_differing(learning), "shown")):
+        for first, second in pairs:
+            faults.append(f"{first['id']}, {first.get('what', 'the claim')}: {first[field]} in A, {second[field]} in B")
+    print()
+    for fault in faults:
+        print(textwrap.fill(plain(fault), WIDTH, subsequent_indent="  "))
+    if faults:
+        print("FAILED: the results above have changed.")
+        return 1
+    print(f"None of the {len(verdicts) + len(learning)} verdicts and learning figures in both folders differs.")
+    return 0
 
 
 def _median_half_width(ratios: Iterable[Estimate]) -> str:
@@ -186,6 +204,7 @@ def main(arguments: list[str] | None = None) -> int:
     try:
         materials = list(map(_material, folders))
         a, b = map(compared_data, materials)
+        digest_faults = _digest_faults(folders[1]) if options.strict else []
     except (ValueError, OSError) as error:
         print(f"plots.difference: {error}", file=sys.stderr)
         return 2
@@ -201,7 +220,7 @@ def main(arguments: list[str] | None = None) -> int:
     if alone := len(_figures(a).keys() ^ _figures(b).keys()):
         print(f"\n{alone} figures are in only one of the folders.")
     print(f"\n{render_table(repeatability(*materials))}")
-    return _strict_status(a, b) if options.strict else 0
+    return _strict_status(a, b, digest_faults) if options.strict else 0
 
 
 if __name__ == "__main__":

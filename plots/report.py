@@ -143,7 +143,10 @@ def _write_quick(folder: Path, output: Path, latex: bool) -> str:
     results = quick.result_blocks(material)
     write_files(output, _files(material, "report", quick.TITLE, results + quick.closing_blocks(material, check), latex))
     write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
-    remarks = [textwrap.fill(plain(literal(text)), WIDTH) for text in (*check.differences, *check.remarks)]
+    sentences = [*(mismatch.sentence for mismatch in check.first_mismatches), *check.remarks]
+    if unavailable := len(material.records.plan["unavailable"]):
+        sentences.append(f"Not checked: the rows that are left out, of which there are {unavailable}.")
+    remarks = [textwrap.fill(plain(literal(text)), WIDTH) for text in sentences]
     printed = _printed(material, [blocks_for_terminal(results)], output, ["report"])
     return "\n".join([printed, "", *remarks, check.verdict])
 

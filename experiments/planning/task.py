@@ -150,5 +150,7 @@ def chosen_names(text: str, studies: Sequence[Study]) -> tuple[str, ...]:
     for name in names:
         groups = known.get(name.partition(".")[0], [])
         if name not in known and name not in groups:
-            raise ValueError(f"--only '{name}' is unknown: give some of {', '.join(dict.fromkeys(groups or known))}")
+            raise ValueError(
+                f"--only '{name}' is unknown in this plan: give some of {', '.join(dict.fromkeys(groups or known))}"
+            )
     return names

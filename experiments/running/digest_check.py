@@ -2,70 +2,107 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from experiments.running.freshness import read_json, read_run_record
 
+_ADVICE = (
+    "If you changed the code or the studies on purpose, renew the digests with `prl reproduce --profile quick "
+    "--store-digests`. Otherwise please open an issue, and attach packed.tar.xz."
+)
+
+
+@dataclass(frozen=True)
+class Mismatch:
+    cell: str
+    command: str
+    digest: str
+    expected: str  # empty if no digest is stored for the run's options
+
+    @property
+    def sentence(self) -> str:
+        expected = f"{self.expected} was expected" if self.expected else "no digest is stored for its options"
+        return f"The parameters of {self.cell} have the digest {self.digest}, and {expected}."
+
 
 @dataclass
 class DigestCheck:
     matched: int = 0
-    differing: list[dict[str, Any]] = field(default_factory=list)  # entries of the plan's runs, with their `digest`
-    unfinished: int = 0
-    postponed: int = 0  # runs that the time limit left out
+    differing: list[Mismatch] = field(default_factory=list)
     excused: Counter[str] = field(default_factory=Counter)  # runs that differ, by the reason why they may
-    asynchronous: int = 0
+    unchecked: Counter[str] = field(default_factory=Counter)  # all other runs, by the reason
+    failed: int = 0  # runs that ended with an error, or were skipped after one
+
+    @property
+    def passed(self) -> bool:
+        return not self.differing and not self.failed
 
     @property
     def verdict(self) -> str:
         checked = self.matched + len(self.differing)
+        text = f"{self.matched} of {checked} runs ended with the expected parameters"
         if not checked:
-            return "No run could be compared with the expected parameters."
-        return f"{self.matched} of {checked} runs ended with the expected parameters."
+            text = "No run could be compared with the expected parameters"
+        if self.failed:
+            text += f", and {_runs(self.failed)} did not finish"
+        return f"{text}." if self.passed else f"FAILED: {text}."
 
     @property
     def remarks(self) -> list[str]:
         """A sentence for each kind of run that the verdict does not count."""
-        sentences = [f"{count} runs cannot match here: {reason}." for reason, count in self.excused.items()]
-        if self.asynchronous:
-            sentences.append(f"The {self.asynchronous} asynchronous runs have no fixed result, and are not checked.")
-        if self.unfinished:
-            sentences.append(f"{self.unfinished} planned runs have no record from this build.")
-        if self.postponed:
-            sentences.append(f"The time limit left out {self.postponed} runs, which the same command would add.")
-        return sentences
+        excused = [f"{_runs(count)} cannot match here: {reason}." for reason, count in self.excused.items() if count]
+        unchecked = [f"Not checked: {_runs(count)} {reason}." for reason, count in self.unchecked.items() if count]
+        return [*excused, *unchecked, *([_ADVICE] if self.differing else [])]
 
     @property
-    def differences(self) -> list[str]:
-        """A sentence for the first differing run of each configuration."""
-        first = {run["cell"]: run for run in reversed(self.differing)}
-        return [
-            f"{cell} ended with the digest {run['digest']}, and {run['expected']['digest']} was expected."
-            for cell, run in sorted(first.items())
-        ]
+    def first_mismatches(self) -> list[Mismatch]:
+        """The first one of each configuration."""
+        first: dict[str, Mismatch] = {}
+        for mismatch in self.differing:
+            first.setdefault(mismatch.cell, mismatch)
+        return list(first.values())
+
+
+def _runs(count: int) -> str:
+    return "1 run" if count == 1 else f"{count} runs"
+
+
+def _check_equivalent_runs(check: DigestCheck, runs: list[dict[str, Any]]) -> None:
+    """Where the platform excuses another digest, these runs must still agree with each other."""
+    stored = runs[0]["expected"]
+    digests = Counter(run["digest"] for run in runs)
+    is_excused = bool(stored["may_differ"]) and stored["digest"] not in digests
+    expected = digests.most_common(1)[0][0] if is_excused else stored["digest"]
+    for run in runs:
+        if run["digest"] != expected:
+            check.differing.append(Mismatch(run["cell"], run["command"], run["digest"], expected))
+        elif is_excused:
+            check.excused[stored["may_differ"]] += 1
+        else:
+            check.matched += 1
 
 
 def check_digests(records: Path) -> DigestCheck:
     """Raises RecordError for a damaged record."""
     plan = read_json(records / "plan.json", "plan")
     stale = {cell for origin in plan.get("stale", ()) for cell in origin["cells"]}
-    check = DigestCheck(postponed=plan.get("postponed", 0))
+    check = DigestCheck(failed=len(plan["failures"]))
+    check.unchecked["that the time limit left out, which the same command would add"] = plan.get("postponed", 0)
+    by_serial_run = defaultdict(list)
     for run in plan["runs"]:
         path = records / run["record"]
-        if run["cell"] in stale or not path.is_file():
-            check.unfinished += 1
+        if run["record"] in plan["failures"]:
             continue
-        expected = run.get("expected")
-        digest = read_run_record(path).get("parameters_digest")
-        if not expected:
-            check.asynchronous += 1
-        elif digest == expected["digest"]:
-            check.matched += 1
-        elif expected["may_differ"]:
-            check.excused[expected["may_differ"]] += 1
+        if run["cell"] in stale or not path.is_file():
+            check.unchecked["that this build has yet to measure"] += 1
+        elif not run.get("expected"):
+            check.unchecked["with asynchronous workers, whose result is not fixed"] += 1
         else:
-            check.differing.append({**run, "digest": digest})
+            digest = read_run_record(path).get("parameters_digest", "none")
+            by_serial_run[run["expected"]["serial"]].append({**run, "digest": digest})
+    for runs in by_serial_run.values():
+        _check_equivalent_runs(check, runs)
     return check

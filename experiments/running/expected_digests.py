@@ -22,7 +22,7 @@ from experiments.machine.software import is_mujoco_task
 from experiments.planning.profile import FOLDER, Profile
 from experiments.planning.quick import GRID_WORKERS, quick_studies
 from experiments.planning.study import load_studies
-from experiments.running.freshness import read_json, read_run_record, write_json
+from experiments.running.freshness import RecordError, read_json, read_run_record, write_json
 from prl.executable import interpreter
 
 FILE = FOLDER / "expected_digests.json"
@@ -84,9 +84,20 @@ def _fuses_multiply_add(build: Build) -> bool:
     return build.build.get("instruction_set") in _WITH_FUSED_MULTIPLY_ADD
 
 
+def _read_stored() -> dict[str, Any]:
+    try:
+        stored = read_json(FILE, _KIND)
+    except RecordError:
+        stored = {}
+    if not stored.keys() >= {"digests", "platform"}:
+        raise RecordError(f"{FILE} is missing or damaged: restore it with git, or install prl again")
+    return stored
+
+
 class ExpectedDigests:
     def __init__(self, build: Build):
-        stored = read_json(FILE, _KIND)
+        """Raises RecordError if the stored digests cannot be read."""
+        stored = _read_stored()
         self._build = build
         self._digests: dict[str, str] = stored["digests"]
         self._stored_platform: Platform = stored["platform"]
@@ -98,8 +109,9 @@ class ExpectedDigests:
         if not serial:
             return {}
         if serial not in self._digests:
-            return {"digest": "", "may_differ": "no digest is stored for their options"}
-        return {"digest": self._digests[serial], "may_differ": self._why_it_may_differ(_options(arguments)["env"])}
+            return {"serial": serial, "digest": "", "may_differ": ""}
+        reason = self._why_it_may_differ(_options(arguments)["env"])
+        return {"serial": serial, "digest": self._digests[serial], "may_differ": reason}
 
     def _why_it_may_differ(self, environment: str) -> str:
         if not _fuses_multiply_add(self._build):
@@ -107,12 +119,12 @@ class ExpectedDigests:
         simulator = _simulator(environment)
         differences = []
         for part, there in self._stored_platform.get(simulator, {}).items():
-            here = self._platform[simulator][part]
+            here = self._platform[simulator].get(part, "unknown")
             if here != there:
-                differences.append(f"{part} is {here} and was {there}")
+                differences.append(f"{part}: {here} here, {there} there")
         if not differences:
             return ""
-        return f"{simulator} may round differently than where the digests were stored ({'; '.join(differences)})"
+        return f"{simulator} may round differently here than where the digests were stored ({'; '.join(differences)})"
 
 
 def serial_runs(profile: Profile, build: Build) -> list[str]:

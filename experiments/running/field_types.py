@@ -105,7 +105,7 @@ _PLAN = _fields(
     "postponed",
     texts="optimum",
     cells={"*": _fields("workers environments", "study group regime collect")},
-    runs=[_fields("replicate", "cell record kind command", expected=_fields(texts="digest may_differ"))],
+    runs=[_fields("replicate", "cell record kind command", expected=_fields(texts="serial digest may_differ"))],
     unavailable=_fields(texts="*"),
     failures=_fields(texts="*"),
     studies={"*": _fields(texts="title source file", left_out=[_TEXT])},
@@ -135,6 +135,7 @@ _SHAPES: dict[str, dict[str, Any]] = {
         grids=[_fields("grid interpolated_value", greedy_policy=_RETURN)],
     ),
     "calibration": _CALIBRATION,
+    "expected_digests": {"digests": _fields(texts="*"), "platform": {"*": _fields(texts="*")}},
     "plan": _ORIGIN | _PLAN,
 }
 

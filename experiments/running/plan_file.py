@@ -48,8 +48,9 @@ def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs)
     if len(task.hosts) > 1:
         document["hosts"] = [{"name": host.name, "cores": host.cores} for host in task.hosts]
     document["runs"] = [run for run in document["runs"] if run["record"] not in execution.postponed]
+    limit = "time limit" if task.is_quick else "budget"
     for cell in set(execution.postponed.values()) - {run["cell"] for run in document["runs"]}:
-        document["unavailable"][cell] = "the budget ended before its first run"
+        document["unavailable"][cell] = f"the {limit} ended before its first run"
     if task.is_quick:
         _add_expected_digests(document, task, stages)
         document["postponed"] = len(execution.postponed)

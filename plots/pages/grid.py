@@ -1,17 +1,25 @@
-"""The grid of the quick profile: the speedup of every parallel mode on every task, as a table and a figure."""
+"""The grid of the quick profile: the speedup of every parallel mode on every task, as tables and figures."""
 
 from __future__ import annotations
 
+import math
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from itertools import cycle
+from typing import Any
 
 from matplotlib import pyplot as plt
+from matplotlib.artist import Artist
 from matplotlib.axes import Axes
+from matplotlib.figure import Figure as Drawing
+from matplotlib.lines import Line2D
+from matplotlib.patches import Patch
 
 from plots.comparing.estimates import Estimates
 from plots.comparing.measured import Measured
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Row, Table
-from plots.render.drawing import BLACK, GREY, SKY, VERMILION, style, svg_bytes
+from plots.render.drawing import BLACK, GREY, PALETTE, SKY, VERMILION, legend_label, style, svg_bytes
 from plots.render.formats import NOTHING, whole
 from plots.render.text import literal
 from plots.standard.table_data import data_table, estimate_fields
@@ -29,6 +37,7 @@ _MODES = {
     "asynchronous": "asynchronous threads",
 }
 _OVERSUBSCRIBED = " (oversubscribed)"
+_REFERENCE_MARK: dict[str, Any] = {"marker": "D", "linestyle": "", "color": VERMILION, "markersize": 4}
 
 
 @dataclass(frozen=True)
@@ -81,42 +90,81 @@ def grid_table(grid: Grid, name: str, title: str) -> Table:
     return Table(name, title, columns, tuple(rows), figures, figures, data_table(data))
 
 
-def _draw_task(axes: Axes, task: str, grid: Grid, reference: Grid | None) -> None:
-    for place, (mode, by_task) in enumerate(grid.speedups.items()):
-        if speedup := by_task.get(task):
-            axes.barh(place, speedup.value, color=GREY if speedup.faults else SKY)
-            axes.plot([speedup.low, speedup.high], [place, place], "|-", color=BLACK, linewidth=1.2)
-        if reference and (theirs := reference.speedups.get(mode, {}).get(task)):
-            label = f"the reference machine, with {reference.workers} workers"
-            axes.plot(theirs.value, place, "D", color=VERMILION, markersize=4, label=label)
-    axes.axvline(1, color=BLACK, linewidth=1, linestyle=":")
-    axes.set_title(task.replace(", ", ",\n", 1), fontsize=9.5)
-    axes.grid(axis="y", visible=False)
-    axes.tick_params(length=0)
+def _speedups(grid: Grid) -> list[Measured]:
+    return [speedup for by_task in grid.speedups.values() for speedup in by_task.values()]
 
 
-def _legend(grid: Grid) -> str:
-    speedups = [speedup for by_task in grid.speedups.values() for speedup in by_task.values()]
-    text = "rough intervals" if any(speedup.caveat and not speedup.faults for speedup in speedups) else "95 % intervals"
-    return f"{text}; grey bars failed a check" if any(speedup.faults for speedup in speedups) else text
+def _axis_label(grids: Iterable[Grid]) -> str:
+    speedups = [speedup for grid in grids for speedup in _speedups(grid)]
+    is_rough = any(math.isnan(speedup.low) or speedup.confidence < 0.95 for speedup in speedups)
+    text = f"speedup over the serial run, with {'rough' if is_rough else '95 %'} intervals"
+    return f"{text}; grey marks failed a check" if any(speedup.faults for speedup in speedups) else text
+
+
+def _empty_panels(grids: Sequence[Grid], labels: dict[str, str], row_inches: float) -> tuple[Drawing, dict[str, Axes]]:
+    """A panel for each task, with a row for each mode in `labels`. Call it inside style()."""
+    tasks = sorted({task for grid in grids for task in grid.serial_speeds})
+    size = (2.6 + 1.9 * len(tasks), 1.3 + row_inches * len(labels))
+    drawing, panels = plt.subplots(
+        1, len(tasks), sharex=True, sharey=True, squeeze=False, figsize=size, layout="constrained"
+    )
+    for axes, task in zip(panels[0], tasks, strict=True):
+        axes.axvline(1, color=BLACK, linewidth=1, linestyle=":")
+        axes.set_title(task.replace(", ", ",\n", 1), fontsize=9.5)
+        axes.grid(axis="y", visible=False)
+        axes.tick_params(length=0)
+    # The estimates set the scale, because the interval of two or three pairs can be a hundred times as wide.
+    highest = max(1.0, *(speedup.value for grid in grids for speedup in _speedups(grid)))
+    panels[0, 0].set(xlim=(0, 1.25 * highest), ylim=(len(labels) - 0.5, -0.5))
+    panels[0, 0].set_yticks(range(len(labels)), list(labels.values()))
+    drawing.supxlabel(_axis_label(grids), fontsize=10)
+    return drawing, dict(zip(tasks, panels[0], strict=True))
 
 
 def grid_figure(grid: Grid, reference: Grid | None) -> Figure:
-    tasks = list(grid.serial_speeds)
+    labels = {mode: grid.label(mode) for mode in grid.speedups}
     with style("grid"):
-        size = (2.6 + 1.9 * len(tasks), 1.3 + 0.3 * len(grid.speedups))
-        drawing, panels = plt.subplots(
-            1, len(tasks), sharex=True, sharey=True, squeeze=False, figsize=size, layout="constrained"
-        )
-        for axes, task in zip(panels[0], tasks, strict=True):
-            _draw_task(axes, task, grid, reference)
-        first = panels[0, 0]
-        first.set_yticks(range(len(grid.speedups)), list(map(grid.label, grid.speedups)))
-        first.invert_yaxis()
-        quantity = f"speedup with {grid.workers} workers over the serial run, at native cost, with {_legend(grid)}"
-        drawing.supxlabel(quantity, fontsize=10)
-        marks, labels = first.get_legend_handles_labels()
-        if marks:
-            drawing.legend(marks[:1], labels[:1], loc="outside upper right", fontsize=9)
+        drawing, panels = _empty_panels([grid], labels, 0.3)
+        if reference:
+            first = next(iter(panels.values()))
+            first.set_xlim(right=max(first.get_xlim()[1], *(1.1 * speedup.value for speedup in _speedups(reference))))
+        for place, (mode, by_task) in enumerate(grid.speedups.items()):
+            for task, speedup in by_task.items():
+                panels[task].barh(place, speedup.value, color=GREY if speedup.faults else SKY)
+                panels[task].plot([speedup.low, speedup.high], [place, place], "|-", color=BLACK, linewidth=1.2)
+                if reference and (theirs := reference.speedups.get(mode, {}).get(task)):
+                    panels[task].plot(theirs.value, place, **_REFERENCE_MARK)
+        handles: list[Artist] = [Patch(color=SKY, label=f"this run, with {grid.workers} workers")]
+        if reference:
+            label = f"the reference machine, with {reference.workers} workers"
+            handles.append(Line2D([], [], label=label, **_REFERENCE_MARK))
+        drawing.legend(handles=handles, loc="outside upper right", ncols=2, fontsize=9)
         caption = "A bar that passes the dotted line is faster than the serial run."
         return Figure("grid", svg_bytes(drawing), caption, "Speedups by task and parallel mode")
+
+
+def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
+    """The grids of several machines, by their names, with a dot for each machine."""
+    modes = [mode for mode in _MODES if any(mode in grid.speedups for grid in grids.values())]
+    looks = zip(cycle(PALETTE), cycle("os^DvPX"))
+    with style(name):
+        row_inches = max(0.3, 0.11 * (len(grids) + 1))
+        drawing, panels = _empty_panels(list(grids.values()), {mode: _MODES[mode] for mode in modes}, row_inches)
+        handles = []
+        for index, ((machine, grid), (colour, marker)) in enumerate(zip(grids.items(), looks, strict=False)):
+            label = legend_label(f"{machine}, {grid.workers} workers")
+            handles.append(Line2D([], [], color=colour, marker=marker, linestyle="", label=label))
+            shift = 0.8 * ((index + 0.5) / len(grids) - 0.5)
+            for mode, by_task in grid.speedups.items():
+                place = modes.index(mode) + shift
+                for task, speedup in by_task.items():
+                    edge = GREY if speedup.faults else colour
+                    fill = "white" if speedup.oversubscribed else edge
+                    panels[task].plot([speedup.low, speedup.high], [place, place], color=edge, linewidth=1)
+                    panels[task].plot(speedup.value, place, marker, color=edge, markerfacecolor=fill, markersize=4)
+        drawing.legend(handles=handles, loc="outside upper right", ncols=2, fontsize=9)
+        caption = (
+            "Each speedup is relative to the serial run on the same machine. A hollow mark had more busy threads than "
+            "cores."
+        )
+        return Figure(name, svg_bytes(drawing), caption, "Speedups by task, parallel mode and machine")

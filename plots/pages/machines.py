@@ -8,9 +8,11 @@ from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
 
+from experiments.planning.quick import is_quick
 from plots.archive import records_in, unpacked
 from plots.lazy_record import read_lazily
 from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
+from plots.pages.grid import grid_of, grid_table, grids_figure
 from plots.pages.machine_curves import Machine, Workload, folder_names, workloads_of
 from plots.pages.machines_figure import machines_figure
 from plots.records import load_records
@@ -94,6 +96,18 @@ def _warnings(machines: Sequence[Machine], workloads: Sequence[Workload]) -> lis
     return list(map(literal, warnings))
 
 
+def _grid_blocks(machines: Sequence[Machine]) -> list[Block]:
+    """Empty unless all are quick runs. Those have one worker count each, so they give a grid and no curves."""
+    if not all(is_quick(machine.records.plan) for machine in machines):
+        return []
+    grids = {machine.name: grid for machine in machines if (grid := grid_of(machine.records))}
+    blocks: list[Block] = [grids_figure(_PAGE, grids)]
+    for name, grid in grids.items():
+        title = f"Speedup over the serial run on {name}, with {grid.workers} workers"
+        blocks.append(grid_table(grid, f"grid.{name}", literal(title)))
+    return blocks
+
+
 def _page(machines: Sequence[Machine], workloads: Sequence[Workload]) -> list[Block]:
     shared = [workload for workload in workloads if len(workload.machine_names) > 1]
     unmatched = []
@@ -110,8 +124,7 @@ def _page(machines: Sequence[Machine], workloads: Sequence[Workload]) -> list[Bl
         Heading(1, _TITLE),
         *map(Paragraph, [*_warnings(machines, workloads), *map(literal, unmatched)]),
         _machines_table(machines),
-        machines_figure(shared),
-        *map(_speedup_table, shared),
+        *(_grid_blocks(machines) or [machines_figure(shared), *map(_speedup_table, shared)]),
     ]
 
 

@@ -5,17 +5,19 @@ from __future__ import annotations
 from collections import defaultdict
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
 from experiments.running.digest_check import DigestCheck
+from experiments.running.freshness import RecordError
 from plots.comparing.estimates import FinalRecords
 from plots.material import Material
 from plots.pages.grid import grid_figure, grid_of, grid_table
 from plots.pages.headline import answered_tables_of
 from plots.pages.not_run import without_empty_rows
 from plots.pages.run import failure_blocks
-from plots.pages.stale import stale_blocks
+from plots.pages.stale import stale_text
 from plots.records import RecordSet, load_records
 from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Table
 from plots.render.formats import milliseconds
@@ -27,6 +29,7 @@ from plots.standard.notes import listed
 TITLE = "Parallel reinforcement learning: the quick profile"
 REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "amd-epyc-avx2-2-cores.tar.xz"
 _STUDIES = ("ppo", "workers")
+_PARTS = {"wait": "the PPO report's timings", "learning": "the convergence table"}
 _GRID = (
     "Rollout workers only collect experience, and with all-reduce they also share the learning. Pipelined and "
     "asynchronous workers collect while the learner learns, so they act with older weights, and the learner needs one "
@@ -53,18 +56,35 @@ def quick_material(folder: Path) -> Material:
 
 
 def _machine(records: RecordSet) -> str:
-    return literal(f"{records.usable_cores} cores of {records.plan['machine']['cpu']}")
+    cores = "1 core" if records.usable_cores == 1 else f"{records.usable_cores} cores"
+    return literal(f"{cores} of {records.plan['machine']['cpu']}")
 
 
-def _not_measured(records: RecordSet) -> list[Block]:
-    titles: dict[str, set[str]] = defaultdict(set)
+def _rows_named(cells: list[dict[str, Any]]) -> str:
+    if all(cell["collect"] == "mpi" for cell in cells):
+        return "Rows with MPI"
+    parts = {_PARTS.get(cell["group"], f"'{literal(cell['title'])}'") for cell in cells}
+    return f"Rows of {listed(sorted(parts))}"
+
+
+def _left_out(records: RecordSet) -> list[Block]:
+    by_reason = defaultdict(list)
     for name, reason in records.missing.items():
-        titles[reason].add(literal(records.plan["cells"][name]["title"]))
-    blocks: list[Block] = []
-    for reason, groups in titles.items():
-        names = listed([f"'{title}'" for title in sorted(groups)])
-        blocks.append(Paragraph(f"Rows of {names} are left out: {reason}."))
-    return blocks
+        by_reason[reason].append(records.plan["cells"][name])
+    return [Paragraph(f"{_rows_named(cells)} are left out: {reason}.") for reason, cells in by_reason.items()]
+
+
+def _reference_for(records: RecordSet) -> Material | None:
+    """None for the reference itself. A reference that cannot be read must not cost the user the page."""
+    try:
+        reference = quick_material(REFERENCE)
+    except RecordError:
+        return None
+    starts = [
+        [run.get("started_at") for runs in side.runs.values() for run in runs.values()]
+        for side in (records, reference.records)
+    ]
+    return None if starts[0] == starts[1] else reference
 
 
 def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]:
@@ -72,7 +92,7 @@ def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]
     if grid is None:
         return []
     theirs = grid_of(reference) if reference else None
-    title = f"Speedup over the serial run with {grid.workers} workers, at native cost"
+    title = f"Speedup over the serial run with {grid.workers} workers"
     blocks: list[Block] = [Heading(2, "Every mode on every task"), grid_figure(grid, theirs)]
     blocks += [grid_table(grid, "grid", title), Paragraph(_GRID)]
     if reference and theirs:
@@ -114,46 +134,57 @@ def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
         return []
     cost = milliseconds(material.records.calibration["step_cost_seconds"], 2)
     text = (
-        "The columns marked 'reported' are from a report on PPO that used PyTorch and Ray. Its steps are emulated "
-        f"here: each sleeps for {cost} ms, which gives one process the reported speed and lets many workers run on few "
-        "cores. Parallel PPO has worker processes, and distributed PPO has MPI ranks. Both learn the same, so their "
-        "rows of the convergence table show the same runs. A round is one training iteration."
+        "The columns marked 'reported' are from a report on PPO that used PyTorch and Ray. In prl's timings, every "
+        f"environment step sleeps for {cost} ms. That emulates the reported speed of one process, and lets many "
+        "workers run on few cores. Parallel PPO has worker processes, and distributed PPO has MPI ranks. Both learn "
+        "the same, so their rows of the convergence table show the same runs. A round is one training iteration."
     )
     return [Heading(2, "The PPO report's tables"), Paragraph(text), *tables]
 
 
 def _check_blocks(check: DigestCheck) -> list[Block]:
-    blocks: list[Block] = [Heading(2, "Did it reproduce?")]
-    blocks.append(Paragraph(" ".join([f"**{check.verdict}**", *map(literal, check.remarks)])))
+    text = "A run's digest is a hash of its final parameters, and is compared with the one that prl stores."
+    blocks: list[Block] = [Heading(2, "Did it reproduce?"), Paragraph(f"**{check.verdict}** {text}")]
+    sentences = [*(mismatch.sentence for mismatch in check.first_mismatches), *check.remarks]
+    if sentences:
+        blocks.append(Bullets(tuple(map(literal, sentences))))
     if check.differing:
-        commands = {run["cell"]: literal(run["command"]) for run in reversed(check.differing)}
-        blocks.append(Bullets(tuple(map(literal, check.differences))))
-        blocks.append(Listing(tuple(commands[cell] for cell in sorted(commands))))
+        blocks.append(Listing(tuple(literal(mismatch.command) for mismatch in check.first_mismatches)))
     return blocks
+
+
+def _opening(records: RecordSet) -> str:
+    sentences = [f"These runs were made on {_machine(records)}."]
+    counts = [len(runs) for cell, runs in records.runs.items() if records.plan["cells"][cell]["timed"]]
+    if counts:
+        times = {1: "once", 2: "twice"}.get(max(counts), f"{max(counts)} times")
+        at_most = "at most " if min(counts) < max(counts) else ""
+        sentences.append(f"Each row was timed {at_most}{times}, in turns with the serial run.")
+    sentences.append("Brackets hold 95 % intervals.")
+    if counts and min(counts) < records.profile["launches"]:
+        sentences.append("With fewer timings than planned, an interval is marked as less certain, or is missing.")
+    return " ".join([*sentences, "The manual's page `docs/reproducing.md` explains the method."])
 
 
 def result_blocks(material: Material) -> list[Block]:
     """The part of the page that the terminal shows too."""
     records = material.records
-    reference = quick_material(REFERENCE) if REFERENCE.is_file() else None
-    timed = [runs for cell, runs in records.runs.items() if records.plan["cells"][cell]["timed"]]
-    counts = sorted({len(runs) for runs in timed})
-    text = f"These runs were made on {_machine(records)}. Brackets hold 95 % intervals."
-    if counts:
-        times = f"{counts[0]} to {counts[-1]}" if len(counts) > 1 else str(counts[0])
-        text += f" The number of timings of each row is {times}, and they took turns with the serial run's."
+    reference = _reference_for(records)
     busy = load_warning(records, records.runs)
+    warnings = filter(None, [busy and f"**{busy}**", literal(stale_text(records))])
     return [
         Heading(1, TITLE),
-        Paragraph(text),
-        *([Paragraph(f"**{busy}**")] if busy else []),
-        *stale_blocks(records),
-        *_not_measured(records),
+        Paragraph(_opening(records)),
+        *map(Paragraph, warnings),
+        *_left_out(records),
         *_grid_blocks(records, reference.records if reference else None),
         *_ppo_blocks(material, reference),
     ]
 
 
 def closing_blocks(material: Material, check: DigestCheck) -> list[Block]:
-    machine = Details("Machine and versions", tuple(machine_blocks(material.records)))
+    plan = material.records.plan
+    libraries = {name: version for name, version in plan["build"].get("libraries", {}).items() if version}
+    records = replace(material.records, plan=plan | {"build": plan["build"] | {"libraries": libraries}})
+    machine = Details("Machine and versions", tuple(machine_blocks(records)))
     return [*_check_blocks(check), *failure_blocks(material.records), machine]

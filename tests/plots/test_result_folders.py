@@ -157,6 +157,7 @@ def test_only_what_differs_is_listed(reference):
 def test_a_strict_difference_fails_for_a_changed_verdict(reference, monkeypatch):
     first, *others = reference.claims
     changed = replace(reference, claims=[replace(first, verdict=not_run("it failed")), *others])
+    monkeypatch.setattr(difference, "_digest_faults", lambda _: [])
     monkeypatch.setattr(difference, "_material", lambda folder: changed if folder.name == "changed" else reference)
     monkeypatch.setattr(
         difference, "verdict_data", lambda material, _: verdict_data(replace(material, only=("ppo",)), {})
