@@ -13,6 +13,7 @@ from experiments.running.digest_check import DigestCheck
 from experiments.running.freshness import RecordError
 from plots.comparing.estimates import FinalRecords
 from plots.material import Material
+from plots.pages.checks import failed_check_blocks
 from plots.pages.grid import grid_figure, grid_of, grid_table
 from plots.pages.headline import answered_tables_of
 from plots.pages.not_run import without_empty_rows
@@ -187,4 +188,4 @@ def closing_blocks(material: Material, check: DigestCheck) -> list[Block]:
     libraries = {name: version for name, version in plan["build"].get("libraries", {}).items() if version}
     records = replace(material.records, plan=plan | {"build": plan["build"] | {"libraries": libraries}})
     machine = Details("Machine and versions", tuple(machine_blocks(records)))
-    return [*_check_blocks(check), *failure_blocks(material.records), machine]
+    return [*_check_blocks(check), *failure_blocks(records), *failed_check_blocks(material.estimates), machine]
