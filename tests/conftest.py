@@ -6,6 +6,7 @@ import os
 import pickle
 import sys
 import tomllib
+from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
@@ -32,6 +33,20 @@ def _pickled_toml(text, **options):
 
 # Tests load the same study files over and over, and tomllib is slow. Each caller still gets a copy of its own.
 tomllib.loads = lambda text, **options: pickle.loads(_pickled_toml(text, **options))
+
+
+@pytest.fixture(autouse=True)
+def studies_find_an_idle_machine(monkeypatch):
+    """A study warns of other processes' load, which would add a line to the standard error that a test compares."""
+    execution = sys.modules.get("experiments.running.execution")
+    if execution is None:
+        return
+
+    class IdleWatch(execution.LoadWatch):
+        def load(self):
+            return replace(super().load(), others=0.0)
+
+    monkeypatch.setattr(execution, "LoadWatch", IdleWatch)
 
 
 @pytest.fixture

@@ -92,7 +92,7 @@ def test_a_repeat_that_is_cut_off_keeps_the_old_record(call):
 
 @pytest.mark.parametrize("share", [0.0, 0.6])
 def test_the_load_is_stored_and_a_busy_machine_is_named(call, monkeypatch, capsys, share):
-    monkeypatch.setattr(machine_load.LoadWatch, "load", lambda _: machine_load.Load(share, 0.0, 0.0, 2))
+    monkeypatch.setattr(execution.LoadWatch, "load", lambda _: machine_load.Load(share, 0.0, 0.0, 2))
     assert call(STUDY)[1][0][0]["other_load"] == share
     assert ("warning" in capsys.readouterr().err) == bool(share)
 
