@@ -1,4 +1,7 @@
-"""A training script for prl diagnose, without a network. Its words choose what it does wrong."""
+"""A training script for prl diagnose, without a network. Its words choose what it does wrong.
+
+Its sleeps are far longer than a wait for a core, so that they take most of the time on a busy machine too.
+"""
 
 import atexit
 import subprocess
@@ -11,18 +14,18 @@ import gymnasium as gym
 
 class Slow(gym.Wrapper):
     def __init__(self):
-        super().__init__(gym.make("CartPole-v1"))
+        super().__init__(gym.make("CartPole-v1", max_episode_steps=1 if "resets" in sys.argv else None))
 
     def step(self, action):
         if "blocks" in sys.argv:
-            time.sleep(0.005)
+            time.sleep(0.03)
         if "raises" in sys.argv:
             raise ValueError("the simulator is on fire")
         return self.env.step(action)
 
     def reset(self, **keywords):
         if "resets" in sys.argv:
-            time.sleep(0.2)
+            time.sleep(0.5)
         return self.env.reset(**keywords)
 
 

@@ -11,12 +11,12 @@ import time
 from pathlib import Path
 
 import pytest
-from program import PRL, ROOT, expect_usage_error, run
+from program import PATIENCE_SECONDS, PRL, ROOT, expect_usage_error, run
 
 from benchmarks.diagnosis.__main__ import edited
 from prl import plot
 from prl.advice.answer import text_of
-from prl.diagnosis import answer, command, edits, race
+from prl.diagnosis import answer, command, edits, race, watch
 from prl.diagnosis.page import page
 from prl.diagnosis.sampler import find_py_spy
 from prl.diagnosis.script import Script, scratch_folder, why_no_overlay
@@ -34,7 +34,7 @@ torch.set_num_threads(1)
 model = PPO("MlpPolicy", make_vec_env("CartPole-v1", 2), n_steps=16, batch_size=32, n_epochs=1)
 model.learn(160, callback=EvalCallback(make_vec_env("CartPole-v1"), n_eval_episodes=20, eval_freq=16))
 """
-# An update returns at once and keeps the device busy for 50 ms, which the next inference then has to wait for.
+# An update returns at once and keeps the device busy for 0.5 s, which the next inference then has to wait for.
 MOCK_GPU = """
 import time, types, gymnasium, torch
 busy_until = 0.0
@@ -48,7 +48,7 @@ class Optimiser(torch.optim.Optimizer):
         self.param_groups = [{"params": [weight]}]
     def step(self):
         global busy_until
-        busy_until = time.monotonic() + 0.05
+        busy_until = time.monotonic() + 0.5
 env, policy, optimiser = gymnasium.make("CartPole-v1"), Policy(), Optimiser()
 while True:
     env.reset()
@@ -108,12 +108,39 @@ needs_py_spy = pytest.mark.skipif(not find_py_spy(sys.executable), reason="py-sp
 def diagnose(tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     shutil.copy(ROOT / "tests/support/watched_script.py", "train.py")
+    # A library's pool of threads competes for the cores on a busy machine, which would be the first cause.
+    monkeypatch.setenv("OMP_NUM_THREADS", "1")
+    monkeypatch.setenv("OPENBLAS_NUM_THREADS", "1")
+    follow = watch._follow
 
-    def call(*words):
+    def call(*words, after_steps=1):
+        """The budget begins once the script has taken so many steps, however long the machine needs for them."""
+
+        def follow_later(child, folder, *others):
+            assert eventually(lambda: not child.alive or steps_taken(folder) >= after_steps)
+            return follow(child, folder, *others)
+
+        monkeypatch.setattr(watch, "_follow", follow_later)
         assert command.main(["--json", "--yes", "--python", sys.executable, "--budget", "1.3", *words]) == 0
         return json.loads(capsys.readouterr().out)
 
     return call
+
+
+def steps_taken(folder):
+    _, content = watch._read_counters(folder)
+    return sum(row["steps"] for row in watch._counters(content, set()))
+
+
+def script_the_speeds(monkeypatch):
+    """The race's launches still run and must succeed, but subprocesses are always the faster by the same factor."""
+    real_trial = race.ScriptRace._trial
+
+    def trial(self, setup, share):
+        assert real_trial(self, setup, share).keys() == {"steps_per_second"}
+        return {"steps_per_second": 400.0 if setup.subprocesses else 100.0}
+
+    monkeypatch.setattr(race.ScriptRace, "_trial", trial)
 
 
 def processes_with(word):
@@ -125,7 +152,7 @@ def processes_with(word):
 
 
 def eventually(condition):
-    deadline = time.monotonic() + 20
+    deadline = time.monotonic() + PATIENCE_SECONDS
     while not condition() and time.monotonic() < deadline:
         time.sleep(0.05)
     return condition()
@@ -137,20 +164,22 @@ def test_blocking_steps_are_named_and_the_printed_change_cures_them(diagnose, mo
         ("MOST_FRESH_PAIRS", 5),
         ("_CHOOSING_PASSES", 1),
         ("_MORE_ENVIRONMENTS", 2),
+        ("_HANG", 10 * PATIENCE_SECONDS),
     ):
         monkeypatch.setattr(race, name, value)
-    found = diagnose("--race", "train.py", "blocks", "<b>")
+    script_the_speeds(monkeypatch)
+    found = diagnose("--race", "--race-budget", "30m", "train.py", "blocks", "<b>", after_steps=24)
     assert sum(found["run"]["phases"].values()) == pytest.approx(found["run"]["seconds"], rel=1e-3)
     assert found["causes"][0]["name"] == "blocking steps" and 1.5 < found["causes"][0]["at_most"] <= 4
     advised = found["race"]["advised"]
     assert advised["transitions"]["result"] == "equal"
     assert advised["edits"][0]["new"] in text_of("", answer.sections(found)) and "<b>" not in page(found)
     Path("train.py").write_text(edited(Path("train.py").read_text(), advised["edits"]))
-    assert diagnose("train.py", "blocks")["run"]["environment"]["class"] == "AsyncVectorEnv"
+    assert diagnose("train.py", "blocks", after_steps=80)["run"]["environment"]["class"] == "AsyncVectorEnv"
 
 
 def test_spawned_workers_are_watched_and_traced(diagnose):
-    found = diagnose("--trace", "trace.json", "train.py", "spawn", "resets")
+    found = diagnose("--trace", "trace.json", "train.py", "spawn", "resets", after_steps=10)
     assert found["causes"][0]["name"] == "resets"
     events = json.loads(Path("trace.json").read_text())["traceEvents"]
     resets = [event for event in events if event["name"] == "resets"]
@@ -183,7 +212,7 @@ def test_no_handler_runs_no_process_stays_and_an_overlay_takes_the_writes(diagno
 
 def test_a_gpus_time_goes_to_the_phase_that_launched_the_work(diagnose):
     Path("gpu.py").write_text(MOCK_GPU)
-    found = diagnose("gpu.py")
+    found = diagnose("gpu.py", after_steps=16)
     assert found["run"]["phases"]["learning"] > 3 * found["run"]["phases"]["inference"]
     assert "small network on a GPU" in [cause["name"] for cause in found["causes"]]
 
@@ -191,7 +220,7 @@ def test_a_gpus_time_goes_to_the_phase_that_launched_the_work(diagnose):
 def test_a_first_update_that_outlasts_the_budget_gives_no_verdict(diagnose):
     steps = "for _ in range(8):\n    env.reset()\n    env.step(0)\n    time.sleep(0.1)\n"
     Path("long.py").write_text(f"import time, gymnasium\nenv = gymnasium.make('CartPole-v1')\n{steps}time.sleep(60)")
-    found = diagnose("--budget", "2.5", "long.py")
+    found = diagnose("--budget", "2", "long.py", after_steps=8)
     assert found["uncounted_seconds"] > 1 and "--budget" in answer.sections(found)[-1][0]
 
 
@@ -215,7 +244,7 @@ def test_the_scripts_own_threads_are_no_librarys_pool_and_its_alarms_are_its_own
         "def spin():\n    while True: pass\n"
         "for _ in range(4): threading.Thread(target=spin, daemon=True).start()\nplay(1000)"
     )
-    assert diagnose("--budget", "0.4", "train.py")["system"]["pool_threads_waiting"] == 0
+    assert diagnose("--budget", "0.4", "train.py", after_steps=2)["system"]["pool_threads_waiting"] == 0
 
 
 def test_the_timer_does_not_break_a_connection_that_has_to_wait(diagnose):
