@@ -12,6 +12,8 @@ import gymnasium
 import numpy as np
 from gymnasium import spaces
 
+_skipped_seconds = 0.0
+
 ACTIONS = {
     "discrete": lambda: spaces.Discrete(3, start=-1),
     "box": lambda: spaces.Box(np.array([[0.1, -np.inf]]), np.array([[0.3, 0.0]]), dtype=np.float64),
@@ -177,6 +179,19 @@ def same_start(name):
             return self.env.reset(seed=7)
 
     return SameStart(gymnasium.make(name))
+
+
+def slow_by_the_clock():
+    """Each step moves perf_counter of the process that takes it an hour ahead, which no load on the machine can rival."""
+
+    def pause(observation):
+        global _skipped_seconds
+        _skipped_seconds += 3600.0
+        time.perf_counter = lambda: time.monotonic() + _skipped_seconds
+        time.sleep(2e-3)  # prl's own profile has another clock, and must find blocking steps too
+        return observation
+
+    return gymnasium.wrappers.TransformObservation(gymnasium.make("CartPole-v1"), pause, None)
 
 
 def sleeper(busy=False):

@@ -20,8 +20,12 @@ def profile(folder, options):
 
 
 def test_the_profile_tells_blocking_steps_from_busy_ones_and_steps_from_resets(tmp_path):
-    waiting = profile(tmp_path, "--env CartPole-v1 --step-cost wait:1ms --reset-cost wait:10ms")
-    assert waiting["reset_seconds"]["median"] > 5e-3 > waiting["step_seconds"]["median"] > 0.8e-3
+    # Even the fewest steps that a profile takes hold an episode's end, and a reset outlasts any wait for a core.
+    short_episodes = profile(
+        tmp_path, "--env gym:CartPole-v1 --max-episode-steps 4 --step-cost wait:1ms --reset-cost wait:400ms"
+    )
+    assert short_episodes["reset_seconds"]["median"] > 0.2 > short_episodes["step_seconds"]["median"] > 0.8e-3
+    waiting = profile(tmp_path, "--env CartPole-v1 --step-cost wait:1ms")
     blocking = max(waiting["cpu_share"], profile(tmp_path, f"--env {SLEEPER}")["cpu_share"])
     for busy in ("--step-cost busy:1ms", f"--env {SLEEPER} --env-arg busy=true"):
         assert profile(tmp_path, busy)["cpu_share"] > 1.5 * blocking

@@ -32,7 +32,9 @@ def test_blocking_steps_get_subprocesses_and_code_that_runs(tmp_path, monkeypatc
     monkeypatch.setattr(other_trainers, "_MOST_FRESH_PAIRS", 1)
     monkeypatch.setattr(race, "FEWEST_LAUNCHES", 1)
     monkeypatch.setenv("PRL_PROGRAM", str(PRL))
-    options = f"--env {ENVIRONMENTS}:sleeper --n_envs 8 --n_steps 8 --n_epochs 1 --steps 128 --budget 60s --json"
+    # The trainer's clock sees these steps only if it takes them in its own process.
+    options = f"--env {ENVIRONMENTS}:slow_by_the_clock --n_envs 8 --n_steps 8 --n_epochs 1 --steps 128"
+    options += " --budget 60s --json"
     assert command.main(["--for", trainer, *options.split(), "--python", sys.executable]) == 0
     found = json.loads(capsys.readouterr().out)
     best = found["advised"]
