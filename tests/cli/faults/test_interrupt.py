@@ -200,6 +200,7 @@ def rounds_before_an_interrupt(folder: Path, mode: str, options: str) -> int:
     arguments = ["train", *SMALL_ROUND, "--collect", *mode.split(), *options.split(), "--record", "record.json"]
     program = Program(arguments, folder)
     program.await_workers(processes_beside(mode))
+    program.await_rest()
     time.sleep(2.0)
     return int(interrupted_record(program, mode)["counts"]["rounds"])
 

@@ -42,6 +42,7 @@ def test_an_interrupt_is_heard_between_looks(tmp_path: Path, mode: str, ranks: i
     more = "--steps 1000000000000 --look-every 1000000000000 --record record.json"
     program = Program([*command.split(), *more.split(), *QUIET], tmp_path)
     program.await_workers(ranks)
+    program.await_work(0.2)  # far more than the first merge takes
     program.interrupt()
     outcome = program.finish()
     assert (outcome.status, outcome.own_errors) == (status, [])
@@ -54,6 +55,7 @@ def test_no_step_is_free_after_an_interrupt(tmp_path: Path) -> None:
     command = "train --algorithm q-learning --env Taxi-v4 --step-cost wait:20ms --steps 100000"
     program = Program([*command.split(), "--record", "record.json", *QUIET], tmp_path)
     program.await_workers(0)
+    program.await_rest()
     time.sleep(1.0)
     program.interrupt()
     assert program.finish().status == 130
