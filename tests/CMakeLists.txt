@@ -15,21 +15,26 @@ target_precompile_headers(prl_test_headers PRIVATE
 # Newer versions of g++ tie two target options to the optimisation level, and refuse a precompiled header if they differ.
 check_cxx_compiler_flag(-munroll-only-small-loops PRL_LEVEL_SETS_TARGET_OPTIONS)
 
-# prl_add_program(NAME LIBRARY...): the program of tests/NAME.cpp, with LibTorch where that includes it.
-function(prl_add_program path)
-  get_filename_component(name ${path} NAME)
-  add_executable(${name} ${path}.cpp)
+# prl_link_tests(PROGRAM SOURCE LIBRARY...): with LibTorch where SOURCE includes it.
+function(prl_link_tests name source)
   target_link_libraries(${name} PRIVATE prl_test_main ${ARGN})
   if(PRL_LEVEL_SETS_TARGET_OPTIONS AND "prl_cold_code" IN_LIST ARGN)
     target_compile_options(${name} PRIVATE "$<$<CONFIG:Release>:-munroll-only-small-loops;-mvzeroupper>")
   endif()
-  file(STRINGS ${path}.cpp includes_torch REGEX "#include <torch/")
+  file(STRINGS ${source} includes_torch REGEX "#include <torch/")
   if(includes_torch)
     target_link_libraries(${name} PRIVATE prl_torch)
     target_precompile_headers(${name} REUSE_FROM prl_torch_library)
   else()
     target_precompile_headers(${name} REUSE_FROM prl_test_headers)
   endif()
+endfunction()
+
+# prl_add_program(NAME LIBRARY...): the program of tests/NAME.cpp.
+function(prl_add_program path)
+  get_filename_component(name ${path} NAME)
+  add_executable(${name} ${path}.cpp)
+  prl_link_tests(${name} ${path}.cpp ${ARGN})
 endfunction()
 
 # prl_add_test(NAME LIBRARY...): such a program, run by ctest.
@@ -40,19 +45,68 @@ function(prl_add_test path)
   set_tests_properties(${name} PROPERTIES TIMEOUT 300)
 endfunction()
 
+# prl_add_test_group(GROUP "NAME;..." LIBRARY...): the tests of these files.
+#
+# Most of a test's compile time goes to templates that its neighbours instantiate too. A release build therefore compiles
+# the files as one program, GROUP, which ctest runs once for each file. `ninja NAME` still builds a file's own program.
+function(prl_add_test_group group paths)
+  list(LENGTH paths count)
+  if(count LESS 2 OR NOT CMAKE_BUILD_TYPE STREQUAL "Release")
+    foreach(path ${paths})
+      prl_add_test(${path} ${ARGN})
+    endforeach()
+    return()
+  endif()
+
+  # Each file gets a namespace, which keeps its private names apart. Its headers are included before, outside of that.
+  set(headers "")
+  set(bodies "")
+  foreach(path ${paths})
+    get_filename_component(name ${path} NAME)
+    file(STRINGS ${path}.cpp includes REGEX "^#include ")
+    list(APPEND headers ${includes})
+    string(APPEND bodies "namespace ${name} {\n#include \"tests/${path}.cpp\"\n}\n")
+
+    prl_add_program(${path} ${ARGN})
+    set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
+    add_test(NAME ${name} COMMAND ${group} --filenames-as-tags "[#${name}]")
+    set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path}.cpp)
+  endforeach()
+  list(REMOVE_DUPLICATES headers)
+  list(JOIN headers "\n" headers)
+  set(source ${CMAKE_CURRENT_BINARY_DIR}/${group}.cpp)
+  file(CONFIGURE OUTPUT ${source} CONTENT "${headers}\n${bodies}")
+  add_executable(${group} ${source})
+  prl_link_tests(${group} ${source} ${ARGN})
+endfunction()
+
 # prl_add_tests(FOLDER LIBRARY...): every test below tests/FOLDER but those for MPI.
 function(prl_add_tests folder)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${folder}/*_test.cpp)
   list(FILTER sources EXCLUDE REGEX "/mpi_")
-  list(TRANSFORM sources REPLACE "\\.cpp$" "")
+  set(plain "")
+  set(with_torch "")
   foreach(source ${sources})
-    prl_add_test(${source} ${ARGN})
+    string(REGEX REPLACE "\\.cpp$" "" path ${source})
+    file(STRINGS ${source} includes_torch REGEX "#include <torch/")
+    if(includes_torch)
+      list(APPEND with_torch ${path})
+    else()
+      list(APPEND plain ${path})
+    endif()
   endforeach()
+  prl_add_test_group(${folder}_tests "${plain}" ${ARGN})
+  prl_add_test_group(${folder}_torch_tests "${with_torch}" ${ARGN})
 endfunction()
+
+set(prl_gymnasium_records ${CMAKE_CURRENT_BINARY_DIR}/gymnasium_records)
+add_library(prl_records_folder INTERFACE)
+target_compile_definitions(prl_records_folder INTERFACE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 
 # The first two instantiate the vectorised loops of headers. What the others test is optimised in its library.
 prl_add_tests(core prl_envs prl_algorithms)
-prl_add_tests(envs prl_simulators prl_tabular)
+prl_add_tests(envs prl_simulators prl_tabular prl_records_folder)
 prl_add_tests(algorithms prl_envs prl_algorithms prl_tabular prl_parallel prl_cold_code)
 prl_add_tests(device prl_device prl_algorithms prl_cold_code)
 target_link_libraries(device_tensor_learner_test PRIVATE prl_torch_library)
@@ -65,11 +119,9 @@ add_executable(convolution_passes algorithms/networks/convolution_passes.cpp)
 target_link_libraries(convolution_passes PRIVATE prl_runner)
 
 # The real Gymnasium's steps are recorded first, by the Python that runs the tests.
-set(prl_gymnasium_records ${CMAKE_CURRENT_BINARY_DIR}/gymnasium_records)
 add_test(NAME gymnasium_records
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_trajectories.py ${prl_gymnasium_records})
 set_tests_properties(gymnasium_records PROPERTIES FIXTURES_SETUP gymnasium TIMEOUT 300)
-target_compile_definitions(gymnasium_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 set_tests_properties(gymnasium_test PROPERTIES FIXTURES_REQUIRED gymnasium)
 add_test(NAME gymnasium_tables
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_tables.py ${prl_gymnasium_records})
@@ -78,16 +130,13 @@ set_tests_properties(gymnasium_tables PROPERTIES FIXTURES_SETUP gymnasium_tables
 add_test(NAME mujoco_records
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_mujoco.py ${prl_gymnasium_records})
 set_tests_properties(mujoco_records PROPERTIES FIXTURES_SETUP mujoco TIMEOUT 300)
-target_compile_definitions(mujoco_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 set_tests_properties(mujoco_test PROPERTIES FIXTURES_REQUIRED mujoco)
 
 add_test(NAME simple_spread_records
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_simple_spread.py ${prl_gymnasium_records})
 set_tests_properties(simple_spread_records PROPERTIES FIXTURES_SETUP simple_spread TIMEOUT 300)
-target_compile_definitions(simple_spread_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 set_tests_properties(simple_spread_test PROPERTIES FIXTURES_REQUIRED simple_spread)
 
-target_compile_definitions(tabular_gymnasium_test PRIVATE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 set_tests_properties(tabular_gymnasium_test PROPERTIES FIXTURES_REQUIRED gymnasium_tables)
 
 # The hot kernels for this machine and for each level of x86-64, as a portable build has them. The level is linked behind

@@ -15,8 +15,10 @@
 #include "tests/support/catch2.hpp"
 #include "tests/support/owned_learner.hpp"
 
-namespace prl::test {
 namespace {
+
+using namespace prl;
+using namespace prl::test;
 
 using torch::Tensor;
 
@@ -480,5 +482,3 @@ TEST_CASE("The gradients of IPPO and MAPPO are autograd's, with masked actions a
   }
   CHECK(distance(owned.summed_gradient(0), gradient_of(loss / (kSteps + kLeavesAfter), theta)) < kClose);
 }
-
-}  // namespace prl::test

@@ -4,7 +4,9 @@
 #include "tests/envs/records.hpp"
 #include "tests/support/catch2.hpp"
 
-namespace prl {
+namespace {
+
+using namespace prl;
 
 TEST_CASE("Observations, rewards and the length of episodes are mpe2's, through collisions too") {
   SimpleSpread world;
@@ -49,4 +51,4 @@ TEST_CASE("Agents and landmarks start uniformly in the square, at rest") {
   CHECK(world.velocities == SimpleSpread::Points{});
 }
 
-}  // namespace prl
+}  // namespace

@@ -7,6 +7,9 @@ int main(int argc, char* argv[]) {
 #if CATCH_VERSION_MAJOR >= 3
   // Tests that fork must run before those that start oneTBB's threads, and recent versions shuffle them by default.
   session.configData().runOrder = Catch::TestRunOrder::Declared;
+#else
+  // ctest selects a file's tests by a tag. A tag that matches nothing must fail, as it does in version 3.
+  session.configData().warnings = Catch::WarnAbout::NoTests;
 #endif
   return session.run(argc, argv);
 }

@@ -87,7 +87,7 @@ void check_derivatives(const NetworkSpec& spec, const ActorCriticLossSetting& se
 
 }  // namespace
 
-TEST_CASE("Derivatives by policy head, value and log standard deviation equal central differences") {
+TEST_CASE("Actor-critic derivatives by policy head, value and log standard deviation equal central differences") {
   const auto [kind, head_size] = GENERATE(std::pair{ActionKind::kContinuous, 1}, std::pair{ActionKind::kContinuous, 3},
                                           std::pair{ActionKind::kDiscrete, 2}, std::pair{ActionKind::kDiscrete, 5});
   const float entropy_coefficient = GENERATE(0.0F, 0.5F);

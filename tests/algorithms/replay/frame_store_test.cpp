@@ -10,8 +10,10 @@
 #include "tests/support/catch2.hpp"
 #include "tests/support/owned_dqn.hpp"
 
-namespace prl::test {
 namespace {
+
+using namespace prl;
+using namespace prl::test;
 
 constexpr int kPlane = 5 * 3;
 constexpr int kFloats = kPlane;  // of four planes
@@ -123,4 +125,3 @@ TEST_CASE("a transition whose frames are gone has no priority") {
 }
 
 }  // namespace
-}  // namespace prl::test
