@@ -15,6 +15,9 @@ target_precompile_headers(prl_test_headers PRIVATE
 # Newer versions of g++ tie two target options to the optimisation level, and refuse a precompiled header if they differ.
 check_cxx_compiler_flag(-munroll-only-small-loops PRL_LEVEL_SETS_TARGET_OPTIONS)
 
+# Only a test that hangs takes this long. The slowest takes 20 s, and eight times as long beside six busy loops.
+set(prl_hang_seconds 900)
+
 # prl_link_tests(PROGRAM SOURCE LIBRARY...): with LibTorch where SOURCE includes it.
 function(prl_link_tests name source)
   target_link_libraries(${name} PRIVATE prl_test_main ${ARGN})
@@ -42,7 +45,7 @@ function(prl_add_test path)
   get_filename_component(name ${path} NAME)
   prl_add_program(${path} ${ARGN})
   add_test(NAME ${name} COMMAND ${name})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${prl_hang_seconds})
 endfunction()
 
 # prl_add_test_group(GROUP "NAME;..." LIBRARY...): the tests of these files.
@@ -70,7 +73,7 @@ function(prl_add_test_group group paths)
     prl_add_program(${path} ${ARGN})
     set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
     add_test(NAME ${name} COMMAND ${group} --filenames-as-tags "[#${name}]")
-    set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+    set_tests_properties(${name} PROPERTIES TIMEOUT ${prl_hang_seconds})
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path}.cpp)
   endforeach()
   list(REMOVE_DUPLICATES headers)
@@ -121,20 +124,20 @@ target_link_libraries(convolution_passes PRIVATE prl_runner)
 # The real Gymnasium's steps are recorded first, by the Python that runs the tests.
 add_test(NAME gymnasium_records
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_trajectories.py ${prl_gymnasium_records})
-set_tests_properties(gymnasium_records PROPERTIES FIXTURES_SETUP gymnasium TIMEOUT 300)
+set_tests_properties(gymnasium_records PROPERTIES FIXTURES_SETUP gymnasium TIMEOUT ${prl_hang_seconds})
 set_tests_properties(gymnasium_test PROPERTIES FIXTURES_REQUIRED gymnasium)
 add_test(NAME gymnasium_tables
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_tables.py ${prl_gymnasium_records})
-set_tests_properties(gymnasium_tables PROPERTIES FIXTURES_SETUP gymnasium_tables TIMEOUT 300)
+set_tests_properties(gymnasium_tables PROPERTIES FIXTURES_SETUP gymnasium_tables TIMEOUT ${prl_hang_seconds})
 
 add_test(NAME mujoco_records
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_mujoco.py ${prl_gymnasium_records})
-set_tests_properties(mujoco_records PROPERTIES FIXTURES_SETUP mujoco TIMEOUT 300)
+set_tests_properties(mujoco_records PROPERTIES FIXTURES_SETUP mujoco TIMEOUT ${prl_hang_seconds})
 set_tests_properties(mujoco_test PROPERTIES FIXTURES_REQUIRED mujoco)
 
 add_test(NAME simple_spread_records
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_simple_spread.py ${prl_gymnasium_records})
-set_tests_properties(simple_spread_records PROPERTIES FIXTURES_SETUP simple_spread TIMEOUT 300)
+set_tests_properties(simple_spread_records PROPERTIES FIXTURES_SETUP simple_spread TIMEOUT ${prl_hang_seconds})
 set_tests_properties(simple_spread_test PROPERTIES FIXTURES_REQUIRED simple_spread)
 
 set_tests_properties(tabular_gymnasium_test PROPERTIES FIXTURES_REQUIRED gymnasium_tables)
@@ -172,9 +175,13 @@ foreach(source ${prl_mpi_tests})
   prl_add_program(${source} prl_mpi prl_envs prl_cold_code)
   foreach(ranks 1 2 3 4)
     add_test(NAME ${name}_${ranks} COMMAND ${prl_mpirun} -n ${ranks} $<TARGET_FILE:${name}>)
-    set_tests_properties(${name}_${ranks} PROPERTIES TIMEOUT 120 PROCESSORS 2)
+    set_tests_properties(${name}_${ranks} PROPERTIES TIMEOUT ${prl_hang_seconds} PROCESSORS 2)
   endforeach()
 endforeach()
+# With more ranks than cores, Open MPI yields the core at every poll. Beside other work each of this test's thousands of
+# meetings would then wait for many time slices. prl's ranks sleep between their polls anyway.
+set_tests_properties(mpi_pair_averaging_test_3 mpi_pair_averaging_test_4 PROPERTIES
+  ENVIRONMENT OMPI_MCA_mpi_yield_when_idle=0)
 
 # The program itself and the Python side.
 add_test(NAME include_layers
@@ -183,7 +190,7 @@ add_test(NAME include_layers
 function(prl_add_pytest name)
   add_test(NAME pytest_${name} COMMAND ${Python3_EXECUTABLE} -m pytest -q -p no:cacheprovider --durations=100 ${ARGN}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(pytest_${name} PROPERTIES TIMEOUT 3600 ENVIRONMENT "PRL_BUILD_DIR=${CMAKE_BINARY_DIR}")
+  set_tests_properties(pytest_${name} PROPERTIES TIMEOUT 7200 ENVIRONMENT "PRL_BUILD_DIR=${CMAKE_BINARY_DIR}")
 endfunction()
 
 # These count all processes of a user, or all network namespaces of the machine, so nothing may run beside them.
