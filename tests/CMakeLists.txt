@@ -228,7 +228,9 @@ endif()
 prl_add_long_pytest(benchmarks 70 -n ${prl_half_and_one} tests/benchmarks)
 
 # Tests start some thousand interpreters, which would each compile the same modules. All ranks are on this host, so
-# Open MPI need not search for network hardware at each launch.
+# Open MPI need not search for network hardware at each launch. The idle threads of NumPy's BLAS and of PyTorch would
+# spin on cores that other tests need.
+set(prl_test_environment
+  PYTHONDONTWRITEBYTECODE=unset: OMPI_MCA_pml=set:ob1 OPENBLAS_NUM_THREADS=set:1 OMP_WAIT_POLICY=set:passive)
 get_directory_property(prl_all_tests TESTS)
-set_tests_properties(${prl_all_tests} PROPERTIES
-  ENVIRONMENT_MODIFICATION "PYTHONDONTWRITEBYTECODE=unset:;OMPI_MCA_pml=set:ob1")
+set_tests_properties(${prl_all_tests} PROPERTIES ENVIRONMENT_MODIFICATION "${prl_test_environment}")
