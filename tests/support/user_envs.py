@@ -182,7 +182,7 @@ def same_start(name):
 
 
 def slow_by_the_clock():
-    """Each step moves perf_counter of the process that takes it an hour ahead, which no load on the machine can rival."""
+    """Each step moves perf_counter an hour ahead in the process that takes it, which no load can rival."""
 
     def pause(observation):
         global _skipped_seconds
