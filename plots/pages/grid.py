@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import cycle
+from statistics import median
 from typing import Any
 
 from matplotlib import pyplot as plt
@@ -15,13 +16,15 @@ from matplotlib.figure import Figure as Drawing
 from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 
+from experiments.criteria.quantities import SAME_WORK, updates_per_step
 from plots.comparing.estimates import Estimates
 from plots.comparing.measured import Measured
 from plots.records import RecordSet
-from plots.render.blocks import Figure, Row, Table
+from plots.render.blocks import Figure, Paragraph, Row, Table
 from plots.render.drawing import BLACK, GREY, PALETTE, SKY, VERMILION, legend_label, style, svg_bytes
 from plots.render.formats import NOTHING, whole
 from plots.render.text import literal
+from plots.standard.notes import listed
 from plots.standard.table_data import data_table, estimate_fields
 from plots.subjects import with_interval
 
@@ -70,6 +73,26 @@ def grid_of(records: RecordSet) -> Grid | None:
                 speedups.setdefault(mode, {})[task] = speedup
                 serial_speeds[task] = serial
     return Grid(workers, serial_speeds, speedups) if speedups else None
+
+
+def grid_caveats(grid: Grid, records: RecordSet) -> list[Paragraph]:
+    """Names the speedups that the cores cannot explain, and those whose runs did other work."""
+    too_high = []
+    other_work = []
+    for mode, by_task in grid.speedups.items():
+        for task, speedup in by_task.items():
+            name = f"{_MODES[mode]} on '{literal(task)}'"
+            if speedup.bound is not None and speedup.value > speedup.bound:
+                too_high.append(name)
+            updates = [median(map(updates_per_step, records.runs[cell].values())) for cell in speedup.cells]
+            if max(updates) > SAME_WORK * min(updates):
+                other_work.append(name)
+    sentences = []
+    if too_high:
+        sentences.append(f"The speedup is more than the cores can give, and so is overstated, for {listed(too_high)}.")
+    if other_work:
+        sentences.append(f"The number of updates per step differs from the serial run's for {listed(other_work)}.")
+    return [Paragraph(" ".join(sentences))] if sentences else []
 
 
 def grid_table(grid: Grid, name: str, title: str) -> Table:

@@ -12,7 +12,7 @@ from experiments.planning.quick import is_quick
 from plots.archive import records_in, unpacked
 from plots.lazy_record import read_lazily
 from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
-from plots.pages.grid import grid_of, grid_table, grids_figure
+from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure
 from plots.pages.machine_curves import Machine, Workload, folder_names, workloads_of
 from plots.pages.machines_figure import machines_figure
 from plots.records import load_records
@@ -102,9 +102,10 @@ def _grid_blocks(machines: Sequence[Machine]) -> list[Block]:
         return []
     grids = {machine.name: grid for machine in machines if (grid := grid_of(machine.records))}
     blocks: list[Block] = [grids_figure(_PAGE, grids)]
+    records = {machine.name: machine.records for machine in machines}
     for name, grid in grids.items():
         title = f"Speedup over the serial run on {name}, with {grid.workers} workers"
-        blocks.append(grid_table(grid, f"grid.{name}", literal(title)))
+        blocks += [grid_table(grid, f"grid.{name}", literal(title)), *grid_caveats(grid, records[name])]
     return blocks
 
 

@@ -14,7 +14,7 @@ from experiments.running.freshness import RecordError
 from plots.comparing.estimates import FinalRecords
 from plots.material import Material
 from plots.pages.checks import failed_check_blocks
-from plots.pages.grid import grid_figure, grid_of, grid_table
+from plots.pages.grid import grid_caveats, grid_figure, grid_of, grid_table
 from plots.pages.headline import answered_tables_of
 from plots.pages.not_run import without_empty_rows
 from plots.pages.run import failure_blocks
@@ -95,10 +95,10 @@ def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]
     theirs = grid_of(reference) if reference else None
     title = f"Speedup over the serial run with {grid.workers} workers"
     blocks: list[Block] = [Heading(2, "Every mode on every task"), grid_figure(grid, theirs)]
-    blocks += [grid_table(grid, "grid", title), Paragraph(_GRID)]
+    blocks += [grid_table(grid, "grid", title), *grid_caveats(grid, records), Paragraph(_GRID)]
     if reference and theirs:
         title = f"The reference for comparison: {theirs.workers} workers on {_machine(reference)}"
-        blocks.append(grid_table(theirs, "reference_grid", title))
+        blocks += [grid_table(theirs, "reference_grid", title), *grid_caveats(theirs, reference)]
     return blocks
 
 
