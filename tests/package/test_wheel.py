@@ -144,6 +144,13 @@ def test_it_reproduces_and_reports_what_it_could_not_run(call, tmp_path):
     assert list((tmp_path / "out/records").glob("future_work.sac-mpi*"))
 
 
+def test_it_plans_the_quick_profile_and_has_its_digests_and_its_reference(call, installed):
+    assert "workers.grid_sac-serial" in call("prl", "reproduce", "--profile", "quick", "--dry-run").stdout
+    (suite,) = installed.parent.glob("lib/*/site-packages/prl/_native/lib")
+    script = "from plots.pages.quick import REFERENCE; from experiments.running.expected_digests import FILE"
+    call("python", "-c", f"{script}; assert REFERENCE.is_file() and FILE.is_file()", PYTHONPATH=str(suite))
+
+
 def test_it_runs_a_study_of_the_user(call, tmp_path):
     lines = [
         "[groups.speed]",

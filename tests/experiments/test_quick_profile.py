@@ -1,0 +1,314 @@
+"""The quick profile: its plan on machines of every size, its digests, its page and its packed run."""
+
+import csv
+import getpass
+import json
+import lzma
+import math
+import re
+import shutil
+import socket
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+import synthetic
+from program import PRL, ROOT
+
+from experiments import reproduce
+from experiments.costs.calibration import StepCosts
+from experiments.machine.build import Build, describe_build
+from experiments.planning.profile import load_profile, profile_names
+from experiments.planning.quick import QUICK, studies_of_profile
+from experiments.planning.study import load_studies
+from experiments.running import expected_digests, packing
+from experiments.running.digest_check import check_digests
+from experiments.running.expected_digests import ExpectedDigests, digest_of_run, serial_runs
+from plots import difference, report
+from plots.comparing.measured import Measured
+from plots.pages import grid, quick
+from plots.pages.quick import REFERENCE
+
+STUDIES = load_studies()
+PROFILE = load_profile(QUICK)
+STORED = json.loads(expected_digests.FILE.read_text())
+PACKED_RUNS = sorted((ROOT / "results/machines").glob("*.tar.xz"))
+
+
+def model_build(cores=2, instruction_set="AVX2"):
+    machine = synthetic.MACHINE | {"usable_cores": cores}
+    return Build(Path("prl"), synthetic.BUILD | {"instruction_set": instruction_set}, machine, ())
+
+
+def planned_runs(cores):
+    build = model_build(cores)
+    studies = studies_of_profile(STUDIES, QUICK, cores)
+    return [run for study in studies for stage in study.stages(PROFILE, build, StepCosts()) for run in stage.runs]
+
+
+@pytest.mark.parametrize(("cores", "workers"), [(1, 2), (2, 2), (6, 4), (32, 32), (96, 64)])
+def test_every_task_has_the_same_modes_and_its_own_minibatch_on_the_cores_that_are_there(cores, workers):
+    runs = planned_runs(cores)
+    modes = {}
+    for run in runs:
+        assert not run.program
+        if run.cell.name.startswith("workers."):
+            assert not {"--minibatch", "--batch"} & set(run.arguments)
+            assert run.cell.workers in (1, workers)
+            modes.setdefault(run.cell.group, set()).add(run.cell.name.partition("-")[2])
+    first, *others = modes.values()
+    assert others and all(other == first for other in others)
+    assert f"mpi-all-reduce-{workers}" in first
+    assert len(runs) == len(planned_runs(2))
+
+
+@pytest.mark.parametrize("profile", sorted(set(profile_names()) - {QUICK}))
+def test_other_profiles_plan_no_cell_of_the_grid(profile):
+    def names(profile):
+        return {cell.name for study in studies_of_profile(STUDIES, profile, 2) for cell in study.cells}
+
+    grid = {name for name in names(QUICK) if name.startswith("workers.")}
+    assert names(profile) == {cell.name for study in STUDIES for cell in study.cells} - grid
+
+
+def test_the_stored_digests_are_those_of_the_planned_runs():
+    assert serial_runs(PROFILE, model_build()) == sorted(STORED["digests"])
+
+
+@pytest.mark.parametrize("task", ["HalfCheetah-v5", "gym:Acrobot-v1", "--preset tuned --rounds 10", "--steps 256 "])
+def test_the_program_still_ends_with_the_stored_digests(task):
+    """After an intended change of results, run `prl reproduce --profile quick --store-digests`."""
+    options = next(options for options in STORED["digests"] if task in options)
+    expected = ExpectedDigests(describe_build(PRL)).of(["train", *options.split()])
+    digest = digest_of_run(PRL, options)
+    if digest != expected["digest"] and expected["may_differ"]:
+        pytest.skip(expected["may_differ"])
+    assert digest == expected["digest"]
+
+
+def test_only_a_platform_that_may_round_differently_is_excused(monkeypatch):
+    def excused(build):
+        expected = ExpectedDigests(build)
+        return {run.cell.option("env") for run in planned_runs(2) if expected.of(run.arguments).get("may_differ")}
+
+    platform = json.loads(json.dumps(STORED["platform"]))
+    monkeypatch.setattr(expected_digests, "this_platform", lambda _: platform)
+    assert excused(model_build()) == set()
+    platform["MuJoCo"]["mujoco"] = "9.9"
+    assert excused(model_build()) == {"HalfCheetah-v5"}
+    platform["Python environments"]["numpy"] = "9.9"
+    assert excused(model_build(instruction_set="NEON")) == {"HalfCheetah-v5", "gym:Acrobot-v1"}
+    assert "Pendulum-v1" in excused(model_build(instruction_set="SSE2"))
+
+
+def reproduce_one_task(output):
+    """Runs every mode of one task once, with no time limit, and returns the exit status."""
+    words = ["--profile", QUICK, "--prl", str(PRL), "--output", str(output)]
+    task = reproduce.load_task(reproduce.parse_arguments(words))
+    ppo, workers = task.studies
+    once = replace(workers, amounts={QUICK: workers.amounts[QUICK] | {"grid_launches": 1}})
+    profile = replace(task.profile, calibration_rounds=1)
+    small = replace(task, profile=profile, studies=(ppo, once), only=("workers.grid_sac",), deadline=math.inf)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(reproduce, "load_task", lambda _: small)
+        patch.setattr(reproduce, "stop_by_signals", lambda: None)
+        return reproduce.main(words)
+
+
+@pytest.fixture(scope="module")
+def measured(tmp_path_factory):
+    if describe_build(PRL).build["instruction_set"] == "SSE2":
+        pytest.skip("a build without fused multiply-add has other digests")
+    output = tmp_path_factory.mktemp("quick") / "results"
+    assert reproduce_one_task(output) == 0
+    return output
+
+
+def test_every_mode_ends_with_the_digest_of_its_serial_run(measured):
+    check = check_digests(measured / "records")
+    finished = list((measured / "records").glob("workers.*.json"))
+    assert check.matched == len([path for path in finished if "asynchronous" not in path.name]) > 0
+    assert check.passed and not check.excused
+
+
+def test_a_run_with_another_digest_fails_the_command_and_is_named(measured, tmp_path, capsys):
+    output = shutil.copytree(measured, tmp_path / "results")
+    (path,) = (output / "records").glob("workers.grid_sac-mpi-all-reduce-*")
+    path.write_text(json.dumps(json.loads(path.read_text()) | {"parameters_digest": "0123"}))
+    matched = check_digests(measured / "records").matched
+    assert reproduce_one_task(output) == 1
+    printed = capsys.readouterr().out
+    assert f"FAILED: {matched - 1} of {matched} " in printed.splitlines()[-1]
+    assert re.search(r"grid_sac-mpi-all-reduce-\d+ .* 0123", printed)
+
+
+def with_other_digests(measured, folder, may_differ):
+    """A copy of the records, as a platform would give them on which every run rounds differently."""
+    records = shutil.copytree(measured / "records", folder)
+    plan = json.loads((records / "plan.json").read_text())
+    for run in plan["runs"]:
+        if run["expected"]:
+            run["expected"] |= {"digest": "0123", "may_differ": may_differ}
+    (records / "plan.json").write_text(json.dumps(plan))
+    return records
+
+
+def test_a_platform_excuses_other_digests_but_not_modes_that_disagree(measured, tmp_path):
+    assert not check_digests(with_other_digests(measured, tmp_path / "same", "")).passed
+    records = with_other_digests(measured, tmp_path / "other", "another simulator")
+    check = check_digests(records)
+    assert check.passed and not check.matched
+    assert any("another simulator" in remark for remark in check.remarks)
+    (path,) = records.glob("workers.grid_sac-mpi-[0-9]*")
+    path.write_text(json.dumps(json.loads(path.read_text()) | {"parameters_digest": "4567"}))
+    assert [mismatch.digest for mismatch in check_digests(records).differing] == ["4567"]
+
+
+def test_a_run_without_a_stored_digest_is_never_excused():
+    words = ["train", "--env", "HalfCheetah-v5", "--gamma", "0.5"]
+    expected = ExpectedDigests(model_build(instruction_set="SSE2")).of(words)
+    assert expected and not expected["digest"] and not expected["may_differ"]
+
+
+def test_a_run_that_ended_with_an_error_shows_in_the_last_line(measured, tmp_path):
+    records = shutil.copytree(measured / "records", tmp_path / "records")
+    plan = json.loads((records / "plan.json").read_text())
+    plan["failures"] = {plan["runs"][0]["record"]: "no memory"}
+    (records / "plan.json").write_text(json.dumps(plan))
+    assert report.write_report(records, tmp_path).splitlines()[-1].startswith("FAILED")
+
+
+@pytest.mark.parametrize("text", ["{", '{"kind": "expected_digests", "schema_version": 1}'])
+def test_damaged_digests_are_named(tmp_path, monkeypatch, text):
+    monkeypatch.setattr(expected_digests, "FILE", tmp_path / "digests.json")
+    expected_digests.FILE.write_text(text)
+    with pytest.raises(ValueError, match=r"digests\.json"):
+        ExpectedDigests(model_build())
+
+
+def test_a_damaged_reference_does_not_cost_the_page(measured, tmp_path, monkeypatch):
+    monkeypatch.setattr(quick, "REFERENCE", tmp_path / "torn.tar.xz")
+    quick.REFERENCE.write_bytes(REFERENCE.read_bytes()[:1000])
+    report.write_report(measured, tmp_path)
+    assert [path.name for path in (tmp_path / "tables/report").iterdir()] == ["grid.csv"]
+
+
+def test_a_very_wide_interval_does_not_set_the_figures_scale(monkeypatch):
+    limits = []
+    monkeypatch.setattr(grid, "svg_bytes", lambda drawing: limits.append(drawing.axes[0].get_xlim()[1]))
+    wide = Measured(1.5, 0.001, 450.0, 2)
+    grid.grid_figure(grid.Grid(2, {"task": wide}, {"threads": {"task": wide}}), None)
+    assert 1.5 < limits[0] < 3
+
+
+@pytest.mark.parametrize(("value", "updates", "flagged"), [(1.9, 100, False), (2.1, 100, True), (1.9, 200, True)])
+def test_a_speedup_above_its_bound_or_with_other_work_is_named(value, updates, flagged):
+    runs = {
+        cell: {1: {"counts": {"updates": count, "environment_steps": 1000}}}
+        for cell, count in (("serial", 100), ("threads", updates))
+    }
+    speedup = Measured(value, 1.5, 2.5, 6, cells=("threads", "serial"), bound=2.0)
+    measured = grid.Grid(2, {"task": speedup}, {"threads": {"task": speedup}})
+    assert bool(grid.grid_caveats(measured, SimpleNamespace(runs=runs))) == flagged
+
+
+def test_the_page_has_only_rows_that_were_measured_and_no_verdicts(measured):
+    page = (measured / "report.md").read_text()
+    rows = [line for line in page.splitlines() if line.startswith("| ")]
+    assert rows and not any("not run" in row or "verdict" in row or "reported" in row for row in rows)
+    assert not (measured / "verdicts.json").exists() and not (measured / "studies").exists()
+
+
+def test_the_packed_run_gives_the_same_tables_and_estimates(measured, tmp_path):
+    assert report.main([str(measured / packing.FILE_NAME), "--output", str(tmp_path)]) == 0
+    assert (tmp_path / "tables/report/grid.csv").read_text() == (measured / "tables/report/grid.csv").read_text()
+    estimates = [json.loads((folder / "estimates.json").read_text())["estimates"] for folder in (tmp_path, measured)]
+    assert estimates[0] and estimates[0] == estimates[1]
+
+
+def assert_has_no_paths(text):
+    assert not re.search(r"""["' =](/|\.\./|~/)\w""", text)
+    assert "--record" not in text
+
+
+def test_packing_removes_host_names_user_names_and_paths(measured, tmp_path):
+    records = shutil.copytree(measured / "records", tmp_path / "records")
+    plan = json.loads((records / "plan.json").read_text())
+    plan["failures"] = {plan["runs"][0]["record"]: "/home/someone/prl failed on somewhere"}
+    plan["machine"]["kernel"] = "Linux 6.1.0-someone"
+    (records / "plan.json").write_text(json.dumps(plan))
+    packing.pack(records, tmp_path / "packed.tar.xz")
+    text = lzma.decompress((tmp_path / "packed.tar.xz").read_bytes()).decode()
+    assert_has_no_paths(text)
+    for name in ("someone", "somewhere", f'"{socket.gethostname()}"', f'"{getpass.getuser()}"'):
+        assert name not in text
+
+
+def test_a_quick_run_and_another_profile_do_not_replace_each_other(measured, tmp_path, capsys):
+    assert reproduce.main(["--profile", "smoke", "--prl", str(PRL), "--output", str(measured), "--dry-run"]) == 2
+    (tmp_path / "records").mkdir()
+    plan = {"kind": "plan", "schema_version": 1, "profile": {"name": "default"}}
+    (tmp_path / "records/plan.json").write_text(json.dumps(plan))
+    assert reproduce.main(["--profile", QUICK, "--prl", str(PRL), "--output", str(tmp_path), "--dry-run"]) == 2
+    assert capsys.readouterr().err.count("--output") == 2
+
+
+@pytest.mark.parametrize("archive", PACKED_RUNS, ids=lambda archive: archive.name)
+def test_each_stored_machine_is_small_anonymous_and_reproduced(archive):
+    assert archive.stat().st_size <= 300e3
+    assert_has_no_paths(lzma.decompress(archive.read_bytes()).decode())
+    with report.unpacked(archive) as records:
+        check = check_digests(records)
+    assert check.matched and not check.differing
+
+
+def test_the_references_timings_stand_beside_every_table_of_timings(tmp_path):
+    later = changed_copy(tmp_path / "records", "wait.serial", lambda record: record.update(started_at=2e9))
+    printed = report.write_report(Path(later), tmp_path)
+    assert max(len(line) for line in printed.splitlines() if str(tmp_path) not in line) <= 100
+    tables = tmp_path / "tables/report"
+    assert (tables / "grid.csv").read_text() == (tables / "reference_grid.csv").read_text()
+    for name, quantity in (("speedup", "speedup"), ("scaling", "speedup"), ("communication", "ms")):
+        with (tables / f"{name}.csv").open() as file:
+            last = list(csv.DictReader(file))[-1]
+        assert float(last[f"{quantity}, reported"]) > 0
+        assert float(last[f"{quantity}, reference"]) == float(last[f"{quantity}, prl"])
+
+
+def test_packed_runs_are_compared_as_machines(measured, tmp_path):
+    laptop = shutil.copy(measured / packing.FILE_NAME, tmp_path / "laptop.tar.xz")
+    assert report.main([str(laptop), str(REFERENCE), "--output", str(tmp_path)]) == 0
+    tables = tmp_path / "tables/machines"
+    assert (tables / "grid.laptop.csv").read_text() == (measured / "tables/report/grid.csv").read_text()
+    assert len(list(tables.glob("grid.*.csv"))) == 2 and (tmp_path / "figures/machines.svg").is_file()
+
+
+def changed_copy(folder, cell, change):
+    """The reference run, with `change` applied to each record of one configuration."""
+    with report.unpacked(REFERENCE) as records:
+        shutil.copytree(records, folder)
+    for path in folder.glob(f"{cell}.*.json"):
+        record = json.loads(path.read_text())
+        change(record)
+        path.write_text(json.dumps(record))
+    return str(folder)
+
+
+def test_a_strict_difference_fails_for_learning_and_never_for_timings(tmp_path):
+    slower = changed_copy(tmp_path / "slower", "wait.mpi-4", lambda record: record.update(steps_per_second=1))
+    assert difference.main([str(REFERENCE), slower, "--strict"]) == 0
+    worse = changed_copy(
+        tmp_path / "worse", "learning.document-n4", lambda run: run["final_evaluation"].update(mean=-900)
+    )
+    assert difference.main([str(REFERENCE), worse]) == 0
+    assert difference.main([str(REFERENCE), worse, "--strict"]) == 1
+
+
+def test_a_strict_difference_fails_for_a_change_that_only_the_digests_show(tmp_path):
+    other = changed_copy(tmp_path / "other", "learning.document-n4", lambda run: run.update(parameters_digest="0123"))
+    assert difference.main([str(REFERENCE), other, "--strict"]) == 1
+
+
+def test_a_strict_difference_with_nothing_to_compare_is_refused(measured):
+    assert difference.main([str(REFERENCE), str(measured), "--strict"]) == 2
