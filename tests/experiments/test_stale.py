@@ -114,7 +114,7 @@ def test_a_record_with_a_wrong_type_is_measured_again(measure, tmp_path):
 
 
 def test_claims_that_rest_on_stale_records_are_not_tested(measure, tmp_path, monkeypatch):
-    monkeypatch.setattr("plots.material.tested_claims", lambda experiments, _: set(experiments))
+    monkeypatch.setattr("plots.material.tested_claims", lambda experiments, _, read: set(experiments))
     cells = {"learning.", "bits.", "reinforce."}
     measure("aaa", cells=cells)
     before = gather(tmp_path).tested

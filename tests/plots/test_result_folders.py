@@ -43,9 +43,12 @@ def test_a_released_folder_opens_whole_and_is_judged_by_both_criteria(tmp_path, 
     assert [name for name in names if re.search(r"\.\d+-\w+\.json", name) and name not in listed] == []
     data = json.loads((tmp_path / "verdicts.json").read_text())
     hybrid = next(claim for claim in data["claims"] if claim["id"] == "D0.c6")
-    # Three pairs cannot both choose the best of four hybrids and show that it wins.
+    # Five pairs cannot show that the best of four hybrids wins.
     assert [row["verdict"] for row in (hybrid, *hybrid["evidence"])] == ["refuted", "inconclusive", "refuted"]
-    assert any("0.860" in one["outcome"] for one in hybrid["amendments"] if one["general"])
+    # The median of all five ratios of the two sides' steps/s is 57,819 / 66,014.
+    assert hybrid["evidence"][1]["value"] == pytest.approx(0.876, abs=1e-3)
+    speed = next(figure for figure in data["figures"] if figure["id"] == "D4.speed")
+    assert any("3.79 [3.77, 3.82]" in one["outcome"] for one in speed["amendments"] if one["general"])
     assert any(one["changes_verdict"] for one in hybrid["amendments"] if not one["general"])
 
 
