@@ -91,7 +91,7 @@ def _declarations(studies: Sequence[Study]) -> dict[str, list[dict[str, Any]]]:
 
 
 def _comparison_digests(studies: Sequence[Study], ids: Iterable[str]) -> dict[str, str]:
-    """By id, the digest of a comparison's declarations and of the functions that they name."""
+    """The digest of each comparison's declarations and of the functions that they name, by its id."""
     declarations = _declarations(studies)
     code = _code(FOLDER.parent)
     reached = cache(code.digest)

@@ -26,7 +26,7 @@ _NOT_JUDGING = (
     "experiments.running.",
     "experiments.machine.",
     "experiments.freeze.",
-    # These read the studies' files. The freeze has their results, so a new key in those files changes nothing.
+    # The freeze has the results of the functions that read study files, so a new key in those files changes nothing.
     "experiments.planning.study.load_studies.",
     "experiments.planning.study.study_named.",
 )
@@ -106,9 +106,9 @@ def _split_class(definition: ast.ClassDef) -> tuple[ast.ClassDef, list[ast.Funct
 
 @dataclass
 class _Module:
-    """By top-level name. The empty name has the statements that define nothing, and "*" the imports of everything.
+    """A module's definitions and imports, by top-level name. A method has the name Class.method.
 
-    A method has the name Class.method.
+    The empty name has the statements that define nothing, and "*" the imports of everything.
     """
 
     meanings: dict[str, str] = field(default_factory=lambda: defaultdict(str))

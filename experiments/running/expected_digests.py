@@ -63,7 +63,7 @@ def _versions(python: str, *packages: str) -> dict[str, str]:
 
 
 def this_platform(build: Build) -> Platform:
-    """For each kind of simulator that is not prl's own, what may change how it rounds."""
+    """The versions and hardware that may change how MuJoCo and Python environments round."""
     system = {
         "instruction set": build.build.get("instruction_set", "unknown"),
         "C library": " ".join(platform.libc_ver()).strip() or "unknown",

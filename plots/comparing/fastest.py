@@ -73,7 +73,7 @@ def _fastest_baseline(rows: list[Measured]) -> str:
 
 
 def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
-    """Of a comparison with `fastest = true`; None without runs. Rows that fail a check compete only if all do."""
+    """Ranks a comparison with `fastest = true`; None without runs. Rows that fail a check compete only if all do."""
     (declaration,) = (entry for entry in estimates.declared(comparison) if entry.fastest)
     all_rows = estimates.rows(declaration)
     rows = [row for row in all_rows if not row.faults] or all_rows
