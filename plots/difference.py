@@ -22,7 +22,7 @@ from statistics import median
 from typing import Any
 
 from experiments.planning.quick import is_quick
-from experiments.running.digest_check import check_digests
+from experiments.running.digest_check import DigestCheck, check_digests
 from plots.archive import plan_in, records_in, unpacked
 from plots.comparing.estimates import TIMING_ESTIMATORS
 from plots.comparing.export import numbers_of
@@ -135,33 +135,36 @@ def differences(a: Entry, b: Entry) -> list[Table]:
     ]
 
 
-def _digest_faults(folder: Path) -> list[str]:
+def _digest_check(folder: Path) -> DigestCheck | None:
     """A quick run's seeds are fixed, so its digests show a change that is too small for the intervals."""
     if not is_quick(plan_in(folder)):
-        return []
+        return None
     with unpacked(records_in(folder)) as records:
-        return [mismatch.sentence for mismatch in check_digests(records).first_mismatches]
+        return check_digests(records)
 
 
-def _strict_status(a: Entry, b: Entry, digest_faults: list[str]) -> int:
+def _strict_status(a: Entry, b: Entry, digests: DigestCheck | None) -> int:
     """Names the verdicts and the learning figures that differ. Timings never count, since machines differ."""
     verdicts = _in_both(_verdicts(a), _verdicts(b))
     learning = [pair for pair in _in_both(_figures(a), _figures(b)) if not pair[0]["depends_on_machine"]]
-    if not verdicts and not learning:
+    if not (verdicts or learning or digests):
         print("plots.difference: the folders have no verdict and no learning figure in common", file=sys.stderr)
         return 2
-    faults = list(digest_faults)
+    changes = []
     for pairs, field in ((_changed(verdicts), "verdict"), (_differing(learning), "shown")):
         for first, second in pairs:
-            faults.append(f"{first['id']}, {first.get('what', 'the claim')}: {first[field]} in A, {second[field]} in B")
-    print()
-    for fault in faults:
-        print(textwrap.fill(plain(fault), WIDTH, subsequent_indent="  "))
-    if faults:
-        print("FAILED: the results above have changed.")
-        return 1
-    print(f"None of the {len(verdicts) + len(learning)} verdicts and learning figures in both folders differs.")
-    return 0
+            what = first.get("what", "the claim")
+            changes.append(f"{first['id']}, {what}: {first[field]} in A, {second[field]} in B")
+    lines = []
+    if digests:
+        lines += [literal(mismatch.sentence) for mismatch in digests.first_mismatches]
+        lines.append(f"B: {digests.verdict}")
+    lines += changes
+    if verdicts or learning:
+        summary = f"{len(changes)} of {len(verdicts) + len(learning)} verdicts and learning figures differ."
+        lines.append(f"FAILED: {summary}" if changes else summary)
+    print("", *(textwrap.fill(plain(line), WIDTH, subsequent_indent="  ") for line in lines), sep="\n")
+    return 1 if changes or (digests and not digests.passed) else 0
 
 
 def _median_half_width(ratios: Iterable[Estimate]) -> str:
@@ -204,7 +207,7 @@ def main(arguments: list[str] | None = None) -> int:
     try:
         materials = list(map(_material, folders))
         a, b = map(compared_data, materials)
-        digest_faults = _digest_faults(folders[1]) if options.strict else []
+        digests = _digest_check(folders[1]) if options.strict else None
     except (ValueError, OSError) as error:
         print(f"plots.difference: {error}", file=sys.stderr)
         return 2
@@ -220,7 +223,7 @@ def main(arguments: list[str] | None = None) -> int:
     if alone := len(_figures(a).keys() ^ _figures(b).keys()):
         print(f"\n{alone} figures are in only one of the folders.")
     print(f"\n{render_table(repeatability(*materials))}")
-    return _strict_status(a, b, digest_faults) if options.strict else 0
+    return _strict_status(a, b, digests) if options.strict else 0
 
 
 if __name__ == "__main__":

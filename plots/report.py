@@ -36,10 +36,11 @@ from plots.pages.released import *  # noqa: F403
 from plots.pages.run import run_page
 from plots.pages.stale import stale_blocks, stale_text
 from plots.pages.study import StudyPage, build_page, commands_table
-from plots.render.blocks import Block, Figure, Paragraph
+from plots.render.blocks import Block, Figure, Paragraph, Table
 from plots.render.data import render_csv
 from plots.render.drawing import figure_options
 from plots.render.files import Files, figure_and_table_files, page_files, write_files
+from plots.render.formats import NOTHING
 from plots.render.terminal import WIDTH, blocks_for_terminal, render_table
 from plots.render.text import literal, plain
 from plots.render.user_style import read_style
@@ -51,13 +52,19 @@ ROOT = Path(__file__).resolve().parent.parent
 _NOT_IN_THE_TERMINAL = ("steps/s,", "ms,", "final return,", "minutes,", "verdict")
 
 
+def _without_baseline(table: Table) -> Table:
+    """The terminal leaves out the steps/s, which are the only measured figures in a baseline's row."""
+    ours = [index for index, heading in enumerate(table.columns) if "prl" in heading]
+    return replace(table, rows=tuple(row for row in table.rows if any(row.cells[index] != NOTHING for index in ours)))
+
+
 def terminal_text(material: Material, with_claims: bool = True) -> str:
     claims = claim_tables(material, None) if with_claims else []
     parts = [render_table(table) for table in claims]
     for answered in answered_tables(material):
         table = answered.table.without(*_NOT_IN_THE_TERMINAL)
         # Without the claims these are the first tables of a run, which has yet to measure the other studies.
-        if shown := [table] if with_claims else without_empty_rows([table]):
+        if shown := [table] if with_claims else without_empty_rows([_without_baseline(table)]):
             parts.append(blocks_for_terminal(shown))
             parts.append(textwrap.fill(plain(answered.answer), WIDTH))
     return "\n\n".join(parts)
@@ -145,7 +152,7 @@ def _write_quick(folder: Path, output: Path, latex: bool) -> str:
     write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
     sentences = [*(mismatch.sentence for mismatch in check.first_mismatches), *check.remarks]
     if unavailable := len(material.records.plan["unavailable"]):
-        sentences.append(f"Not checked: the rows that are left out, of which there are {unavailable}.")
+        sentences.append(f"Not checked: {unavailable} of the rows, which could not run here.")
     remarks = [textwrap.fill(plain(literal(text)), WIDTH) for text in sentences]
     printed = _printed(material, [blocks_for_terminal(results)], output, ["report"])
     return "\n".join([printed, "", *remarks, check.verdict])

@@ -38,22 +38,23 @@ class DigestCheck:
 
     @property
     def passed(self) -> bool:
-        return not self.differing and not self.failed
+        has_results = bool(self.matched or self.excused)
+        return has_results and not self.differing and not self.failed
 
     @property
     def verdict(self) -> str:
         checked = self.matched + len(self.differing)
-        text = f"{self.matched} of {checked} runs ended with the expected parameters"
+        text = f"{self.matched} of {checked} runs ended with the expected parameters."
         if not checked:
-            text = "No run could be compared with the expected parameters"
+            text = "No run could be compared with the expected parameters."
         if self.failed:
-            text += f", and {_runs(self.failed)} did not finish"
-        return f"{text}." if self.passed else f"FAILED: {text}."
+            text = f"{_runs(self.failed)} did not finish. {text}"
+        return text if self.passed else f"FAILED: {text}"
 
     @property
     def remarks(self) -> list[str]:
         """A sentence for each kind of run that the verdict does not count."""
-        excused = [f"{_runs(count)} cannot match here: {reason}." for reason, count in self.excused.items() if count]
+        excused = [f"Excused: {_runs(count)} with another digest, as {why}." for why, count in self.excused.items()]
         unchecked = [f"Not checked: {_runs(count)} {reason}." for reason, count in self.unchecked.items() if count]
         return [*excused, *unchecked, *([_ADVICE] if self.differing else [])]
 

@@ -120,7 +120,9 @@ def _speedups(grid: Grid) -> list[Measured]:
 def _axis_label(grids: Iterable[Grid]) -> str:
     speedups = [speedup for grid in grids for speedup in _speedups(grid)]
     is_rough = any(math.isnan(speedup.low) or speedup.confidence < 0.95 for speedup in speedups)
-    text = f"speedup over the serial run, with {'rough' if is_rough else '95 %'} intervals"
+    text = "speedup over the serial run, with 95 % intervals"
+    if is_rough:
+        text += ", or rough ones where the table says so"
     return f"{text}; grey marks failed a check" if any(speedup.faults for speedup in speedups) else text
 
 
@@ -162,7 +164,7 @@ def grid_figure(grid: Grid, reference: Grid | None) -> Figure:
             label = f"the reference machine, with {reference.workers} workers"
             handles.append(Line2D([], [], label=label, **_REFERENCE_MARK))
         drawing.legend(handles=handles, loc="outside upper right", ncols=2, fontsize=9)
-        caption = "A bar that passes the dotted line is faster than the serial run."
+        caption = "A bar that passes the dotted line is faster than the serial run. Intervals end at the axis."
         return Figure("grid", svg_bytes(drawing), caption, "Speedups by task and parallel mode")
 
 
@@ -188,6 +190,6 @@ def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
         drawing.legend(handles=handles, loc="outside upper right", ncols=2, fontsize=9)
         caption = (
             "Each speedup is relative to the serial run on the same machine. A hollow mark had more busy threads than "
-            "cores."
+            "cores. Intervals end at the axis."
         )
         return Figure(name, svg_bytes(drawing), caption, "Speedups by task, parallel mode and machine")

@@ -9,6 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from experiments.planning.quick import is_quick
+from experiments.running.digest_check import check_digests
 from plots.archive import records_in, unpacked
 from plots.lazy_record import read_lazily
 from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
@@ -121,11 +122,15 @@ def _page(machines: Sequence[Machine], workloads: Sequence[Workload]) -> list[Bl
     if not shared:
         reason = "no two folders timed the same group of a study with the same algorithm and environment."
         raise ValueError(" ".join([reason, *unmatched]))
+    opening: list[Block] = [Heading(1, _TITLE), *map(Paragraph, _warnings(machines, workloads))]
+    if grids := _grid_blocks(machines):
+        return [*opening, _machines_table(machines), *grids]
     return [
-        Heading(1, _TITLE),
-        *map(Paragraph, [*_warnings(machines, workloads), *map(literal, unmatched)]),
+        *opening,
+        *map(Paragraph, map(literal, unmatched)),
         _machines_table(machines),
-        *(_grid_blocks(machines) or [machines_figure(shared), *map(_speedup_table, shared)]),
+        machines_figure(shared),
+        *map(_speedup_table, shared),
     ]
 
 
@@ -133,12 +138,16 @@ def write_comparison(folders: Sequence[Path], output: Path, only: Sequence[str],
     """Returns the tables for a terminal. Raises ValueError if the folders have no workload in common."""
     with ExitStack() as archives:
         machines = []
+        failures: list[Block] = []
         for name, folder in zip(folder_names(folders), folders, strict=True):
             files = archives.enter_context(unpacked(records_in(folder)))
             machines.append(Machine(name, load_records(files, read_lazily)))
+            if is_quick(machines[-1].records.plan) and not (check := check_digests(files)).passed:
+                failures.append(Paragraph(f"**{literal(name)}: {check.verdict}**"))
         known = [name for machine in machines for name in study_names(machine.records.plan)]
         workloads = workloads_of(machines, chosen_studies(only, known))
         blocks = _page(machines, workloads)
+        blocks[1:1] = failures
     warning = " ".join(_warnings(machines, workloads))
     write_files(output, page_files(_PAGE, _TITLE, blocks) | figure_and_table_files(_PAGE, blocks, latex, warning))
     return f"{page_for_terminal(blocks)}\n\nreport: {output}/{_PAGE}.html, {output}/{_PAGE}.md"

@@ -63,24 +63,21 @@ def _machine(records: RecordSet) -> str:
 
 def _rows_named(cells: list[dict[str, Any]]) -> str:
     if all(cell["collect"] == "mpi" for cell in cells):
-        return "Rows with MPI"
+        return "Some rows with MPI"
     parts = {_PARTS.get(cell["group"], f"'{literal(cell['title'])}'") for cell in cells}
-    return f"Rows of {listed(sorted(parts))}"
+    return f"Some rows of {listed(sorted(parts))}"
 
 
 def _left_out(records: RecordSet) -> list[Block]:
     by_reason = defaultdict(list)
     for name, reason in records.missing.items():
         by_reason[reason].append(records.plan["cells"][name])
-    return [Paragraph(f"{_rows_named(cells)} are left out: {reason}.") for reason, cells in by_reason.items()]
+    return [Paragraph(f"{_rows_named(cells)} are left out ({reason}).") for reason, cells in by_reason.items()]
 
 
 def _reference_for(records: RecordSet) -> Material | None:
-    """None for the reference itself. A reference that cannot be read must not cost the user the page."""
-    try:
-        reference = quick_material(REFERENCE)
-    except RecordError:
-        return None
+    """None for the reference itself. Raises RecordError."""
+    reference = quick_material(REFERENCE)
     starts = [
         [run.get("started_at") for runs in side.runs.values() for run in runs.values()]
         for side in (records, reference.records)
@@ -161,18 +158,23 @@ def _opening(records: RecordSet) -> str:
         times = {1: "once", 2: "twice"}.get(max(counts), f"{max(counts)} times")
         at_most = "at most " if min(counts) < max(counts) else ""
         sentences.append(f"Each row was timed {at_most}{times}, in turns with the serial run.")
-    sentences.append("Brackets hold 95 % intervals.")
     if counts and min(counts) < records.profile["launches"]:
-        sentences.append("With fewer timings than planned, an interval is marked as less certain, or is missing.")
+        sentences.append("Brackets hold 95 % intervals, unless they are marked as less certain for lack of timings.")
+    else:
+        sentences.append("Brackets hold 95 % intervals.")
     return " ".join([*sentences, "The manual's page `docs/reproducing.md` explains the method."])
 
 
 def result_blocks(material: Material) -> list[Block]:
     """The part of the page that the terminal shows too."""
     records = material.records
-    reference = _reference_for(records)
     busy = load_warning(records, records.runs)
-    warnings = filter(None, [busy and f"**{busy}**", literal(stale_text(records))])
+    warnings = list(filter(None, [busy and f"**{busy}**", literal(stale_text(records))]))
+    try:
+        reference = _reference_for(records)
+    except RecordError:
+        reference = None
+        warnings.append(f"The reference's timings are left out, because `{REFERENCE.name}` is missing or damaged.")
     return [
         Heading(1, TITLE),
         Paragraph(_opening(records)),

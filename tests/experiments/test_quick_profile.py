@@ -23,7 +23,7 @@ from experiments.planning.profile import load_profile, profile_names
 from experiments.planning.quick import QUICK, studies_of_profile
 from experiments.planning.study import load_studies
 from experiments.running import expected_digests, packing
-from experiments.running.digest_check import check_digests
+from experiments.running.digest_check import DigestCheck, check_digests
 from experiments.running.expected_digests import ExpectedDigests, digest_of_run, serial_runs
 from plots import difference, report
 from plots.comparing.measured import Measured
@@ -171,12 +171,18 @@ def test_a_run_without_a_stored_digest_is_never_excused():
     assert expected and not expected["digest"] and not expected["may_differ"]
 
 
-def test_a_run_that_ended_with_an_error_shows_in_the_last_line(measured, tmp_path):
-    records = shutil.copytree(measured / "records", tmp_path / "records")
+def with_a_failure(measured, folder):
+    records = shutil.copytree(measured / "records", folder / "records")
     plan = json.loads((records / "plan.json").read_text())
     plan["failures"] = {plan["runs"][0]["record"]: "no memory"}
     (records / "plan.json").write_text(json.dumps(plan))
-    assert report.write_report(records, tmp_path).splitlines()[-1].startswith("FAILED")
+    return folder
+
+
+def test_a_run_that_ended_with_an_error_shows_in_the_last_line_and_among_machines(measured, tmp_path, capsys):
+    assert report.write_report(with_a_failure(measured, tmp_path), tmp_path).splitlines()[-1].startswith("FAILED")
+    assert report.main([str(tmp_path), str(REFERENCE), "--output", str(tmp_path)]) == 0
+    assert capsys.readouterr().out.count("FAILED") == 1
 
 
 @pytest.mark.parametrize("text", ["{", '{"kind": "expected_digests", "schema_version": 1}'])
@@ -310,5 +316,10 @@ def test_a_strict_difference_fails_for_a_change_that_only_the_digests_show(tmp_p
     assert difference.main([str(REFERENCE), other, "--strict"]) == 1
 
 
-def test_a_strict_difference_with_nothing_to_compare_is_refused(measured):
-    assert difference.main([str(REFERENCE), str(measured), "--strict"]) == 2
+def test_a_strict_difference_of_the_grid_alone_goes_by_its_check(measured, tmp_path):
+    assert difference.main([str(REFERENCE), str(measured), "--strict"]) == 0
+    assert difference.main([str(REFERENCE), str(with_a_failure(measured, tmp_path)), "--strict"]) == 1
+
+
+def test_a_run_without_any_result_does_not_pass():
+    assert not DigestCheck().passed

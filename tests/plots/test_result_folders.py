@@ -19,6 +19,7 @@ from plots.material import gather
 from plots.pages.headline import headline_tables
 from plots.pages.study import study_page
 from plots.readme import REFERENCE, with_tables
+from plots.render.formats import NOTHING
 from plots.render.markdown import render_markdown
 from plots.report import terminal_text, write_report
 from plots.rules import Rules
@@ -160,13 +161,15 @@ def test_only_what_differs_is_listed(reference):
 def test_a_strict_difference_fails_for_a_changed_verdict(reference, monkeypatch):
     first, *others = reference.claims
     changed = replace(reference, claims=[replace(first, verdict=not_run("it failed")), *others])
-    monkeypatch.setattr(difference, "_digest_faults", lambda _: [])
+    monkeypatch.setattr(difference, "_digest_check", lambda _: None)
     monkeypatch.setattr(difference, "_material", lambda folder: changed if folder.name == "changed" else reference)
     monkeypatch.setattr(
         difference, "verdict_data", lambda material, _: verdict_data(replace(material, only=("ppo",)), {})
     )
     assert difference.main(["same", "same", "--strict"]) == 0
     assert difference.main(["same", "changed", "--strict"]) == 1
+    monkeypatch.setattr(difference, "_in_both", lambda *_: [])
+    assert difference.main(["same", "same", "--strict"]) == 2
 
 
 def test_the_first_tables_of_a_run_leave_out_what_is_not_measured_yet(reference):
@@ -176,6 +179,7 @@ def test_the_first_tables_of_a_run_leave_out_what_is_not_measured_yet(reference)
     assert "REINFORCE" in terminal_text(reference, with_claims=False)
     printed = terminal_text(early, with_claims=False)
     assert "Pendulum-v1" in printed and "REINFORCE" not in printed
+    assert not re.search(f"{NOTHING} *$", printed, re.MULTILINE)
 
 
 def test_a_folder_without_records_is_named(tmp_path, capsys):
