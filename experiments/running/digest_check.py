@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from experiments.running.freshness import read_json, read_run_record
+from experiments.running.freshness import RecordError, read_json, read_run_record
 
 _ADVICE = (
     "If you changed the code or the studies on purpose, renew the digests with `prl reproduce --profile quick "
@@ -87,7 +87,7 @@ def _check_equivalent_runs(check: DigestCheck, runs: list[dict[str, Any]]) -> No
 
 
 def check_digests(records: Path) -> DigestCheck:
-    """Raises RecordError for a damaged record."""
+    """Raises RecordError for a damaged plan or record."""
     plan = read_json(records / "plan.json", "plan")
     stale = {cell for origin in plan.get("stale", ()) for cell in origin["cells"]}
     check = DigestCheck(failed=len(plan["failures"]))
@@ -101,6 +101,8 @@ def check_digests(records: Path) -> DigestCheck:
             check.unchecked["that this build has yet to measure"] += 1
         elif not run.get("expected"):
             check.unchecked["with asynchronous workers, whose result is not fixed"] += 1
+        elif lacking := {"serial", "digest", "may_differ"} - run["expected"].keys():
+            raise RecordError(f"{records}/plan.json is damaged (a run's `expected` lacks {min(lacking)})")
         else:
             digest = read_run_record(path).get("parameters_digest", "none")
             by_serial_run[run["expected"]["serial"]].append({**run, "digest": digest})

@@ -25,6 +25,7 @@ from experiments.planning.study import load_studies
 from experiments.running import expected_digests, packing
 from experiments.running.digest_check import DigestCheck, check_digests
 from experiments.running.expected_digests import ExpectedDigests, digest_of_run, serial_runs
+from experiments.running.freshness import read_json
 from plots import difference, report
 from plots.comparing.measured import Measured
 from plots.pages import grid, quick
@@ -191,6 +192,17 @@ def test_damaged_digests_are_named(tmp_path, monkeypatch, text):
     expected_digests.FILE.write_text(text)
     with pytest.raises(ValueError, match=r"digests\.json"):
         ExpectedDigests(model_build())
+
+
+@pytest.mark.parametrize("key", ["serial", "digest", "may_differ"])
+def test_a_plan_with_an_incomplete_expectation_is_named(tmp_path, capsys, key):
+    with report.unpacked(REFERENCE) as records:
+        path = shutil.copytree(records, tmp_path / "records") / "plan.json"
+    plan = read_json(path, "plan")
+    del plan["runs"][0]["expected"][key]
+    path.write_text(json.dumps(plan))
+    assert report.main([str(tmp_path)]) == 2
+    assert "plan.json" in capsys.readouterr().err
 
 
 def test_a_damaged_reference_does_not_cost_the_page(measured, tmp_path, monkeypatch):
