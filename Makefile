@@ -1,4 +1,4 @@
-## make reproduce PROFILE=quick                 ten minutes: the PPO report's tables, every mode on four tasks, and a pass or fail
+## make reproduce PROFILE=quick                 ten minutes: the PPO report's tables, nine modes on four tasks, and a pass or fail
 ## make reproduce [PROFILE=smoke|default|full]  train, measure, and write results/PROFILE/report.md and report.html
 ## make reproduce ONLY=real_workloads,...       the same, running only these studies
 ## make reproduce OPTIONS="--env ..."           the three tables for your problem (docs/your-problem.md), or "--study FILE"

@@ -28,7 +28,7 @@ from prl.executable import interpreter
 FILE = FOLDER / "expected_digests.json"
 _KIND = "expected_digests"
 _WITH_FUSED_MULTIPLY_ADD = ("AVX2", "AVX-512", "NEON")
-# These options change where and how fast a run works, or how it is evaluated, but not what it learns.
+# The options that change where and how fast a run works, or how it is evaluated, but not what it learns.
 _WITHOUT_EFFECT = (
     *("collect", "workers", "inference", "learner-threads", "step-cost"),
     *("evaluate-every", "evaluation-episodes", "evaluation-action", "final-episodes"),

@@ -1,4 +1,4 @@
-"""The grid of the quick profile: the speedup of every parallel mode on every task, as tables and figures."""
+"""The grid of the quick profile: the speedups of the same parallel modes on every task, as tables and figures."""
 
 from __future__ import annotations
 

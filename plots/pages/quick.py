@@ -91,7 +91,7 @@ def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]
         return []
     theirs = grid_of(reference) if reference else None
     title = f"Speedup over the serial run with {grid.workers} workers"
-    blocks: list[Block] = [Heading(2, "Every mode on every task"), grid_figure(grid, theirs)]
+    blocks: list[Block] = [Heading(2, "The same modes on every task"), grid_figure(grid, theirs)]
     blocks += [grid_table(grid, "grid", title), *grid_caveats(grid, records), Paragraph(_GRID)]
     if reference and theirs:
         title = f"The reference for comparison: {theirs.workers} workers on {_machine(reference)}"
