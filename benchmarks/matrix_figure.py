@@ -11,7 +11,7 @@ from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
 
 from benchmarks.table import short_name
-from plots.render.drawing import style, svg_bytes
+from plots.figures.drawing import style, svg_bytes
 
 Matrix = dict[str, dict[str, float]]  # by algorithm and mode
 

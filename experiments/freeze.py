@@ -36,7 +36,7 @@ from experiments.running.freshness import write_json
 FILE = FOLDER / "frozen.json"
 REFERENCE = FOLDER.parent / "results" / "reference" / "amd-epyc-avx2-2-cores"
 # It reads the records and the studies, calls each study's `judge`, and may overrule its verdicts.
-_JUDGES_ALL = "plots.material.gather"
+_JUDGES_ALL = "plots.verdicts.material.gather"
 
 
 def amendment_entries() -> list[dict[str, Any]]:

@@ -23,19 +23,19 @@ from typing import Any
 
 from experiments.planning.quick import is_quick
 from experiments.running.digest_check import DigestCheck, check_digests
-from plots.archive import plan_in, records_in, unpacked
-from plots.comparing.estimates import TIMING_ESTIMATORS
-from plots.comparing.export import numbers_of
-from plots.comparing.measured import Measured
-from plots.material import Material, gather
+from plots.estimates.estimates import TIMING_ESTIMATORS
+from plots.estimates.export import numbers_of
+from plots.estimates.measured import Measured
 from plots.pages.quick import quick_material
 from plots.pages.stale import stale_text
-from plots.precision import native_speedups
+from plots.records.archive import plan_in, records_in, unpacked
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, number, percent
 from plots.render.terminal import WIDTH, render_table
 from plots.render.text import literal, plain
-from plots.verdict_data import verdict_data
+from plots.studies.workers.precision import native_speedups
+from plots.verdicts.export import verdict_data
+from plots.verdicts.material import Material, gather
 from prl.measuring.estimates import half_width
 from prl.statistics import Estimate
 

@@ -1,7 +1,8 @@
 """Writes the stored figures into README.md and the manual, between the comments that name them.
 
 A part begins with <!-- KIND: NAME --> and ends with <!-- end -->. The kind `table` is a table of the report's first
-page, `short` is the same with fewer columns, and `text` is made of sentences. plots/manual.py has the manual's tables.
+page, `short` is the same with fewer columns, and `text` is made of sentences. The manual's tables
+are made in plots/pages/manual.py.
 """
 
 from __future__ import annotations
@@ -14,14 +15,14 @@ from pathlib import Path
 
 from experiments import freeze
 from experiments.running.freshness import read_json, write_whole
-from plots import manual
-from plots.material import Material, gather
+from plots.pages import manual
 from plots.pages.answers import answers
 from plots.pages.headline import answered_tables
 from plots.pages.workloads import headline_table
 from plots.render.blocks import Block, Bullets, Paragraph
 from plots.render.markdown import render_markdown
-from plots.what_pays import fastest_table
+from plots.studies.workers.what_pays import fastest_table
+from plots.verdicts.material import Material, gather
 from prl.advice import answer
 
 ROOT = Path(__file__).resolve().parent.parent

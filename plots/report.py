@@ -21,10 +21,10 @@ from pathlib import Path
 from experiments.planning.quick import is_quick
 from experiments.running.digest_check import check_digests
 from experiments.running.freshness import write_json
-from plots.amendments import Amendments, amendments_of
-from plots.archive import plan_in, records_in, unpacked
-from plots.comparing.export import estimates_document
-from plots.material import Material, gather
+from plots.verdicts.amendments import Amendments, amendments_of
+from plots.records.archive import plan_in, records_in, unpacked
+from plots.estimates.export import estimates_document
+from plots.verdicts.material import Material, gather
 from plots.pages import quick
 from plots.pages.amendments import AMENDMENTS_TITLE, amendments_page
 from plots.pages.chosen import chosen_studies, first_page, page_for_terminal, relinked, study_names
@@ -32,20 +32,19 @@ from plots.pages.headline import answered_tables
 from plots.pages.machines import write_comparison
 from plots.pages.not_run import without_empty_rows
 from plots.pages.overview import TITLE, claim_tables, overview_blocks
-from plots.pages.released import *  # noqa: F403
 from plots.pages.run import run_page
 from plots.pages.stale import stale_blocks, stale_text
 from plots.pages.study import StudyPage, build_page, commands_table
 from plots.render.blocks import Block, Figure, Paragraph, Table
 from plots.render.data import render_csv
-from plots.render.drawing import figure_options
+from plots.figures.drawing import figure_options
 from plots.render.files import Files, figure_and_table_files, page_files, write_files
 from plots.render.formats import NOTHING
 from plots.render.terminal import WIDTH, blocks_for_terminal, render_table
 from plots.render.text import literal, plain
-from plots.render.user_style import read_style
-from plots.report_options import parse_options
-from plots.verdict_data import verdict_data
+from plots.figures.user_style import read_style
+from plots.pages.report_options import parse_options
+from plots.verdicts.export import verdict_data
 from prl.records import void_timings
 
 ROOT = Path(__file__).resolve().parent.parent

@@ -26,7 +26,7 @@ from benchmarks.programs import BenchmarkError
 from benchmarks.targets.setting import Setting
 from experiments.machine.build import BuildError, describe_build
 from experiments.running.freshness import RecordError, write_whole
-from plots.archive import unpacked
+from plots.records.archive import unpacked
 from plots.render.markdown import render_markdown
 from plots.render.terminal import render_table
 

@@ -92,7 +92,7 @@ def measure_by_pass(
     def write(taken: Sequence[Taken]) -> None:
         load, control = watch.load(), [[sample["rate"] for sample in one.samples] for one in taken if one.side == CONTROL]
         entrants = [asdict(one) for one in taken if one.side != CONTROL]
-        if name == "selection":  # plots/manual.py shows these
+        if name == "selection":  # plots/pages/manual.py shows these
             document["lines"] = [line.document() for line in group.judge([one for one in taken if one.side != CONTROL], peer)]
         write_json(_file(output, name, peer), document | {"load": {**load.document(), "text": load.text()}, "entrants": entrants, CONTROL: control})
 

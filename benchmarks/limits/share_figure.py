@@ -19,7 +19,7 @@ from matplotlib.figure import Figure as Drawing
 from matplotlib.ticker import FuncFormatter, NullFormatter
 
 from benchmarks.table import SECONDS, short_name
-from plots.render.drawing import BLUE, GREY, style, svg_bytes
+from plots.figures.drawing import BLUE, GREY, style, svg_bytes
 
 Results = Sequence[Mapping[str, Any]]
 

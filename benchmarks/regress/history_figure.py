@@ -25,7 +25,7 @@ from benchmarks.programs import BenchmarkError
 from benchmarks.regress.history import FOLDER, read_history
 from benchmarks.table import SECONDS, time_text
 from experiments.running.freshness import write_whole
-from plots.render.drawing import BLUE, GREY, style, svg_bytes
+from plots.figures.drawing import BLUE, GREY, style, svg_bytes
 
 _COLUMNS = 3
 _PANEL_INCHES = (3.3, 1.62)  # labels included

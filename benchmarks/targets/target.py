@@ -13,7 +13,7 @@ from prl.text_table import text_table
 
 
 def estimate_document(estimate: Estimate | None) -> dict[str, Any]:
-    """A figure as sample files keep it, and as plots/manual.py reads it."""
+    """A figure as sample files keep it, and as plots/pages/manual.py reads it."""
     if estimate is None:
         return {"value": None, "interval": None, "caveat": "", "n": 0}
     bounds = None if math.isnan(estimate.low) else [estimate.low, estimate.high]

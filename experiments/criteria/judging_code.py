@@ -22,10 +22,13 @@ from typing import Any
 # Judging code reaches these, but they only present results, or start runs and keep their files.
 _NOT_JUDGING = (
     "plots.render.",
-    "plots.archive.",
+    "plots.figures.",
+    "plots.tables.",
+    "plots.records.archive.",
     "experiments.running.",
     "experiments.machine.",
     "experiments.freeze.",
+    "experiments.moved_modules.",
     # The freeze has the results of the functions that read study files, so a new key in those files changes nothing.
     "experiments.planning.study.load_studies.",
     "experiments.planning.study.study_named.",

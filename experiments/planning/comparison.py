@@ -1,6 +1,6 @@
 """What a study compares, as its file declares it: a quantity, its subjects and their baseline.
 
-docs/writing-a-study.md describes the keys of a [[comparison]], and plots/comparing/ makes its estimates.
+docs/writing-a-study.md describes the keys of a [[comparison]], and plots/estimates/ makes its estimates.
 """
 
 from __future__ import annotations

@@ -17,6 +17,7 @@ from typing import Any
 
 from experiments.machine.build import Build
 from experiments.machine.hosts import Host
+from experiments.moved_modules import has_source
 from experiments.planning.cells import check_design, check_placeholders, configurations_of, prefix_of
 from experiments.costs.calibration import StepCosts
 from experiments.planning.comparison import Declaration, load_comparisons
@@ -189,8 +190,7 @@ def cells_of(study: str, groups: dict[str, Any]) -> tuple[StudyCell, ...]:
 
 
 def has_module(name: str) -> bool:
-    module = FOLDER.parents[1] / "plots" / "studies" / name
-    return (module / "__init__.py").is_file() or module.with_name(f"{name}.py").is_file()
+    return has_source(f"plots.studies.{name}")
 
 
 def _name_of(path: Path, outside: bool) -> str:

@@ -1,6 +1,6 @@
 """Further pairs or seeds for the rows that decide a claim, for as long as its verdict is close.
 
-After the planned runs the claims are judged. The runs of each claim's open rows (plots/verdicts.py) are then doubled,
+After the planned runs the claims are judged. The runs of each claim's open rows (plots/verdicts/) are then doubled,
 a few times at most and within a budget. The batches are noted beside the records, so that a resumed call ends where an
 uninterrupted one would have.
 """

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 
-from plots.amendments import Amendment, Amendments
 from plots.render.blocks import Block, Bullets, Details, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING
 from plots.render.text import Link
+from plots.verdicts.amendments import Amendment, Amendments
 
 AMENDMENTS_TITLE = "Amendments"
 

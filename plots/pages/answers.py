@@ -6,18 +6,18 @@ import math
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
-from plots.comparing.estimates import Estimates
-from plots.evidence import Judged
-from plots.material import Material
+from plots.estimates.estimates import Estimates
 from plots.pages.checks import checks_sentence
 from plots.pages.headline import Answered
-from plots.precision import control_sentence
-from plots.rankings import Ranking, headline_rankings, minibatch_text
 from plots.records import RecordSet
 from plots.render.formats import number
+from plots.studies.ppo.subjects import with_interval
 from plots.studies.whole_training.quantities import holds_target, target_of
-from plots.subjects import with_interval
+from plots.studies.whole_training.rankings import Ranking, headline_rankings, minibatch_text
+from plots.studies.workers.precision import control_sentence
 from plots.verdicts import Kind
+from plots.verdicts.evidence import Judged
+from plots.verdicts.material import Material
 from prl.measuring.decisions import Side, compared
 from prl.statistics import Estimate
 

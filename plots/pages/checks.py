@@ -1,10 +1,10 @@
-"""What the report's checks of its own estimates found (plots/comparing/checks.py)."""
+"""What the report's checks of its own estimates found (plots/estimates/checks.py)."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
-from plots.comparing.measured import FAILED_CHECK, Measured
+from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.formats import number
 from plots.render.text import literal

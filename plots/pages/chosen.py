@@ -10,7 +10,7 @@ from itertools import takewhile
 from typing import Any
 
 from experiments.planning.study import FOLDER
-from plots import settings
+from plots.pages import settings
 from plots.pages.run import failure_blocks
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Table

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from matplotlib import pyplot as plt
 
-from plots.rankings import headline_rankings
+from plots.figures.drawing import BLACK, ORANGE, SKY, style, svg_bytes
 from plots.records import RecordSet
 from plots.render.blocks import Figure
-from plots.render.drawing import BLACK, ORANGE, SKY, style, svg_bytes
 from plots.render.formats import number
+from plots.studies.whole_training.rankings import headline_rankings
 
 NAME = "fastest"
 

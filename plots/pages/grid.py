@@ -17,16 +17,16 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 
 from experiments.criteria.quantities import SAME_WORK, updates_per_step
-from plots.comparing.estimates import Estimates
-from plots.comparing.measured import Measured
+from plots.estimates.estimates import Estimates
+from plots.estimates.measured import Measured
+from plots.figures.drawing import BLACK, GREY, PALETTE, SKY, VERMILION, legend_label, style, svg_bytes
+from plots.pages.standard.notes import listed
+from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Paragraph, Row, Table
-from plots.render.drawing import BLACK, GREY, PALETTE, SKY, VERMILION, legend_label, style, svg_bytes
 from plots.render.formats import NOTHING, whole
 from plots.render.text import literal
-from plots.standard.notes import listed
-from plots.standard.table_data import data_table, estimate_fields
-from plots.subjects import with_interval
+from plots.studies.ppo.subjects import with_interval
 
 _MODES = {
     "threads": "rollout threads",

@@ -6,20 +6,20 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from plots.host_column import with_hosts
-from plots.learning import HELD, Learning
-from plots.material import Material
 from plots.render.blocks import Block, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, inline, interval, number, whole
 from plots.studies.ppo import findings
 from plots.studies.ppo.convergence_tables import judge_row, measured_rows
+from plots.studies.ppo.learning import HELD, Learning
 from plots.studies.ppo.side_by_side import Comparison, has_design, shown_regime, speedups, transfers
+from plots.studies.ppo.subjects import with_interval
+from plots.studies.ppo.timing import Timing
 from plots.studies.reinforce.runs import Reinforce
 from plots.studies.reinforce.section import returns_text
 from plots.studies.reinforce.tables import return_rows, time_rows
-from plots.subjects import with_interval
-from plots.timing import Timing
+from plots.tables.host_column import with_hosts
 from plots.verdicts import Kind, Verdict, not_judged
+from plots.verdicts.material import Material
 from prl.statistics import Estimate
 
 _DESIGN = "PyTorch"

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from plots.pages.standard.curves import Curve, scaling_curves
+from plots.pages.standard.groups import workload_name
 from plots.records import RecordSet
-from plots.standard.curves import Curve, scaling_curves
-from plots.standard.groups import workload_name
 
 # These fields of a record's configuration do not change the work that is timed.
 _NOT_WORK = ("seed", "solved_return")

@@ -10,20 +10,20 @@ from pathlib import Path
 
 from experiments.planning.quick import is_quick
 from experiments.running.digest_check import check_digests
-from plots.archive import records_in, unpacked
-from plots.lazy_record import read_lazily
 from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
 from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure
 from plots.pages.machine_curves import Machine, Workload, folder_names, workloads_of
 from plots.pages.machines_figure import machines_figure
+from plots.pages.standard.groups import load_warning
+from plots.pages.standard.table_data import data_table, estimate_fields
+from plots.pages.standard.tables import COUNTS, PAIRED
 from plots.records import load_records
+from plots.records.archive import records_in, unpacked
+from plots.records.lazy_record import read_lazily
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.files import figure_and_table_files, page_files, write_files
 from plots.render.formats import NOTHING, inline, interval, number, percent, whole
 from plots.render.text import literal, plain
-from plots.standard.groups import load_warning
-from plots.standard.table_data import data_table, estimate_fields
-from plots.standard.tables import COUNTS, PAIRED
 from prl.records import void_timings
 
 _PAGE = "machines"

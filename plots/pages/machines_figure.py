@@ -12,9 +12,9 @@ from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
 from matplotlib.lines import Line2D
 
+from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label, style, svg_bytes
 from plots.pages.machine_curves import Workload
 from plots.render.blocks import Figure
-from plots.render.drawing import BLACK, GREY, PALETTE, legend_label, style, svg_bytes
 
 _NAME = "machines"
 _MOST_PANELS_ACROSS = 3

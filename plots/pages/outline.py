@@ -10,9 +10,9 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-from plots.comparing.measured import Measured
+from plots.estimates.measured import Measured
 from plots.render.formats import inline, percent, percent_interval
-from plots.subjects import with_interval
+from plots.studies.ppo.subjects import with_interval
 
 PLACE = re.compile(r"\{(?P<id>[^{} ]+)(?P<percent> %)?\}")
 

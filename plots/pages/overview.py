@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from plots.amendments import Amendments
-from plots.material import Material, what_would_settle
 from plots.pages.answers import answers
 from plots.pages.headline import Answered, answered_tables, brief
 from plots.pages.workloads import workload_blocks
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
 from plots.render.text import Link, literal
+from plots.verdicts.amendments import Amendments
+from plots.verdicts.material import Material, what_would_settle
 
 TITLE = "Parallel reinforcement learning, measured"
 _READING = (

@@ -11,21 +11,21 @@ from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
 from experiments.running.digest_check import DigestCheck
 from experiments.running.freshness import RecordError
-from plots.comparing.estimates import FinalRecords
-from plots.material import Material
+from plots.estimates.estimates import FinalRecords
 from plots.pages.checks import failed_check_blocks
 from plots.pages.grid import grid_caveats, grid_figure, grid_of, grid_table
 from plots.pages.headline import answered_tables_of
 from plots.pages.not_run import without_empty_rows
 from plots.pages.run import failure_blocks
+from plots.pages.settings import machine_blocks
 from plots.pages.stale import stale_text
+from plots.pages.standard.groups import load_warning
+from plots.pages.standard.notes import listed
 from plots.records import RecordSet, load_records
 from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Table
 from plots.render.formats import milliseconds
 from plots.render.text import literal
-from plots.settings import machine_blocks
-from plots.standard.groups import load_warning
-from plots.standard.notes import listed
+from plots.verdicts.material import Material
 
 TITLE = "Parallel reinforcement learning: the quick profile"
 REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "amd-epyc-avx2-2-cores.tar.xz"

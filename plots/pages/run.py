@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from plots import settings
-from plots.material import Material
+from plots.pages import settings
 from plots.pages.checks import failed_check_blocks
 from plots.pages.stale import stale_blocks
-from plots.precision import precision_blocks
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Heading, Listing, Paragraph
 from plots.render.text import Link, literal
-from plots.summary import summary_table
+from plots.studies.workers.precision import precision_blocks
+from plots.verdicts.material import Material
+from plots.verdicts.summary import summary_table
 
 
 def failure_blocks(records: RecordSet) -> list[Block]:

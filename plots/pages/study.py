@@ -9,9 +9,6 @@ from functools import partial
 
 from experiments.criteria.definitions import Experiment
 from experiments.planning.study import Study
-from plots.amendments import Amendments
-from plots.evidence import Judged
-from plots.material import Material, what_would_settle
 from plots.pages.amendments import amendment_table
 from plots.pages.answers import claims_sentence, fastest_sentences, stated_claims
 from plots.pages.checks import failed_check_blocks
@@ -23,7 +20,6 @@ from plots.pages.overview import earlier_release
 from plots.pages.shape import shaped
 from plots.pages.stale import stale_blocks
 from plots.pages.verdict_table import verdict_table
-from plots.rankings import headline_rankings
 from plots.render.blocks import (
     Answer,
     Block,
@@ -40,7 +36,11 @@ from plots.render.blocks import (
 )
 from plots.render.text import Link, literal
 from plots.studies import StoredStudy, section_of
+from plots.studies.whole_training.rankings import headline_rankings
 from plots.verdicts import Kind
+from plots.verdicts.amendments import Amendments
+from plots.verdicts.evidence import Judged
+from plots.verdicts.material import Material, what_would_settle
 
 _INTERVALS = (
     "Brackets hold 95 % intervals, and n counts seeds or pairs of timings. "

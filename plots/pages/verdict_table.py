@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from plots.evidence import Evidence, Judged
-from plots.material import Material
 from plots.pages.headline import brief
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING
 from plots.render.text import Link
 from plots.verdicts import Kind
+from plots.verdicts.evidence import Evidence, Judged
+from plots.verdicts.material import Material
 
 # fair_verdict() gives these reasons to the evidence of a criterion that cannot refute its claim.
 _OUTCOMES = {"criterion met": Kind.CONFIRMED, "criterion missed": Kind.REFUTED}

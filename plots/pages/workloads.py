@@ -6,14 +6,14 @@ import math
 
 from plots.mode_tables import setting_sentence
 from plots.pages.fastest_figure import fastest_figure
-from plots.rankings import Ranking, headline_rankings
 from plots.records import RecordSet
 from plots.render.blocks import Block, Details, Paragraph, Row, Table
 from plots.render.formats import NOTHING, number, percent
 from plots.render.text import Link
+from plots.studies.ppo.subjects import with_interval
 from plots.studies.whole_training import CHOICE_EXPLAINED, COLUMNS_EXPLAINED, figure_of, level_of, seeds_held
-from plots.subjects import with_interval
-from plots.what_pays import fastest_table
+from plots.studies.whole_training.rankings import Ranking, headline_rankings
+from plots.studies.workers.what_pays import fastest_table
 
 _STRAGGLERS = (
     "The straggler rows imitate a slow machine: one of four workers takes eight times as long for each step. A pair is "

@@ -8,9 +8,9 @@ from dataclasses import replace
 from pathlib import Path
 
 from experiments.running.freshness import write_whole
+from plots.figures.drawing import SvgWithPdf
 from plots.render.blocks import Block, Figure, Table, all_blocks
 from plots.render.data import render_csv
-from plots.render.drawing import SvgWithPdf
 from plots.render.html import render_html
 from plots.render.latex import render_latex
 from plots.render.markdown import FIGURE_FOLDER, render_markdown

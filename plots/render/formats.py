@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from plots.comparing.measured import faults_of
+from plots.estimates.measured import faults_of
 from prl.statistics import Estimate
 
 NOTHING = "–"

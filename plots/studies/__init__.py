@@ -17,7 +17,7 @@ from typing import Protocol, cast
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Judged
+from plots.verdicts.evidence import Judged
 from plots.records import RecordSet
 from plots.render.blocks import Block
 
@@ -36,5 +36,5 @@ class StoredStudy(Study):
 def section_of(study: Study) -> Section:
     module = f"plots.studies.{study.name}"
     if isinstance(study, StoredStudy) or not importlib.util.find_spec(module):
-        module = "plots.standard.page"
+        module = "plots.pages.standard.page"
     return cast(Section, importlib.import_module(module))

@@ -7,16 +7,16 @@ from functools import partial
 
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots import hosts
 from plots import mode_tables as tables
-from plots.evidence import Judged
+from plots.pages.standard.page import released_tables, standard_blocks
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Heading
 from plots.render.formats import number, percent, percent_interval, size, whole
-from plots.rules import Rules, steps_per_second
-from plots.standard.page import released_tables, standard_blocks
 from plots.studies import Stated
+from plots.studies.hosts import crossing as hosts
 from plots.studies.real_workloads.quantities import round_milliseconds
+from plots.verdicts.evidence import Judged
+from plots.verdicts.rules import Rules, steps_per_second
 
 
 def communication_seconds(record: Record) -> float:

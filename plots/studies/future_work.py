@@ -7,15 +7,15 @@ from functools import partial
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots import mode_tables as tables
-from plots.evidence import Judged, conclude, evidence_of
+from plots.pages.standard.page import released_tables, standard_blocks
 from plots.records import RecordSet
 from plots.render.blocks import Block, Heading, Table
 from plots.render.formats import number, whole
-from plots.rules import Rules
-from plots.standard.page import released_tables, standard_blocks
 from plots.studies import Stated
 from plots.studies.real_workloads.quantities import round_milliseconds
 from plots.verdicts import not_judged
+from plots.verdicts.evidence import Judged, conclude, evidence_of
+from plots.verdicts.rules import Rules
 
 _SPEEDUP = "future_work.speedup"
 

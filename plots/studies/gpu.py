@@ -10,13 +10,13 @@ from typing import Any
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Evidence, Judged, conclude
+from plots.verdicts.evidence import Evidence, Judged, conclude
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, interval, number, percent, rate_text, time_text
-from plots.render.interval_figure import interval_figure, labelled_estimates
+from plots.figures.interval_figure import interval_figure, labelled_estimates
 from plots.render.text import literal
-from plots.rules import Rules, steps_per_second
+from plots.verdicts.rules import Rules, steps_per_second
 from plots.studies import Stated
 from plots.verdicts import Verdict, not_judged, not_run
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Judged
+from plots.figures.interval_figure import interval_figure
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block, Caveat, Row, Table
 from plots.render.formats import censored, number
-from plots.render.interval_figure import interval_figure
-from plots.rules import Rules, final_return
 from plots.studies import Stated
+from plots.verdicts.evidence import Judged
+from plots.verdicts.rules import Rules, final_return
 
 
 def ranked(experiment: Experiment, rules: Rules, names: list[str]) -> list[str]:

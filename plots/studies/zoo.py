@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Judged
+from plots.figures.interval_figure import interval_figure
 from plots.mode_tables import mode_table
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block, Caveat
 from plots.render.formats import NOTHING, whole
-from plots.render.interval_figure import interval_figure
-from plots.rules import Rules, final_return
 from plots.studies import Stated
+from plots.verdicts.evidence import Judged
+from plots.verdicts.rules import Rules, final_return
 from prl.statistics import Estimate
 
 

@@ -80,7 +80,7 @@ def test_code_that_judges_changes_every_digest_and_its_docstrings_none(tmp_path)
     shutil.copytree(freeze.FOLDER.parent / "plots", tmp_path / "plots", ignore=shutil.ignore_patterns("__pycache__"))
     studies = load_studies()
     before = freeze.digests(EXPERIMENTS, studies, tmp_path)
-    code = tmp_path / "plots/evidence.py"
+    code = tmp_path / "plots/verdicts/evidence.py"
     code.write_text(code.read_text().replace('    """', '    """Reworded. '))
     (tmp_path / "plots/render/formats.py").write_text("")
     (tmp_path / "plots/pages/overview.py").write_text("")

@@ -27,7 +27,7 @@ from experiments.running.digest_check import DigestCheck, check_digests
 from experiments.running.expected_digests import ExpectedDigests, digest_of_run, serial_runs
 from experiments.running.freshness import read_json
 from plots import difference, report
-from plots.comparing.measured import Measured
+from plots.estimates.measured import Measured
 from plots.pages import grid, quick
 from plots.pages.quick import REFERENCE
 

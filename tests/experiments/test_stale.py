@@ -9,9 +9,9 @@ from small_task import FinishedChild, small_task
 
 from experiments import reference
 from experiments.reproduce import execute
-from plots.material import gather
 from plots.pages.stale import stale_text
 from plots.records import load_records
+from plots.verdicts.material import gather
 
 WAIT = {"wait.serial", "wait.mpi-2"}
 BITS = {"bits.serial", "bits.threads-4"}
@@ -114,7 +114,7 @@ def test_a_record_with_a_wrong_type_is_measured_again(measure, tmp_path):
 
 
 def test_claims_that_rest_on_stale_records_are_not_tested(measure, tmp_path, monkeypatch):
-    monkeypatch.setattr("plots.material.tested_claims", lambda experiments, _, read: set(experiments))
+    monkeypatch.setattr("plots.verdicts.material.tested_claims", lambda experiments, _, read: set(experiments))
     cells = {"learning.", "bits.", "reinforce."}
     measure("aaa", cells=cells)
     before = gather(tmp_path).tested

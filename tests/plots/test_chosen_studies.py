@@ -8,7 +8,7 @@ import shutil
 import pytest
 from program import ROOT
 
-from plots.archive import unpacked
+from plots.records.archive import unpacked
 from plots.report import main
 from prl.row_tables import read_with_tables
 

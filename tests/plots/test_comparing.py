@@ -8,13 +8,13 @@ from dataclasses import asdict
 import pytest
 
 from experiments.planning.comparison import load_comparisons
-from plots.comparing.estimates import Estimates
-from plots.comparing.export import declared_estimates, estimates_document
-from plots.comparing.fastest import fastest
-from plots.comparing.measured import FAILED_CHECK
-from plots.comparing.pairing import ratio_in_pairs
-from plots.method import Method
+from plots.estimates.estimates import Estimates
+from plots.estimates.export import declared_estimates, estimates_document
+from plots.estimates.fastest import fastest
+from plots.estimates.measured import FAILED_CHECK
+from plots.estimates.pairing import ratio_in_pairs
 from plots.records import RecordSet
+from plots.records.method import Method
 from plots.render.formats import interval
 from plots.verdicts import Kind, all_of, any_of, by_parts, judge_above, judge_below
 

@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from experiments.planning.study import study_named
-from plots.controls import GAIN, LOSS, NO_GAIN, control_blocks
 from plots.records import RecordSet
-from plots.rules import Rules
+from plots.verdicts.controls import GAIN, LOSS, NO_GAIN, control_blocks
+from plots.verdicts.rules import Rules
 
 ROWS = [{"cell": "meetings-every-8", "label": "rarely"}]
 
@@ -56,6 +56,6 @@ def test_a_control_gives_each_worker_the_same_budget(name: str) -> None:
     study = study_named(name)
     cells = {cell.name: cell for cell in study.cells}
     for declaration in study.comparisons:
-        if declaration.quantity == "plots.controls:steps_per_worker":
+        if declaration.quantity == "plots.verdicts.controls:steps_per_worker":
             for row in declaration.rows(cells):
                 assert len({cells[cell].length({}) / cells[cell].workers for cell in row}) == 1, row

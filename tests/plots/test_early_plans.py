@@ -6,9 +6,9 @@ from statistics import mean
 import pytest
 from program import ROOT
 
+from plots.pages.standard.groups import groups_of
 from plots.records import load_records
 from plots.report import write_report
-from plots.standard.groups import groups_of
 
 RETURNS = ROOT / "tests/released/4d877aed/returns"
 

@@ -9,8 +9,8 @@ import pytest
 
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
-from plots.learning import Crossing, Learning, evaluations, judge_effect, steps_to
-from plots.method import Method
+from plots.studies.ppo.learning import Crossing, Learning, evaluations, judge_effect, steps_to
+from plots.records.method import Method
 from plots.records import RecordSet
 from plots.studies.ppo.claims import judge_c3
 from plots.studies.ppo.convergence_tables import composed_seconds, judge_row

@@ -11,9 +11,9 @@ import pytest
 from benchmarks.compare.groups import read_measured
 from benchmarks.targets.target import Target
 from experiments.running.freshness import write_json
-from plots import manual
-from plots.archive import unpacked
+from plots.pages import manual
 from plots.readme import COMPARE_SAMPLES, ROOT, manual_pages
+from plots.records.archive import unpacked
 from plots.render.formats import interval, number
 from plots.render.markdown import render_markdown
 from prl.statistics import Estimate

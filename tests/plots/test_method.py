@@ -6,11 +6,11 @@ import numpy as np
 import pytest
 from scipy import optimize, stats
 
-from plots.learning import HELD, Learning
-from plots.method import Method
 from plots.records import RecordSet
-from plots.rules import Rules
+from plots.records.method import Method
+from plots.studies.ppo.learning import HELD, Learning
 from plots.verdicts import Kind, Verdict, any_of, judge_figure
+from plots.verdicts.rules import Rules
 from prl.statistics import Estimate
 
 DRAWS = 4000

@@ -8,12 +8,12 @@ import pytest
 from program import ROOT
 
 from plots import difference
-from plots.material import gather
 from plots.pages.stale import stale_blocks
 from plots.readme import with_tables
 from plots.records import load_records
 from plots.render.formats import number
 from plots.report import write_report
+from plots.verdicts.material import gather
 
 RELEASED = ROOT / "tests/released/4d877aed/records"
 FACTOR = 3

@@ -8,10 +8,7 @@ import pytest
 from program import ROOT
 
 from experiments.planning.study import load_studies
-from plots.amendments import Amendment
-from plots.comparing.measured import Measured
-from plots.evidence import Evidence, Judged
-from plots.material import gather
+from plots.estimates.measured import Measured
 from plots.pages.amendments import amendments_page
 from plots.pages.outline import PLACE, Outline, findings, outlines
 from plots.pages.overview import overview_blocks
@@ -20,6 +17,9 @@ from plots.pages.verdict_table import deciding_evidence
 from plots.render.blocks import Answer, Figure, Heading, Listing, MethodNotes, Question, Table, all_blocks
 from plots.render.markdown import render_markdown
 from plots.verdicts import Kind, Verdict
+from plots.verdicts.amendments import Amendment
+from plots.verdicts.evidence import Evidence, Judged
+from plots.verdicts.material import gather
 
 AMENDMENT = Amendment("an earlier threshold", "a reason", "", "", "", changes_verdict=False, general=False)
 AMENDMENTS = {"D4.c1": [AMENDMENT], "D4.speed": [AMENDMENT]}

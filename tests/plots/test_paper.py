@@ -6,13 +6,13 @@ import pytest
 from matplotlib import pyplot as plt
 
 from plots import report
+from plots.figures.drawing import BLUE, ORANGE, figure_options, legend_label, style, svg_bytes
+from plots.figures.user_style import read_style
 from plots.render.blocks import Row, Table
-from plots.render.drawing import BLUE, ORANGE, figure_options, legend_label, style, svg_bytes
 from plots.render.formats import interval
 from plots.render.latex import render_latex
 from plots.render.latex_text import inline
 from plots.render.text import literal
-from plots.render.user_style import read_style
 from prl.statistics import Estimate
 
 

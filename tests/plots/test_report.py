@@ -32,7 +32,7 @@ from plots.studies.ppo.bits import agreements
 from plots.studies.ppo.claims import judge_claims
 from plots.studies.ppo.communication_tables import judged_table
 from plots.studies.ppo.speed_tables import speed_rows
-from plots.summary import distinct_figures, summary_table
+from plots.verdicts.summary import distinct_figures, summary_table
 from plots.verdicts import OVERSUBSCRIBED, Kind
 
 

@@ -11,9 +11,9 @@ from matplotlib import pyplot as plt
 from program import ROOT
 
 from plots import report
-from plots.archive import unpacked
-from plots.material import gather
-from plots.render.drawing import style, svg_bytes
+from plots.figures.drawing import style, svg_bytes
+from plots.records.archive import unpacked
+from plots.verdicts.material import gather
 from prl.row_tables import read_with_tables
 
 RELEASED = ROOT / "tests/released/4d877aed"

@@ -10,22 +10,23 @@ from dataclasses import replace
 
 import pytest
 from matplotlib.figure import Figure
+from plots.time_to_target import updates
 from program import ROOT
 
 from experiments.check_report import missing
-from plots import difference, precision
-from plots.amendments import amendments_of
-from plots.material import gather
+from plots import difference
 from plots.pages.headline import headline_tables
 from plots.pages.study import study_page
 from plots.readme import REFERENCE, with_tables
 from plots.render.formats import NOTHING
 from plots.render.markdown import render_markdown
 from plots.report import terminal_text, write_report
-from plots.rules import Rules
-from plots.time_to_target import updates
-from plots.verdict_data import verdict_data
+from plots.studies.workers import precision
 from plots.verdicts import not_run
+from plots.verdicts.amendments import amendments_of
+from plots.verdicts.export import verdict_data
+from plots.verdicts.material import gather
+from plots.verdicts.rules import Rules
 
 RELEASED = ROOT / "tests/released/f21396c9/records"
 

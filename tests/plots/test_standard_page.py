@@ -14,25 +14,25 @@ from experiments.criteria.documents import load_documents
 from experiments.criteria.quantities import QUANTITIES
 from experiments.machine.build import Build
 from experiments.planning.study import load_study, study_named
-from plots.comparing.export import declared_estimates
+from plots.estimates.export import declared_estimates
+from plots.figures.drawing import figure_options
 from plots.pages.chosen import page_for_terminal
+from plots.pages.standard import figures, page
+from plots.pages.standard.answer import answers
+from plots.pages.standard.curves import scaling_curves
+from plots.pages.standard.groups import groups_of
+from plots.pages.standard.tables import final_tables, speed_table
 from plots.pages.study import commands_table
 from plots.records import RecordSet
 from plots.render.blocks import Bullets, Paragraph, Table
 from plots.render.data import render_csv
-from plots.render.drawing import figure_options
 from plots.render.files import figure_and_table_files
 from plots.render.formats import interval
 from plots.render.terminal import WIDTH, render_table
 from plots.render.text import plain, spans
-from plots.standard import figures, page
-from plots.standard.answer import answers
-from plots.standard.curves import scaling_curves
-from plots.standard.groups import groups_of
-from plots.standard.tables import final_tables, speed_table
 from plots.studies.ppo.communication_tables import communication_tables
 from plots.studies.ppo.speed_tables import speed_tables
-from plots.timing import Timing
+from plots.studies.ppo.timing import Timing
 
 MACHINE = synthetic.MACHINE | {"usable_cores": 64, "physical_cores": 64}
 COLLECT_SECONDS = 9e-5

@@ -10,9 +10,9 @@ import synthetic
 from experiments.criteria.definitions import FOLDER
 from experiments.released.cell import load_cells
 from experiments.planning.study import load_studies
-from plots.comparing.estimates import Estimates
+from plots.estimates.estimates import Estimates
 from plots.records import RecordSet
-from plots.what_pays import situations, what_pays_blocks, what_pays_table
+from plots.studies.workers.what_pays import situations, what_pays_blocks, what_pays_table
 
 STATED = tomllib.loads((FOLDER / "what_pays.toml").read_text(encoding="utf-8"))["situation"]
 

@@ -16,7 +16,7 @@ from experiments.planning.runs import Run
 from experiments.running.progress import Progress
 from experiments.reproduce import Costs
 from plots.records import RecordSet
-from plots.settings import core_distance_text
+from plots.pages.settings import core_distance_text
 from prl import core_distance
 from prl.core_distance import CoreDistance, Look
 

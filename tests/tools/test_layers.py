@@ -37,7 +37,8 @@ def released(pattern):
 def test_every_released_module_imports():
     for name in released(r"(experiments|plots|benchmarks)/.*\.py"):
         module = name.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
-        assert importlib.import_module(module).__name__ == MOVED.get(module, module)
+        today = MOVED.get(module, module)
+        assert importlib.import_module(module).__name__ in (today, today.replace("plots.", "plots.released.", 1))
 
 
 def test_a_moved_entry_point_runs():

@@ -13,19 +13,19 @@ from matplotlib.ticker import FuncFormatter
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.controls import control_blocks
-from plots.evidence import Judged
-from plots.method import median_interval
+from plots.verdicts.controls import control_blocks
+from plots.verdicts.evidence import Judged
+from plots.records.method import median_interval
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
-from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, label_ends, style, svg_bytes
+from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, label_ends, style, svg_bytes
 from plots.render.formats import NOTHING, interval, number, percent, percent_interval, size
-from plots.rules import Rules, final_return, steps_per_second
+from plots.verdicts.rules import Rules, final_return, steps_per_second
 from plots.studies import Stated
 from plots.studies.communication.claims import judge_claim
 from plots.studies.communication.meetings import meetings_figure, meetings_table
 from plots.time_to_target import passage_table
-from plots.timing import ALL_PURPOSES, per_round, share
+from plots.studies.ppo.timing import ALL_PURPOSES, per_round, share
 from plots.verdicts import Kind, Verdict, judge_below
 from prl.statistics import Estimate
 

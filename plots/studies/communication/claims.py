@@ -7,11 +7,9 @@ from dataclasses import replace
 
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.comparing.estimates import Estimates
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
+from plots.estimates.estimates import Estimates
 from plots.records import Record, RecordSet
 from plots.render.formats import inline, interval, number, percent
-from plots.rules import Rules
 from plots.verdicts import (
     OVERSUBSCRIBED,
     REPLICATES_AT_LEAST,
@@ -24,6 +22,8 @@ from plots.verdicts import (
     not_run,
     resting_on,
 )
+from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
+from plots.verdicts.rules import Rules
 
 _AS_IS = REGIME_NAMES["as_is"]
 _WITH_WAITING = "communication.overhead_seconds_ratio"

@@ -8,10 +8,10 @@ from matplotlib import pyplot as plt
 from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Figure, Row, Table
-from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, VERMILION, style, svg_bytes
+from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, VERMILION, style, svg_bytes
 from plots.render.formats import NOTHING, censored, censored_interval, number, size
-from plots.rules import Rules
-from plots.timing import ALL_PURPOSES, per_round
+from plots.verdicts.rules import Rules
+from plots.studies.ppo.timing import ALL_PURPOSES, per_round
 
 _COLOURS = (BLACK, BLUE, GREEN, ORANGE, VERMILION)
 _POINTS = 60

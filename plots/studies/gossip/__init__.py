@@ -11,13 +11,13 @@ import numpy as np
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.controls import GAIN, LOSS, NO_GAIN, control_blocks, outcome_of
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
+from plots.verdicts.controls import GAIN, LOSS, NO_GAIN, control_blocks, outcome_of
+from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.records import RecordSet
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, interval, number, size
-from plots.render.interval_figure import interval_figure, labelled_estimates
-from plots.rules import Rules
+from plots.figures.interval_figure import interval_figure, labelled_estimates
+from plots.verdicts.rules import Rules
 from plots.studies import Stated
 from plots.studies.gossip.figures import bytes_figure, mixing_figure, seconds_figure
 from plots.studies.gossip.mixing import mixing_table

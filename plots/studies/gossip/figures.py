@@ -11,8 +11,8 @@ from numpy.typing import NDArray
 from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Figure
-from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
-from plots.rules import Rules, evaluated
+from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
+from plots.verdicts.rules import Rules, evaluated
 from plots.studies.gossip.mixing import LABELS, disagreements, expected_squared_factor, second_eigenvalue
 from plots.studies.gossip.traffic import GOSSIPS, Traffic, includes_normaliser
 from prl.statistics import bootstrap, interquartile_mean

@@ -9,7 +9,7 @@ from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number
-from plots.rules import Rules
+from plots.verdicts.rules import Rules
 from plots.verdicts import Kind, Verdict, judge_within, not_judged
 from prl.statistics import Estimate, bootstrap, mean, ratio_of_means
 

@@ -10,7 +10,7 @@ from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number
-from plots.rules import Rules, mean_over_run, steps_per_second
+from plots.verdicts.rules import Rules, mean_over_run, steps_per_second
 from plots.studies.gossip.traffic import Traffic, disagreement_over_run
 from plots.verdicts import OVERSUBSCRIBED, Verdict, judge_above, not_judged
 from prl.statistics import Estimate

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from plots.learning import steps_to
+from plots.verdicts.rules import steps_to
 from plots.records import Record
 
 BYTES_OF_A_PARAMETER = 4

@@ -8,8 +8,8 @@ from typing import Any
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Judged
-from plots.hosts import (
+from plots.verdicts.evidence import Judged
+from plots.studies.hosts.crossing import (
     Crossing,
     crossing,
     crossing_of,
@@ -19,7 +19,7 @@ from plots.hosts import (
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, interval, milliseconds, number, percent, whole
-from plots.render.interval_figure import interval_figure
+from plots.figures.interval_figure import interval_figure
 from plots.studies import Stated
 from plots.studies.hosts.codecs import codecs_table
 from plots.studies.hosts.scaling import scaling_figure, scaling_table

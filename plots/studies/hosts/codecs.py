@@ -5,8 +5,8 @@ from __future__ import annotations
 from statistics import median
 
 from experiments.criteria.definitions import Experiment
-from plots.comparing.estimates import Estimates
-from plots.exchanges import measured_seconds
+from plots.estimates.estimates import Estimates
+from plots.studies.simulated_scaling.exchanges import measured_seconds
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, milliseconds, number

@@ -11,10 +11,10 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.records import Record, RecordSet
 from plots.render.blocks import Figure, Row, Table
-from plots.render.drawing import BLACK, BLUE, GREEN, VERMILION, style, svg_bytes
+from plots.figures.drawing import BLACK, BLUE, GREEN, VERMILION, style, svg_bytes
 from plots.render.formats import NOTHING, interval, number
-from plots.rules import Rules
-from plots.timing import rate
+from plots.verdicts.rules import Rules
+from plots.studies.ppo.timing import rate
 from plots.verdicts import not_judged, not_run
 from prl.statistics import Estimate
 

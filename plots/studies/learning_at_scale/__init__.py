@@ -5,15 +5,15 @@ from __future__ import annotations
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from experiments.running.tuning import FIRST_SEED
-from plots.evidence import Judged
+from plots.pages.standard.groups import load_warning
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block, Caveat, Details, Heading, MethodNotes, Paragraph, Question
-from plots.standard.groups import load_warning
 from plots.studies import Stated
 from plots.studies.learning_at_scale import figures, tables
 from plots.studies.learning_at_scale.answer import answers
 from plots.studies.learning_at_scale.critical_batch import critical_batches
 from plots.studies.learning_at_scale.results import BASE, Results
+from plots.verdicts.evidence import Judged
 from prl.statistics import Estimate
 
 _QUESTION = (

@@ -12,8 +12,8 @@ from matplotlib.figure import Figure as Drawing
 from matplotlib.lines import Line2D
 from matplotlib.ticker import FuncFormatter, LogLocator
 
+from plots.figures.drawing import BLACK, PALETTE, style, svg_bytes
 from plots.render.blocks import Block, Figure
-from plots.render.drawing import BLACK, PALETTE, style, svg_bytes
 from plots.studies.learning_at_scale.projection import REGIMES, projected_seconds
 from plots.studies.learning_at_scale.results import BASE, Results
 from prl.statistics import Estimate

@@ -10,8 +10,8 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, replace
 
-from plots.comparing.measured import Measured
-from plots.comparing.pairing import pairs_of
+from plots.estimates.measured import Measured
+from plots.estimates.pairing import pairs_of
 from plots.studies.learning_at_scale.results import Results
 
 REGIMES = {"native": "native steps", "blocking": "blocking steps"}

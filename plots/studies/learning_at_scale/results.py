@@ -6,9 +6,9 @@ import math
 import re
 
 from experiments.planning.study import Study
-from plots.comparing.estimates import Estimates
-from plots.comparing.measured import Measured
-from plots.comparing.pairing import Runs
+from plots.estimates.estimates import Estimates
+from plots.estimates.measured import Measured
+from plots.estimates.pairing import Runs
 from plots.records import Record, RecordSet
 from plots.studies.whole_training.quantities import target_of
 from prl.records import held_from

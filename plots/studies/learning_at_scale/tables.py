@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Sequence
 
-from plots.comparing.measured import Measured
+from plots.estimates.measured import Measured
 from plots.render.blocks import Block, Row, Table
 from plots.render.formats import NOTHING, inline, interval, number, percent, whole
 from plots.studies.learning_at_scale.critical_batch import largest_misfit

@@ -8,17 +8,17 @@ from dataclasses import replace
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.controls import control_blocks
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
+from plots.verdicts.controls import control_blocks
+from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
 from plots.records import RecordSet
 from plots.render.blocks import Block, Heading, Paragraph
-from plots.rules import Rules, judge_reached
+from plots.verdicts.rules import Rules, judge_reached
 from plots.studies import Stated
 from plots.studies.parameter_servers.figures import STEP_SIZES, forms_figure, sizes_figure, synchronous_forms_figure
 from plots.studies.parameter_servers.networks import networks_table
 from plots.studies.parameter_servers.q_network import q_network_blocks, q_network_evidence, q_network_words
 from plots.studies.parameter_servers.tables import coordination_table, server_rows, servers_table, steps_table, undone_table
-from plots.tabular import Tabular
+from plots.studies.tabular.runs import Tabular
 from plots.time_to_target import passage_table
 from plots.verdicts import Kind, Verdict, all_of, any_of, by_parts, judge_above, judge_below, not_judged, not_run
 from prl.statistics import Estimate

@@ -12,8 +12,8 @@ from numpy.typing import NDArray
 
 from plots.records import Record
 from plots.render.blocks import Figure
-from plots.render.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILION, label_ends, style, svg_bytes
-from plots.tabular import Tabular
+from plots.figures.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILION, label_ends, style, svg_bytes
+from plots.studies.tabular.runs import Tabular
 
 Across = Callable[[Record], NDArray[np.float64]]
 

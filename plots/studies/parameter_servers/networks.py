@@ -5,8 +5,8 @@ from __future__ import annotations
 from plots.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent
-from plots.rules import final_return
-from plots.tabular import Tabular
+from plots.verdicts.rules import final_return
+from plots.studies.tabular.runs import Tabular
 from plots.verdicts import not_run
 
 IDENTITY = "parameter_servers.networks"

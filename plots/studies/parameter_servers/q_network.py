@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import numpy as np
 
-from plots.controls import control_blocks
-from plots.evidence import Evidence, evidence_of, no_evidence
 from plots.records import Record
 from plots.render.blocks import Block, Heading, Paragraph
-from plots.rules import Rules, evaluated
 from plots.time_to_target import passage_table
 from plots.verdicts import REPLICATES_AT_LEAST, Kind, judge_above, not_judged
+from plots.verdicts.controls import control_blocks
+from plots.verdicts.evidence import Evidence, evidence_of, no_evidence
+from plots.verdicts.rules import Rules, evaluated
 
 _GAIN = "parameter_servers.dqn_gain"
 _SYNCHRONOUS = "dqn-average"

@@ -7,7 +7,7 @@ import math
 import numpy as np
 from numpy.typing import NDArray
 
-from plots.controls import per_worker
+from plots.verdicts.controls import per_worker
 from plots.records import Record
 from prl.statistics import median
 

@@ -9,7 +9,7 @@ from plots.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, censored, interval, number, percent, percent_interval, whole
 from plots.studies.parameter_servers.quantities import changes_to, oscillation, transitions_to
-from plots.tabular import Tabular, relative_error, step_size_text, updates_per_second
+from plots.studies.tabular.runs import Tabular, relative_error, step_size_text, updates_per_second
 from plots.verdicts import Verdict, judge_below, not_run
 from prl.statistics import bootstrap, median
 

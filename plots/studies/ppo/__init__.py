@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots import settings
-from plots.evidence import Judged
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Caveat, Heading, Paragraph
 from plots.studies import Stated
-from plots.studies.ppo import bits, learning_figures, timing_figures
+from plots.studies.ppo import bits, learning_figures, settings, timing_figures
 from plots.studies.ppo.audit import audit_blocks
 from plots.studies.ppo.claims import judge_claims
 from plots.studies.ppo.communication_tables import communication_tables
@@ -17,6 +15,7 @@ from plots.studies.ppo.convergence_tables import convergence_tables
 from plots.studies.ppo.programs import curves_table, programs_table
 from plots.studies.ppo.side_by_side import bounds_table
 from plots.studies.ppo.speed_tables import speed_tables
+from plots.verdicts.evidence import Judged
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:

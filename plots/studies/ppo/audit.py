@@ -7,7 +7,7 @@ from typing import Any
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
-from plots.learning import Learning
+from plots.studies.ppo.learning import Learning
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Heading, Paragraph, Row, Table
 from plots.render.formats import interval, number, percent, whole

@@ -10,13 +10,13 @@ from typing import Any
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
-from plots.learning import HELD, Learning, judge_effect
+from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
+from plots.studies.ppo.learning import HELD, Learning, judge_effect
 from plots.records import RecordSet
 from plots.render.formats import interval, number, percent, whole
 from plots.studies.ppo.programs import mode_name
 from plots.studies.ppo.side_by_side import WITHOUT_DESIGN, has_design, out_of_reach
-from plots.timing import Timing, learning_share, round_seconds
+from plots.studies.ppo.timing import Timing, learning_share, round_seconds
 from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, by_parts, decide, judge_above, judge_below, not_judged, not_run
 from prl.statistics import Estimate
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.comparing.estimates import as_share_of_time
-from plots.host_column import with_hosts
+from plots.estimates.estimates import as_share_of_time
+from plots.tables.host_column import with_hosts
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, milliseconds, number, percent, percent_interval, size, whole
-from plots.timing import ALL_PURPOSES, POLICY_PURPOSES, Timing, per_round, share
+from plots.studies.ppo.timing import ALL_PURPOSES, POLICY_PURPOSES, Timing, per_round, share
 from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, not_run
 from prl.statistics import Estimate
 

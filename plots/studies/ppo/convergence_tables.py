@@ -10,12 +10,12 @@ import numpy as np
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.learning import HELD, Crossing, Learning
+from plots.studies.ppo.learning import HELD, Crossing, Learning
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, interval, number, seconds, whole
-from plots.settings import network_of
-from plots.timing import Timing, rate, round_seconds
+from plots.studies.ppo.settings import network_of
+from plots.studies.ppo.timing import Timing, rate, round_seconds
 from plots.verdicts import NO_FIGURE, Kind, Verdict, judge_figure, not_run
 
 WITHIN_SEEDS = Verdict(Kind.NOT_COMPARABLE, "within the range of our seeds")

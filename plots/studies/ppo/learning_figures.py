@@ -11,12 +11,12 @@ from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents, load_documents
-from plots.learning import Curve, Learning
+from plots.studies.ppo.learning import Curve, Learning
 from plots.records import RecordSet
 from plots.render.blocks import Figure
-from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
+from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
 from plots.studies.ppo.convergence_tables import measured_rows
-from plots.timing import Timing, rate
+from plots.studies.ppo.timing import Timing, rate
 
 _CURVES = (
     ("learning.document-n1", "the report's settings, 1 environment", BLUE),

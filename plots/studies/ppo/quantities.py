@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from plots import hosts
 from plots.records import Record
-from plots.timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, rate, round_seconds, share
+from plots.studies.hosts import crossing as hosts
+from plots.studies.ppo.timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, rate, round_seconds, share
 
 
 def transfer_seconds(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) -> float:

@@ -8,12 +8,12 @@ from dataclasses import dataclass
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.definitions import Row as Definition
 from experiments.criteria.documents import Documents
-from plots.host_column import with_hosts
+from plots.tables.host_column import with_hosts
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, whole
 from plots.studies.ppo import amdahl
-from plots.timing import Timing
+from plots.studies.ppo.timing import Timing
 from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, beats_bound, decide, not_judged, not_run
 from prl.statistics import Estimate
 

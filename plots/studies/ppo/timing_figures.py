@@ -12,12 +12,12 @@ from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.host_column import hosts_suffix
+from plots.tables.host_column import hosts_suffix
 from plots.records import RecordSet
 from plots.render.blocks import Figure
-from plots.render.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
+from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
 from plots.render.formats import number
-from plots.timing import Timing, phases, rate, share
+from plots.studies.ppo.timing import Timing, phases, rate, share
 from prl.statistics import Estimate
 
 _WORKERS = (1, 2, 4, 8, 16)

@@ -8,7 +8,6 @@ import numpy as np
 
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Judged
 from plots.mode_tables import (
     COMMUNICATION,
     CONVERGENCE,
@@ -18,14 +17,15 @@ from plots.mode_tables import (
     mode_table,
     with_interval,
 )
+from plots.pages.standard.page import released_tables, standard_blocks
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Caveat, Heading
 from plots.render.formats import number, whole
 from plots.render.text import Link
-from plots.rules import Rules, final_return, steps_per_second
-from plots.standard.page import released_tables, standard_blocks
 from plots.studies import Stated
 from plots.studies.real_workloads import quantities as quantity
+from plots.verdicts.evidence import Judged
+from plots.verdicts.rules import Rules, final_return, steps_per_second
 
 
 def _speed(rules: Rules, cell: str, serial: str) -> list[str]:

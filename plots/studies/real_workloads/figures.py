@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import partial
 
+from plots.pages.standard.figures import learning_curves, phase_bars
 from plots.render.blocks import Figure
-from plots.rules import Rules
-from plots.standard.figures import learning_curves, phase_bars
 from plots.studies.real_workloads.quantities import round_milliseconds
+from plots.verdicts.rules import Rules
 
 
 def phases_figure(rules: Rules, workloads: Mapping[str, str], modes: Mapping[str, str]) -> Figure | None:

@@ -10,8 +10,8 @@ import numpy as np
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
-from plots.learning import judge_effect
+from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
+from plots.verdicts import judge_effect
 from plots.records import Record, RecordSet
 from plots.studies.reinforce.program import judge_pool
 from plots.studies.reinforce.runs import Reinforce, Trainings, time_limit, training_returns

@@ -12,7 +12,7 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import Figure
-from plots.render.drawing import BLACK, BLUE, GREEN, GREY, PURPLE, SKY, VERMILION, label_ends, style, svg_bytes
+from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, PURPLE, SKY, VERMILION, label_ends, style, svg_bytes
 from plots.render.formats import number
 from plots.studies.reinforce.runs import Reinforce, busiest_worker_steps, training_returns, training_seconds
 from plots.studies.reinforce.tables import time_rows

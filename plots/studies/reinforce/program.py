@@ -7,14 +7,14 @@ from functools import partial
 
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.evidence import Evidence, evidence_of
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import interval, number
+from plots.studies.ppo.subjects import Subject, subject_table, summary_row
 from plots.studies.reinforce.runs import Reinforce
 from plots.studies.reinforce.tables import short_of
-from plots.subjects import Subject, subject_table, summary_row
 from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Verdict, decide, judge_figure, not_judged, not_run
+from plots.verdicts.evidence import Evidence, evidence_of
 from prl.statistics import Estimate
 
 _NATIVE = "program-pool-4"

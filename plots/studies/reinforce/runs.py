@@ -20,8 +20,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from experiments.criteria.definitions import Experiment
-from plots.comparing.estimates import Estimates
-from plots.comparing.pairing import ratio_in_pairs
+from plots.estimates.estimates import Estimates
+from plots.estimates.pairing import ratio_in_pairs
 from plots.records import Record, RecordSet
 from prl.statistics import Estimate, bootstrap, mean
 

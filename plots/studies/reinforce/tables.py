@@ -11,7 +11,7 @@ import numpy as np
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
 from experiments.costs.reinforce_cost import epoch_at
-from plots.comparing.pairing import pairs_of
+from plots.estimates.pairing import pairs_of
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, seconds, whole

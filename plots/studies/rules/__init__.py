@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Judged
 from plots.records import RecordSet
 from plots.render.blocks import Block
 from plots.studies import Stated
 from plots.studies.rules.claims import judge_rule_claims
 from plots.studies.rules.section import rule_blocks
+from plots.verdicts.evidence import Judged
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:

@@ -9,9 +9,9 @@ import numpy as np
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
+from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.records import RecordSet
-from plots.rules import Rules, judged_share, mean_over_run
+from plots.verdicts.rules import Rules, judged_share, mean_over_run
 from plots.verdicts import Verdict, all_of, judge_above, not_judged, not_run
 from prl.statistics import Estimate, bootstrap, mean
 

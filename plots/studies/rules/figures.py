@@ -11,12 +11,12 @@ from matplotlib.axes import Axes
 from matplotlib.ticker import FuncFormatter, LogLocator, MaxNLocator, NullFormatter
 
 from experiments.criteria.definitions import Experiment
-from plots.learning import Curve
+from plots.verdicts.rules import Curve
 from plots.records import RecordSet
 from plots.render.blocks import Figure
-from plots.render.drawing import BLUE, GREEN, GREY, PURPLE, SKY, VERMILION, style, svg_bytes
+from plots.figures.drawing import BLUE, GREEN, GREY, PURPLE, SKY, VERMILION, style, svg_bytes
 from plots.render.formats import number
-from plots.rules import Rules, final_return, mean_over_run
+from plots.verdicts.rules import Rules, final_return, mean_over_run
 from prl.statistics import Estimate, bootstrap, interquartile_mean, mean
 
 _POINTS = 40

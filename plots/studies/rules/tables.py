@@ -10,7 +10,7 @@ from experiments.criteria.definitions import Experiment
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, censored, interval, number
-from plots.rules import (
+from plots.verdicts.rules import (
     Quantity,
     Rules,
     best_training_return,

@@ -11,13 +11,13 @@ import numpy as np
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.comparing.measured import faults_of
-from plots.comparing.pairing import pairs_of
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
+from plots.estimates.measured import faults_of
+from plots.estimates.pairing import pairs_of
+from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, interval, milliseconds, number
-from plots.rules import Rules, steps_per_second
+from plots.verdicts.rules import Rules, steps_per_second
 from plots.studies import Stated
 from plots.studies.schedules.figures import phase_seconds, phases_figure, stragglers_figure
 from plots.time_to_target import passage_table

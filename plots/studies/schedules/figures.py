@@ -8,11 +8,11 @@ import numpy as np
 from matplotlib import pyplot as plt
 
 from experiments.criteria.definitions import Experiment
-from plots.comparing.measured import faults_of
+from plots.estimates.measured import faults_of
 from plots.records import Record
 from plots.render.blocks import Figure
-from plots.render.drawing import BLUE, GREEN, GREY, ORANGE, SKY, VERMILION, style, svg_bytes
-from plots.rules import Rules
+from plots.figures.drawing import BLUE, GREEN, GREY, ORANGE, SKY, VERMILION, style, svg_bytes
+from plots.verdicts.rules import Rules
 from prl.statistics import Estimate
 
 _BASELINE = Estimate(1.0, math.nan, math.nan, 0)

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Judged
+from plots.figures.interval_figure import interval_figure, labelled_estimates
 from plots.records import RecordSet
 from plots.render.blocks import Block
-from plots.render.interval_figure import interval_figure, labelled_estimates
 from plots.studies import Stated
 from plots.studies.tabular.claims import judge_tabular_claims
 from plots.studies.tabular.tables import speed_table, tabular_tables
+from plots.verdicts.evidence import Judged
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:

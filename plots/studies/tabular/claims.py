@@ -6,11 +6,11 @@ from dataclasses import replace
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
-from plots.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
-from plots.precision import by_placements
+from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
+from plots.studies.workers.precision import by_placements
 from plots.records import RecordSet
 from plots.render.formats import inline, interval, number
-from plots.tabular import Tabular
+from plots.studies.tabular.runs import Tabular
 from plots.verdicts import Kind, Verdict, all_of, judge_above, judge_below, not_judged
 from prl.measuring.estimates import FEWEST
 

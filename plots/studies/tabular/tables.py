@@ -5,7 +5,7 @@ from __future__ import annotations
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, seconds, whole
-from plots.tabular import Tabular, learning_seconds, step_size_text, steps_taken, updates_per_second
+from plots.studies.tabular.runs import Tabular, learning_seconds, step_size_text, steps_taken, updates_per_second
 
 
 def _configuration(tabular: Tabular, cell: str) -> Record:

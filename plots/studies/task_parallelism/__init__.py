@@ -11,14 +11,14 @@ from matplotlib import pyplot as plt
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.comparing.estimates import Estimates
-from plots.comparing.fastest import Fastest, fastest
-from plots.evidence import Judged, conclude, evidence_of
+from plots.estimates.estimates import Estimates
+from plots.estimates.fastest import Fastest, fastest
+from plots.verdicts.evidence import Judged, conclude, evidence_of
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
-from plots.render.drawing import BLUE, GREY, VERMILION, style, svg_bytes
+from plots.figures.drawing import BLUE, GREY, VERMILION, style, svg_bytes
 from plots.render.formats import NOTHING, interval, number, whole
-from plots.rules import Rules
+from plots.verdicts.rules import Rules
 from plots.studies import Stated
 from plots.studies.task_parallelism.figures import search_figure
 from plots.verdicts import Verdict, by_parts, judge_above, not_judged, not_run

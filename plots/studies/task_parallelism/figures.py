@@ -6,8 +6,8 @@ from matplotlib import pyplot as plt
 
 from experiments.criteria.definitions import Experiment
 from plots.render.blocks import Figure
-from plots.render.drawing import BLUE, GREY, ORANGE, VERMILION, style, svg_bytes
-from plots.rules import Rules
+from plots.figures.drawing import BLUE, GREY, ORANGE, VERMILION, style, svg_bytes
+from plots.verdicts.rules import Rules
 
 
 def search_figure(experiment: Experiment, rules: Rules) -> Figure | None:

@@ -11,11 +11,11 @@ import numpy as np
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.evidence import Judged, conclude, evidence_of
+from plots.verdicts.evidence import Judged, conclude, evidence_of
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, censored, censored_interval, interval, number, percent
-from plots.rules import Rules, judge_reached, steps_per_second
+from plots.verdicts.rules import Rules, judge_reached, steps_per_second
 from plots.studies import Stated
 from plots.studies.three_ways.figures import spread_figure, ways_figure
 from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, judge_above, not_run, resting_on

@@ -11,8 +11,8 @@ from matplotlib import pyplot as plt
 from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Figure
-from plots.render.drawing import BLUE, GREY, ORANGE, SKY, VERMILION, style, svg_bytes
-from plots.rules import Rules, evaluated
+from plots.figures.drawing import BLUE, GREY, ORANGE, SKY, VERMILION, style, svg_bytes
+from plots.verdicts.rules import Rules, evaluated
 
 
 def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:

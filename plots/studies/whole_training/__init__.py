@@ -7,18 +7,18 @@ from collections.abc import Callable
 
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.comparing.estimates import Estimates
-from plots.comparing.pairing import pairs_of
-from plots.evidence import Judged
+from plots.estimates.estimates import Estimates
+from plots.estimates.pairing import pairs_of
 from plots.mode_tables import setting_sentence
-from plots.rankings import Ranking, whole_trainings
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Caveat, Heading, MethodNotes, Paragraph, Row, Table
 from plots.render.formats import NOTHING, number, percent, whole
 from plots.studies import Stated
+from plots.studies.ppo.subjects import with_interval
 from plots.studies.whole_training.quantities import holds_target, target_of
-from plots.subjects import with_interval
+from plots.studies.whole_training.rankings import Ranking, whole_trainings
 from plots.verdicts import not_run
+from plots.verdicts.evidence import Judged
 
 COLUMNS_EXPLAINED = (
     "A whole training is timed from launch to exit, and ends once five evaluations in a row reach the target. Its "

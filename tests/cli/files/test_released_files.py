@@ -18,7 +18,7 @@ from benchmarks.regress.history import append_line, read_history
 from benchmarks.regress.record import read_base
 from experiments.running import freshness
 from plots.readme import REFERENCE
-from plots.timing import rate
+from plots.studies.ppo.timing import rate
 from prl.advice.answer import text, text_of
 from prl.advice.page import page
 from prl.diagnosis import answer

@@ -15,7 +15,7 @@ from plots.studies.ppo.claims import judge_c1, judge_c4, judge_c6, judge_c7
 from plots.studies.ppo.communication_tables import detail_table, judged_table
 from plots.studies.ppo.convergence_tables import direct_table
 from plots.studies.ppo.speed_tables import regime_title, speed_rows
-from plots.timing import POLICY_PURPOSES, Timing, phases, rate, share
+from plots.studies.ppo.timing import POLICY_PURPOSES, Timing, phases, rate, share
 from plots.verdicts import OVERSUBSCRIBED
 
 EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()

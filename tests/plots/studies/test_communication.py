@@ -13,7 +13,7 @@ from experiments.criteria.documents import load_documents
 from experiments.programs.codec_costs import costs_of
 from experiments.planning.study import load_studies
 from plots.records import RecordSet
-from plots.rules import Rules
+from plots.verdicts.rules import Rules
 from plots.studies import section_of
 from plots.studies.communication import Cost, crossover_bytes_per_second, crossover_words, update_seconds
 from plots.studies.communication.meetings import meetings_table

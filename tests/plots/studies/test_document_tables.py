@@ -10,16 +10,16 @@ from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import load_studies, study_named
 from experiments.released.cell import load_cells
-from plots.material import Material
 from plots.pages.headline import answered_tables
 from plots.records import load_records
 from plots.studies.ppo.convergence_tables import convergence_tables
 from plots.studies.ppo.programs import programs_table
 from plots.studies.ppo.side_by_side import bounds_table
 from plots.studies.reinforce.tables import reinforce_tables
-from plots.summary import summary_table
-from plots.verdict_data import verdict_data
 from plots.verdicts import Kind
+from plots.verdicts.export import verdict_data
+from plots.verdicts.material import Material
+from plots.verdicts.summary import summary_table
 
 RECORDS = Path(__file__).resolve().parents[3] / "results/reference/amd-epyc-avx2-2-cores/records"
 EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()

@@ -15,7 +15,7 @@ from experiments.criteria.documents import load_documents
 from experiments.planning.study import load_studies
 from plots.records import RecordSet
 from plots.render.blocks import Paragraph
-from plots.rules import Rules
+from plots.verdicts.rules import Rules
 from plots.studies import section_of
 from plots.studies.gossip.mixing import LABELS, expected_squared_factor, factor, second_eigenvalue
 from plots.studies.gossip.pairs import judge_pairs, pairs_table

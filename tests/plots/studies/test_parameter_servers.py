@@ -16,7 +16,7 @@ from plots.studies.parameter_servers import judge_faster_per_update
 from plots.studies.parameter_servers.q_network import drawdown
 from plots.studies.parameter_servers.quantities import changes_to, oscillation, ratio_of_medians, slope, transitions_to
 from plots.studies.parameter_servers.tables import undone_table
-from plots.tabular import Tabular
+from plots.studies.tabular.runs import Tabular
 from plots.verdicts import Kind
 
 

@@ -4,7 +4,7 @@ import math
 
 import pytest
 
-from plots.learning import held_from
+from plots.studies.ppo.learning import held_from
 from plots.studies.real_workloads.quantities import last_training_return, step_cost_microseconds
 
 

@@ -24,7 +24,7 @@ from experiments.reinforce import (
     target_seconds,
     timed_epochs,
 )
-from plots.evidence import Judged
+from plots.verdicts.evidence import Judged
 from plots.records import RecordSet
 from plots.studies.reinforce.claims import bits_evidence, judge_reinforce_claims
 from plots.studies.reinforce.runs import Reinforce, compose, epoch_steps

@@ -16,12 +16,12 @@ from experiments.criteria.documents import load_documents
 from experiments.planning.profile import load_profile
 from experiments.released.rules import load_rules
 from experiments.planning.study import StudyCell
-from plots.evidence import Judged
+from plots.verdicts.evidence import Judged
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Paragraph, Table
 from plots.render.formats import censored
 from plots.render.terminal import WIDTH, render_table
-from plots.rules import Rules, first_episode_steps, judge_reached, mean_over_run
+from plots.verdicts.rules import Rules, first_episode_steps, judge_reached, mean_over_run
 from plots.studies.rules.claims import judge_rule_claims
 from plots.studies.rules.section import rule_blocks
 from plots.studies.rules.tables import agents_table, lag_table, learning_tables, narrow_learning_table, staleness_table

@@ -10,18 +10,18 @@ from scipy import stats
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
-from plots.evidence import Judged
-from plots.learning import Learning
-from plots.material import Material, judge_study, what_would_settle
 from plots.pages.headline import communication_table, speedup_table
 from plots.records import RecordSet
 from plots.render.data import render_csv
-from plots.rules import Rules, share_of_seeds
 from plots.studies.ppo.claims import judge_claims
 from plots.studies.ppo.convergence_tables import distinct_runs
+from plots.studies.ppo.learning import Learning
 from plots.studies.ppo.side_by_side import speedups, transfers
 from plots.studies.ppo_search import ranked
 from plots.verdicts import Kind, judge_above
+from plots.verdicts.evidence import Judged
+from plots.verdicts.material import Material, judge_study, what_would_settle
+from plots.verdicts.rules import Rules, share_of_seeds
 from prl.statistics import Estimate
 
 EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()

@@ -8,11 +8,11 @@ from typing import Any
 import pytest
 
 from experiments.planning.study import load_studies
-from plots.exchanges import typical_seconds
+from plots.studies.simulated_scaling.exchanges import typical_seconds
 from plots.render.blocks import Row
-from plots.simulation import Work, simulated_work
+from plots.studies.simulated_scaling.simulation import Work, simulated_work
 from plots.studies.hosts.codecs import codecs_table
-from plots.studies.simulated_checks import Check, checks_tables
+from plots.studies.simulated_scaling.checks import Check, checks_tables
 from plots.verdicts import Kind
 from prl.statistics import Estimate
 

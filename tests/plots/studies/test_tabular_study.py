@@ -15,7 +15,7 @@ from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
 from experiments.planning.profile import load_profile
 from experiments.released.tabular import TabularCell, load_tabular_cells, tabular_stages
-from plots.evidence import Judged
+from plots.verdicts.evidence import Judged
 from plots.records import RecordSet
 from plots.studies.tabular.claims import judge_tabular_claims
 from plots.studies.tabular.tables import tabular_tables

@@ -14,7 +14,7 @@ from experiments.programs import model_search, policy_evaluations
 from experiments.planning.study import load_studies
 from plots.records import RecordSet
 from plots.render.blocks import Figure
-from plots.rules import Rules
+from plots.verdicts.rules import Rules
 from plots.studies import task_parallelism as section
 from plots.verdicts import Kind
 

@@ -5,13 +5,13 @@ import re
 
 import pytest
 
-from plots.comparing.estimates import Estimates
+from plots.estimates.estimates import Estimates
 from plots.pages.answers import fastest_sentences
 from plots.pages.workloads import headline_table
-from plots.rankings import headline_rankings
 from plots.records import RecordSet
 from plots.studies.whole_training import seeds_held
 from plots.studies.whole_training.quantities import start_up_seconds
+from plots.studies.whole_training.rankings import headline_rankings
 
 SERIAL = "whole_training.pendulum-serial"
 THREADS = "whole_training.pendulum-learner-threads-2"

@@ -1,0 +1,236 @@
+"""Turns records into the estimates that the studies declare (experiments/planning/comparison.py), and checks them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import cached_property
+from typing import Any
+
+import numpy as np
+from scipy import special
+
+from experiments.criteria.quantities import Function, evaluation_returns, evaluation_steps
+from experiments.planning.comparison import Declaration
+from plots.estimates import checks
+from plots.estimates.declared import declarations
+from plots.estimates.measured import Measured
+from plots.estimates.pairing import Runs, pairs_of, ratio_in_pairs
+from plots.estimates.quantities import bound_of, quantity_of
+from plots.estimates.reading import note_read
+from plots.records import RecordSet
+from plots.records.method import Method
+from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean, median
+
+TIMING_ESTIMATORS = ("typical", "paired_ratio", "of_pairs")
+_TAIL = 0.025
+_OVER_SEEDS: dict[str, Statistic] = {
+    "mean": mean,
+    "median": median,
+    "interquartile_mean": interquartile_mean,
+    "ratio_of_means": lambda first, second: mean(first) / mean(second),
+    "ratio_of_medians": lambda first, second: median(first) / median(second),
+    "difference_of_means": lambda first, second: mean(first) - mean(second),
+    "difference_of_interquartile_means": lambda first, second: interquartile_mean(first) - interquartile_mean(second),
+}
+_EMULATING_OPTIONS = ("step-cost", "reset-cost", "stand-in", "bandwidth", "delay")
+
+
+def share_of_seeds(reached: int, seeds: int, tail: float = _TAIL) -> Estimate:
+    """With Clopper and Pearson's exact interval."""
+    low = special.betaincinv(reached, seeds - reached + 1, tail) if reached else 0.0
+    high = special.betaincinv(reached + 1, seeds - reached, 1 - tail) if reached < seeds else 1.0
+    return Estimate(reached / seeds, float(low), float(high), seeds)
+
+
+def as_share_of_time(estimate: Estimate) -> Estimate:
+    """The rough interval of a few runs can reach beyond the whole time, which the share cannot."""
+    return replace(estimate, high=1.0) if estimate.value <= 1 < estimate.high else estimate
+
+
+def _from_first_evaluation(steps: Estimate, runs: Runs) -> Estimate:
+    """No run can hold a target before it is evaluated, but a rough interval can begin there."""
+    first = min((step for run in runs.values() for step in evaluation_steps(run)), default=0)
+    return replace(steps, low=float(first)) if steps.low < first <= steps.value else steps
+
+
+def _estimate(declaration: Declaration, method: Method, quantity: Function, sides: list[Runs]) -> Estimate | None:
+    estimator = declaration.estimator
+    tail = _TAIL / declaration.among
+    if estimator == "paired_ratio":
+        return ratio_in_pairs(method, sides[0], sides[1], quantity, declaration.among)
+    if estimator == "of_pairs":
+        values = [quantity(first, second) for first, second in pairs_of(*sides)]
+        return method.estimate(values) if values else None
+    if estimator == "paired_difference":
+        values = [quantity(first) - quantity(second) for first, second in pairs_of(*sides)]
+        return bootstrap([values], mean, tail) if values else None
+    groups = [[quantity(run) for run in runs.values()] for runs in sides]
+    if estimator == "share":
+        # The quantity is 1 or 0, or not a number where a record does not tell.
+        reached = sum(groups[0])
+        return None if np.isnan(reached) else share_of_seeds(int(reached), len(groups[0]), tail)
+    if estimator == "typical":
+        estimate = method.estimate(groups[0])
+        return as_share_of_time(estimate) if declaration.quantity.endswith(("_share", ":share")) else estimate
+    # Seeds that miss a target are infinite, and the ratio of two such medians is not a number.
+    with np.errstate(divide="ignore", invalid="ignore"):
+        return bootstrap(groups, _OVER_SEEDS[estimator], tail, positive=estimator.startswith(("ratio", "median")))
+
+
+def _is_recorded(declaration: Declaration, method: Method, quantity: Function, sides: list[Runs]) -> bool:
+    """A run with too few evaluations to hold a target has not missed it."""
+    runs = [run for side in sides for run in side.values()]
+    needed = declaration.arguments.get("in_a_row", method.in_a_row)
+    if "target" in declaration.arguments and any(len(evaluation_returns(run)) < needed for run in runs):
+        return False
+    try:
+        if declaration.estimator == "of_pairs":
+            return not any(np.isnan(quantity(*pair)) for pair in pairs_of(*sides))
+        return not any(np.isnan(quantity(run)) for run in runs)
+    except (KeyError, TypeError, ZeroDivisionError):
+        return False
+
+
+class FinalRecords(RecordSet):
+    """Records that nobody changes any more, so that each estimate is made only once."""
+
+    @cached_property
+    def estimated(self) -> dict[str, Measured | None]:
+        return {}
+
+
+class Estimates:
+    """The estimates of a set of records. Names of configurations are given without `prefix`."""
+
+    def __init__(self, records: RecordSet, prefix: str = ""):
+        self.records = records
+        self.prefix = prefix
+        # Programs may pass any object with `runs` for the records.
+        self.method: Method = getattr(records, "method", Method())
+        self._plan: dict[str, Any] = getattr(records, "plan", {})
+
+    def declared(self, comparison: str) -> list[Declaration]:
+        """Raises ValueError if no study declares it."""
+        note_read(comparison)
+        found = [declaration for declaration in declarations(self._plan) if declaration.id == comparison]
+        if not found:
+            raise ValueError(f"no study declares the comparison {comparison}")
+        return found
+
+    def of(self, comparison: str, subject: str, baseline: str = "", **arguments: Any) -> Measured | None:
+        """None where runs are missing, or the subject is the baseline itself.
+
+        `baseline` chooses among several declared ones. An earlier criterion may also name configurations or `arguments`
+        that are not declared. Such an estimate has no id, since it is not exported.
+        """
+        subject = self.prefix + subject
+        baseline = baseline and self.prefix + baseline
+        candidates = self.declared(comparison)
+        rows = [(entry, name) for entry in candidates for name in entry.baselines_of(subject) if baseline in ("", name)]
+        if subject == baseline or subject not in self.records.runs:
+            return None
+        if len(rows) > 1:
+            raise ValueError(f"the comparison {comparison} has several baselines for {subject}: name one")
+        declaration, baseline = rows[0] if rows else (candidates[0], baseline)
+        if declaration.baseline and not baseline:
+            if any(subject in entry.baseline for entry in candidates):
+                return None
+            raise ValueError(f"the comparison {comparison} declares no baseline for {subject}")
+        asked = replace(declaration, arguments=declaration.arguments | arguments)
+        measured = self.measure(asked, subject, baseline)
+        if measured is None or (rows and asked == declaration):
+            return measured
+        return replace(measured, id="")
+
+    def rows(self, declaration: Declaration) -> list[Measured]:
+        """All of its estimates that have runs."""
+        found = (self.measure(declaration, *row) for row in declaration.rows(self.records.runs))
+        return [measured for measured in found if measured]
+
+    def measure(self, declaration: Declaration, subject: str, baseline: str, after: int = 0) -> Measured | None:
+        """Of configurations that are named in full, from their replicates beyond `after`."""
+        note_read(declaration.id)
+        known = self.records.estimated if isinstance(self.records, FinalRecords) else {}
+        key = repr((declaration, subject, baseline, after))
+        if key not in known:
+            known[key] = self._measure(declaration, subject, baseline, after)
+        return known[key]
+
+    def _measure(self, declaration: Declaration, subject: str, baseline: str, after: int) -> Measured | None:
+        cells = [subject, baseline] if baseline else [subject]
+        sides: list[Runs] = []
+        for cell in cells:
+            runs = self.records.runs.get(cell, {})
+            sides.append({number: run for number, run in runs.items() if not after or number > after})
+        if not all(sides):
+            return None
+        quantity = quantity_of(declaration, self.method)
+        if declaration.optional and not _is_recorded(declaration, self.method, quantity, sides):
+            return None
+        estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides)
+        if estimate is None:
+            return None
+        if declaration.quantity in ("steps_to_target", "restricted_steps_to_target") and not baseline:
+            estimate = _from_first_evaluation(estimate, sides[0])
+        measured = self._traced(estimate, cells, declaration.estimator in TIMING_ESTIMATORS)
+        faults = list(measured.faults)
+        if bound := self._bound(declaration, sides):
+            faults += checks.bound_faults(estimate, bound)
+        if baseline:
+            definitions = [self._definition(cell) for cell in cells]
+            faults += checks.difference_faults(definitions, pairs_of(*sides), set(declaration.differs))
+        if declaration.optional and declaration.estimator == "paired_ratio" and "second" in declaration.quantity:
+            faults += checks.turn_faults(pairs_of(*sides))
+        return replace(
+            measured,
+            id=f"{declaration.id}:{'/'.join(cell.removeprefix(f'{declaration.study}.') for cell in cells)}",
+            comparison=declaration.id,
+            quantity=declaration.quantity.rpartition(":")[2],
+            estimator=declaration.estimator,
+            subject=subject,
+            baseline=baseline,
+            basis=declaration.basis or measured.basis,
+            bound=bound.value if bound else None,
+            faults=tuple(faults),
+        )
+
+    def derived(self, name: str, estimate: Estimate, cells: Sequence[str], timed: bool = False) -> Measured:
+        """For a claim's evidence that no declaration can express, such as a slope over several configurations."""
+        measured = self._traced(estimate, [self.prefix + cell for cell in cells], timed)
+        return replace(measured, id=f"{name}:{'/'.join(cells)}", comparison=name, estimator="derived")
+
+    def _definition(self, cell: str) -> dict[str, Any]:
+        return dict(self._plan.get("cells", {}).get(cell, {}))
+
+    def _bound(self, declaration: Declaration, sides: list[Runs]) -> Estimate | None:
+        bound = bound_of(declaration)
+        try:
+            bounds = [bound(*pair) for pair in pairs_of(sides[0], sides[-1])] if bound else []
+        except KeyError:
+            # Records of other programs need not say what a bound follows from.
+            return None
+        return self.method.estimate(bounds) if bounds and not np.isnan(bounds).any() else None
+
+    def _emulated(self, cell: str) -> bool:
+        definition = self._definition(cell)
+        options = dict(definition.get("options", {}))
+        if any(options.get(key, "none") not in ("none", "0") for key in _EMULATING_OPTIONS):
+            return True
+        return definition.get("regime") in ("busy", "wait")
+
+    def _traced(self, estimate: Estimate, cells: list[str], timed: bool) -> Measured:
+        runs = {cell: list(self.records.runs.get(cell, {}).values()) for cell in cells}
+        faults = [fault for cell in cells for fault in checks.window_faults(cell, runs[cell])] if timed else []
+        faults += checks.staleness_faults(self._plan, cells)
+        return Measured(
+            estimate.value,
+            estimate.low,
+            estimate.high,
+            estimate.n,
+            estimate.confidence,
+            cells=tuple(cells),
+            basis="emulated" if any(map(self._emulated, cells)) else "native",
+            oversubscribed=any(run.get("oversubscribed") for cell in cells for run in runs[cell]),
+            faults=tuple(faults),
+        )

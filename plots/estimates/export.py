@@ -1,0 +1,63 @@
+"""All estimates of a set of records, and their unrounded form in estimates.json (docs/estimates.md)."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection, Iterable
+from dataclasses import asdict
+from typing import Any
+
+from plots.estimates.declared import declarations
+from plots.estimates.estimates import Estimates
+from plots.estimates.fastest import fastest
+from plots.estimates.measured import Measured
+from plots.records import RecordSet
+from prl.statistics import ROUGH, Estimate
+
+SCHEMA_VERSION = 1
+
+
+def declared_estimates(records: RecordSet, only: Collection[str] = ()) -> list[Measured]:
+    """Of all studies, or `only` of some. Raises ValueError for a comparison whose quantity the records do not have."""
+    estimates = Estimates(records)
+    found = []
+    for declaration in declarations(records.plan):
+        if only and declaration.study not in only:
+            continue
+        try:
+            found += estimates.rows(declaration)
+            if declaration.fastest and (choice := fastest(estimates, declaration.id)):
+                found.append(choice.speedup)
+        except (KeyError, TypeError) as error:
+            raise ValueError(
+                f"comparison {declaration.id}: its records do not give the quantity {declaration.quantity} ({error!r})"
+            ) from error
+    return found
+
+
+def numbers_of(estimate: Estimate) -> dict[str, Any]:
+    """JSON has no infinity, so a figure beyond the end of a run is null, and `censored` tells it from a missing one."""
+    figures = {"value": estimate.value, "low": estimate.low, "high": estimate.high}
+    has_confidence = estimate.confidence != ROUGH and not math.isnan(estimate.low)
+    return {
+        **{name: figure if math.isfinite(figure) else None for name, figure in figures.items()},
+        "censored": [name for name, figure in figures.items() if math.isinf(figure)],
+        "confidence": estimate.confidence if has_confidence else None,
+    }
+
+
+def estimates_document(records: RecordSet, estimates: Iterable[Measured]) -> dict[str, Any]:
+    rows = []
+    for estimate in estimates:
+        stale = any(cell in records.stale for cell in estimate.cells)
+        row = {**asdict(estimate), **numbers_of(estimate), "stale": stale}
+        del row["factor"]
+        rows.append(row)
+    return {
+        "schema_version": SCHEMA_VERSION,
+        "kind": "estimates",
+        "machine": records.plan["machine"],
+        "build": records.plan["build"],
+        "profile": records.profile["name"],
+        "estimates": rows,
+    }

@@ -1,0 +1,39 @@
+"""The functions behind a declaration's quantity and bound: standard ones, or a study's own as `module:function`."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Mapping
+from functools import partial
+
+from experiments.criteria.quantities import BOUNDS, QUANTITIES, Function
+from experiments.planning.comparison import Declaration
+from experiments.planning.configuration import named_function
+from plots.records.method import Method
+
+
+def _function(what: str, name: str, known: Mapping[str, Function]) -> Function:
+    if name in known:
+        return known[name]
+    try:
+        function: Function = named_function(name)
+    except (ImportError, AttributeError) as error:
+        raise ValueError(f"the {what} '{name}' is not found: {error}") from error
+    return function
+
+
+def quantity_of(declaration: Declaration, method: Method) -> Function:
+    """With the declared arguments. A parameter `in_a_row` gets the method's. Raises ValueError."""
+    function = _function("quantity", declaration.quantity, QUANTITIES)
+    arguments = dict(declaration.arguments)
+    if inspect.isfunction(function) and "in_a_row" in inspect.signature(function).parameters:
+        arguments.setdefault("in_a_row", method.in_a_row)
+    return partial(function, **arguments)
+
+
+def bound_of(declaration: Declaration) -> Function | None:
+    """Raises ValueError."""
+    bound = declaration.bound
+    if isinstance(bound, str):
+        return _function("bound", bound, BOUNDS) if bound else None
+    return lambda subject, baseline: bound

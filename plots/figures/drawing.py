@@ -1,0 +1,154 @@
+"""How every figure looks, and how it becomes the same bytes each time."""
+
+from __future__ import annotations
+
+import io
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import Any
+
+import matplotlib
+import matplotlib.style
+
+matplotlib.use("svg")
+
+from matplotlib import pyplot as plt
+from matplotlib.axes import Axes
+from matplotlib.figure import Figure as Drawing
+from matplotlib.ticker import LogFormatter, ScalarFormatter
+
+from plots.figures.compact_svg import compact_svg
+from plots.figures.fitting import fit_to_width
+from plots.figures.user_style import recolour, resize
+
+# Okabe & Ito (2008): distinguishable with every common colour blindness.
+BLACK, ORANGE, SKY, GREEN, BLUE, VERMILION, PURPLE, GREY = (
+    *("#000000", "#e69f00", "#56b4e9", "#009e73", "#0072b2", "#d55e00", "#cc79a7", "#8c959f"),
+)
+# The colours of a user's style replace these, in this order.
+PALETTE = (BLUE, ORANGE, GREEN, VERMILION, PURPLE, SKY)
+
+_STYLE: dict[str, Any] = {
+    "font.family": "DejaVu Sans",
+    "font.size": 10,
+    "axes.spines.top": False,
+    "axes.spines.right": False,
+    "axes.titlesize": 10.5,
+    "axes.titleweight": "bold",
+    "axes.titlelocation": "left",
+    "axes.grid": True,
+    "grid.color": "#e4e7eb",
+    "grid.linewidth": 0.8,
+    "axes.axisbelow": True,
+    "legend.frameon": False,
+    "lines.linewidth": 1.8,
+    "lines.markersize": 5,
+    "svg.fonttype": "path",
+    # TrueType, since many publishers refuse Matplotlib's default of Type 3 fonts.
+    "pdf.fonttype": 42,
+}
+_user_style: ContextVar[dict[str, Any] | None] = ContextVar("user_style", default=None)
+_with_pdf = ContextVar("with_pdf", default=False)
+
+
+class SvgWithPdf(bytes):
+    """An SVG file that carries the same figure as PDF."""
+
+    pdf: bytes
+
+
+@contextmanager
+def figure_options(user_style: dict[str, Any] | None = None, pdf: bool = False) -> Iterator[None]:
+    """For all figures that are drawn inside. `user_style` comes from read_style()."""
+    earlier_style = _user_style.set(user_style)
+    earlier_pdf = _with_pdf.set(pdf)
+    try:
+        yield
+    finally:
+        _user_style.reset(earlier_style)
+        _with_pdf.reset(earlier_pdf)
+
+
+@contextmanager
+def style(name: str) -> Iterator[None]:
+    """The look of figure `name`, whatever a matplotlibrc says; its ids are hashed with the name, so that they repeat."""
+    # A user's font size is applied by svg_bytes(), and a dollar sign is never the start of a formula.
+    fixed = {"svg.hashsalt": name, "font.size": _STYLE["font.size"], "text.parse_math": False}
+    with matplotlib.style.context(["default", _STYLE, _user_style.get() or {}, fixed]):
+        yield
+
+
+def legend_label(text: str) -> str:
+    """Matplotlib omits a label from the legend if it starts with an underscore."""
+    return f"\N{ZERO WIDTH SPACE}{text}" if text.startswith("_") else text
+
+
+def _allow_powers_on_ticks(drawing: Drawing) -> None:
+    """Matplotlib writes its own tick labels, such as powers of ten, as formulas."""
+    for axis in (axis for axes in drawing.axes for axis in (axes.xaxis, axes.yaxis)):
+        axis.get_offset_text().set_parse_math(True)
+        major = axis.get_major_formatter(), [*axis.get_major_ticks(), *axis.majorTicks]
+        minor = axis.get_minor_formatter(), [*axis.get_minor_ticks(), *axis.minorTicks]
+        for formatter, ticks in (major, minor):
+            for tick in ticks:
+                for label in (tick.label1, tick.label2):
+                    label.set_parse_math(isinstance(formatter, LogFormatter | ScalarFormatter))
+
+
+def _saved(drawing: Drawing, form: str, metadata: dict[str, None], margin: float) -> bytes:
+    buffer = io.BytesIO()
+    # The layout may add further numeric ticks.
+    with matplotlib.rc_context({"text.parse_math": True}):
+        drawing.savefig(buffer, format=form, metadata=metadata, bbox_inches="tight", pad_inches=margin)
+    return buffer.getvalue()
+
+
+def svg_bytes(drawing: Drawing, *, fit: bool = False) -> bytes:
+    """Finishes and closes the drawing. Call it inside style(). With `fit`, it keeps to a style's width."""
+    margin = 0.12
+    if settings := _user_style.get():
+        resize(drawing, settings)
+        if fit and "figure.figsize" in settings:
+            fit_to_width(drawing)
+            margin = 0.01
+        if "axes.prop_cycle" in settings:
+            recolour(drawing, PALETTE, settings["axes.prop_cycle"].by_key().get("color", []))
+    _allow_powers_on_ticks(drawing)
+    svg = compact_svg(_saved(drawing, "svg", {"Date": None}, margin))
+    if _with_pdf.get():
+        svg = SvgWithPdf(svg)
+        svg.pdf = _saved(drawing, "pdf", {"CreationDate": None}, margin)
+    plt.close(drawing)
+    return svg
+
+
+def _spread(wanted: list[float], gap: float) -> list[float]:
+    """Places at least `gap` apart for ascending `wanted` ones: what is too close is centred on its mean, as one group."""
+    groups: list[list[float]] = []  # mean of the wanted places, how many
+    for place in wanted:
+        groups.append([place, 1.0])
+        while len(groups) > 1 and groups[-1][0] - groups[-2][0] < gap * (groups[-1][1] + groups[-2][1]) / 2:
+            (low, few), (high, more) = groups[-2], groups.pop()
+            groups[-1] = [(low * few + high * more) / (few + more), few + more]
+    return [mean + gap * (i - (count - 1) / 2) for mean, count in groups for i in range(round(count))]
+
+
+def label_ends(axes: Axes, ends: list[tuple[float, float, str, str]], gap: float) -> None:
+    """Writes labels (x, y, text, colour) to the right of where their lines end, at least `gap` of the axis apart."""
+    to_axes, to_screen = axes.transAxes.inverted(), axes.transData
+    points = [(*to_axes.transform(to_screen.transform((x, y))), text, colour) for x, y, text, colour in ends]
+    points.sort(key=lambda point: float(point[1]))
+    heights = _spread([float(point[1]) for point in points], gap)
+    for (across, _, text, colour), height in zip(points, heights, strict=True):
+        axes.annotate(
+            text,
+            (across, height),
+            xycoords="axes fraction",
+            xytext=(5, 0),
+            textcoords="offset points",
+            color=colour,
+            va="center",
+            fontsize=9,
+            annotation_clip=False,
+        )

@@ -1,0 +1,65 @@
+"""What the records say of the profile, the machine and its versions."""
+
+from __future__ import annotations
+
+from statistics import median
+
+from plots.records import RecordSet
+from plots.render.blocks import Block, Bullets
+from plots.render.formats import size, whole
+from plots.render.text import literal
+
+
+def setting_text(value: object) -> str:
+    if isinstance(value, bool):
+        return "yes" if value else "no"
+    if isinstance(value, list):
+        return ", ".join(setting_text(item) for item in value)
+    return f"{value:g}" if isinstance(value, float) else str(value)
+
+
+def core_distance_text(records: RecordSet) -> str:
+    """How often a virtual machine's cores were displaced in timed runs; empty where nobody has looked."""
+    seen = [record["cores"] for runs in records.runs.values() for record in runs.values() if "cores" in record]
+    if not seen:
+        return ""
+    trips = [max(cores["round_trip_seconds"]["before"]) for cores in seen]
+    counts = (sum(bool(cores.get(key)) for cores in seen) for key in ("repeats", "apart", "sharing"))
+    happened = (
+        "had to be repeated",
+        "began or ended while the host had placed the virtual cores far apart",
+        "had two virtual cores on one core of the host",
+    )
+    return (
+        f"cores: a cache line takes {median(trips) * 1e9:.0f} ns from one to the next and back "
+        f"(median over {whole(len(seen))} timed runs, {max(trips) * 1e9:.0f} ns at most)"
+    ) + "".join(f"; {whole(count)} of the runs {what}" for count, what in zip(counts, happened, strict=True) if count)
+
+
+def machine_blocks(records: RecordSet) -> list[Block]:
+    machine, build = records.plan["machine"], records.plan["build"]
+    memory = machine.get("memory_bytes")
+    items = [
+        f"processor: {machine['cpu']}, {machine['usable_cores']} usable cores"
+        + (f", {size(float(memory))} of memory" if memory else ""),
+        *(text for text in [core_distance_text(records)] if text),
+        *(
+            f"{key.replace('_', ' ')}: {setting_text(value)}"
+            for key, value in sorted(build.items())
+            if key != "libraries"
+        ),
+        *(f"{name}: {version}" for name, version in sorted(build.get("libraries", {}).items())),
+    ]
+    return [Bullets(tuple(map(literal, items)))]
+
+
+def profile_text(records: RecordSet) -> str:
+    profile = records.profile
+    runs = sum(len(launches) for launches in records.runs.values())
+    return (
+        f"Profile {literal(profile['name'])}: {whole(runs)} of {whole(len(records.plan['runs']))} runs; "
+        f"at least {profile['launches']} process launches a timing row ({profile['cost_launches']} with a step cost), "
+        f"{profile['learning_seeds']} seeds a learning row, budget {whole(profile['learning_steps'])} steps, "
+        f"rounds of {profile['timing_steps_per_round']} steps at native cost and "
+        f"{profile['cost_steps_per_round']} with a step cost."
+    ) + (f" Short rounds have {profile['short_cost_steps']} steps." if profile.get("short_cost_steps") else "")

@@ -1,0 +1,269 @@
+"""The standard page's figures: scaling, time by phase, learning curves and communication."""
+
+from __future__ import annotations
+
+import hashlib
+import math
+import re
+from collections.abc import Mapping, Sequence
+from itertools import compress
+from typing import Any
+
+import numpy as np
+from matplotlib import pyplot as plt
+from matplotlib import ticker
+from matplotlib.axes import Axes
+
+from experiments.criteria.quantities import TRAFFIC_KINDS
+from plots.estimates.measured import Measured
+from plots.figures.drawing import (
+    BLACK,
+    BLUE,
+    GREEN,
+    GREY,
+    ORANGE,
+    PURPLE,
+    SKY,
+    VERMILION,
+    legend_label,
+    style,
+    svg_bytes,
+)
+from plots.pages.standard.curves import Curve, curves_of
+from plots.pages.standard.groups import Cell, Group
+from plots.pages.standard.tables import baseline_words, communicating
+from plots.records import Record
+from plots.render.blocks import Figure
+from plots.render.text import literal
+
+_COLOURS = (BLUE, ORANGE, GREEN, VERMILION, PURPLE, SKY, BLACK)
+_MARKERS = "osD^vP"
+_DASHES = ("solid", "dashed", "dotted")
+_REFERENCE: dict[str, Any] = {"color": GREY, "linewidth": 1, "linestyle": "dashed"}
+_BESIDE: dict[str, Any] = {"loc": "upper left", "bbox_to_anchor": (1.02, 1.0), "fontsize": 9}
+_INTERVAL: dict[str, Any] = {"linewidth": 1, "label": "_interval"}
+_CURVE_POINTS = 100
+# What a learning curve shows is the first of these that its runs have.
+_CURVE_KEYS = {"evaluation_return": "evaluation return", "training_return": "training return", "error": "error of Q"}
+
+
+def _name(group: Group, what: str) -> str:
+    """A file name, which stays unique where a user's name has characters that cannot be in it."""
+    name = f"{group.study}.{group.name}.{what}"
+    safe = re.sub(r"[^\w.-]", "_", name, flags=re.ASCII)
+    return name if safe == name else f"{safe}-{hashlib.sha256(name.encode()).hexdigest()[:6]}"
+
+
+def _bar_panels(titles: Sequence[str], count: int = 1) -> tuple[Any, Sequence[Axes]]:
+    size = (3.0 + 2.4 * count, 0.6 + 0.3 * len(titles))
+    drawing, (panels,) = plt.subplots(1, count, figsize=size, sharey=True, squeeze=False)
+    panels[0].set_yticks(range(len(titles)), titles)
+    panels[0].set_ylim(len(titles) - 0.5, -0.5)
+    for axes in panels:
+        axes.grid(axis="y", visible=False)
+    return drawing, panels
+
+
+def _stack(axes: Axes, parts: Mapping[str, Sequence[float]], unit: str) -> None:
+    left: Any = 0.0
+    for (label, widths), colour in zip(parts.items(), _COLOURS, strict=False):
+        if any(widths):
+            axes.barh(range(len(widths)), widths, 0.6, left=left, color=colour, label=label)
+            left = np.add(left, widths)
+    axes.set(xlabel=unit, xlim=(0, 1.05 * np.max(left) or 1))
+
+
+def _values(cells: Sequence[Cell], comparison: str, factor: float = 1.0) -> list[float]:
+    return [factor * cell.estimates[comparison].value if comparison in cell.estimates else 0.0 for cell in cells]
+
+
+def _draw_scaling(axes: Axes, index: int, curve: Curve, estimates: Mapping[int, Measured]) -> None:
+    colour = _COLOURS[index % len(_COLOURS)]
+    marker = _MARKERS[index % len(_MARKERS)]
+    line = {curve.baseline_workers: 1.0} if curve.baseline_workers == 1 else {}
+    line |= {workers: estimate.value for workers, estimate in estimates.items()}
+    dashes = "dashed" if curve.points[0].hosts > 1 else "solid"
+    label = legend_label(curve.mode)
+    axes.plot(list(line), list(line.values()), color=colour, marker=marker, linestyle=dashes, label=label)
+    for workers, estimate in estimates.items():
+        axes.plot([workers, workers], [estimate.low, estimate.high], color=colour, **_INTERVAL)
+        if estimate.oversubscribed:
+            axes.plot(workers, estimate.value, color=colour, marker=marker, markerfacecolor="white")
+
+
+def _scaling_drawing(curves: Sequence[Curve], quantity: str) -> Any:
+    drawing, (speedup, efficiency) = plt.subplots(1, 2, figsize=(8.0, 3.4))
+    drawing.subplots_adjust(wspace=0.33)
+    for index, curve in enumerate(curves):
+        _draw_scaling(speedup, index, curve, {point.workers: point.speedup for point in curve.points})
+        efficiencies = {point.workers: point.efficiency for point in curve.points if point.efficiency}
+        _draw_scaling(efficiency, index, curve, efficiencies)
+    points = [point for curve in curves for point in curve.points]
+    first = curves[0].baseline_workers
+    counts = sorted({first, *(point.workers for point in points)})
+    speedup.plot(counts, [count / first for count in counts], **_REFERENCE)
+    efficiency.axhline(1, label="linear scaling", **_REFERENCE)
+    for axes in (speedup, efficiency):
+        axes.set_xscale("log", base=2)
+        axes.set_xticks(counts, map(str, counts))
+        axes.set_xlabel("workers")
+    speedup.set_yscale("log", base=2)
+    speedup.yaxis.set_major_formatter("{x:.3g}")
+    speedup.set_ylabel(quantity)
+    # The rough interval of a few runs would otherwise flatten every curve.
+    heights = [1.0, counts[-1] / first, *(point.speedup.value for point in points)]
+    speedup.set_ylim(min(heights) / 1.5, max(heights) * 1.2)
+    highest = max([1.0, *(point.efficiency.value for point in points if point.efficiency)])
+    efficiency.set(ylabel="parallel efficiency", ylim=(0, 1.15 * highest))
+    efficiency.yaxis.set_major_formatter(ticker.PercentFormatter(1.0))
+    efficiency.legend(**_BESIDE)
+    return drawing
+
+
+def _speed_drawing(cells: Sequence[Cell], comparison: str, quantity: str) -> Any:
+    drawing, (axes,) = _bar_panels([cell.title for cell in cells])
+    values = _values(cells, comparison)
+    colours = ["white" if cell.oversubscribed else SKY for cell in cells]
+    axes.barh(range(len(cells)), values, 0.6, color=colours, edgecolor=SKY)
+    for row, cell in enumerate(cells):
+        estimate = cell.estimates[comparison]
+        axes.plot([estimate.low, estimate.high], [row, row], color=BLACK, **_INTERVAL)
+    if comparison == "speedup":
+        axes.axvline(1, **_REFERENCE)
+    axes.set(xlabel=quantity, xlim=(0, min(axes.get_xlim()[1], 4 * max(1.0, *values))))
+    return drawing
+
+
+def _mark_cut_intervals(drawing: Any) -> bool:
+    """Returns whether any interval leaves its panel."""
+    is_cut = False
+    for axes in drawing.axes:
+        lowest, highest = np.sort([axes.get_xlim(), axes.get_ylim()]).T
+        for line in [line for line in axes.lines if line.get_label() == _INTERVAL["label"]]:
+            for end in line.get_xydata():
+                for arrow in compress("<v>^", [*(end < lowest), *(end > highest)]):
+                    axes.plot(*np.clip(end, lowest, highest), arrow, color=line.get_color(), ms=3, clip_on=False)
+                    is_cut = True
+    return is_cut
+
+
+def speed_figure(group: Group) -> list[Figure]:
+    """Curves where a mode ran with several numbers of workers, and otherwise bars."""
+    if not group.having("throughput"):
+        return []
+    name = _name(group, "speedup")
+    curves = curves_of(group)
+    quantity = "scaled speedup" if group.scaling == "weak" else "speedup"
+    caption = f"{quantity.capitalize()} over {baseline_words(group)}."
+    with style(name):
+        if any(len(curve.points) > 1 for curve in curves):
+            drawing = _scaling_drawing(curves, quantity)
+        elif curves:
+            drawing = _speed_drawing(group.having("speedup"), "speedup", quantity)
+        else:
+            drawing = _speed_drawing(group.having("throughput"), "throughput", "steps/s")
+            caption = "Environment steps per second."
+        caption += f" The runs are those of '{literal(group.title)}'."
+        if any(len(cell.runs) > 1 for cell in group.cells):
+            caption += " Thin lines are the table's intervals."
+        if _mark_cut_intervals(drawing):
+            caption += " Those with an arrowhead continue beyond the axis."
+        if any(cell.oversubscribed for cell in group.cells):
+            caption += " Hollow marks had more busy workers than cores."
+        return [Figure(name, svg_bytes(drawing, fit=True), caption, "The speed of each configuration.")]
+
+
+def phase_bars(name: str, titles: Sequence[str], phases: Mapping[str, Sequence[float]], unit: str) -> Figure:
+    with style(name):
+        drawing, (axes,) = _bar_panels(titles)
+        _stack(axes, phases, unit)
+        axes.legend(ncol=2, loc="lower left", bbox_to_anchor=(0.0, 1.0))
+        caption = "Where worker 0's time goes. Each phase includes its communication, and shorter is faster."
+        return Figure(name, svg_bytes(drawing, fit=True), caption, "Bars of collection and learning time.")
+
+
+def time_figure(group: Group) -> list[Figure]:
+    cells = group.having("collecting_microseconds")
+    if not cells:
+        return []
+    phases = {
+        "collecting, or waiting for rollouts": _values(cells, "collecting_microseconds"),
+        "learning": _values(cells, "learning_microseconds"),
+    }
+    return [phase_bars(_name(group, "time"), [cell.title for cell in cells], phases, "microseconds per step")]
+
+
+def communication_figure(group: Group) -> list[Figure]:
+    cells = communicating(group)
+    if not cells:
+        return []
+    name = _name(group, "communication")
+    with style(name):
+        drawing, (moved, spent) = _bar_panels([cell.title for cell in cells], 2)
+        _stack(moved, {kind: _values(cells, f"{kind}_bytes", 1e-6) for kind in TRAFFIC_KINDS}, "MB per round")
+        milliseconds = {kind: _values(cells, f"{kind}_milliseconds") for kind in TRAFFIC_KINDS}
+        _stack(spent, milliseconds, "transfer, ms per round")
+        moved.legend(ncol=len(TRAFFIC_KINDS), loc="lower left", bbox_to_anchor=(0.0, 1.0))
+        caption = "What worker 0 sends and receives in a round, and how long that takes without waiting."
+        return [Figure(name, svg_bytes(drawing, fit=True), caption, "Bars of bytes and transfer time by kind.")]
+
+
+def _points(record: Record, key: str) -> list[Record]:
+    return [point for point in record.get("curve", ()) if point.get(key) is not None]
+
+
+def _draw_seeds(axes: Axes, index: int, title: str, seeds: list[list[Record]], axis: str, key: str) -> None:
+    """Seeds have their points at different places, so they are interpolated over the span that all of them cover."""
+    look: dict[str, Any] = {"color": _COLOURS[index], "label": legend_label(title)}
+    start = max(points[0][axis] for points in seeds)
+    end = min(points[-1][axis] for points in seeds)
+    if start >= end:
+        last = np.median([(points[-1][axis], points[-1][key]) for points in seeds], axis=0)
+        axes.plot(*last, marker="o", linestyle="none", **look)
+        return
+    grid = np.linspace(start, end, min(_CURVE_POINTS, max(map(len, seeds))))
+    values = [np.interp(grid, [point[axis] for point in points], [point[key] for point in points]) for points in seeds]
+    axes.plot(grid, np.median(values, axis=0), linestyle=_DASHES[index % len(_DASHES)], **look)
+    low, high = np.quantile(values, [0.25, 0.75], axis=0)
+    axes.fill_between(grid, low, high, color=look["color"], alpha=0.12, linewidth=0)
+
+
+def learning_curves(name: str, runs: Mapping[str, Sequence[Record]], target: float | None, timed: bool) -> list[Figure]:
+    """`runs`: by title. Curves share a panel if they show the same quantity on one environment, while colours last."""
+    alike: dict[tuple[str, str], list[str]] = {}
+    for title, seeds in runs.items():
+        if key := next((key for key in _CURVE_KEYS if all(_points(run, key) for run in seeds)), ""):
+            alike.setdefault((key, seeds[0].get("configuration", {}).get("environment", "")), []).append(title)
+    rows = []
+    for (key, environment), titles in alike.items():
+        size = math.ceil(len(titles) / math.ceil(len(titles) / len(_COLOURS)))
+        rows += [(key, environment, titles[first : first + size]) for first in range(0, len(titles), size)]
+    if not rows:
+        return []
+    across = (
+        {"steps": "environment steps", "seconds": "seconds of training"} if timed else {"steps": "environment steps"}
+    )
+    with style(name):
+        drawing, panels = plt.subplots(
+            len(rows), len(across), figsize=(7.6, 3.2 * len(rows)), sharey="row", squeeze=False
+        )
+        drawing.subplots_adjust(hspace=0.45, wspace=0.08)
+        for row, (key, environment, titles) in zip(panels, rows, strict=True):
+            for axes, (axis, label) in zip(row, across.items(), strict=True):
+                for index, title in enumerate(titles):
+                    _draw_seeds(axes, index, title, [_points(run, key) for run in runs[title]], axis, key)
+                if target is not None and key != "error":
+                    axes.axhline(target, label="target", **_REFERENCE)
+                axes.set_xlabel(label)
+            row[0].xaxis.set_major_formatter(ticker.EngFormatter(sep=""))
+            row[0].set(ylabel=_CURVE_KEYS[key], title=environment.rpartition("/")[2])
+            row[-1].legend(**_BESIDE)
+        caption = "Learning curves. A line is the median over seeds, and its band holds the middle half of them."
+        return [Figure(name, svg_bytes(drawing, fit=True), caption, "A learning curve for each configuration.")]
+
+
+def learning_figure(group: Group) -> list[Figure]:
+    cells = group.having("last_return", "last_error")
+    targets = {cell.target for cell in cells}
+    runs = {cell.title: list(cell.runs.values()) for cell in cells}
+    return learning_curves(_name(group, "learning"), runs, targets.pop() if len(targets) == 1 else None, group.timed)

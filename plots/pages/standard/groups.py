@@ -1,0 +1,239 @@
+"""A study's groups as the standard page sees them: their configurations with names, runs and estimates."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter, defaultdict
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
+from statistics import median
+from typing import Any
+
+from experiments.criteria.quantities import SAME_WORK, hosts_of, updates_per_step
+from experiments.planning.comparison import MODE_OPTIONS, Declaration
+from experiments.planning.configuration import Configuration
+from experiments.planning.standard_comparisons import SIZE_OPTIONS, STANDARD
+from plots.estimates.checks import OUT_OF_TURN
+from plots.estimates.declared import declarations
+from plots.estimates.estimates import Estimates
+from plots.estimates.fastest import Fastest, fastest
+from plots.estimates.measured import Measured
+from plots.records import Record, RecordSet
+from plots.render.formats import percent
+from prl.machine_load import RUN_LIMIT
+
+_NAMED_BY_MODE = frozenset({*MODE_OPTIONS, "schedule"})
+# How a mode's name gives each setting. Defaults are left out.
+_WORDS = {
+    "collect": {"mpi": "MPI", "gpu": "GPU"},
+    "agreement": {"none": "", "server": "parameter server"},
+    "schedule": {"lock-step": "", "sync": "", "free-running": "asynchronous", "async": "asynchronous"},
+    "inference": {"workers": "", "learner": "central inference"},
+}
+
+
+@dataclass(frozen=True)
+class Cell:
+    """One configuration. Its texts are plain, and need literal() on a page."""
+
+    name: str
+    label: str  # its parallel mode, or its name in the study where the mode does not tell it apart
+    workers: int
+    hosts: int
+    settings: dict[str, str]  # its options, without those of the mode and those that weak scaling grows
+    runs: dict[int, Record]
+    estimates: dict[str, Measured]  # by the id of the standard comparison
+    target: float | None
+
+    @property
+    def title(self) -> str:
+        hosts = f" on {self.hosts} hosts" if self.hosts > 1 else ""
+        return f"{self.label} ({self.workers} workers{hosts})" if self.workers > 1 else self.label
+
+    @property
+    def record(self) -> Record:
+        return next(iter(self.runs.values()), {})
+
+    @property
+    def configuration(self) -> dict[str, Any]:
+        return dict(self.record.get("configuration", {}))
+
+    @property
+    def oversubscribed(self) -> bool:
+        return any(run.get("oversubscribed") for run in self.runs.values())
+
+    @property
+    def above_bound(self) -> bool:
+        """The report's check fails only once the whole interval lies above the bound."""
+        speedup = self.estimates.get("speedup")
+        return speedup is not None and speedup.bound is not None and speedup.value > speedup.bound
+
+    @property
+    def emulated(self) -> bool:
+        return any(estimate.basis == "emulated" for estimate in self.estimates.values())
+
+    @property
+    def out_of_turn(self) -> bool:
+        return any(OUT_OF_TURN in estimate.faults for estimate in self.estimates.values())
+
+    @property
+    def baseline(self) -> str:
+        """Empty if it was compared with none."""
+        return next((estimate.baseline for estimate in self.estimates.values() if estimate.baseline), "")
+
+
+@dataclass(frozen=True)
+class Group:
+    study: str
+    name: str
+    title: str
+    scaling: str
+    timed: bool
+    cells: tuple[Cell, ...]
+    known: dict[str, Cell]  # all of the study by name, since a baseline may be another group's
+    declared: tuple[Declaration, ...]  # the standard comparisons of its cells
+    records: RecordSet
+
+    def having(self, *comparisons: str) -> list[Cell]:
+        """The cells with an estimate of any of these."""
+        return [cell for cell in self.cells if cell.estimates.keys() & comparisons]
+
+    @property
+    def measured(self) -> list[Cell]:
+        return [cell for cell in self.cells if cell.runs]
+
+    @property
+    def baselines(self) -> list[Cell]:
+        return [self.known[name] for name in dict.fromkeys(cell.baseline for cell in self.cells) if name]
+
+    @property
+    def shows_speed(self) -> bool:
+        """Groups that show only convergence have their steps/s, and nothing else on speed."""
+        return any(entry.quantity == "learning_microseconds" for entry in self.declared)
+
+    def winners(self, race: str) -> list[Fastest]:
+        """Of the race `fastest` or `soonest`, one for each baseline."""
+        races = [entry.id for entry in self.declared if entry.id.startswith(f"{self.study}.{race}_")]
+        return list(filter(None, (fastest(Estimates(self.records), name) for name in races)))
+
+
+def workload_name(configurations: Iterable[dict[str, Any]]) -> str:
+    """The algorithms and environments of these records' configurations, without the folder of a user's file."""
+    names = []
+    for configuration in configurations:
+        environment = configuration.get("environment", "")
+        if environment.startswith("py:"):
+            environment = environment.removeprefix("py:").rpartition("/")[2]
+        names.append(" on ".join(filter(None, (configuration.get("algorithm"), environment))))
+    return ", ".join(dict.fromkeys(filter(None, names)))
+
+
+def load_warning(records: RecordSet, cells: Iterable[str]) -> str:
+    """Empty unless at least a quarter of these cells' runs met a busy machine."""
+    runs = [run for cell in set(cells) for run in records.runs.get(cell, {}).values()]
+    loads = [run["other_load"] for run in runs if "other_load" in run]
+    busy = sum(load > RUN_LIMIT for load in loads)
+    if not busy or 4 * busy < len(loads):
+        return ""
+    return (
+        f"The machine was busy during {busy} of {len(loads)} runs whose load was measured: other processes "
+        f"took up to {percent(max(loads))} of its CPU time. Times and speedups may differ on an idle machine."
+    )
+
+
+def work_factor(cell: Cell, baseline: Cell) -> float:
+    """Its updates a step over the baseline's. It is 1 where they hardly differ, or are not recorded."""
+    ours, theirs = (median(map(updates_per_step, side.runs.values())) for side in (cell, baseline))
+    factor = ours / theirs if theirs else math.nan
+    return factor if factor > SAME_WORK or factor < 1 / SAME_WORK else 1.0
+
+
+def _mode(settings: dict[str, Any]) -> str:
+    parts = [words.get(settings[key], settings[key]) for key, words in _WORDS.items() if key in settings]
+    if settings.get("learner_threads", 1) > 1 and settings.get("agreement", "none") == "none":
+        parts.append(f"{settings['learner_threads']} learner threads")
+    return " + ".join(filter(None, parts))
+
+
+def _planned(records: RecordSet, name: str) -> dict[str, Any]:
+    """The cell's entry in the plan. Early plans lack `workers` and the other fields that follow from the options."""
+    stored: dict[str, Any] = records.plan["cells"][name]
+    options = tuple(stored.get("options", {}).items())
+    bare = Configuration(name, group="", title="", replicates=0, timed=False, seconds=0.0, options=options)
+    return bare.as_dict() | stored
+
+
+def _cell(records: RecordSet, name: str, estimates: dict[str, Measured], target: float | None) -> Cell:
+    planned = _planned(records, name)
+    options = dict(planned["options"])
+    runs = records.runs.get(name, {})
+    record = next(iter(runs.values()), {})
+    # The record also knows what an alias or a default stood for.
+    actual = options | planned | record.get("configuration", {})
+    implied = _NAMED_BY_MODE | SIZE_OPTIONS if planned["scaling"] == "weak" else _NAMED_BY_MODE
+    settings = {key: value for key, value in options.items() if key not in implied}
+    hosts = hosts_of(record) if record else planned["hosts"]
+    return Cell(name, _mode(actual), actual["workers"], hosts, settings, runs, estimates, target)
+
+
+def _told_apart(cells: list[Cell], prefix: str) -> list[Cell]:
+    titles = Counter(cell.title for cell in cells)
+    usual = Counter(repr(cell.settings) for cell in cells).most_common(1)[0][0]
+    named = []
+    for cell in cells:
+        if titles[cell.title] > 1 or repr(cell.settings) != usual:
+            cell = replace(cell, label=cell.name.removeprefix(prefix))
+        named.append(cell)
+    # Without their numbers, the cells of one sweep make one curve.
+    short = [
+        replace(cell, label=cell.label.removesuffix(f"-{cell.workers}")) if cell.workers > 1 else cell for cell in named
+    ]
+    return short if len({cell.title for cell in short}) == len(short) else named
+
+
+def is_standard(declaration: Declaration) -> bool:
+    name = declaration.id.removeprefix(f"{declaration.study}.")
+    if declaration.fastest:
+        return declaration.optional and name.startswith(("fastest_", "soonest_"))
+    return STANDARD.get(name) == (declaration.quantity, declaration.estimator)
+
+
+def groups_of(records: RecordSet, study: str) -> list[Group]:
+    """In the order of the study's file. None for a study without the standard comparisons."""
+    declared = [entry for entry in declarations(records.plan) if entry.study == study and is_standard(entry)]
+    planned = {name: cell for name, cell in records.plan["cells"].items() if cell.get("study", study) == study}
+    # A study's own declarations only replace rows, so the optional ones say what is shown.
+    shown = dict.fromkeys(name for entry in declared if entry.optional for name, _ in entry.rows(planned))
+    if not shown:
+        return []
+    estimates: dict[str, dict[str, Measured]] = defaultdict(dict)
+    targets: dict[str, float] = {}
+    for entry in declared:
+        for row in Estimates(records).rows(entry):
+            estimates[row.subject].setdefault(entry.id.removeprefix(f"{study}."), row)
+        if "target" in entry.arguments:
+            targets |= {name: entry.arguments["target"] for name, _ in entry.rows(planned)}
+    baselines = [row.baseline for rows in estimates.values() for row in rows.values() if row.baseline]
+    known = {name: _cell(records, name, estimates[name], targets.get(name)) for name in (*shown, *baselines)}
+
+    groups = []
+    for group in dict.fromkeys(planned[name]["group"] for name in shown):
+        cells = _told_apart([known[name] for name in shown if planned[name]["group"] == group], f"{study}.{group}-")
+        labels = [cell.label for cell in cells]
+        cells.sort(key=lambda cell: (labels.index(cell.label), cell.hosts, cell.workers))
+        known.update((cell.name, cell) for cell in cells)
+        first = planned[cells[0].name]
+        groups.append(
+            Group(
+                study=study,
+                name=group,
+                title=first.get("title") or group,
+                scaling=first.get("scaling", "strong"),
+                timed=first.get("timed", False),
+                cells=tuple(cells),
+                known=known,
+                declared=tuple(entry for entry in declared if entry.rows(cell.name for cell in cells)),
+                records=records,
+            )
+        )
+    return groups

@@ -1,0 +1,258 @@
+"""The standard page's tables. Each figure in them is a declared estimate."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from experiments.criteria.quantities import TRAFFIC_KINDS
+from experiments.planning.comparison import Declaration
+from plots.estimates.measured import FAILED_CHECK, Measured
+from plots.pages.standard.groups import Cell, Group, load_warning, work_factor, workload_name
+from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
+from plots.records import RecordSet
+from plots.render.blocks import Row, Table
+from plots.render.formats import NOTHING, interval, number, percent, percent_interval, whole
+from plots.render.text import literal, plain
+from prl.measuring.estimates import LOOKS
+
+Column = tuple[str, Callable[[Cell], str]]
+_INTERVAL = "95 % interval"
+# A table carries its caveats, since a terminal or a paper shows it without the page's notes.
+_MARKS = {
+    "o": "more busy workers than cores",
+    "e": "an emulated cost",
+    "u": "more or fewer updates per step",
+    "t": "runs that did not take turns with the baseline's",
+    "b": "a speedup above its physical bound",
+}
+_WITHOUT_TIMES = ("steps_to_target", "final_return", "final_error")
+COUNTS = (
+    "The column n counts runs, or pairs of runs. An interval from few runs names its lower confidence, or is called "
+    "rough: then it covers 95 % only if the runs are about normally distributed."
+)
+PAIRED = (
+    f"A speedup is the median of the ratios within pairs of runs (a trimmed mean from {LOOKS[0]} pairs on), "
+    "so it need not equal the ratio in the steps/s column."
+)
+HELD = (
+    "A target is held from the first of {} evaluations in a row that reach it. "
+    "A seed that misses it counts as infinite, so the median is not held if at least half of them do."
+)
+
+
+def _column(heading: str, comparison: str, text: Callable[[Measured], str]) -> Column:
+    return heading, lambda cell: text(cell.estimates[comparison]) if comparison in cell.estimates else NOTHING
+
+
+def _value(estimate: Measured) -> str:
+    return "not held" if math.isinf(estimate.value) else number(estimate.value)
+
+
+def _bounds(estimate: Measured) -> str:
+    return NOTHING if math.isinf(estimate.value) else interval(estimate)
+
+
+def _with_interval(heading: str, comparison: str) -> list[Column]:
+    return [_column(heading, comparison, _value), _column(_INTERVAL, comparison, _bounds)]
+
+
+def _share(estimate: Measured) -> str:
+    return percent(estimate.value) if estimate.value >= 1e-3 else f"{100 * estimate.value:.2f} %"
+
+
+def _count(*comparisons: str) -> Column:
+    return "n", lambda cell: next(str(cell.estimates[name].n) for name in comparisons if name in cell.estimates)
+
+
+def _marks(group: Group, table: str, cell: Cell) -> list[str]:
+    if table in _WITHOUT_TIMES:
+        return []
+    other_work = table == "speedup" and cell.baseline and work_factor(cell, group.known[cell.baseline]) != 1
+    applies = {"o": cell.oversubscribed, "e": cell.emulated, "u": other_work, "t": cell.out_of_turn}
+    applies["b"] = table == "speedup" and cell.above_bound
+    return [letter for letter in _MARKS if applies[letter]]
+
+
+def _with_true_levels(table: Table) -> Table:
+    """A confidence that all intervals of a column share moves into its heading."""
+    headings = list(table.columns)
+    rows = [list(map(str, row.cells)) for row in table.rows]
+    for index, heading in enumerate(table.columns):
+        valid = [row for row in rows if row[index] != NOTHING and FAILED_CHECK not in row[index]]
+        levels = {row[index].partition(" (")[2].rstrip(")") for row in valid}
+        if heading == _INTERVAL and len(levels) == 1 and "" not in levels:
+            headings[index] = f"{levels.pop()} interval"
+            for row in valid:
+                row[index] = row[index].partition(" (")[0]
+    return replace(table, columns=tuple(headings), rows=tuple(Row(tuple(row)) for row in rows))
+
+
+def _fields(group: Group, table: str, cell: Cell) -> dict[str, object]:
+    fields: dict[str, object] = {"configuration": cell.label, "workers": cell.workers, "hosts": cell.hosts}
+    fields["marks"] = " ".join(_marks(group, table, cell))
+    for comparison in COMPARISONS_BY_TABLE[table]:
+        fields |= estimate_fields(comparison, cell.estimates.get(comparison))
+    return fields
+
+
+def _explanation(group: Group, table: str) -> str:
+    sentences = ["The column n counts runs." if table == "communication" else COUNTS]
+    if table == "speedup" and group.having("speedup"):
+        sentences.append(PAIRED)
+    if table.endswith("_to_target"):
+        sentences.append(HELD.format(group.records.method.in_a_row))
+    if table not in _WITHOUT_TIMES:
+        sentences.append(load_warning(group.records, (cell.name for cell in (*group.cells, *group.baselines))))
+    return " ".join(sentences).strip()
+
+
+def widening(declared: Sequence[Declaration]) -> str:
+    """Words for a title, if these comparisons' intervals are corrected."""
+    counts = " or ".join(map(str, sorted({entry.among for entry in declared} - {1})))
+    return counts and f", whose interval has a Bonferroni correction for {counts} comparisons"
+
+
+def _table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: Sequence[Column]) -> list[Table]:
+    """None without rows. A column that no row fills is left out."""
+    if not cells:
+        return []
+    leading: list[Column] = []
+    if any(cell.workers > 1 for cell in cells):
+        leading.append(("workers", lambda cell: str(cell.workers)))
+    if any(cell.hosts > 1 for cell in cells):
+        leading.append(("hosts", lambda cell: str(cell.hosts)))
+    filled = [(heading, text) for heading, text in (*leading, *columns) if any(text(cell) != NOTHING for cell in cells)]
+    marks = [_marks(group, name, cell) for cell in cells]
+    rows = []
+    for cell, letters in zip(cells, marks, strict=True):
+        mark = f" ({', '.join(letters)})" if letters else ""
+        rows.append(Row((literal(cell.label) + mark, *(text(cell) for _, text in filled))))
+    headings = ("configuration", *(heading for heading, _ in filled))
+    numeric = frozenset(range(1, len(headings)))
+    workload = workload_name(cell.configuration for cell in cells)
+    subjects = [group.title] if workload.lower() in group.title.lower() else [workload, group.title]
+    title += literal(f" ({'; '.join(filter(None, subjects))})")
+    for letter, meaning in _MARKS.items():
+        if any(letter in letters for letters in marks):
+            title += f"; ({letter}) marks {meaning}"
+    table = _with_true_levels(Table(f"{group.study}.{group.name}.{name}", title, headings, tuple(rows), numeric))
+    data = data_table([_fields(group, name, cell) for cell in cells])
+    return [replace(table, data=data, workload=workload, explanation=_explanation(group, name))]
+
+
+def baseline_words(group: Group) -> str:
+    return literal(group.baselines[0].title) if len(group.baselines) == 1 else "each row's baseline"
+
+
+def _with_baseline(group: Group, column: Column, unity: str) -> Column:
+    """A baseline's ratio to itself holds by definition, so it is no estimate."""
+    heading, text = column
+    baselines = {cell.name for cell in group.baselines if not cell.baseline}
+    return heading, lambda cell: unity if cell.name in baselines else text(cell)
+
+
+def speed_table(group: Group) -> list[Table]:
+    cells = group.having("throughput")
+    columns = [_column("steps/s", "throughput", lambda estimate: whole(estimate.value))]
+    if not group.having("speedup"):
+        columns += [_column(_INTERVAL, "throughput", interval), _count("throughput")]
+        return _table(group, "speedup", "Environment steps per second", cells, columns)
+    title = f"Speedup over {baseline_words(group)}"
+    if group.scaling == "weak":
+        title = f"Scaled speedup over {baseline_words(group)}"
+        columns.insert(0, ("envs", lambda cell: str(cell.configuration.get("environments", NOTHING))))
+    speedup, bounds = _with_interval("speedup", "speedup")
+    columns += [_with_baseline(group, speedup, "1.00"), bounds]
+    if len({cell.workers for cell in (*cells, *group.baselines)}) > 1:
+        columns.append(_with_baseline(group, _column("efficiency", "efficiency", _share), "100 %"))
+    return _table(group, "speedup", title, cells, [*columns, _count("speedup", "throughput")])
+
+
+def time_table(group: Group) -> list[Table]:
+    columns = [
+        *_with_interval("collecting", "collecting_microseconds"),
+        *_with_interval("learning", "learning_microseconds"),
+        _count("collecting_microseconds"),
+    ]
+    title = "Worker 0's microseconds per environment step, by phase"
+    return _table(group, "time", title, group.having("collecting_microseconds"), columns)
+
+
+def held_seeds(share: Measured) -> str:
+    return f"{round(share.value * share.n)} of {share.n}"
+
+
+def target_tables(group: Group) -> list[Table]:
+    """Steps and seconds have a table each, since both intervals do not fit into one."""
+    tables = []
+    held = _column("seeds that held it", "held_share", lambda share: whole(share.value * share.n))
+    for unit in ("steps", "seconds"):
+        cells = group.having(f"held_{unit}")
+        for target in dict.fromkeys(cell.target for cell in cells):
+            title = f"Median {unit} until a return of {target:g} is held"
+            columns = [*_with_interval(unit, f"held_{unit}"), held, _count(f"held_{unit}")]
+            aiming = [cell for cell in cells if cell.target == target]
+            tables += _table(group, f"{unit}_to_target", title, aiming, columns)
+    return tables
+
+
+def final_tables(group: Group) -> list[Table]:
+    tables = []
+    for quantity in ("return", "error"):
+        name = f"last_{quantity}"
+        title = f"Mean final {quantity}"
+        if group.having(f"{name}_gain"):
+            title += f", and its difference from {baseline_words(group)}"
+            title += widening([entry for entry in group.declared if entry.id == f"{group.study}.{name}_gain"])
+        columns = [*_with_interval(quantity, name), *_with_interval("difference", f"{name}_gain"), _count(name)]
+        tables += _table(group, f"final_{quantity}", title, group.having(name), columns)
+    return tables
+
+
+def communicating(group: Group) -> list[Cell]:
+    return group.having(*(f"{kind}_bytes" for kind in TRAFFIC_KINDS))
+
+
+def communication_table(group: Group) -> list[Table]:
+    columns = [
+        _column(f"{kind} (kB)", f"{kind}_bytes", lambda estimate: number(estimate.value / 1e3))
+        for kind in TRAFFIC_KINDS
+    ]
+    columns += [_column(f"{time} (% of time)", f"{time}_share", _share) for time in ("transfer", "waiting")]
+    columns.append(("n", lambda cell: str(len(cell.runs))))
+    title = "What worker 0 sends and receives per training iteration, and the share of its time that this takes"
+    return _table(group, "communication", title, communicating(group), columns)
+
+
+def transfer_table(group: Group) -> list[Table]:
+    columns = [
+        _column(f"{kind} (ms)", f"{kind}_milliseconds", lambda estimate: f"{estimate.value:,.3f}")
+        for kind in TRAFFIC_KINDS
+    ]
+    columns += [_column("share", "transfer_share", _share), _column(_INTERVAL, "transfer_share", percent_interval)]
+    columns.append(("n", lambda cell: str(len(cell.runs))))
+    title = "Worker 0's transfer time per training iteration, and its share of that worker's time"
+    return _table(group, "transfer", title, communicating(group), columns)
+
+
+def comparison_table(records: RecordSet, study: str, title: str, estimates: Sequence[Measured]) -> Table:
+    """Of one of the study's own comparisons."""
+    rows = []
+    fields = []
+    for estimate in estimates:
+        subject = literal(estimate.subject.removeprefix(f"{study}."))
+        if estimate.oversubscribed:
+            subject += " (oversubscribed)"
+        baseline = literal(estimate.baseline.removeprefix(f"{study}.")) or NOTHING
+        rows.append(Row((subject, baseline, number(estimate.value), interval(estimate), str(estimate.n))))
+        sides = {"configuration": plain(subject), "baseline": plain(baseline)}
+        fields.append(sides | estimate_fields("estimate", estimate))
+    runs = [run for estimate in estimates for run in records.runs[estimate.subject].values()]
+    if workload := workload_name(run.get("configuration", {}) for run in runs):
+        title += f" ({literal(workload)})"
+    columns = ("configuration", "baseline", "estimate", _INTERVAL, "n")
+    table = Table(estimates[0].comparison, title, columns, tuple(rows), frozenset({2, 3, 4}))
+    table = replace(_with_true_levels(table), data=data_table(fields), workload=workload, explanation=COUNTS)
+    return table if any(estimate.baseline for estimate in estimates) else table.without("baseline")

@@ -1,0 +1,86 @@
+"""Tables with a row for each parallel mode: speedup, communication, and time to a held target."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+from functools import partial
+
+from experiments.criteria.quantities import communication_share as communication_share
+from plots.records import Record, RecordSet
+from plots.render.blocks import Row, Table
+from plots.render.formats import NOTHING, interval, number, percent, size, whole
+from plots.render.text import literal
+from plots.verdicts.rules import Rules, final_return, steps_per_second
+from prl.records import held_from
+from prl.statistics import Estimate, bootstrap, median
+
+# A row's labels and the configurations that it needs. Its figures are made from their names.
+Entry = tuple[Sequence[str], list[str]]
+Figures = Callable[..., Sequence[str]]
+
+COMMUNICATION = "weights|trajectories|gradients|transfer|waiting"
+CONVERGENCE = "steps/s|seeds that hold it|steps|95 % interval|seconds|95 % interval|final return"
+
+
+def mode_table(rules: Rules, name: str, title: str, columns: str, entries: Sequence[Entry], figures: Figures) -> Table:
+    heads, rows = (*columns.split("|"), "n"), []
+    for labels, cells in entries:
+        if why := rules.why_not(cells):
+            rows.append(Row((*labels, *[NOTHING] * (len(heads) - len(labels) - 1), str(why)), measured=False))
+            continue
+        last = labels[-1] + (" (more workers than cores)" if rules.oversubscribed(cells[0]) else "")
+        rows.append(Row((*labels[:-1], last, *figures(rules, *cells), str(len(rules.seeds(cells[0]))))))
+    return Table(name, title, heads, tuple(rows), frozenset(range(len(entries[0][0]), len(heads))))
+
+
+def setting_sentence(records: RecordSet, cell: str) -> str:
+    """Names the preset of a configuration, and the sizes with which the plan overrides it. Empty without runs."""
+    if cell not in records.runs:
+        return ""
+    options = dict(records.plan["cells"][cell]["options"])
+    sizes = " ".join(f"--{key} {options[key]}" for key in ("envs", "steps-per-round", "minibatch") if key in options)
+    overrides = f" and `{sizes}`" if sizes else ""
+    return f"On {literal(options['env'])}, the runs have preset `{options['preset']}`{overrides}."
+
+
+def with_interval(estimate: Estimate | None) -> tuple[str, str]:
+    return (NOTHING, NOTHING) if estimate is None else (number(estimate.value), interval(estimate))
+
+
+def declared_speedup(rules: Rules, cell: str, serial: str) -> tuple[str, str]:
+    """From the study's comparison `speedup`."""
+    if cell == serial:
+        return "1", NOTHING
+    return with_interval(rules.estimates.of(f"{rules.estimates.prefix}speedup", cell, serial))
+
+
+def speedup(rules: Rules, cell: str, serial: str) -> tuple[str, str]:
+    """For a study that declares no comparisons. Its figure is neither checked nor exported."""
+    return ("1", NOTHING) if cell == serial else with_interval(rules.paired(cell, serial, steps_per_second))
+
+
+def round_bytes(purpose: str, record: Record) -> float:
+    return float(record["communication"][purpose]["bytes"] / record["counts"]["rounds"])
+
+
+def communication(rules: Rules, cell: str) -> list[str]:
+    purposes, times = ("weights", "trajectories", "gradients"), ("transfer_seconds", "waiting_seconds")
+    return [
+        *(size(rules.estimate(cell, partial(round_bytes, purpose)).value) for purpose in purposes),
+        *(percent(rules.estimate(cell, partial(communication_share, time)).value) for time in times),
+    ]
+
+
+def convergence(target: float, rules: Rules, cell: str) -> list[str]:
+    steps, seconds = (
+        rules.values(cell, partial(held_from, threshold=target, in_a_row=rules.method.in_a_row, axis=axis))
+        for axis in ("steps", "seconds")
+    )
+    return [
+        whole(rules.estimate(cell, steps_per_second).value),
+        f"{sum(map(math.isfinite, steps))}/{len(steps)}",
+        *with_interval(bootstrap([steps], median, positive=True)),
+        *with_interval(bootstrap([seconds], median, positive=True)),
+        whole(rules.mean(cell, final_return).value),
+    ]

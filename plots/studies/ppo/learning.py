@@ -1,0 +1,103 @@
+"""Learning curves, steps to a threshold and final returns. A replicate is a seed."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+import numpy as np
+
+from plots.estimates.estimates import Estimates
+from plots.records import Record, RecordSet
+from plots.verdicts import judge_effect as judge_effect
+from plots.verdicts.rules import Curve, steps_to
+from prl.records import held_from as held_from
+from prl.statistics import Estimate, bootstrap, interquartile_mean
+
+HELD = 0
+
+
+@dataclass(frozen=True)
+class Crossing:
+    """Steps until a return is touched or held: median over seeds, infinity where a seed never does."""
+
+    steps: Estimate
+    reached: int
+    budget: int
+
+
+def evaluations(record: Record) -> list[tuple[int, float]]:
+    """(steps, mean return) of every evaluation of the run."""
+    points = record["curve"]
+    return [(p["steps"], p["evaluation_return"]) for p in points if p.get("evaluation_return") is not None]
+
+
+def budget(record: Record) -> int:
+    return int(record["counts"]["environment_steps"])
+
+
+class Learning:
+    """The learning cells; named in full."""
+
+    def __init__(self, records: RecordSet):
+        self._records = self.records = records
+        self.estimates = Estimates(records)
+
+    def seeds(self, cell: str) -> list[Record]:
+        return list(self._records.runs.get(cell, {}).values())
+
+    @property
+    def optimum(self) -> dict[str, float] | None:
+        """Pendulum-v1's best possible `mean_return`, and its `error`."""
+        return self._records.optimum["extrapolated"] if self._records.optimum else None
+
+    def why_missing(self, cell: str) -> str:
+        return self._records.missing.get(cell, "no such configuration in these records")
+
+    def crossing(self, cell: str, threshold: float, in_a_row: int = 1) -> Crossing:
+        """By default the first touch; `in_a_row` HELD takes the records' method."""
+        runs = self.seeds(cell)
+        steps = [steps_to(record, threshold, in_a_row or self._records.method.in_a_row) for record in runs]
+        arguments = {"in_a_row": in_a_row} if in_a_row else {}
+        median_steps = self.estimates.of("ppo.steps_to_target", cell, target=threshold, **arguments)
+        if median_steps is None:
+            raise ValueError(f"{cell} has no runs")
+        return Crossing(
+            steps=median_steps,
+            reached=sum(math.isfinite(value) for value in steps),
+            budget=min(budget(record) for record in runs),
+        )
+
+    def steps_range(self, cell: str, threshold: float) -> tuple[float, float]:
+        """The steps until the threshold is held, of the quickest seed and of the slowest."""
+        steps = [steps_to(record, threshold, self._records.method.in_a_row) for record in self.seeds(cell)]
+        return min(steps), max(steps)
+
+    def restricted_steps(self, cell: str, threshold: float, in_a_row: int = 1) -> list[float]:
+        """Steps to the threshold as crossing() counts them, the whole budget for a seed that never gets there."""
+        in_a_row = in_a_row or self._records.method.in_a_row
+        return [min(steps_to(record, threshold, in_a_row), float(budget(record))) for record in self.seeds(cell)]
+
+    def final_returns(self, cell: str) -> list[float]:
+        """Mean return of each seed's final evaluation."""
+        return [float(record["final_evaluation"]["mean"]) for record in self.seeds(cell)]
+
+    def final_return(self, cell: str) -> Estimate:
+        return self.estimates.of("ppo.final_return", cell) or Estimate(math.nan, math.nan, math.nan, 0)
+
+    def final_episodes(self, cell: str) -> int:
+        return sum(int(record["final_evaluation"]["episodes"]) for record in self.seeds(cell))
+
+    def curve(self, cell: str) -> Curve | None:
+        """At the evaluations that all seeds have."""
+        runs = [dict(evaluations(record)) for record in self.seeds(cell)]
+        if not runs:
+            return None
+        steps = sorted(set.intersection(*(set(run) for run in runs)))
+        points = [bootstrap([[run[at] for run in runs]], interquartile_mean) for at in steps]
+        return Curve(
+            steps=np.array(steps, float),
+            value=np.array([point.value for point in points]),
+            low=np.array([point.low for point in points]),
+            high=np.array([point.high for point in points]),
+        )

@@ -1,0 +1,144 @@
+"""Speeds, speedups and communication from the records of the timing cells. A replicate is a process launch."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+
+import numpy as np
+
+from plots.estimates.estimates import Estimates
+from plots.estimates.measured import Measured
+from plots.estimates.pairing import pairs_of, ratio_in_pairs
+from plots.records import Record, RecordSet
+from prl.statistics import Estimate
+
+POLICY_PURPOSES = ("weights", "trajectories")
+ALL_PURPOSES = ("weights", "trajectories", "gradients", "control")
+
+
+@dataclass(frozen=True)
+class Phases:
+    """Seconds of one round on rank 0, averaged over a launch's counted rounds."""
+
+    collect: float  # acting and stepping, step cost included
+    transfer: float
+    wait: float
+    learn: float
+
+    @property
+    def total(self) -> float:
+        return self.collect + self.transfer + self.wait + self.learn
+
+
+def rounds_of(record: Record) -> int:
+    """In a long run an element of seconds.rounds is the sum of several."""
+    return int(record.get("counts", {}).get("rounds", len(record["seconds"]["rounds"])))
+
+
+def round_seconds(record: Record) -> float:
+    """Mean seconds of a counted round."""
+    return float(np.sum([sample["total"] for sample in record["seconds"]["rounds"]])) / rounds_of(record)
+
+
+def rate(record: Record) -> float:
+    """Environment steps per second of the counted rounds."""
+    return float(record["steps_per_second"])
+
+
+def learning_share(record: Record) -> float:
+    """Of the counted rounds: what rollout workers cannot divide."""
+    return float(np.sum([sample["learn"] for sample in record["seconds"]["rounds"]])) / rounds_of(record) / round_seconds(record)
+
+
+def per_round(record: Record, purpose: str, key: str) -> float:
+    """`key`: bytes, messages, transfer_seconds or waiting_seconds."""
+    return float(record["communication"][purpose][key]) / rounds_of(record)
+
+
+def share(record: Record, purposes: Iterable[str], key: str = "transfer_seconds") -> float:
+    """Part of the round that rank 0 spends on communication of these purposes."""
+    return sum(per_round(record, purpose, key) for purpose in purposes) / round_seconds(record)
+
+
+def phases(record: Record) -> Phases:
+    """Gradients cross while learning, and with them the statistics (control) that their holders share; what a central
+    learner exchanges crosses while collecting."""
+    samples = record["seconds"]["rounds"]
+    collect, learn = (float(np.sum([sample[key] for sample in samples])) / rounds_of(record) for key in ("collect", "learn"))
+    transfer = {purpose: per_round(record, purpose, "transfer_seconds") for purpose in ALL_PURPOSES}
+    waiting = {purpose: per_round(record, purpose, "waiting_seconds") for purpose in ALL_PURPOSES}
+    learning = transfer["gradients"] + waiting["gradients"]
+    if learning > 0:
+        learning += transfer["control"] + waiting["control"]
+    collecting = sum(transfer.values()) + sum(waiting.values()) - learning
+    return Phases(
+        collect=max(0.0, collect - collecting),
+        transfer=sum(transfer.values()),
+        wait=sum(waiting.values()),
+        learn=max(0.0, learn - learning),
+    )
+
+
+class Timing:
+    """The timing cells of one regime; cells are named without it."""
+
+    def __init__(self, records: RecordSet, regime: str):
+        self._records, self.regime, self.method = records, regime, records.method
+        self.estimates = Estimates(records, f"{regime}.")
+
+    def launches(self, cell: str) -> dict[int, Record]:
+        return self._records.runs.get(f"{self.regime}.{cell}", {})
+
+    def exists(self, cell: str) -> bool:
+        """Whether the cell is defined in this regime."""
+        return self._records.cell(f"{self.regime}.{cell}") is not None
+
+    def why_missing(self, cell: str) -> str:
+        return self._records.missing.get(f"{self.regime}.{cell}", "no such configuration in these records")
+
+    def workers(self, cell: str) -> int:
+        definition = self._records.cell(f"{self.regime}.{cell}")
+        assert definition is not None
+        return int(definition["workers"])
+
+    def hosts(self, cell: str) -> int:
+        """How many real hosts its ranks span."""
+        return int((self._records.cell(f"{self.regime}.{cell}") or {}).get("hosts", 1))
+
+    def oversubscribed(self, cell: str) -> bool:
+        """More workers than usable cores, all of which want one. Workers that wait do not, unless they learn."""
+        definition = self._records.cell(f"{self.regime}.{cell}")
+        assert definition is not None
+        wanting = self.regime != "wait" or definition["agreement"] != "none"
+        processes = int(definition["workers"])
+        if cell.startswith(("torch-parallel", "torch-ray-vector")):
+            processes += 1  # the main process, which chooses every action
+        if self.hosts(cell) > 1 and any(run.get("oversubscribed") for run in self.launches(cell).values()):
+            return True  # one host may be short of cores although all together are not
+        return wanting and processes > (definition.get("cores_of_hosts") or self._records.usable_cores)
+
+    def speed(self, cell: str) -> Measured | None:
+        return self.estimates.of("ppo.speed", cell)
+
+    def speedup(self, cell: str) -> Measured | None:
+        """Over the single process of the same program."""
+        return self.estimates.of("ppo.speedup", cell)
+
+    def estimate(self, cell: str, quantity: Callable[[Record], float]) -> Estimate:
+        """Over launches. The cell must have some."""
+        return self.method.estimate([quantity(record) for record in self.launches(cell).values()])
+
+    def typical(self, cell: str, quantity: Callable[[Record], float]) -> float:
+        return self.estimate(cell, quantity).value
+
+    def mean(self, cell: str, quantity: Callable[[Record], float]) -> float:
+        return float(np.mean([quantity(record) for record in self.launches(cell).values()]))
+
+    def pairs(self, cell: str, other: str) -> list[tuple[Record, Record]]:
+        """Launches of both that ran in the same launch round."""
+        return pairs_of(self.launches(cell), self.launches(other))
+
+    def rate_ratio(self, cell: str, other: str) -> Estimate | None:
+        """Steps per second of `cell` over those of `other`: against the serial cell, the speedup."""
+        return ratio_in_pairs(self.method, self.launches(cell), self.launches(other), rate)

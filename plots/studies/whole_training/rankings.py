@@ -1,0 +1,134 @@
+"""The workloads of the first page, each with the speedups of its parallel modes and the fastest of them."""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from experiments.criteria.definitions import FOLDER
+from experiments.planning.study import study_named
+from plots.estimates.estimates import Estimates
+from plots.estimates.fastest import fastest
+from plots.estimates.measured import Measured
+from plots.records import RecordSet
+from plots.render.text import literal
+
+_WHOLE_TRAINING = "whole_training"
+
+
+@dataclass(frozen=True)
+class Ranking:
+    """Configurations are named in full."""
+
+    workload: str
+    description: str  # the workload with its setting
+    study: str
+    comparison: str
+    baseline: str
+    labels: dict[str, str]  # by configuration, the simplest mode first; each begins with its number of workers
+    against: str = "serial"
+    speedups: dict[str, Measured] = field(default_factory=dict)
+    chosen: str = ""  # the one with the highest speedup among those that nobody beats
+    fastest: tuple[str, ...] = ()  # all that nobody beats, the chosen one first; none unless the baseline is beaten
+    has_winner: bool = False  # the chosen one beats each rival
+
+    @property
+    def whole_training(self) -> bool:
+        return self.study == _WHOLE_TRAINING
+
+    @property
+    def simplest_and_chosen(self) -> list[str]:
+        return [next(iter(self.speedups)), self.chosen] if self.speedups else []
+
+    @property
+    def selection(self) -> list[str]:
+        """The fastest configurations, and every other mode with its most workers, which keeps a figure small."""
+        most_workers = {self.labels[cell].partition(" ")[2]: cell for cell in self.speedups}
+        shown = {*most_workers.values(), self.chosen, *self.fastest}
+        return [cell for cell in self.speedups if cell in shown]
+
+
+def stated_entries(kind: str) -> list[dict[str, Any]]:
+    """The situations or the workloads of experiments/what_pays.toml."""
+    return list(tomllib.loads((FOLDER / "what_pays.toml").read_text(encoding="utf-8"))[kind])
+
+
+def stated_modes(records: RecordSet, ways: list[dict[str, Any]]) -> Iterator[tuple[str, str, dict[str, Any]]]:
+    """Each way's configuration and label, for every worker count that was measured."""
+    counts = sorted({int(end) for name in records.runs if (end := name.rpartition("-")[2]).isdigit()} - {1})
+    for entry in ways:
+        for workers in counts if "{workers}" in entry["cell"] else [0]:
+            yield entry["cell"].format(workers=workers), entry["label"].format(workers=workers), entry
+
+
+def minibatch_text(records: RecordSet, cell: str) -> str:
+    """Words to append to a setting; empty where the records name no minibatch."""
+    for record in records.runs.get(cell, {}).values():
+        if minibatch := record.get("configuration", {}).get("hyperparameters", {}).get("minibatch"):
+            return f" with minibatches of {literal(minibatch)}"
+    return ""
+
+
+def _ranked(records: RecordSet, ranking: Ranking) -> Ranking:
+    estimates = Estimates(records)
+    choice = fastest(estimates, ranking.comparison)
+    if choice is None:
+        return ranking
+    chosen = choice.speedup.subject
+    speedups = {cell: speedup for cell in ranking.labels if (speedup := estimates.of(ranking.comparison, cell))}
+    speedups.setdefault(chosen, choice.speedup)
+    ranking = replace(ranking, speedups=speedups, chosen=chosen)
+    if choice.speedup.oversubscribed or choice.speedup.faults or not choice.qualified:
+        return ranking
+    named = tuple(cell for cell in choice.named if cell in speedups)
+    return replace(ranking, fastest=named, has_winner=choice.winner == chosen)
+
+
+def short_timing(records: RecordSet, stated: dict[str, Any]) -> Ranking:
+    """Of a workload of experiments/what_pays.toml."""
+    description = stated["when"]
+    if stated["against"] == "serial":
+        description += f", first rounds{minibatch_text(records, stated['base'])}"
+    ranking = Ranking(
+        workload=stated["when"].partition(",")[0],
+        description=description,
+        study=stated["study"],
+        comparison=stated["fastest"],
+        baseline=stated["base"],
+        labels={cell: label for cell, label, _ in stated_modes(records, stated["ways"])},
+        against=stated["against"],
+    )
+    return _ranked(records, ranking)
+
+
+def whole_trainings(records: RecordSet) -> list[Ranking]:
+    """The worker counts are the plan's, since they depend on the machine that ran it."""
+    parameters = study_named(_WHOLE_TRAINING).experiment("whole_training.speedup").parameters
+    rankings = []
+    for group, workload in parameters["workloads"].items():
+        prefix = f"{_WHOLE_TRAINING}.{group}-"
+        planned = [cell for name, cell in records.plan["cells"].items() if name.startswith(prefix)]
+        labels = {}
+        for mode, label in parameters["modes"].items():
+            for workers in sorted({cell["workers"] for cell in planned} - {1}):
+                labels[f"{prefix}{mode}-{workers}"] = f"{workers} {label}"
+        ranking = Ranking(
+            workload=workload,
+            description=f"{workload}, whole PPO training",
+            study=_WHOLE_TRAINING,
+            comparison=f"{_WHOLE_TRAINING}.speedup_{group}",
+            baseline=f"{prefix}serial",
+            labels=labels,
+        )
+        rankings.append(_ranked(records, ranking))
+    return rankings
+
+
+def headline_rankings(records: RecordSet) -> list[Ranking]:
+    """Whole trainings, or the timings of the first rounds for records that have none."""
+    rankings = whole_trainings(records)
+    if any(ranking.speedups for ranking in rankings):
+        return rankings
+    return [short_timing(records, stated) for stated in stated_entries("workload") if stated["against"] == "serial"]

@@ -1,0 +1,148 @@
+"""All that a report is made from: records, studies, and the verdict on every claim."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from pathlib import Path
+
+from experiments.criteria.definitions import REGIME_NAMES, Experiment
+from experiments.criteria.documents import Documents, load_documents
+from experiments.freeze import tested_claims
+from experiments.planning.study import Study, load_studies
+from plots.estimates.estimates import FinalRecords
+from plots.estimates.export import declared_estimates
+from plots.estimates.measured import FAILED_CHECK, Measured
+from plots.estimates.reading import comparisons_read
+from plots.records import RecordSet, load_records
+from plots.records.lazy_record import read_lazily
+from plots.render.text import literal
+from plots.studies import StoredStudy, section_of
+from plots.studies.ppo.claims import not_measured
+from plots.verdicts import NOT_RECORDED, Kind, Verdict, emulated, not_judged
+from plots.verdicts.evidence import Judged
+
+_STRICTER = "our threshold missed"
+_MOST_RUNS = 1000
+
+
+@dataclass(frozen=True)
+class Material:
+    records: RecordSet
+    documents: Documents
+    experiments: dict[str, Experiment]
+    claims: list[Judged]
+    studies: tuple[Study, ...]
+    only: tuple[str, ...] = ()  # the names of its studies, if it has only chosen ones
+    read: dict[str, set[str]] | None = None  # by study, the ids of the comparisons that its judge has read
+
+    @cached_property
+    def tested(self) -> set[str]:
+        """Claims that these records test under a frozen criterion, on unseen seeds."""
+        run = {claim.id for claim in self.claims if claim.verdict.kind is not Kind.NOT_RUN}
+        tested = run & tested_claims(self.experiments, self.records.profile, read=self.read)
+        if not self.records.stale:
+            return tested
+        # A claim rests on stale records if anything about it changes without them.
+        current = self.records.without_stale()
+        studies = [study for study in self.studies if tested & study.by_id.keys()]
+        again = [claim for study in studies for claim in judge_study(study, self.documents, current)]
+        return tested & {claim.id for claim in again if claim in self.claims}
+
+    @cached_property
+    def estimates(self) -> list[Measured]:
+        """The declared ones, and those that the claims derive from several configurations."""
+        by_id = {estimate.id: estimate for estimate in declared_estimates(self.records, self.only)}
+        for claim in self.claims:
+            for evidence in claim.evidence:
+                estimate = getattr(evidence.bounds, "estimate", None)
+                if isinstance(estimate, Measured) and estimate.id:
+                    by_id.setdefault(estimate.id, estimate.scaled(1 / estimate.factor))
+        return list(by_id.values())
+
+    def study_of(self, experiment: str) -> Study:
+        return next(study for study in self.studies if experiment in study.by_id)
+
+
+def fair_verdict(claim: Judged, experiment: Experiment) -> Judged:
+    """Only a fair test refutes. One of another system, or with a threshold that the document never names, does not."""
+    why, kind = experiment.parameters.get("not_comparable"), claim.verdict.kind
+    if why and kind is not Kind.NOT_RUN:
+        verdict = Verdict(Kind.NOT_COMPARABLE, why)
+    elif experiment.parameters.get("stricter_than_claim"):
+        verdict = claim.verdict
+        if kind is Kind.REFUTED:
+            verdict = Verdict(Kind.INCONCLUSIVE, _STRICTER, open_cells=verdict.open_cells)
+    else:
+        return claim
+    outcomes = {Kind.CONFIRMED: not_judged("criterion met"), Kind.REFUTED: not_judged("criterion missed")}
+    evidence = tuple(replace(one, verdict=outcomes.get(one.verdict.kind, one.verdict)) for one in claim.evidence)
+    return replace(claim, verdict=verdict, evidence=evidence)
+
+
+def _marked(claim: Judged, experiment: Experiment) -> Judged:
+    added_cost = any(REGIME_NAMES[regime] in claim.decided_by for regime in ("busy", "wait"))
+    return (
+        replace(claim, verdict=emulated(claim.verdict))
+        if added_cost or experiment.parameters.get("emulated")
+        else claim
+    )
+
+
+def what_would_settle(claim: Judged) -> str:
+    """Empty unless it is inconclusive."""
+    if claim.verdict.kind is not Kind.INCONCLUSIVE:
+        return ""
+    if FAILED_CHECK in claim.verdict.reason or NOT_RECORDED in claim.verdict.reason:
+        return "only a new measurement could settle it"
+    runs = claim.verdict.runs_to_settle or max((one.verdict.runs_to_settle for one in claim.evidence), default=0.0)
+    if runs > _MOST_RUNS:
+        return f"the figure is so near its threshold that over {_MOST_RUNS:,} runs would be needed"
+    if runs:
+        return f"about {float(f'{math.ceil(runs):.2g}'):.0f} runs are predicted to settle it"
+    if claim.verdict.reason == _STRICTER:
+        return "only a threshold from the document could settle it"
+    return "the runs of profile full could settle it"
+
+
+def judge_study(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
+    claims = section_of(study).judge(study, documents, records.as_measured(study.name))
+    return [_marked(fair_verdict(claim, study.experiment(claim.id)), study.experiment(claim.id)) for claim in claims]
+
+
+def _studies(records: RecordSet) -> list[Study]:
+    """Those of the tree, and then those that the plan brings along."""
+    stored = records.plan.get("studies", {})
+    studies = [study for study in load_studies() if study.name not in stored]
+    for name, entry in stored.items():
+        if not re.fullmatch(r"[\w-]+", name):
+            raise ValueError(f"plan.json: {name!r} cannot be a study's name, since files are named after it")
+        title = entry.get("title", name)
+        studies.append(StoredStudy(name, title, len(studies), amounts={}, cells=(), experiments=(), tables=()))
+    return studies
+
+
+def gather(folder: Path, only: Sequence[str] = ()) -> Material:
+    """Raises RecordError for missing, torn or foreign records.
+
+    With `only`, it has only the studies of these names. Records are then read on first use, from an unpacked folder.
+    """
+    records = load_records(folder, read_lazily) if only else load_records(folder)
+    only = only or records.plan.get("only_studies", ())
+    documents = load_documents()
+    studies = tuple(study for study in _studies(records) if not only or study.name in only)
+    # These reasons are programs' error messages, and end up in many tables.
+    records = replace(records, missing={cell: literal(why) for cell, why in records.missing.items()})
+    records = FinalRecords(**vars(records))
+    experiments = {name: experiment for study in studies for name, experiment in study.by_id.items()}
+    claims = []
+    read = {}
+    for study in studies:
+        with comparisons_read() as read[study.name]:
+            claims += judge_study(study, documents, records)
+    claims += not_measured(experiments, documents, claims)
+    claims.sort(key=lambda claim: claim.id)
+    return Material(records, documents, experiments, claims, studies, tuple(only), read)
