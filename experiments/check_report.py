@@ -14,7 +14,7 @@ import sys
 from html.parser import HTMLParser
 from pathlib import Path
 
-from experiments.planning.study import load_studies
+from experiments.planning.study import Study, load_studies
 
 ROOT = Path(__file__).resolve().parent.parent
 
@@ -51,23 +51,41 @@ def measured_rows_markdown(text: str) -> dict[str, int]:
     return rows
 
 
+def _last_column(folder: Path, table: str) -> list[str]:
+    """The last column of the table's CSV files, in which a row that was not run gives its reason."""
+    column = []
+    for path in [*folder.glob(f"tables/*/{table}.csv"), *folder.glob(f"tables/*/{table}-[0-9]*.csv")]:
+        with path.open(encoding="utf-8", newline="") as file:
+            column += [row[-1] for row in list(csv.reader(file))[1:]]
+    return column
+
+
 def _left_out_by_profile(folder: Path, table: str) -> bool:
-    """The pages omit rows that were not run, but the table's CSV file has each one's reason in its last column."""
-    path = next(folder.glob(f"tables/*/{table}.csv"), None)
-    if path is None:
-        return False
-    with path.open(encoding="utf-8", newline="") as file:
-        rows = list(csv.reader(file))[1:]
-    return bool(rows) and all(row[-1].endswith("not part of this profile") for row in rows)
+    column = _last_column(folder, table)
+    return bool(column) and all(text.endswith("not part of this profile") for text in column)
+
+
+def _is_on_its_page(study: Study, table: str) -> bool:
+    """A study's page may leave a table to its CSV file."""
+    outline = study.outline
+    if outline is None or table == outline.table or any(table in fold.shows for fold in outline.folds):
+        return True
+    return study.standard and table.startswith(f"{study.name}.") and table.count(".") > 1 and not outline.omitted(table)
 
 
 def missing(folder: Path, profile: str = "default") -> list[str]:
     """What the report in `folder` lacks, one line each."""
-    tables = [table for study in load_studies() if profile not in study.on_request_in for table in study.tables]
+    studies = [study for study in load_studies() if profile not in study.on_request_in]
+    tables = [table for study in studies for table in study.tables]
+    on_pages = {table for study in studies for table in study.tables if _is_on_its_page(study, table)}
     # The smoke profile exists to try every table.
     if profile != "smoke":
         tables = [table for table in tables if not _left_out_by_profile(folder, table)]
     found = []
+    for table in tables:
+        if table not in on_pages and all("not run" in text for text in _last_column(folder, table)):
+            found.append(f"{folder / 'tables'} has no measured row of table {table}")
+    tables = [table for table in tables if table in on_pages]
     for name, count in (("report.md", measured_rows_markdown), ("report.html", measured_rows_html)):
         path = folder / name
         if not path.is_file():

@@ -70,7 +70,7 @@ MOVED = {
     "plots.exchanges": "plots.studies.simulated_scaling.exchanges",
     "plots.formats": "plots.render.formats",
     "plots.host_column": "plots.tables.host_column",
-    "plots.hosts": "plots.studies.hosts.crossing",
+    "plots.hosts": "plots.studies.hosts.link",
     "plots.html": "plots.render.html",
     "plots.lazy_record": "plots.records.lazy_record",
     "plots.learning": "plots.studies.ppo.learning",

@@ -36,7 +36,7 @@ from plots.pages.run import run_page
 from plots.pages.stale import stale_blocks, stale_text
 from plots.pages.study import StudyPage, build_page, commands_table
 from plots.render.blocks import Block, Figure, Paragraph, Table
-from plots.render.data import render_csv
+from plots.render.data import table_csv
 from plots.figures.drawing import figure_options
 from plots.render.files import Files, figure_and_table_files, page_files, write_files
 from plots.render.formats import NOTHING
@@ -90,7 +90,7 @@ def _study_files(material: Material, pages: dict[str, StudyPage], latex: bool) -
         path = f"studies/{study.name}"
         files |= page_files(path, study.title, _with_warning(material, pages[study.name].shown))
         files |= figure_and_table_files(path, pages[study.name].exported, latex, void)
-        files[f"tables/{study.name}/commands.csv"] = render_csv(commands_table(material, study))
+        files[f"tables/{study.name}/commands.csv"] = table_csv(commands_table(material, study))
     return files
 
 

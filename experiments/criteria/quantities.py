@@ -38,6 +38,15 @@ def _holds_target(record: Record, target: float, in_a_row: int) -> float:
     return float(math.isfinite(_steps_to_target(record, target, in_a_row)))
 
 
+def _ends_at_target(record: Record, target: float) -> float:
+    return float(_final_return(record) >= target)
+
+
+def _updates(record: Record) -> float:
+    """The gradient steps of all learners together."""
+    return float(record["counts"]["updates"])
+
+
 def _seconds_to_target(record: Record, target: float, in_a_row: int) -> float:
     return held_from(record, target, in_a_row, "seconds")
 
@@ -194,6 +203,8 @@ QUANTITIES: dict[str, Function] = {
     "steps_to_target": _steps_to_target,
     "restricted_steps_to_target": _restricted_steps_to_target,
     "holds_target": _holds_target,
+    "ends_at_target": _ends_at_target,
+    "updates": _updates,
     "seconds_to_target": _seconds_to_target,
     "last_return": _last_return,
     "last_error": itemgetter("error"),

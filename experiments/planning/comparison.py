@@ -18,7 +18,7 @@ from experiments.criteria.quantities import BOUNDS, QUANTITIES
 from experiments.planning.configuration import fill
 
 # The first of each is the default.
-ESTIMATORS_WITHOUT_BASELINE = ("typical", "mean", "median", "interquartile_mean", "share")
+ESTIMATORS_WITHOUT_BASELINE = ("typical", "mean", "median", "interquartile_mean", "share", "censored_median")
 ESTIMATORS_WITH_BASELINE = (
     "paired_ratio",
     "of_pairs",
@@ -76,7 +76,7 @@ class Declaration:
     def baselines_of(self, subject: str) -> list[str]:
         """None if it is not one of the subjects, and one empty name if the comparison has no baseline."""
         for pattern in self.subjects:
-            if found := _match(pattern, subject):
+            if found := match(pattern, subject):
                 baselines = [fill(name, found.groupdict()) for name in self.baseline or ("",)]
                 return [name for name in baselines if name != subject]
         return []
@@ -84,11 +84,12 @@ class Declaration:
     def rows(self, cells: Iterable[str]) -> list[tuple[str, str]]:
         """Each subject among `cells` with each of its baselines, in the order of the declaration."""
         names = sorted(cells)
-        subjects = dict.fromkeys(name for pattern in self.subjects for name in names if _match(pattern, name))
+        subjects = dict.fromkeys(name for pattern in self.subjects for name in names if match(pattern, name))
         return [(subject, baseline) for subject in subjects for baseline in self.baselines_of(subject)]
 
 
-def _match(pattern: str, name: str) -> re.Match[str] | None:
+def match(pattern: str, name: str) -> re.Match[str] | None:
+    """Matches a configuration's name with a pattern, in which * is any text and {workers} a number."""
     return _expression(pattern).fullmatch(name)
 
 
@@ -157,8 +158,13 @@ def _check_functions(declaration: Declaration) -> None:
         return
     if declaration.quantity not in QUANTITIES:
         raise _unknown_name("quantity", declaration.quantity, QUANTITIES)
-    if declaration.estimator == "share" and declaration.quantity != "holds_target":
+    if declaration.estimator == "share" and declaration.quantity not in ("holds_target", "ends_at_target"):
         raise ValueError("the estimator share needs a quantity that is 0 or 1, such as holds_target")
+    if declaration.estimator == "censored_median" and declaration.quantity not in (
+        "steps_to_target",
+        "seconds_to_target",
+    ):
+        raise ValueError("the estimator censored_median needs steps_to_target or seconds_to_target")
     is_speed = declaration.quantity.endswith("_per_second")
     is_duration = declaration.quantity.endswith(("_seconds", "_to_target"))
     if declaration.fastest and not (is_duration if declaration.inverse else is_speed):
@@ -225,7 +231,7 @@ def _check_names(declaration: Declaration, earlier: list[Declaration], cells: li
     if any("*" in name for name in declaration.baseline):
         raise ValueError("a baseline is named in full, without *")
     for pattern in (*declaration.subjects, *declaration.baseline):
-        if not any(_match(pattern, cell) or _match(cell, pattern) for cell in cells):
+        if not any(match(pattern, cell) or match(cell, pattern) for cell in cells):
             raise _unknown_name("configuration", pattern, cells)
     for other in earlier:
         if other.id != declaration.id:

@@ -1,7 +1,7 @@
 """Studies: sections of the report that bring along all that is their own, cells, amounts, experiments and tables.
 
-A study is a TOML file (docs/writing-a-study.md has its form). One in studies/ may have a module plots/studies/NAME.py; any
-other gets the standard page. Its cells are options of `prl train`, or of another program that leaves a record: a command of
+A study is a TOML file (docs/writing-a-study.md has its form). One in studies/ may have a [page] and a module
+plots/studies/NAME.py; any other gets the standard page. Its cells are options of `prl train`, or of another program that leaves a record: a command of
 the runner, a program beside it, or a Python module of this repository.
 """
 
@@ -26,9 +26,11 @@ from experiments.criteria.definitions import Experiment, experiment_of
 from experiments.running.freshness import digest_of_sources
 from experiments.running.inputs import Inputs
 from experiments.planning.runs import Comparison, Run, Stage, interleave, planned_run
+from experiments.planning.page import Outline, outline_of
 from experiments.planning.profile import Profile, load_profile, profile_names
 from experiments.planning.standard_comparisons import standard_comparisons
 from experiments.planning.study_file import check_form, left_out_of, listed
+from experiments.planning.table import DeclaredTable, load_tables
 from experiments.planning.worker_counts import sweep_sizes, worker_counts
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -68,6 +70,8 @@ class Study:
     directory: Path | None = None  # where the runs of a study from outside the tree start
     hosts: tuple[Host, ...] = ()  # that its MPI cells may span
     refused: dict[str, str] = field(default_factory=dict)  # by cell: why the runner does not take its options
+    views: tuple[DeclaredTable, ...] = ()  # the tables that its file declares
+    outline: Outline | None = None
 
     def experiment(self, name: str) -> Experiment:
         return next(experiment for experiment in self.experiments if experiment.id == name)
@@ -212,6 +216,38 @@ def _groups(data: dict[str, Any], outside: bool) -> dict[str, Any]:
     }
 
 
+def _declared(
+    name: str, data: dict[str, Any], cells: tuple[StudyCell, ...], standard: bool, outside: bool
+) -> tuple[tuple[Declaration, ...], tuple[DeclaredTable, ...]]:
+    names = [cell.name for cell in cells]
+    comparisons = load_comparisons(name, data.get("comparison", []), names)
+    if outside:
+        check_design(cells)
+        for declared in comparisons:
+            if ":" in f"{declared.quantity}{declared.bound}{declared.only_if}":
+                raise ValueError(f"comparison {declared.id}: only a study in the tree can name a module:function")
+    if standard:
+        comparisons += standard_comparisons(name, cells, comparisons)
+    views = load_tables(name, data, names, {declared.id for declared in comparisons})
+    for view in views if outside else ():
+        quantities = [column.declaration.quantity for column in view.columns if column.declaration]
+        if isinstance(view.rows, str) or ":" in "".join(quantities) or any(column.function for column in view.columns):
+            raise ValueError(f"table {view.id}: only a study in the tree can name a module:function")
+    return comparisons, views
+
+
+def stored_tables(name: str, source: str) -> tuple[DeclaredTable, ...]:
+    """The tables in the text of a user's study, which a plan keeps. Raises ValueError."""
+    try:
+        data = tomllib.loads(source)
+        if "table" not in data:
+            return ()
+        check_form(data)
+        return _declared(name, data, cells_of(name, _groups(data, outside=True)), standard=True, outside=True)[1]
+    except ValueError as error:
+        raise ValueError(f"plan.json: the stored file of the study {name} is not a study in TOML: {error}") from error
+
+
 def _parse(path: Path, source: str, outside: bool) -> Study:
     data = tomllib.loads(source)
     check_form(data)
@@ -219,6 +255,8 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
     directory = (path.resolve().parent / Path(data.get("directory", "")).expanduser()).resolve() if outside else None
     if directory and not directory.is_dir():
         raise ValueError(f"directory: there is no folder {directory}")
+    if "page" in data and outside:
+        raise ValueError("only a study in the tree can have a [page]")
     if "directory" in data and not outside:
         raise ValueError("the key 'directory' is for a study that --study names")
     amounts = data.get("profiles") or {profile: {} for profile in profile_names()}
@@ -229,15 +267,8 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
     for cell in cells:
         check_placeholders(cell, amount_names)
     digest_of_sources(directory or ROOT, {pattern for cell in cells for pattern in cell.sources})
-    standard = data.get("standard", False) or not has_module(name)
-    comparisons = load_comparisons(name, data.get("comparison", []), [cell.name for cell in cells])
-    if outside:
-        check_design(cells)
-        for declared in comparisons:
-            if ":" in f"{declared.quantity}{declared.bound}{declared.only_if}":
-                raise ValueError(f"comparison {declared.id}: only a study in the tree can name a module:function")
-    if standard:
-        comparisons += standard_comparisons(name, cells, comparisons)
+    standard = data.get("standard", False) or not (has_module(name) or "page" in data)
+    comparisons, views = _declared(name, data, cells, standard, outside)
     return Study(
         name=name,
         title=data.get("title", path.stem),
@@ -257,6 +288,8 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
         path=path,
         source=source,
         directory=directory,
+        views=views,
+        outline=outline_of(data),
     )
 
 

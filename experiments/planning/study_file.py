@@ -73,11 +73,12 @@ _GROUP_KEYS = {
 _STUDY_KEYS = {
     **dict.fromkeys(("title", "question", "amounts", "directory", "left_out_for"), _TEXT),
     **dict.fromkeys(("order", "target_return"), _NUMBER),
-    **dict.fromkeys(("options", "groups", "profiles"), _TABLE),
+    **dict.fromkeys(("options", "groups", "profiles", "page"), _TABLE),
     **dict.fromkeys(("tables", "left_out"), _TEXTS),
     **dict.fromkeys(("headline", "standard"), _FLAG),
     "on_request_in": _NAMES,
     "experiment": _TABLES,
+    "table": _TABLES,
     "comparison": _either(_TABLES, _TABLE),  # load_comparisons explains a single table
 }
 _QUESTION_KEYS = {"each": _NAMES, "fastest": _NAMES, "against": _TEXT, "threshold": _NUMBER}
@@ -92,6 +93,36 @@ _ROW_KEYS = {
     "document": _list_of(_either(_TEXT, _NUMBER), "a list"),
     "baseline": _FLAG,
     "regimes": _TEXTS,
+}
+_PAGE_KEYS = {
+    **dict.fromkeys(("figure", "table"), _TEXT),
+    **dict.fromkeys(("findings", "method", "omits"), _TEXTS),
+    "fold": _TABLES,
+}
+_FOLD_KEYS = {"title": _TEXT, "text": _TEXT, "criteria": _TEXTS, "shows": _TEXTS}
+_ITEMS = _list_of(_either(_TABLE, _TEXT), "a list of tables and names")
+_TABLE_KEYS = {
+    **dict.fromkeys(("id", "title", "experiment", "prefix", "cell", "oversubscribed"), _TEXT),
+    **dict.fromkeys(("needs", "subjects"), _NAMES),
+    "target": _either(_NUMBER, _Kind("the name of a parameter", _TEXT.accepts)),
+    "rows": _either(_ITEMS, _either(_TEXT, _TABLE)),
+    "columns": _ITEMS,
+    "for_each": _TABLES,
+}
+_COLUMN_SOURCES = ("text", "comparison", "quantity", "function")
+_COLUMN_VALUES = {
+    "shows": ("value", "n", "bound", "runs", "oversubscribed"),
+    "format": ("number", "whole", "percent", "size", "seeds"),
+    "interval": ("column", "inline"),
+}
+_COLUMN_KEYS = {
+    **dict.fromkeys(
+        (*_COLUMN_SOURCES, *_COLUMN_VALUES, "heading", "estimator", "cell", "baseline", "otherwise"), _TEXT
+    ),
+    "arguments": _TABLE,
+    "digits": _Kind("a whole number from 1 to 15", lambda value: _POSITIVE.accepts(value) and value <= 15),
+    "scale": _Kind("a number above 0", lambda value: _NUMBER.accepts(value) and value > 0),
+    "numeric": _FLAG,
 }
 _SYNONYMS = dict.fromkeys(("seeds", "n_seeds", "num_seeds", "runs", "repeats", "launches"), "replicates")
 
@@ -144,7 +175,8 @@ def _check_table(place: str, table: Any, kinds: Mapping[str, _Kind], required: I
     for key in required:
         if key not in table:
             raise ValueError(f"{place}: the key '{key}' is missing")
-    check_names(f"{place}.shows", "value", listed(table.get("shows", ())), SHOWN)
+    if "replicates" in kinds:
+        check_names(f"{place}.shows", "value", listed(table.get("shows", ())), SHOWN)
     for key in ("omit_in", "on_request_in"):
         check_names(f"{place}.{key}".removeprefix("."), "profile", listed(table.get(key, ())), _PROFILES)
 
@@ -176,6 +208,23 @@ def _check_group(name: str, group: Any) -> None:
         _check_table(f"{place}.questions", question, _QUESTION_KEYS, ["against", subjects])
 
 
+def check_columns(columns: list[dict[str, Any]]) -> None:
+    if not columns:
+        raise ValueError("it has no columns")
+    for number, column in enumerate(columns, 1):
+        place = f"column {number}"
+        _check_table(place, column, _COLUMN_KEYS, ["heading"])
+        for key, values in _COLUMN_VALUES.items():
+            check_names(f"{place}.{key}", "value", listed(column.get(key, ())), values)
+        sources = sum(key in column for key in _COLUMN_SOURCES) + (column.get("shows") in ("runs", "oversubscribed"))
+        if sources != 1:
+            raise ValueError(f"{place} needs exactly one of the keys text, comparison and quantity")
+        if "quantity" not in column and (unused := {"estimator", "arguments"} & column.keys()):
+            raise ValueError(f"{place}: '{min(unused)}' needs a quantity")
+        if "baseline" in column and "comparison" not in column:
+            raise ValueError(f"{place}: 'baseline' needs a comparison")
+
+
 def check_form(study: Table) -> None:
     if "comparisons" in study:
         raise ValueError("the heading of a comparison is [[comparison]], not [[comparisons]]")
@@ -187,6 +236,11 @@ def check_form(study: Table) -> None:
         _check_table(f"profiles.{name}", amounts, kinds)
     for name, group in study.get("groups", {}).items():
         _check_group(name, group)
+    for table in study.get("table", ()):
+        _check_table("table", table, _TABLE_KEYS, ["id", "title", "rows", "columns"])
+    _check_table("page", study.get("page", {}), _PAGE_KEYS)
+    for fold in study.get("page", {}).get("fold", ()):
+        _check_table("page.fold", fold, _FOLD_KEYS, ["title"])
     for experiment in study.get("experiment", ()):
         _check_table("experiment", experiment, _EXPERIMENT_KEYS, ["id", "quantity", "line", "setting"])
         for row in experiment.get("row", ()):

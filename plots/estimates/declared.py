@@ -1,4 +1,4 @@
-"""The comparisons that apply to a set of records.
+"""The comparisons that apply to a set of records, with those that the columns of declared tables make.
 
 Today's study files apply to all records, so plans that store no comparisons need none. Those that a plan stores add the
 studies whose files are not here.
@@ -10,24 +10,48 @@ from functools import cache
 from typing import Any
 
 from experiments.planning.comparison import Declaration, declarations_of
-from experiments.planning.study import load_studies
+from experiments.planning.study import Study, load_studies, stored_tables
+from experiments.planning.table import DeclaredTable
 
 
 @cache
-def _of_study_files() -> dict[str, tuple[Declaration, ...]]:
-    return {study.name: study.comparisons for study in load_studies()}
+def built_in_studies() -> dict[str, Study]:
+    return {study.name: study for study in load_studies()}
+
+
+def _stored_declarations(plan: dict[str, Any]) -> list[Declaration]:
+    found: list[Declaration] = []
+    for stored in plan.get("comparisons", ()):
+        study = stored.get("study", "")
+        if study in built_in_studies() and study not in plan.get("studies", ()):
+            continue
+        # A plan is data from anywhere, so no function that it names is ever imported.
+        if not any(":" in str(stored.get(key)) for key in ("quantity", "bound", "only_if")):
+            entry = dict(stored, prefix="", id=str(stored.get("id", "")).removeprefix(f"{study}."))
+            entry.pop("study", None)
+            found += declarations_of(study, entry)
+    return found
 
 
 def declarations(plan: dict[str, Any]) -> list[Declaration]:
-    """Raises ValueError for a stored one that is malformed."""
-    by_study = {name: found for name, found in _of_study_files().items() if name not in plan.get("studies", ())}
-    found = [declaration for declared in by_study.values() for declaration in declared]
-    for stored in plan.get("comparisons", ()):
-        entry = dict(stored, prefix="")
-        study = entry.pop("study", "")
-        # A plan is data from anywhere, so no function that it names is ever imported.
-        names_code = any(":" in str(entry.get(key)) for key in ("quantity", "bound", "only_if"))
-        if study not in by_study and not names_code:
-            entry["id"] = str(entry.get("id", "")).removeprefix(f"{study}.")
-            found += declarations_of(study, entry)
-    return found
+    """Every [[comparison]] of the plan's studies. Raises ValueError for a stored one that is malformed."""
+    studies = [study for name, study in built_in_studies().items() if name not in plan.get("studies", ())]
+    return [declaration for study in studies for declaration in study.comparisons] + _stored_declarations(plan)
+
+
+def comparisons_named(plan: dict[str, Any], comparison: str) -> list[Declaration]:
+    study = comparison.partition(".")[0]
+    if study in built_in_studies() and study not in plan.get("studies", ()):
+        candidates = list(built_in_studies()[study].comparisons)
+    else:
+        candidates = _stored_declarations(plan)
+    return [declaration for declaration in candidates if declaration.id == comparison]
+
+
+def declared_tables(plan: dict[str, Any]) -> list[DeclaredTable]:
+    """Every [[table]] of the plan's studies."""
+    stored = plan.get("studies", {})
+    tables = [table for name, study in built_in_studies().items() if name not in stored for table in study.views]
+    for name, entry in stored.items():
+        tables += stored_tables(name, entry.get("source", ""))
+    return tables

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
@@ -13,7 +14,7 @@ from scipy import special
 from experiments.criteria.quantities import Function, evaluation_returns, evaluation_steps
 from experiments.planning.comparison import Declaration
 from plots.estimates import checks
-from plots.estimates.declared import declarations
+from plots.estimates.declared import comparisons_named
 from plots.estimates.measured import Measured
 from plots.estimates.pairing import Runs, pairs_of, ratio_in_pairs
 from plots.estimates.quantities import bound_of, quantity_of
@@ -54,6 +55,20 @@ def _from_first_evaluation(steps: Estimate, runs: Runs) -> Estimate:
     return replace(steps, low=float(first)) if steps.low < first <= steps.value else steps
 
 
+def _censoring_limit(quantity: str, values: list[float], runs: Runs) -> float:
+    """All seeds have the same steps, but a seed that misses the target may have needed any time beyond its own end."""
+    if quantity.startswith("steps"):
+        return float(min(run["counts"]["environment_steps"] for run in runs.values()))
+    ends = [run["curve"][-1]["seconds"] for run, value in zip(runs.values(), values, strict=True) if math.isinf(value)]
+    return float(min(ends, default=math.inf))
+
+
+def _censored_median(quantity: str, values: list[float], runs: Runs) -> Measured:
+    limit = _censoring_limit(quantity, values, runs)
+    known = [value if value <= limit else math.inf for value in values]
+    return Measured(**vars(bootstrap([known], median, positive=True)), limit=limit)
+
+
 def _estimate(declaration: Declaration, method: Method, quantity: Function, sides: list[Runs]) -> Estimate | None:
     estimator = declaration.estimator
     tail = _TAIL / declaration.among
@@ -70,6 +85,8 @@ def _estimate(declaration: Declaration, method: Method, quantity: Function, side
         # The quantity is 1 or 0, or not a number where a record does not tell.
         reached = sum(groups[0])
         return None if np.isnan(reached) else share_of_seeds(int(reached), len(groups[0]), tail)
+    if estimator == "censored_median":
+        return _censored_median(declaration.quantity, groups[0], sides[0])
     if estimator == "typical":
         estimate = method.estimate(groups[0])
         return as_share_of_time(estimate) if declaration.quantity.endswith(("_share", ":share")) else estimate
@@ -113,7 +130,7 @@ class Estimates:
     def declared(self, comparison: str) -> list[Declaration]:
         """Raises ValueError if no study declares it."""
         note_read(comparison)
-        found = [declaration for declaration in declarations(self._plan) if declaration.id == comparison]
+        found = comparisons_named(self._plan, comparison)
         if not found:
             raise ValueError(f"no study declares the comparison {comparison}")
         return found
@@ -193,6 +210,7 @@ class Estimates:
             basis=declaration.basis or measured.basis,
             bound=bound.value if bound else None,
             faults=tuple(faults),
+            limit=getattr(estimate, "limit", None),
         )
 
     def derived(self, name: str, estimate: Estimate, cells: Sequence[str], timed: bool = False) -> Measured:

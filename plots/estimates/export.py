@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import asdict
 from typing import Any
 
-from plots.estimates.declared import declarations
+from plots.estimates.declared import declarations, declared_tables
 from plots.estimates.estimates import Estimates
 from plots.estimates.fastest import fastest
 from plots.estimates.measured import Measured
@@ -21,7 +21,8 @@ def declared_estimates(records: RecordSet, only: Collection[str] = ()) -> list[M
     """Of all studies, or `only` of some. Raises ValueError for a comparison whose quantity the records do not have."""
     estimates = Estimates(records)
     found = []
-    for declaration in declarations(records.plan):
+    of_columns = [column.declaration for table in declared_tables(records.plan) for column in table.columns]
+    for declaration in (*declarations(records.plan), *filter(None, of_columns)):
         if only and declaration.study not in only:
             continue
         try:
@@ -51,7 +52,7 @@ def estimates_document(records: RecordSet, estimates: Iterable[Measured]) -> dic
     for estimate in estimates:
         stale = any(cell in records.stale for cell in estimate.cells)
         row = {**asdict(estimate), **numbers_of(estimate), "stale": stale}
-        del row["factor"]
+        del row["factor"], row["limit"]
         rows.append(row)
     return {
         "schema_version": SCHEMA_VERSION,

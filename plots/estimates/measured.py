@@ -25,6 +25,7 @@ class Measured(Estimate):
     bound: float | None = None
     faults: tuple[str, ...] = ()  # the checks that it fails; with any, it decides nothing
     factor: float = 1.0  # by which it was scaled from the row that its id names
+    limit: float | None = None  # of a censored median: the steps or seconds up to which the runs tell it
 
     def scaled(self, factor: float) -> Measured:
         plain = super().scaled(factor)

@@ -10,8 +10,7 @@ from plots.estimates.estimates import Estimates
 from plots.pages.checks import checks_sentence
 from plots.pages.headline import Answered
 from plots.records import RecordSet
-from plots.render.formats import number
-from plots.studies.ppo.subjects import with_interval
+from plots.render.formats import number, with_interval
 from plots.studies.whole_training.quantities import holds_target, target_of
 from plots.studies.whole_training.rankings import Ranking, headline_rankings, minibatch_text
 from plots.studies.workers.precision import control_sentence

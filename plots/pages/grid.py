@@ -24,9 +24,8 @@ from plots.pages.standard.notes import listed
 from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Paragraph, Row, Table
-from plots.render.formats import NOTHING, whole
+from plots.render.formats import NOTHING, whole, with_interval
 from plots.render.text import literal
-from plots.studies.ppo.subjects import with_interval
 
 _MODES = {
     "threads": "rollout threads",

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from plots.render.blocks import Block, Paragraph, Row, Table
-from plots.render.formats import NOTHING, censored, censored_interval, inline, interval, number, whole
+from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
+from plots.render.formats import NOTHING, censored, censored_interval, inline, interval, number, whole, with_interval
 from plots.studies.ppo import findings
 from plots.studies.ppo.convergence_tables import judge_row, measured_rows
 from plots.studies.ppo.learning import HELD, Learning
 from plots.studies.ppo.side_by_side import Comparison, has_design, shown_regime, speedups, transfers
-from plots.studies.ppo.subjects import with_interval
 from plots.studies.ppo.timing import Timing
 from plots.studies.reinforce.runs import Reinforce
 from plots.studies.reinforce.section import returns_text
@@ -24,6 +23,11 @@ from prl.statistics import Estimate
 
 _DESIGN = "PyTorch"
 _HOSTS = "hosts, prl"
+_READING = (
+    "The first four tables are those of a report on PPO. Its program, written again in PyTorch and Ray, runs here "
+    "beside prl. Where this machine has too few cores, steps are emulated: each blocks for so long that one process "
+    "has the reported speed. A round is one training iteration."
+)
 Columns = list[tuple[str, list[str]]]
 
 
@@ -255,3 +259,27 @@ def answered_tables(material: Material) -> list[Answered]:
 
 def headline_tables(material: Material) -> list[Table]:
     return [speedup_table(material), convergence_table(material), communication_table(material)]
+
+
+def document_blocks(tables: Sequence[Answered], figures: Mapping[str, Figure]) -> list[Block]:
+    """The first page's part on the documents' tables. `figures` are those of the studies' pages, by name."""
+
+    def plot(name: str, description: str, caption: str) -> list[Block]:
+        return [replace(figures[name], description=description, caption=caption)] if name in figures else []
+
+    def section(one: Answered) -> list[Block]:
+        return [Heading(3, one.heading), Paragraph(one.answer), one.table, *one.notes]
+
+    speed, convergence, scaling, communication, reinforce = tables
+    return [
+        Heading(2, "The documents' tables"),
+        Paragraph(_READING),
+        *section(speed),
+        *section(convergence),
+        *plot("learning-over-steps", "Return over steps", "Lines are interquartile means over seeds, with 95 % bands."),
+        *section(scaling),
+        *plot("speedup", "Speedup by workers", "Runs with more busy workers than cores are left out."),
+        *section(communication),
+        *plot("communication", "Communication by workers", "Only transfers count, and waiting does not."),
+        *section(reinforce),
+    ]

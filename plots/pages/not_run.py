@@ -1,4 +1,4 @@
-"""Takes the rows that did not run out of a page's tables, and sums them up in one sentence."""
+"""Takes the rows that did not run out of a page's tables, and lists their reasons."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
-from plots.render.blocks import Block, Details, Paragraph, Row, Table, all_blocks
+from plots.render.blocks import Block, Details, FilesOnly, Paragraph, Row, Table, all_blocks
 
 _NOT_RUN = re.compile(r"(?:0, )?not run(?:[:,] (?P<reason>.*))?", re.DOTALL)
 _TOO_FEW_CORES = re.compile(r"\d+ workers that .* on \d+ cores?")
@@ -28,6 +28,8 @@ def _with_rows(blocks: Iterable[Block], is_kept: Callable[[Row], bool]) -> list[
         if isinstance(block, Table):
             if rows := tuple(filter(is_kept, block.rows)):
                 kept.append(replace(block, rows=rows))
+        elif isinstance(block, FilesOnly):
+            continue
         elif isinstance(block, Details):
             if inside := _with_rows(block.blocks, is_kept):
                 kept.append(replace(block, blocks=tuple(inside)))
@@ -46,12 +48,14 @@ def without_empty_rows(blocks: Iterable[Block]) -> list[Block]:
 
 
 def not_run_blocks(blocks: Iterable[Block]) -> list[Block]:
-    rows = [row for block in all_blocks(blocks) if isinstance(block, Table) for row in block.rows]
+    rows = [
+        row
+        for block in all_blocks(_with_rows(blocks, lambda _: True))
+        if isinstance(block, Table)
+        for row in block.rows
+    ]
     reasons = [reason for reason in map(_reason, rows) if reason is not None]
     if not reasons:
         return []
-    count = "one row that was" if len(reasons) == 1 else f"{len(reasons)} rows that were"
-    sentence = f"This page omits {count} not run"
-    if distinct := "; ".join(dict.fromkeys(filter(None, reasons))):
-        sentence += f" ({distinct})"
-    return [Paragraph(f"{sentence}.")]
+    distinct = "; ".join(dict.fromkeys(filter(None, reasons))) or "no record"
+    return [Paragraph(f"**Not run, and omitted below:** {distinct}.")]

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from plots.pages.answers import answers
-from plots.pages.headline import Answered, answered_tables, brief
+from plots.pages.headline import answered_tables, brief, document_blocks
 from plots.pages.workloads import workload_blocks
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
 from plots.render.text import Link, literal
@@ -14,11 +14,6 @@ from plots.verdicts.amendments import Amendments
 from plots.verdicts.material import Material, what_would_settle
 
 TITLE = "Parallel reinforcement learning, measured"
-_READING = (
-    "The first four tables are those of a report on PPO. Its program, written again in PyTorch and Ray, runs here "
-    "beside prl. Where this machine has too few cores, steps are emulated: each blocks for so long that one process "
-    "has the reported speed. A round is one training iteration."
-)
 
 
 def earlier_release(material: Material) -> list[Block]:
@@ -52,18 +47,11 @@ def claim_tables(material: Material, amendments: Amendments | None) -> list[Tabl
 def overview_blocks(material: Material, amendments: Amendments, figures: Mapping[str, Figure]) -> list[Block]:
     """`figures`: those of the studies' pages, by name."""
 
-    def plot(name: str, description: str, caption: str) -> list[Block]:
-        return [replace(figures[name], description=description, caption=caption)] if name in figures else []
-
     def of_study(heading: str, name: str, study: str) -> list[Block]:
         link = Link("The table and the method behind this figure", f"studies/{study}")
         return [Heading(2, heading), figures[name], Bullets((link,))] if name in figures else []
 
-    def section(one: Answered) -> list[Block]:
-        return [Heading(3, one.heading), Paragraph(one.answer), one.table, *one.notes]
-
     records, tables = material.records, answered_tables(material)
-    speed, convergence, scaling, communication, reinforce = tables
     machine = literal(f"{records.usable_cores} cores of {records.plan['machine']['cpu']}")
     measured = {records.study_of(cell) for cell in records.runs}
     studies = []
@@ -92,16 +80,7 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         *workload_blocks(records),
         *of_study("What is faster in which situation", "what-pays", "workers"),
         *of_study("How many workers are worth it", "learning_at_scale_seconds", "learning_at_scale"),
-        Heading(2, "The documents' tables"),
-        Paragraph(_READING),
-        *section(speed),
-        *section(convergence),
-        *plot("learning-over-steps", "Return over steps", "Lines are interquartile means over seeds, with 95 % bands."),
-        *section(scaling),
-        *plot("speedup", "Speedup by workers", "Runs with more busy workers than cores are left out."),
-        *section(communication),
-        *plot("communication", "Communication by workers", "Only transfers count, and waiting does not."),
-        *section(reinforce),
+        *document_blocks(tables, figures),
         Heading(2, "Claims"),
         Paragraph(f"A verdict marked † depends on the machine.{amended * marks}{frozen}"),
         *claims,

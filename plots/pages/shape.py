@@ -7,7 +7,18 @@ from dataclasses import dataclass
 from typing import TypeVar
 
 from plots.pages.not_run import without_rows_not_run
-from plots.render.blocks import Answer, Block, Caveat, Details, Figure, Heading, MethodNotes, Question, Table
+from plots.render.blocks import (
+    Answer,
+    Block,
+    Caveat,
+    Details,
+    Figure,
+    Heading,
+    MethodNotes,
+    Question,
+    Table,
+    all_blocks,
+)
 
 _Kind = TypeVar("_Kind")
 _SECTION_LEVEL = 3
@@ -40,8 +51,7 @@ def _folded(blocks: Sequence[Block]) -> list[Block]:
     folds: list[Block] = []
     for title, inside in parts:
         kept = without_rows_not_run(inside)
-        nothing_ran = _all(inside, Table) and not _all(kept, Table) and not _all(kept, Figure)
-        if kept and not nothing_ran:
+        if any(isinstance(block, Table | Figure) for block in all_blocks(kept)):
             folds.append(Details(title, tuple(kept)))
     return folds
 

@@ -8,9 +8,8 @@ from plots.mode_tables import setting_sentence
 from plots.pages.fastest_figure import fastest_figure
 from plots.records import RecordSet
 from plots.render.blocks import Block, Details, Paragraph, Row, Table
-from plots.render.formats import NOTHING, number, percent
+from plots.render.formats import NOTHING, number, percent, with_interval
 from plots.render.text import Link
-from plots.studies.ppo.subjects import with_interval
 from plots.studies.whole_training import CHOICE_EXPLAINED, COLUMNS_EXPLAINED, figure_of, level_of, seeds_held
 from plots.studies.whole_training.rankings import Ranking, headline_rankings
 from plots.studies.workers.what_pays import fastest_table

@@ -96,6 +96,10 @@ class Details:
     blocks: tuple[Block, ...]
 
 
+class FilesOnly(Details):
+    """Tables and figures that are written to their files, but stand on no page."""
+
+
 @dataclass(frozen=True)
 class Listing:
     """Commands, one a line, or the lines of a file."""
@@ -107,7 +111,7 @@ class Listing:
 Block = Heading | Paragraph | Bullets | Table | Figure | Details | Listing
 
 
-def all_blocks(blocks: Iterable[Block]) -> Iterator[Block]:
-    """With every fold opened."""
+def all_blocks(blocks: Iterable[Block], opened: type[Details] = Details) -> Iterator[Block]:
+    """The blocks with every fold opened, or every fold of one kind."""
     for block in blocks:
-        yield from all_blocks(block.blocks) if isinstance(block, Details) else [block]
+        yield from all_blocks(block.blocks, opened) if isinstance(block, opened) else [block]

@@ -1,4 +1,4 @@
-"""Tables as CSV. Numbers lose their thousands separators, and an interval becomes two columns."""
+"""Tables as CSV. Numbers have no thousands separators, and an interval becomes two columns."""
 
 from __future__ import annotations
 
@@ -7,60 +7,58 @@ import io
 import re
 
 from plots.render.blocks import Table
-from plots.render.formats import NOTHING
+from plots.render.cells import NOTHING, Bounds, Number, WithBounds
 from plots.render.text import plain
 from plots.verdicts import Verdict
 
-_NUMBER = re.compile(r"(> )?-?(\d{1,3}(,\d{3})+|\d+)(\.\d+)?( %)?")
+INTERVAL = "95 % interval"
+# A spreadsheet would run text that starts like this, unless all of it is a signed number.
+_FORMULA = re.compile(r"(?![+-]\d+(\.\d+)?( %)?$)\s*[=+@-]")
 
 
-def value_of(text: str) -> float | None:
-    """The number that a cell shows, with percentages as fractions; None for anything else, and for '> budget'."""
-    found = _NUMBER.fullmatch(text)
-    if not found or found[1]:
-        return None
-    return float(text.replace(",", "").replace(" %", "e-2"))
+def _field(cell: str | Verdict) -> str:
+    if isinstance(cell, Number):
+        text = cell.form.digits(cell.value, separator="") + cell.form.unit
+    else:
+        text = plain(cell.short() if isinstance(cell, Verdict) else cell)
+    if text == NOTHING:
+        return ""
+    return f"'{text}" if _FORMULA.match(text) else text
 
 
-def bounds_of(text: str) -> tuple[str, str]:
-    """Both ends of '[1, 2] %', each with the unit. Other text comes back as the first."""
-    found = re.fullmatch(r"\[(.+), (.+)\]( %|)(?: \([^()]+\))?", text)
-    return (found[1] + found[3], found[2] + found[3]) if found else (text, "")
+def _ends(cell: str | Verdict) -> tuple[str | Verdict, ...]:
+    """Text in the place of an interval, such as why there is none, takes the first of the two columns."""
+    if isinstance(cell, Bounds):
+        return cell.ends or ("", "")
+    return cell, ""
 
 
-def figure_and_interval(text: str) -> tuple[str, str]:
-    """Of '1.5 [1, 2]'. The interval is empty where there is none."""
-    figure, bracket, rest = text.partition(" [")
-    return figure, bracket.strip() + rest
+def _parts(table: Table, column: int, cell: str | Verdict) -> tuple[str | Verdict, ...]:
+    if column in table.with_intervals:
+        return (cell.figure, *_ends(cell.bounds)) if isinstance(cell, WithBounds) else (cell, "", "")
+    return _ends(cell) if table.columns[column].startswith(INTERVAL) else (cell,)
 
 
-def _field(text: str) -> str:
-    if _NUMBER.fullmatch(text.removeprefix("+")):
-        return text.replace(",", "")
-    # A spreadsheet would run such text as a formula.
-    return f"'{text}" if text.lstrip().startswith(("=", "+", "-", "@")) else "" if text == NOTHING else text
-
-
-def render_csv(table: Table) -> str:
-    table = table.data or table
-    names = [plain(column) for column in table.columns]
-    split = [name.startswith("95 % interval") for name in names]
+def _header(table: Table) -> list[str]:
+    """A name that is taken gets the number of its column."""
     header: list[str] = []
-    for at, name in enumerate(names):
-        parts = [f"{names[at - 1]} low", f"{names[at - 1]} high"] if split[at] else [name]
-        for part in parts + [f"{name} low", f"{name} high"] * (at in table.with_intervals):
-            header.append(f"{part} ({at + 1})" if part in header else part)
+    for column, name in enumerate(table.columns):
+        names = [name]
+        if name.startswith(INTERVAL):
+            names = [f"{table.columns[column - 1]} low", f"{table.columns[column - 1]} high"]
+        if column in table.with_intervals:
+            names += [f"{name} low", f"{name} high"]
+        for part in names:
+            header.append(f"{part} ({column + 1})" if part in header else part)
+    return header
 
-    def fields(at: int, cell: str) -> tuple[str, ...]:
-        if at not in table.with_intervals:
-            return bounds_of(cell) if split[at] else (cell,)
-        figure, bounds = figure_and_interval(cell)
-        return figure, *bounds_of(bounds)
 
+def table_csv(table: Table) -> str:
+    table = table.data or table
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
-    writer.writerow(map(_field, header))
+    writer.writerow(map(_field, _header(table)))
     for row in table.rows:
-        cells = [plain(cell.short() if isinstance(cell, Verdict) else cell) for cell in row.cells[: len(names)]]
-        writer.writerow(_field(part) for at, cell in enumerate(cells) for part in fields(at, cell))
+        cells = row.cells[: len(table.columns)]
+        writer.writerow(_field(part) for column, cell in enumerate(cells) for part in _parts(table, column, cell))
     return text.getvalue()

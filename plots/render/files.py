@@ -10,7 +10,7 @@ from pathlib import Path
 from experiments.running.freshness import write_whole
 from plots.figures.drawing import SvgWithPdf
 from plots.render.blocks import Block, Figure, Table, all_blocks
-from plots.render.data import render_csv
+from plots.render.data import table_csv
 from plots.render.html import render_html
 from plots.render.latex import render_latex
 from plots.render.markdown import FIGURE_FOLDER, render_markdown
@@ -38,7 +38,7 @@ def figure_and_table_files(page: str, blocks: list[Block], latex: bool, warning:
             seen[name] += 1
             if seen[name] > 1:
                 name += f"-{seen[name]}"
-            files[f"tables/{folder}/{name}.csv"] = render_csv(block)
+            files[f"tables/{folder}/{name}.csv"] = table_csv(block)
             if latex:
                 added = f"{block.explanation} {warning}".strip()
                 table = replace(block, title=f"{block.title}. {added}") if added else block

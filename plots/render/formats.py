@@ -1,29 +1,17 @@
-"""Figures as text."""
+"""The formats of figures. Most give a cell that keeps its value (cells.py)."""
 
 from __future__ import annotations
 
 import math
 
-from plots.estimates.measured import faults_of
+from plots.render.cells import NOTHING as NOTHING
+from plots.render.cells import Bounds as Bounds
+from plots.render.cells import Format, bounds_cell, number_cell
+from plots.render.cells import inline as inline
 from prl.statistics import Estimate
 
-NOTHING = "–"
 SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}
 _PREFIXES = ((1e9, "G"), (1e6, "M"), (1e3, "k"))
-
-
-class Bounds(str):
-    """An interval as text that keeps its estimate, so that no export has to read rounded figures."""
-
-    estimate: Estimate
-
-
-def _bounds(text: str, estimate: Estimate) -> Bounds:
-    if text == NOTHING and faults_of(estimate):
-        text = f"[{NOTHING}, {NOTHING}]{estimate.caveat}"
-    bounds = Bounds(text)
-    bounds.estimate = estimate
-    return bounds
 
 
 def _decimals(value: float, digits: int) -> int:
@@ -32,46 +20,38 @@ def _decimals(value: float, digits: int) -> int:
     return max(0, digits - 1 - math.floor(math.log10(abs(value))))
 
 
-def _fixed(value: float, decimals: int) -> str:
-    if math.isnan(value):
-        return NOTHING
-    if math.isinf(value):
-        return "∞" if value > 0 else "-∞"
-    return f"{value:,.{decimals}f}"
-
-
 def number(value: float, digits: int = 3) -> str:
     """`digits` significant ones, thousands separated, never an exponent."""
-    return _fixed(value, _decimals(value, digits))
+    return number_cell(value, Format(_decimals(value, digits)))
 
 
 def whole(value: float) -> str:
-    return NOTHING if math.isnan(value) else f"{value:,.0f}"
+    return number_cell(value, Format())
+
+
+def _interval(estimate: Estimate, digits: int, scale: float, unit: str) -> str:
+    """With as many decimals as the value has. A value of 0 or infinity has none, so then the larger end decides."""
+    magnitude = estimate.value
+    if magnitude == 0 or not math.isfinite(magnitude):
+        magnitude = max((abs(end) for end in (estimate.low, estimate.high) if math.isfinite(end)), default=0.0)
+    form = Format(_decimals(scale * magnitude, digits), scale, unit)
+    return bounds_cell(estimate, form, form, is_known=not math.isnan(estimate.low))
 
 
 def interval(estimate: Estimate, digits: int = 3) -> str:
-    """With as many decimals as the value has. A value of 0 or infinity has none, so then the larger end decides."""
-    if math.isnan(estimate.low):
-        return _bounds(NOTHING, estimate)
-    scale = estimate.value
-    if scale == 0 or not math.isfinite(scale):
-        scale = max((abs(end) for end in (estimate.low, estimate.high) if math.isfinite(end)), default=0.0)
-    decimals = _decimals(scale, digits)
-    return _bounds(f"[{_fixed(estimate.low, decimals)}, {_fixed(estimate.high, decimals)}]{estimate.caveat}", estimate)
+    return _interval(estimate, digits, 1, "")
 
 
-def inline(figure: str, bounds: str) -> str:
-    """A figure and its interval in one cell, for a table's `with_intervals`."""
-    return figure if bounds == NOTHING else f"{figure} {bounds}"
+def with_interval(estimate: Estimate | None, digits: int = 3) -> str:
+    return "not run" if estimate is None else inline(number(estimate.value, digits), interval(estimate, digits))
 
 
 def percent(value: float, digits: int = 2) -> str:
-    return f"{number(100 * value, digits)} %"
+    return number_cell(value, Format(_decimals(100 * value, digits), 100, " %"))
 
 
 def percent_interval(estimate: Estimate, digits: int = 2) -> str:
-    bounds = interval(estimate.scaled(100), digits)
-    return _bounds(bounds.replace("]", "] %"), estimate)
+    return _interval(estimate, digits, 100, " %")
 
 
 def milliseconds(seconds: float, digits: int = 3) -> str:
@@ -90,15 +70,19 @@ def size(value: float) -> str:
     return f"{value:.0f} B"
 
 
+def _censored_format(value: float, limit: float) -> Format:
+    return Format(_decimals(limit if math.isinf(value) else value, 3), limit=limit)
+
+
 def censored(value: float, limit: float) -> str:
     """Steps or seconds that a run may not have reached within its limit."""
-    return f"> {number(limit)}" if math.isinf(value) else number(value)
+    return number_cell(value, _censored_format(value, limit))
 
 
 def censored_interval(estimate: Estimate, limit: float) -> str:
-    if math.isnan(estimate.low) or math.isinf(estimate.low):
-        return _bounds(NOTHING, estimate)
-    return _bounds(f"[{censored(estimate.low, limit)}, {censored(estimate.high, limit)}]{estimate.caveat}", estimate)
+    low = _censored_format(estimate.low, limit)
+    high = _censored_format(estimate.high, limit)
+    return bounds_cell(estimate, low, high, is_known=math.isfinite(estimate.low))
 
 
 def time_text(seconds: float) -> str:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+import re
 import textwrap
 from collections.abc import Container, Iterable
 from itertools import zip_longest
 
 from plots.render.blocks import Block, Heading, Paragraph, Table
-from plots.render.data import figure_and_interval
 from plots.render.text import plain
 from plots.verdicts import Verdict
 from prl.text_table import GAP, table_line
@@ -33,9 +33,7 @@ def _fit(widths: list[int], textual: list[int]) -> list[int]:
 
 def _parts(cell: str) -> list[str]:
     """A figure, its interval and the interval's caveat, which may each take a line."""
-    figure, bounds = figure_and_interval(cell)
-    bounds, bracket, caveat = bounds.partition(" (")
-    return list(filter(None, (figure, bounds, bracket.strip() + caveat)))
+    return re.split(r" (?=\[)|(?<=[\]%]) (?=\()", cell) if " [" in cell else [cell]
 
 
 def _lines(cells: list[str], widths: list[int], numeric: frozenset[int], with_intervals: Container[int] = ()) -> list[str]:

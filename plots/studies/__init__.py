@@ -1,40 +1,42 @@
-"""The report's sections of studies (experiments/planning/study.py), a module each.
+"""The Python that single studies need beside their files (experiments/planning/study.py), a module each.
 
-A module has
+A module may define
 
-    blocks(study, documents, records, stated) -> list[Block]     the section below its heading
-    judge(study, documents, records) -> list[Judged]             the claims that it judges, none if there are none
+    judge(study, documents, records) -> list[Judged]              the verdicts on its claims
+    special_blocks(study, documents, records) -> Iterable[Block | None]    figures, and tables that cannot be declared
+    blocks(study, documents, records, stated) -> list[Block]      a whole section, if its file has no [page]
 
-`stated` renders what an experiment said before its runs. A study without a module gets the standard page.
+`stated` renders what an experiment said before its runs.
 """
 
 from __future__ import annotations
 
 import importlib.util
 from collections.abc import Callable
-from typing import Protocol, cast
+from typing import Any
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.verdicts.evidence import Judged
 from plots.records import RecordSet
 from plots.render.blocks import Block
+from plots.verdicts.evidence import Judged
 
 Stated = Callable[[Experiment], Block]
-
-
-class Section(Protocol):
-    def blocks(self, study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]: ...
-    def judge(self, study: Study, documents: Documents, records: RecordSet) -> list[Judged]: ...
 
 
 class StoredStudy(Study):
     """A study from outside the tree. The report knows it only from the plan, so it has no cells or experiments here."""
 
 
-def section_of(study: Study) -> Section:
+def own_function(study: Study, name: str) -> Any:
+    """The function of this name that the study's module defines, or None."""
     module = f"plots.studies.{study.name}"
-    if isinstance(study, StoredStudy) or not importlib.util.find_spec(module):
-        module = "plots.pages.standard.page"
-    return cast(Section, importlib.import_module(module))
+    spec = None if isinstance(study, StoredStudy) else importlib.util.find_spec(module)
+    # A module of which only the released names are left has no file here.
+    return vars(importlib.import_module(module)).get(name) if spec and spec.has_location else None
+
+
+def claims_of(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
+    judge = own_function(study, "judge")
+    return list(judge(study, documents, records)) if judge else []

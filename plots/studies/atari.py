@@ -13,7 +13,7 @@ from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Heading
 from plots.render.formats import number, percent, percent_interval, size, whole
 from plots.studies import Stated
-from plots.studies.hosts import crossing as hosts
+from plots.studies.hosts import link as hosts
 from plots.studies.real_workloads.quantities import round_milliseconds
 from plots.verdicts.evidence import Judged
 from plots.verdicts.rules import Rules, steps_per_second

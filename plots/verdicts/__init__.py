@@ -46,6 +46,11 @@ class Verdict:
     def __str__(self) -> str:
         return f"{self.kind.value}: {self.reason}" if self.reason else self.kind.value
 
+    @property
+    def is_close(self) -> bool:
+        """Whether it decides a claim so narrowly that another run might decide it otherwise."""
+        return bool(self.open_cells) and self.kind in (Kind.CONFIRMED, Kind.REFUTED, Kind.MIXED)
+
     def short(self) -> str:
         """For narrow tables: what was not judged says only why."""
         if self.words or self.kind is Kind.NOT_JUDGED:

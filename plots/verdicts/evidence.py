@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
-from plots.render.formats import NOTHING, interval, number, percent, percent_interval
+from plots.render.formats import NOTHING, inline, interval, number, percent, percent_interval
 from plots.verdicts import Verdict
 from prl.statistics import Estimate
 
@@ -26,7 +26,7 @@ class Evidence:
     @property
     def figure(self) -> str:
         """With its interval where it has one."""
-        return self.measured if self.bounds == NOTHING else f"{self.measured} {self.bounds}"
+        return inline(self.measured, self.bounds)
 
 
 @dataclass(frozen=True)

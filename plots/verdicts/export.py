@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import asdict
 from typing import Any
 
 from experiments.running.freshness import SCHEMA_VERSION
 from plots.estimates.export import numbers_of
-from plots.render.data import bounds_of, value_of
-from plots.render.formats import Bounds
+from plots.render.cells import Bounds, Number
 from plots.render.text import plain
 from plots.verdicts import Verdict
 from plots.verdicts.amendments import Amendments
@@ -20,14 +20,17 @@ def _verdict(verdict: Verdict) -> dict[str, str]:
     return {"verdict": verdict.kind.value, "reason": plain(verdict.reason)}
 
 
+def _value(cell: str) -> float | None:
+    return cell.value if isinstance(cell, Number) and math.isfinite(cell.value) else None
+
+
 def _measured(text: str, bounds: str, n: int) -> dict[str, Any]:
     if isinstance(bounds, Bounds):
         name = getattr(bounds.estimate, "id", "") or None
         factor = getattr(bounds.estimate, "factor", 1.0)
         return {"shown": text, "n": n, "estimate": name, "factor": factor, **numbers_of(bounds.estimate)}
-    # Counts have no estimate, and neither has the evidence of a study that writes its own intervals.
-    low, high = map(value_of, bounds_of(bounds))
-    numbers: dict[str, Any] = {"value": value_of(text), "low": low, "high": high, "censored": [], "confidence": None}
+    # A count has no estimate.
+    numbers: dict[str, Any] = {"value": _value(text), "low": None, "high": None, "censored": [], "confidence": None}
     return {"shown": text, "n": n, "estimate": None, "factor": 1.0, **numbers}
 
 
@@ -46,11 +49,10 @@ def verdict_data(material: Material, amendments: Amendments) -> dict[str, Any]:
     # The documents' figures need all built-in studies.
     rows = () if material.only else summary_table(material.experiments, material.documents, material.records).rows
     for row in rows:
-        table, what, document, text, _, n, _, where = map(str, row.cells)
-        bounds, _, verdict = row.cells[4:7]
-        assert isinstance(bounds, str) and isinstance(verdict, Verdict)
-        own = {"what": what, "document": value_of(document), "where": where, **_measured(text, bounds, int(n))}
-        figures.append({**about(table), **own, **_verdict(verdict)})
+        table, what, document, text, bounds, n, where = (cell for cell in row.cells if isinstance(cell, str))
+        (verdict,) = (cell for cell in row.cells if isinstance(cell, Verdict))
+        figure = {"what": what, "document": _value(document), "where": where, **_measured(text, bounds, int(n))}
+        figures.append({**about(table), **figure, **_verdict(verdict)})
         # Returns follow from the seeds alone, also in a table that has timings.
         figures[-1]["depends_on_machine"] &= where != "seeds"
     claims = []
@@ -65,7 +67,8 @@ def verdict_data(material: Material, amendments: Amendments) -> dict[str, Any]:
             for one in claim.evidence
         ]
         said = {"text": claim.text, "note": plain(claim.note)}
-        claims.append({**about(claim.id), **said, **_verdict(claim.verdict), "evidence": evidence})
+        verdict = {**_verdict(claim.verdict), "close": claim.verdict.is_close}
+        claims.append({**about(claim.id), **said, **verdict, "evidence": evidence})
     plan = material.records.plan
     header = {"schema_version": SCHEMA_VERSION, "kind": "verdicts", "machine": plan["machine"], "build": plan["build"]}
     return {**header, "profile": plan["profile"]["name"], "figures": figures, "claims": claims}

@@ -20,7 +20,7 @@ from plots.estimates.reading import comparisons_read
 from plots.records import RecordSet, load_records
 from plots.records.lazy_record import read_lazily
 from plots.render.text import literal
-from plots.studies import StoredStudy, section_of
+from plots.studies import StoredStudy, claims_of
 from plots.studies.ppo.claims import not_measured
 from plots.verdicts import NOT_RECORDED, Kind, Verdict, emulated, not_judged
 from plots.verdicts.evidence import Judged
@@ -109,7 +109,7 @@ def what_would_settle(claim: Judged) -> str:
 
 
 def judge_study(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
-    claims = section_of(study).judge(study, documents, records.as_measured(study.name))
+    claims = claims_of(study, documents, records.as_measured(study.name))
     return [_marked(fair_verdict(claim, study.experiment(claim.id)), study.experiment(claim.id)) for claim in claims]
 
 

@@ -1,4 +1,4 @@
-"""Runs of the learning rules on networks: what records say of a cell, by seed."""
+"""A study's runs as its judge and its figures read them: what the records say of a configuration, by seed."""
 
 from __future__ import annotations
 
@@ -137,9 +137,9 @@ class Rules:
     """The cells of the rules, or of a study, in a set of records; names without 'rules.'."""
 
     def __init__(self, records: RecordSet, family: str = "rules"):
-        self._records = records
-        self._family = family
-        self.estimates = Estimates(records, f"{family}.")
+        self.records = records
+        self._prefix = f"{family}." if family else ""
+        self.estimates = Estimates(records, self._prefix)
         self.method: Method = getattr(records, "method", Method())
 
     def steps_to(self, record: Record, threshold: float) -> float:
@@ -149,7 +149,7 @@ class Rules:
         return seconds_to(record, threshold, self.method.in_a_row)
 
     def runs(self, cell: str) -> dict[int, Record]:
-        return self._records.runs.get(f"{self._family}.{cell}", {})
+        return self.records.runs.get(self._prefix + cell, {})
 
     def seeds(self, cell: str) -> list[Record]:
         return list(self.runs(cell).values())
@@ -158,7 +158,7 @@ class Rules:
         """Why these cells give no verdict, if they don't."""
         for cell in cells:
             if not self.runs(cell):
-                return not_run(self._records.missing.get(f"{self._family}.{cell}", "no such configuration in these records"))
+                return not_run(self.records.missing.get(self._prefix + cell, "no such configuration in these records"))
         return None
 
     def why_not_evaluated(self, cell: str) -> Verdict | None:
@@ -166,7 +166,7 @@ class Rules:
         return self.why_not([cell]) or (None if whole else not_run("these records have no evaluations"))
 
     def oversubscribed(self, cell: str) -> bool:
-        return any(record["oversubscribed"] for record in self.seeds(cell))
+        return any(record.get("oversubscribed") for record in self.seeds(cell))
 
     def values(self, cell: str, quantity: Quantity) -> list[float]:
         return [quantity(record) for record in self.seeds(cell)]
@@ -205,7 +205,7 @@ class Rules:
         what = f"seeds that hold {target:g}"
         if why := self.why_not([cell]):
             return no_evidence(where, what, why)
-        return judged_share(where, what, self.estimates.of(f"{self._family}.held", cell, target=target), parameters)
+        return judged_share(where, what, self.estimates.of(f"{self._prefix}held", cell, target=target), parameters)
 
     def staleness(self, cell: str) -> Staleness:
         segments: dict[int, int] = {}

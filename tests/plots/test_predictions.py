@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from plots.studies.hosts import crossing as hosts
+from plots.studies.hosts import link as hosts
 from plots.studies.simulated_scaling.simulation import Work, document_speedups, exchange_seconds, fit_rounds, own_speedups, round_seconds
 
 

@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from experiments.criteria.quantities import TRAFFIC_KINDS
 from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.render.blocks import Row, Table
+from plots.render.cells import Number
 from plots.render.formats import number
 from plots.render.text import literal
 from prl.statistics import ROUGH
@@ -36,9 +37,15 @@ def estimate_fields(name: str, estimate: Measured | None) -> dict[str, object]:
     columns = [name + suffix for suffix in ("", "_low", "_high", "_confidence", "_n")]
     if estimate is None:
         return dict.fromkeys(columns, "")
-    figures = [number(value, 5).replace("∞", "inf") for value in (estimate.value, estimate.low, estimate.high)]
+    figures = [
+        str(value) if math.isinf(value) else number(value, 5) for value in (estimate.value, estimate.low, estimate.high)
+    ]
     return dict(zip(columns, (*figures, _confidence(estimate), estimate.n), strict=True))
 
 
+def _cell(field: object) -> str:
+    return field if isinstance(field, Number) else literal(field)
+
+
 def data_table(rows: Sequence[Mapping[str, object]]) -> Table:
-    return Table("", "", tuple(rows[0]), tuple(Row(tuple(map(literal, row.values()))) for row in rows))
+    return Table("", "", tuple(rows[0]), tuple(Row(tuple(map(_cell, row.values()))) for row in rows))

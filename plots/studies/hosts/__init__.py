@@ -9,7 +9,7 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.verdicts.evidence import Judged
-from plots.studies.hosts.crossing import (
+from plots.studies.hosts.link import (
     Crossing,
     crossing,
     crossing_of,

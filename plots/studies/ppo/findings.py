@@ -10,7 +10,7 @@ from experiments.criteria.documents import Documents
 from plots.estimates.measured import faults_of
 from plots.records import RecordSet
 from plots.render.blocks import Block, Paragraph, Row, Table
-from plots.render.formats import NOTHING, number, percent, whole
+from plots.render.formats import NOTHING, number, percent, whole, with_interval
 from plots.studies.ppo.amdahl import fit_serial_share
 from plots.studies.ppo.audit import implied_rounds
 from plots.studies.ppo.convergence_tables import SMALL_SAMPLE, WITHIN_SEEDS, judge_row
@@ -18,7 +18,6 @@ from plots.studies.ppo.learning import HELD, Learning
 from plots.studies.ppo.settings import network_of
 from plots.studies.ppo.side_by_side import Comparison
 from plots.studies.ppo.speed_tables import amdahl_limit
-from plots.studies.ppo.subjects import with_interval
 from plots.studies.ppo.timing import Timing
 from prl.statistics import Estimate
 

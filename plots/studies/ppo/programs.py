@@ -6,11 +6,11 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents, load_documents
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, censored, censored_interval, inline
+from plots.render.formats import NOTHING, censored, censored_interval, inline, with_interval
 from plots.studies.ppo.learning import HELD, Learning
 from plots.studies.ppo.side_by_side import speedups
 from plots.studies.ppo.speed_tables import amdahl_bound
-from plots.studies.ppo.subjects import Subject, subject_table, with_interval
+from plots.studies.ppo.subjects import Subject, subject_table
 from plots.studies.ppo.timing import Timing
 from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, not_judged
 from plots.verdicts.rules import mean_over_run

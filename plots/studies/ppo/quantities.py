@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from plots.records import Record
-from plots.studies.hosts import crossing as hosts
+from plots.studies.hosts import link as hosts
 from plots.studies.ppo.timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, rate, round_seconds, share
 
 

@@ -13,10 +13,10 @@ from experiments.criteria.documents import Documents
 from experiments.planning.quick import is_quick
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, interval, number, percent, percent_interval
+from plots.render.formats import NOTHING, interval, number, percent, percent_interval, with_interval
 from plots.studies.ppo.communication_tables import TOTAL, document_rows, transfer
 from plots.studies.ppo.speed_tables import amdahl_bound, amdahl_limit
-from plots.studies.ppo.subjects import summary_row, with_interval
+from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import Timing
 from plots.verdicts import Kind, Verdict, emulated, judge_figure, not_run
 from prl.statistics import Estimate

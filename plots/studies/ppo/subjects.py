@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from plots.estimates.estimates import Estimates
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, inline, interval, number, whole
+from plots.render.formats import NOTHING, number, whole, with_interval
 from plots.studies.ppo.timing import POLICY_PURPOSES, per_round, rate, rounds_of
 from plots.verdicts import Verdict, not_run
 from prl.statistics import Estimate
@@ -29,10 +29,6 @@ class Subject:
     def speedup(self, records: RecordSet) -> Estimate | None:
         study = "reinforce" if self.cell.startswith("reinforce.") else "ppo"
         return Estimates(records).of(f"{study}.speedup", self.cell, self.baseline)
-
-
-def with_interval(estimate: Estimate | None, digits: int = 3) -> str:
-    return "not run" if estimate is None else inline(number(estimate.value, digits), interval(estimate, digits))
 
 
 def _row(records: RecordSet, subject: Subject) -> Row:

@@ -11,16 +11,16 @@ import numpy as np
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.estimates.measured import faults_of
+from plots.estimates.measured import faults_of as faults_of
 from plots.estimates.pairing import pairs_of
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
 from plots.records import Record, RecordSet
-from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
-from plots.render.formats import NOTHING, censored, censored_interval, interval, milliseconds, number
-from plots.verdicts.rules import Rules, steps_per_second
-from plots.studies import Stated
+from plots.render.blocks import Block, Figure as Figure, Heading as Heading, Paragraph as Paragraph, Row as Row, Table as Table
+from plots.render.formats import NOTHING, censored, censored_interval, interval as interval, number, whole
+from plots.verdicts.rules import Rules, steps_per_second as steps_per_second
+from plots.studies import Stated as Stated
 from plots.studies.schedules.figures import phase_seconds, phases_figure, stragglers_figure
-from plots.time_to_target import passage_table
+from plots.time_to_target import passage_table as passage_table
 from plots.verdicts import (
     BEATS_BOUND,
     OVERSUBSCRIBED,
@@ -53,6 +53,11 @@ def overlap_share(record: Record) -> float:
     return phase_seconds(record, "overlap") / round_seconds(record)
 
 
+def pipeline_bound(synchronous: Record) -> float:
+    """The speedup of a pipeline that costs nothing: the synchronous round over its longer phase."""
+    return round_seconds(synchronous) / longer_phase(synchronous)
+
+
 def round_over_longer_phase(pipelined: Record, synchronous: Record, with_last_round: bool) -> float:
     return phase_seconds(pipelined, "total", with_last_round) / longer_phase(synchronous, with_last_round)
 
@@ -80,8 +85,7 @@ class Pair:
         return self._estimates.of("schedules.round_speedup", self.names[1], self.names[0])
 
     def allowed(self) -> float:
-        """What lock-step's round is over its longer phase: the speedup of a pipeline that costs nothing."""
-        return float(np.median([phase_seconds(r, "total") / longer_phase(r) for r in self.lock_step]))
+        return float(np.median([pipeline_bound(run) for run in self.lock_step]))
 
     def verdict(self, line: float) -> Verdict:
         if self.why or not self.lock_step:
@@ -107,97 +111,13 @@ def _pipeline_evidence(label: str, pair: Pair, parameters: dict[str, Any]) -> Ev
     return share_evidence(label, what, overlap, verdict)
 
 
-def _table(identity: str, title: str, columns: tuple[str, ...], rows: list[Row]) -> Table:
-    """Figures are flush right, verdicts are not."""
-    figures = len(columns) - (columns[-1] == "verdict")
-    return Table(identity, title, columns, tuple(rows), frozenset(range(1, figures)))
+def pipeline_verdict(rules: Rules, row: dict[str, Any]) -> Verdict:
+    return _pipeline_evidence(row["label"], Pair(rules, row["cells"], row.get("with_last_round", False)), row).verdict
 
 
-def pipeline_table(experiment: Experiment, rules: Rules) -> Table:
-    rows = []
-    for row in experiment.parameters["rows"]:
-        pair = Pair(rules, row["cells"], experiment.parameters.get("with_last_round", False))
-        verdict = _pipeline_evidence(row["label"], pair, experiment.parameters).verdict
-        if pair.why or not pair.lock_step:
-            rows.append(Row((row["label"], *[NOTHING] * 9, verdict), measured=False))
-            continue
-        phases = [np.median([phase_seconds(r, phase) for r in pair.lock_step]) for phase in ("collect", "learn")]
-        own = [np.median([phase_seconds(r, phase) for r in pair.pipelined]) for phase in ("total", "learn", "overlap")]
-        ratio, saved = pair.over_longer_phase(), pair.over_lock_step()
-        speedup = number(saved.value) + (saved.caveat if faults_of(saved) else "")
-        shown = (number(ratio.value), interval(ratio), speedup, number(pair.allowed()))
-        rows.append(Row((row["label"], *map(milliseconds, (*phases, *own)), *shown, verdict)))
-    times = ("collect", "learn", "pipelined round", "its learning", "overlap")
-    columns = ("workers", *times, "over longer phase", "95 % interval", "speedup", "phases allow", "verdict")
-    title = "Synchronous and pipelined rounds in milliseconds; the speedup and its bound"
-    return _table("D0.pipeline", title, columns, rows)
-
-
-def burdens_of(schedule: dict[str, Any], burdens: list[dict[str, str]]) -> list[dict[str, str]]:
-    """Those that the schedule is measured with: all, or the ones that it names."""
-    return [burden for burden in burdens if burden["name"] in schedule.get("burdens", [burden["name"]])]
-
-
-def stragglers_table(experiment: Experiment, rules: Rules) -> Table:
-    rows, parameters = [], experiment.parameters
-    base = parameters["base"]
-    for schedule in parameters["schedules"]:
-        for burden in burdens_of(schedule, parameters["burdens"]):
-            cell, label = f"stragglers-{schedule['name']}-{burden['name']}", f"{schedule['label']}: {burden['label']}"
-            if why := rules.why_not([cell, base]):
-                rows.append(Row((label, *[NOTHING] * 5, str(why)), measured=False))
-                continue
-            speed, lags = rules.estimate(cell, steps_per_second), rules.staleness(cell)
-            ratio = rules.estimates.of("schedules.relative_speed", cell, base)
-            over = (number(ratio.value), interval(ratio)) if ratio is not None else (NOTHING, NOTHING)
-            figures = (number(speed.value), interval(speed), *over, number(lags.mean), str(lags.largest))
-            rows.append(Row((label, *figures)))
-    speeds = ("steps/s", "95 % interval", "over the first", "95 % interval")
-    columns = ("schedule", *speeds, "mean lag", "largest lag")
-    return _table("D3.stragglers", "Speed of four workers by schedule and kind of straggler, with steps that block for 250 us", columns, rows)
-
-
-def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
+def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block | None]:
     rules = Rules(records, study.name)
-    pipeline, held_back, slowest = (study.experiment(name) for name in ("D0.c5", "D2.c4", "D3.c6"))
-    figures: list[Figure | None] = [phases_figure(pipeline, rules), stragglers_figure(slowest, rules)]
-    return [
-        Heading(3, "D0.c5: a pipeline of sampling and learning"),
-        stated(pipeline),
-        pipeline_table(pipeline, rules),
-        Paragraph(
-            "The verdict rests on the overlap, which is timed inside each pipelined launch. The speedup compares two launches. "
-            "It can exceed what the synchronous phases allow when the same updates take longer in the synchronous launch: "
-            "compare `learn` with `its learning`. Overlap alone cannot give a speedup above 2."
-        ),
-        *[figure for figure in figures[:1] if figure is not None],
-        Heading(3, "D4.f1: what PPO learns in each schedule"),
-        stated(study.experiment("D4.f1")),
-        Paragraph(
-            "A pipeline acts with parameters that are one round old. An asynchronous learner also takes each worker's segment "
-            "as a batch, which is a quarter of the round here. The full profile separates the two effects, by a synchronous run with the "
-            "small batch, and an asynchronous one with the large batch. Preset `stable` adds normalisation."
-        ),
-        passage_table("D0.pipeline_learning", "PPO on Pendulum-v1 until -200 is held, medians over seeds", rules,
-                      pipeline.parameters["learning"], pipeline.parameters["threshold_return"]),
-        Heading(3, "D2.c4, D3.c6, D4.f3: stragglers"),
-        stated(held_back),
-        stated(slowest),
-        Paragraph(
-            "Two forms of load balancing stay bitwise identical to the synchronous run. With work stealing, each "
-            "thread takes the next environment that nobody has started, so a slow worker takes fewer. With balancing, "
-            "environments move between rounds to the workers that were measured to be faster. Every worker steps at "
-            "least one environment, which limits both methods. A worker that is 8 times slower takes as long for one "
-            "environment as the others take for eight. DD-PPO's early cut stops the slowest workers once 60 % of the "
-            "workers are done, but not before they have taken a quarter of their steps. Steps that were cut are not "
-            "counted. Heavy-tailed step times vary widely between short runs, so compare the schedules with each "
-            "other: they draw the same times."
-        ),
-        stragglers_table(slowest, rules),
-        *[figure for figure in figures[1:] if figure is not None],
-        passage_table("D3.stragglers_learning", "Until 475 is held on CartPole-v1, medians over seeds", rules,
-                      slowest.parameters["learning"], slowest.parameters["threshold_return"]),
-    ]  # fmt: skip
+    return [phases_figure(study.experiment("D0.c5"), rules), stragglers_figure(study.experiment("D3.c6"), rules)]
 
 
 def judge_pipeline(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
@@ -227,7 +147,7 @@ def judge_held_back(experiment: Experiment, documents: Documents, rules: Rules) 
     evidence.append(evidence_of(where, what, ratio, held_back))
     lags = rules.staleness(parameters["slow"])
     newest = Verdict(Kind.CONFIRMED if lags.largest == 0 else Kind.REFUTED)
-    evidence.append(Evidence(where, "largest lag of what was learned from", str(lags.largest), NOTHING, ratio.n, newest))
+    evidence.append(Evidence(where, "largest lag of what was learned from", whole(lags.largest), NOTHING, ratio.n, newest))
     for entry in parameters["beside"]:
         own, reason = _slowed(rules, entry)
         if own is None:

@@ -11,7 +11,7 @@ from experiments.criteria.quantities import hosts_of
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import faults_of
 from plots.studies.simulated_scaling.exchanges import crowded, measured_seconds
-from plots.studies.hosts.crossing import crossing_of
+from plots.studies.hosts.link import crossing_of
 from plots.records.method import median_interval
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table

@@ -12,9 +12,8 @@ from plots.estimates.pairing import pairs_of
 from plots.mode_tables import setting_sentence
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Caveat, Heading, MethodNotes, Paragraph, Row, Table
-from plots.render.formats import NOTHING, number, percent, whole
+from plots.render.formats import NOTHING, number, percent, whole, with_interval
 from plots.studies import Stated
-from plots.studies.ppo.subjects import with_interval
 from plots.studies.whole_training.quantities import holds_target, target_of
 from plots.studies.whole_training.rankings import Ranking, whole_trainings
 from plots.verdicts import not_run

@@ -1,0 +1,196 @@
+"""A study's tables, as its file declares them: rows that name configurations, and columns that name estimates.
+
+docs/writing-a-study.md describes the keys of a [[table]], and plots/tables/declared.py fills it in.
+"""
+
+from __future__ import annotations
+
+import inspect
+import itertools
+import re
+import tomllib
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from experiments.criteria.quantities import QUANTITIES
+from experiments.planning.comparison import Declaration, declarations_of, match
+from experiments.planning.configuration import fill
+from experiments.planning.study_file import check_columns, check_names, listed
+
+Values = dict[str, Any]
+_OF_AN_ESTIMATE = ("quantity", "estimator", "arguments")
+
+
+@dataclass(frozen=True)
+class Column:
+    """`text`, `cell` and `baseline` may name a row's values in braces."""
+
+    heading: str
+    text: str = ""
+    comparison: str = ""
+    declaration: Declaration | None = None  # made from the column's own `quantity`
+    function: str = ""
+    cell: str = "{cell}"
+    baseline: str = ""
+    shows: str = "value"
+    format: str = "number"
+    digits: int = 0  # 0 stands for the format's own number
+    scale: float = 1.0
+    interval: str = ""
+    otherwise: str = ""  # the text where there is no estimate
+    numeric: bool = True
+
+
+@dataclass(frozen=True)
+class DeclaredTable:
+    id: str
+    title: str
+    study: str
+    prefix: str  # of the configurations' full names
+    rows: tuple[Values, ...] | str  # or the module:function that makes them
+    columns: tuple[Column, ...]
+    needs: tuple[str, ...]  # a row did not run unless these configurations did
+    oversubscribed: str  # ends the label of a row with more busy workers than cores
+    parameters: Values  # of its experiment
+    entry: Values = field(repr=False)  # as the study's file has it
+
+
+@cache
+def _column_sets() -> dict[str, list[Values]]:
+    return tomllib.loads(Path(__file__).with_name("column_sets.toml").read_text(encoding="utf-8"))
+
+
+def _parameter(value: Any, parameters: Values) -> Any:
+    """Text stands for the experiment's parameter of that name."""
+    if not isinstance(value, str):
+        return value
+    check_names("", "parameter", [value], parameters)
+    return parameters[value]
+
+
+def _entries(source: Any, parameters: Values) -> list[Values]:
+    """A table gives a `key` and a `value` for each of its items, and a plain list gives a `value`."""
+    items = _parameter(source, parameters)
+    if isinstance(items, dict):
+        return [{"key": key, "value": value} for key, value in items.items()]
+    if not isinstance(items, list):
+        raise ValueError(f"rows cannot come from {items!r}: give a list or a table")
+    return [item if isinstance(item, dict) else {"value": item} for item in items]
+
+
+def _rows(source: Any, parameters: Values) -> list[Values]:
+    """A list has rows and names of parameters. A table names several lists, and gives every combination of them."""
+    if not isinstance(source, dict):
+        parts = [source] if isinstance(source, str) else source
+        return [row for part in parts for row in ([part] if isinstance(part, dict) else _entries(part, parameters))]
+    rows = []
+    for combination in itertools.product(*(_entries(part, parameters) for part in source.values())):
+        named = zip(source, combination, strict=True)
+        rows.append({f"{name}_{key}": value for name, entry in named for key, value in entry.items()})
+    return rows
+
+
+def _declaration(study: str, table: Values, column: Values, subjects: list[str], parameters: Values) -> Declaration:
+    """The estimate's id names its table and its column, so that a reader of the page can find it."""
+    entry = {key: column[key] for key in _OF_AN_ESTIMATE if key in column}
+    arguments = dict(entry.get("arguments", {}))
+    standard = QUANTITIES.get(column["quantity"])
+    if "target" in table and inspect.isfunction(standard) and "target" in inspect.signature(standard).parameters:
+        arguments.setdefault("target", table["target"])
+    for name, value in arguments.items():
+        is_reference = isinstance(value, str) and (name == "target" or value in parameters)
+        arguments[name] = _parameter(value, parameters) if is_reference else value
+    entry["arguments"] = arguments
+    heading = re.sub(r"\W+", "_", column["heading"].replace("/", " per ")).strip("_")
+    entry["id"] = f"{table['id'].removeprefix(f'{study}.')}.{heading}"
+    entry |= {"subjects": subjects, "prefix": table["prefix"], "optional": True}
+    return declarations_of(study, entry)[0]
+
+
+def _columns(study: str, table: Values, rows: list[Values], values: Values, parameters: Values) -> list[Column]:
+    entries: list[Values] = []
+    for entry in table["columns"]:
+        check_names("", "set of columns", [entry] if isinstance(entry, str) else [], _column_sets())
+        entries += _column_sets()[entry] if isinstance(entry, str) else [entry]
+    check_columns(entries)
+    columns = []
+    for entry in entries:
+        keys = {key: value for key, value in entry.items() if key not in _OF_AN_ESTIMATE}
+        keys["heading"] = fill(entry["heading"], values)
+        keys.setdefault("cell", table.get("cell", "{cell}"))
+        keys.setdefault("numeric", "text" not in entry)
+        if "comparison" in entry:
+            keys["comparison"] = f"{study}.{fill(entry['comparison'], values)}"
+        if "quantity" in entry:
+            filled = [row for row in rows if keys["heading"] in row.get("only", [keys["heading"]])]
+            subjects = list(listed(table.get("subjects", ()))) or [fill(keys["cell"], row) for row in filled]
+            keys["declaration"] = _declaration(study, table, entry, subjects, parameters) if subjects else None
+        columns.append(Column(**keys))
+    return columns
+
+
+def _is_planned(name: str, cells: Collection[str]) -> bool:
+    return name in cells or any(match(cell, name) or match(name, cell) for cell in cells)
+
+
+def tables_of(study: str, entry: Values, parameters: Values, cells: Collection[str]) -> list[DeclaredTable]:
+    """One table for each item of the entry's `for_each`, in a study with these configurations. Raises ValueError."""
+    tables = []
+    for values in entry.get("for_each", [{}]):
+        table = {"prefix": f"{study}."} | entry | {key: values[key] for key in ("target",) if key in values}
+        table |= {key: fill(table[key], values) for key in ("id", "title", "prefix")}
+        cell = table.get("cell", "{cell}")
+        is_function = isinstance(table["rows"], str) and ":" in table["rows"]
+        rows = [] if is_function else [values | row for row in _rows(table["rows"], parameters)]
+        if "for_each" in entry or isinstance(table["rows"], dict):
+            rows = [row for row in rows if _is_planned(table["prefix"] + fill(cell, row), cells)]
+        declared = DeclaredTable(
+            id=table["id"],
+            title=table["title"],
+            study=study,
+            prefix=table["prefix"],
+            rows=table["rows"] if is_function else tuple(rows),
+            columns=tuple(_columns(study, table, rows, values, parameters)),
+            needs=(cell, *listed(table.get("needs", ()))),
+            oversubscribed=table.get("oversubscribed", ""),
+            parameters=values | parameters,
+            entry=entry,
+        )
+        tables.append(declared)
+    return tables
+
+
+def _check_table(table: DeclaredTable, cells: Collection[str], comparisons: Collection[str]) -> None:
+    if not re.fullmatch(r"[\w.-]+", table.id):
+        raise ValueError("its id names a file, so it takes only letters, digits, dots, hyphens and underscores")
+    named = [column.comparison.removeprefix(f"{table.study}.") for column in table.columns if column.comparison]
+    check_names("", "comparison", named, [name.removeprefix(f"{table.study}.") for name in comparisons])
+    ids = [column.declaration.id for column in table.columns if column.declaration]
+    if len(set(ids)) < len(ids):
+        raise ValueError("two columns with a quantity have the same heading")
+    templates = [*table.needs, *(name for column in table.columns for name in (column.cell, column.baseline) if name)]
+    for row in () if isinstance(table.rows, str) else table.rows:
+        for name in (table.prefix + fill(template, row) for template in dict.fromkeys(templates)):
+            if table.prefix == f"{table.study}." and not _is_planned(name, cells):
+                short = [cell.removeprefix(table.prefix) for cell in cells]
+                check_names("", "configuration", [name.removeprefix(table.prefix)], short)
+
+
+def load_tables(
+    study: str, data: Mapping[str, Any], cells: Collection[str], comparisons: Collection[str]
+) -> tuple[DeclaredTable, ...]:
+    """The tables of a study's parsed file. Raises ValueError, which names the table."""
+    experiments = {entry["id"]: entry.get("parameters", {}) for entry in data.get("experiment", ())}
+    tables = []
+    for entry in data.get("table", ()):
+        try:
+            check_names("", "experiment", listed(entry.get("experiment", ())), experiments)
+            for table in tables_of(study, entry, experiments.get(entry.get("experiment"), {}), cells):
+                _check_table(table, cells, comparisons)
+                tables.append(table)
+        except ValueError as error:
+            raise ValueError(f"table {entry['id']}: {error}") from error
+    return tuple(tables)

@@ -1,0 +1,57 @@
+"""A study's section as one object, and the fronts through which released functions make declared tables."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from types import SimpleNamespace
+from typing import Any, Protocol, cast
+
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
+from experiments.planning.table import Values, tables_of
+from plots.estimates.declared import built_in_studies
+from plots.pages.section import section_blocks
+from plots.records import RecordSet
+from plots.render.blocks import Block, FilesOnly, Table, all_blocks
+from plots.studies import Stated, claims_of
+from plots.tables.declared import filled_table
+from plots.verdicts.evidence import Judged
+
+judge = claims_of
+
+
+class Section(Protocol):
+    def blocks(self, study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]: ...
+    def judge(self, study: Study, documents: Documents, records: RecordSet) -> list[Judged]: ...
+
+
+def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
+    """The study's whole section, also the tables that its page omits."""
+    return list(all_blocks(section_blocks(study, documents, records, stated), FilesOnly))
+
+
+def section_of(study: Study) -> Section:
+    return cast(Section, SimpleNamespace(blocks=blocks, judge=judge))
+
+
+def declared_tables(
+    study: str,
+    table: str,
+    records: RecordSet,
+    experiment: Experiment | None = None,
+    rows: Iterable[Values] | None = None,
+) -> list[Table]:
+    """The study's declared tables of this id, with the caller's `rows`, or with those of the caller's `experiment`."""
+    known = built_in_studies()[study]
+    views = [view for view in known.views if view.id == table]
+    if experiment is not None:
+        cells = {*records.runs, *(cell.name for cell in known.cells)}
+        entries = {id(view.entry): view.entry for view in views}.values()
+        views = [view for entry in entries for view in tables_of(study, entry, experiment.parameters, cells)]
+    return [filled_table(view, records, rows) for view in views if view.id == table]
+
+
+def front(study: str, table: str) -> Callable[[Experiment, Any], Table]:
+    """A function of an experiment and of an object with its `records`, such as Rules."""
+    return lambda experiment, runs: declared_tables(study, table, runs.records, experiment)[0]

@@ -1,0 +1,80 @@
+"""A table's cells that hold figures. Each keeps its value and its format, and every export writes those its own way.
+
+They are strings too, with the text that a page shows, because earlier releases offered cells as strings.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+from prl.statistics import Estimate
+
+NOTHING = "\N{EN DASH}"
+
+
+@dataclass(frozen=True)
+class Format:
+    decimals: int = 0
+    scale: float = 1.0
+    unit: str = ""
+    limit: float | None = None  # an infinite value is known only to lie beyond this
+
+    def digits(self, value: float, separator: str = ",") -> str:
+        """The value without its unit. `separator` stands between thousands."""
+        if math.isnan(value):
+            return NOTHING
+        if math.isinf(value) and self.limit is not None and math.isfinite(self.limit):
+            return f"> {self.digits(self.limit, separator)}"
+        if math.isinf(value):
+            return "∞" if value > 0 else "-∞"
+        return f"{self.scale * value:{separator}.{self.decimals}f}"
+
+
+class Number(str):
+    value: float
+    form: Format
+
+
+class Bounds(str):
+    """The interval of an estimate. It has no `ends` where the runs support none."""
+
+    estimate: Estimate
+    ends: tuple[str, ...] = ()
+
+
+class WithBounds(str):
+    """A figure that is followed by its interval."""
+
+    figure: str
+    bounds: str
+
+
+def number_cell(value: float, form: Format) -> Number:
+    cell = Number(form.digits(value) + form.unit)
+    cell.value = value
+    cell.form = form
+    return cell
+
+
+def bounds_cell(estimate: Estimate, low: Format, high: Format, is_known: bool = True) -> Bounds:
+    """An interval that is not known still shows that its estimate failed a check."""
+    if is_known:
+        cell = Bounds(f"[{low.digits(estimate.low)}, {high.digits(estimate.high)}]{high.unit}{estimate.caveat}")
+        cell.ends = (number_cell(estimate.low, low), number_cell(estimate.high, high))
+    elif getattr(estimate, "faults", ()):
+        cell = Bounds(f"[{NOTHING}, {NOTHING}]{high.unit}{estimate.caveat}")
+    else:
+        cell = Bounds(NOTHING)
+    cell.estimate = estimate
+    return cell
+
+
+def inline(figure: str, bounds: str) -> str:
+    """A figure and its interval in one cell, for a table's `with_intervals`."""
+    if bounds == NOTHING:
+        return figure
+    cell = WithBounds(f"{figure} {bounds}")
+    cell.figure = figure
+    cell.bounds = bounds
+    return cell

@@ -1,0 +1,15 @@
+"""The functions behind columns that several studies declare, and whose figures pool all seeds."""
+
+from __future__ import annotations
+
+from experiments.planning.table import Values
+from plots.render.formats import number, whole
+from plots.verdicts.rules import Rules
+
+
+def mean_lag(rules: Rules, row: Values) -> str:
+    return number(rules.staleness(row["cell"]).mean)
+
+
+def largest_lag(rules: Rules, row: Values) -> str:
+    return whole(rules.staleness(row["cell"]).largest)

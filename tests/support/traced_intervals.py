@@ -1,0 +1,47 @@
+"""Finds the intervals on a report's pages that no estimate of estimates.json accounts for."""
+
+import re
+from collections import defaultdict
+from contextlib import contextmanager
+from unittest import mock
+
+from plots.render import formats
+
+_END = r"(?:> )?-?(?:[\d,.]+|∞)"
+_INTERVAL = re.compile(rf"\[{_END}, {_END}\]")
+
+
+@contextmanager
+def formatted_intervals():
+    """Yields the estimates of all intervals that are formatted inside, by the text in their brackets."""
+    estimates = defaultdict(list)
+    real = formats.bounds_cell
+
+    def noting(estimate, *arguments, **keywords):
+        cell = real(estimate, *arguments, **keywords)
+        estimates[cell.partition("]")[0] + "]"].append(estimate)
+        return cell
+
+    with mock.patch.object(formats, "bounds_cell", noting):
+        yield estimates
+
+
+def _is_exported(estimate, exported):
+    """A changed copy of an estimate keeps its id, so the numbers are compared too."""
+    row = exported.get(getattr(estimate, "id", ""))
+    if row is None:
+        return False
+    original = estimate.scaled(1 / estimate.factor)
+    ends = [(row["low"], original.low), (row["high"], original.high)]
+    return all(stored is None or abs(stored - shown) <= 1e-9 * abs(stored) for stored, shown in ends)
+
+
+def untraced(page, formatted, document):
+    """The lines of a Markdown page that have such an interval. `document` is the parsed estimates.json."""
+    exported = {row["id"]: row for row in document["estimates"]}
+    lines = []
+    for line in re.sub(r"```.*?```|`[^`\n]*`", "", page, flags=re.DOTALL).splitlines():
+        for text in _INTERVAL.findall(line):
+            if not any(_is_exported(estimate, exported) for estimate in formatted.get(text, ())):
+                lines.append(f"{text} in: {line}")
+    return lines
