@@ -20,7 +20,7 @@ from plots.estimates.reading import comparisons_read
 from plots.records import RecordSet, load_records
 from plots.records.lazy_record import read_lazily
 from plots.render.text import literal
-from plots.studies import StoredStudy, claims_of
+from plots.studies import StoredStudy, claims_of, own_function
 from plots.studies.ppo.claims import not_measured
 from plots.verdicts import NOT_RECORDED, Kind, Verdict, emulated, not_judged
 from plots.verdicts.evidence import Judged
@@ -54,13 +54,15 @@ class Material:
 
     @cached_property
     def estimates(self) -> list[Measured]:
-        """The declared ones, and those that the claims derive from several configurations."""
+        """The declared estimates, and those that claims and studies derive from several configurations."""
         by_id = {estimate.id: estimate for estimate in declared_estimates(self.records, self.only)}
-        for claim in self.claims:
-            for evidence in claim.evidence:
-                estimate = getattr(evidence.bounds, "estimate", None)
-                if isinstance(estimate, Measured) and estimate.id:
-                    by_id.setdefault(estimate.id, estimate.scaled(1 / estimate.factor))
+        derived = [getattr(evidence.bounds, "estimate", None) for claim in self.claims for evidence in claim.evidence]
+        for study in self.studies:
+            if derived_estimates := own_function(study, "derived_estimates"):
+                derived += derived_estimates(study, self.records.as_measured(study.name))
+        for estimate in derived:
+            if isinstance(estimate, Measured) and estimate.id:
+                by_id.setdefault(estimate.id, estimate.scaled(1 / estimate.factor))
         return list(by_id.values())
 
     def study_of(self, experiment: str) -> Study:
