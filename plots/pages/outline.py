@@ -10,7 +10,7 @@ from experiments.planning.page import Outline
 from plots.estimates.measured import Measured
 from plots.render.formats import inline, percent, percent_interval, with_interval
 
-PLACE = re.compile(r"\{(?P<id>[^{} ]+)(?P<percent> %)?\}")
+PLACE = re.compile(r"\{(?P<id>[^{} ]+)(?P<percent> %)?(?P<seeds> seeds)?\}")
 
 
 def findings(outline: Outline, study: str, estimates: Iterable[Measured]) -> list[str]:
@@ -19,6 +19,8 @@ def findings(outline: Outline, study: str, estimates: Iterable[Measured]) -> lis
 
     def figure(place: re.Match[str]) -> str:
         estimate = usable[f"{study}.{place['id']}"]
+        if place["seeds"]:
+            return f"{round(estimate.value * estimate.n)} of {estimate.n}"
         if place["percent"]:
             return inline(percent(estimate.value), percent_interval(estimate))
         return with_interval(estimate)
