@@ -5,13 +5,13 @@ Steps are counted for each worker. Workers run side by side, so fewer steps for 
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Iterable, Mapping
+from statistics import fmean
 
 from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.estimates.quantities import quantity_of
 from plots.records import Record
-from plots.render.blocks import Block, Paragraph, Row, Table
+from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, whole
 from plots.verdicts import REPLICATES_AT_LEAST, Kind, judge_above
 from plots.verdicts.rules import Rules, steps_taken, steps_to
@@ -19,11 +19,6 @@ from plots.verdicts.rules import Rules, steps_taken, steps_to
 GAIN = "gain shown"
 LOSS = "worse than the control"
 NO_GAIN = "no gain shown"
-_SENTENCES = {
-    GAIN: "A gain over the control was shown for",
-    NO_GAIN: "No gain over the control was shown for",
-    LOSS: "The control learned sooner than",
-}
 _COLUMNS = ("parallel mode", "steps per worker", "steps per worker of the control", "gain", "95 % interval", "seeds")
 
 
@@ -46,7 +41,8 @@ def outcome_of(gain: Measured) -> str:
     return {Kind.CONFIRMED: GAIN, Kind.REFUTED: LOSS}.get(judge_above(gain, 1.0).kind, NO_GAIN)
 
 
-def _rows(rules: Rules, comparison: str, entries: Iterable[Mapping[str, str]]) -> list[Row]:
+def control_table(rules: Rules, comparison: str, entries: Iterable[Mapping[str, str]], control: str) -> Table:
+    """A declared ratio of means beside its two sides. The table has its id. `entries` have a `cell` and a `label`."""
     prefix = rules.estimates.prefix
     labels = {prefix + entry["cell"]: entry["label"] for entry in entries}
     rows = []
@@ -59,29 +55,8 @@ def _rows(rules: Rules, comparison: str, entries: Iterable[Mapping[str, str]]) -
                 blanks = [NOTHING] * (len(_COLUMNS) - 1)
                 rows.append(Row((labels[subject], *blanks, rules.why_not(cells) or NOTHING), measured=False))
                 continue
-            steps = [whole(rules.mean(cell, quantity).value) for cell in cells]
+            steps = [whole(fmean(rules.values(cell, quantity))) for cell in cells]
             figures = (*steps, number(gain.value), interval(gain), str(gain.n))
             rows.append(Row((labels[subject], *figures, outcome_of(gain))))
-    return rows
-
-
-def control_blocks(rules: Rules, comparison: str, entries: Iterable[Mapping[str, str]], control: str) -> list[Block]:
-    """A table under the comparison's id, and what it shows. `entries` have a `cell` and a `label`."""
-    rows = _rows(rules, comparison, entries)
     title = f"Mean steps to the target, compared with {control}"
-    table = Table(comparison, title, (*_COLUMNS, "result"), tuple(rows), frozenset(range(1, len(_COLUMNS))))
-    by_outcome = defaultdict(list)
-    for row in rows:
-        by_outcome[row.cells[-1]].append(str(row.cells[0]))
-    findings = []
-    for outcome, words in _SENTENCES.items():
-        if labels := by_outcome[outcome]:
-            findings.append(f"{words}: {'; '.join(labels)}.")
-    if not findings:
-        return [table, Paragraph("These records cannot tell whether there is a gain over the control.")]
-    explanation = (
-        "The gain is the control's steps per worker divided by the mode's, so it leaves out the time spent "
-        "communicating. A seed that misses the target counts with all its steps. The intervals are widened to hold "
-        "for all rows at once."
-    )
-    return [table, Paragraph(" ".join(findings)), Paragraph(explanation)]
+    return Table(comparison, title, (*_COLUMNS, "result"), tuple(rows), frozenset(range(1, len(_COLUMNS))))
