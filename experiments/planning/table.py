@@ -126,7 +126,8 @@ def _columns(study: str, table: Values, rows: list[Values], values: Values, para
             keys["comparison"] = f"{study}.{fill(entry['comparison'], values)}"
         if "quantity" in entry:
             filled = [row for row in rows if keys["heading"] in row.get("only", [keys["heading"]])]
-            subjects = list(listed(table.get("subjects", ()))) or [fill(keys["cell"], row) for row in filled]
+            patterns = [fill(pattern, values) for pattern in listed(table.get("subjects", ()))]
+            subjects = patterns or [fill(keys["cell"], row) for row in filled]
             keys["declaration"] = _declaration(study, table, entry, subjects, parameters) if subjects else None
         columns.append(Column(**keys))
     return columns

@@ -78,7 +78,9 @@ def _row(table: DeclaredTable, rules: Rules, row: Values) -> Row:
         for column in table.columns:
             cells.append(literal(fill(column.text, row)) if column.text else NOTHING)
             cells += [NOTHING] if column.interval == "column" else []
-        cells[-1] = why if table.columns[-1].heading == "verdict" else str(why)
+        last = table.columns[-1]
+        holds_verdicts = last.heading == "verdict" or (last.function and not last.numeric)
+        cells[-1] = why if holds_verdicts else str(why)
         return Row(tuple(cells), measured=False)
     for column in table.columns:
         cells += _cells(table, column, rules, row)
