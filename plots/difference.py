@@ -26,6 +26,7 @@ from experiments.running.digest_check import DigestCheck, check_digests
 from plots.estimates.estimates import TIMING_ESTIMATORS
 from plots.estimates.export import numbers_of
 from plots.estimates.measured import Measured
+from plots.estimates.native import native_speedups
 from plots.pages.quick import quick_material
 from plots.pages.stale import stale_text
 from plots.records.archive import plan_in, records_in, unpacked
@@ -33,7 +34,6 @@ from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, number, percent
 from plots.render.terminal import WIDTH, render_table
 from plots.render.text import literal, plain
-from plots.studies.workers.precision import native_speedups
 from plots.verdicts.export import verdict_data
 from plots.verdicts.material import Material, gather
 from prl.measuring.estimates import half_width

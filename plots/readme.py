@@ -1,8 +1,8 @@
 """Writes the stored figures into README.md and the manual, between the comments that name them.
 
 A part begins with <!-- KIND: NAME --> and ends with <!-- end -->. The kind `table` is a table of the report's first
-page, `short` is the same with fewer columns, and `text` is made of sentences. The manual's tables
-are made in plots/pages/manual.py.
+page, `short` is the same with fewer columns, and `text` is made of sentences. A study's module adds tables by
+defining `readme_tables(records)`. The manual's tables are made in plots/pages/manual.py.
 """
 
 from __future__ import annotations
@@ -18,10 +18,8 @@ from experiments.running.freshness import read_json, write_whole
 from plots.pages import manual
 from plots.pages.answers import answers
 from plots.pages.headline import answered_tables
-from plots.pages.workloads import headline_table
 from plots.render.blocks import Block, Bullets, Paragraph
 from plots.render.markdown import render_markdown
-from plots.studies.workers.what_pays import fastest_table
 from plots.verdicts.material import Material, gather
 from prl.advice import answer
 
@@ -49,11 +47,9 @@ def _advice() -> str:
 
 def _parts(material: Material) -> dict[str, str]:
     tables = answered_tables(material)
-    parts = {
-        "text: answers": _markdown(Bullets(answers(material, tables))),
-        "table: headline": _markdown(headline_table(material.records)),
-        "table: real": _markdown(fastest_table(material.records)),
-    }
+    parts = {"text: answers": _markdown(Bullets(answers(material, tables)))}
+    for hook in material.hooks("readme_tables"):
+        parts |= {f"table: {name}": _markdown(table) for name, table in hook(material.records).items()}
     for one in tables:
         parts[f"table: {one.table.id}"] = _markdown(Paragraph(one.answer), one.table)
         parts[f"short: {one.table.id}"] = _markdown(Paragraph(one.answer), one.table.without(*_ONLY_IN_THE_REPORT))

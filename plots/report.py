@@ -35,7 +35,7 @@ from plots.pages.overview import TITLE, claim_tables, overview_blocks
 from plots.pages.run import run_page
 from plots.pages.stale import stale_blocks, stale_text
 from plots.pages.study import StudyPage, build_page, commands_table
-from plots.render.blocks import Block, Figure, Paragraph, Table
+from plots.render.blocks import Block, Figure, FilesOnly, Paragraph, Table
 from plots.render.data import table_csv
 from plots.figures.drawing import figure_options
 from plots.render.files import Files, figure_and_table_files, page_files, write_files
@@ -59,7 +59,7 @@ def _without_baseline(table: Table) -> Table:
 
 def terminal_text(material: Material, with_claims: bool = True) -> str:
     claims = claim_tables(material, None) if with_claims else []
-    parts = [render_table(table) for table in claims]
+    parts = [render_table((table.data or table).without("reason")) for table in claims]
     for answered in answered_tables(material):
         table = answered.table.without(*_NOT_IN_THE_TERMINAL)
         # Without the claims these are the first tables of a run, which has yet to measure the other studies.
@@ -76,7 +76,8 @@ def _with_warning(material: Material, blocks: list[Block]) -> list[Block]:
 
 def _files(material: Material, page: str, title: str, blocks: list[Block], latex: bool) -> Files:
     void = void_timings(material.records.plan["machine"])
-    return page_files(page, title, _with_warning(material, blocks)) | figure_and_table_files(page, blocks, latex, void)
+    shown = [block for block in blocks if not isinstance(block, FilesOnly)]
+    return page_files(page, title, _with_warning(material, shown)) | figure_and_table_files(page, blocks, latex, void)
 
 
 def _amendment_files(material: Material, amendments: Amendments) -> Files:

@@ -9,6 +9,9 @@ from typing import Any
 from experiments.planning.study import Study, StudyCell
 
 QUICK = "quick"
+# The study of the PPO report's tables, and that of the grid.
+TABLES_STUDY = "ppo"
+GRID_STUDY = "workers"
 # No run goes on after so many seconds. A slow machine then gets fewer pairs of timings.
 MEASURING_SECONDS = 330.0
 # All-reduce must divide the presets' minibatches of 64 evenly among the workers.
@@ -38,7 +41,7 @@ def grid_workers(cores: int) -> int:
 
 
 def _is_in_grid(cell: StudyCell) -> bool:
-    return cell.name.startswith(f"workers.{_GRID_GROUPS}")
+    return cell.name.startswith(f"{GRID_STUDY}.{_GRID_GROUPS}")
 
 
 def _grid(study: Study, workers: int) -> Study:
@@ -50,9 +53,9 @@ def _grid(study: Study, workers: int) -> Study:
 
 def quick_studies(studies: Iterable[Study], workers: int) -> list[Study]:
     by_name = {study.name: study for study in studies}
-    ppo = by_name["ppo"]
+    ppo = by_name[TABLES_STUDY]
     rows = tuple(cell for cell in ppo.cells if cell.name in _PPO_CELLS)
-    return [replace(ppo, cells=rows, headline=False), _grid(by_name["workers"], workers)]
+    return [replace(ppo, cells=rows, headline=False), _grid(by_name[GRID_STUDY], workers)]
 
 
 def studies_of_profile(studies: Iterable[Study], profile: str, cores: int) -> list[Study]:

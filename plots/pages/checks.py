@@ -4,18 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from plots.estimates.measured import FAILED_CHECK, Measured
+from plots.estimates.measured import Measured
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.formats import number
 from plots.render.text import literal
-
-
-def checks_sentence(estimates: list[Measured]) -> str:
-    failed = sum(bool(estimate.faults) for estimate in estimates)
-    checked = f"The report checked its {len(estimates):,} estimates for impossible timings and unfair comparisons"
-    if not failed:
-        return f"{checked}, and none failed."
-    return f"{checked}, and **{failed} failed**. Such a figure is marked '{FAILED_CHECK}' and decides nothing."
 
 
 def failed_check_blocks(estimates: Iterable[Measured]) -> list[Block]:

@@ -3,27 +3,24 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import cycle
 from statistics import median
-from typing import Any
 
 from matplotlib import pyplot as plt
-from matplotlib.artist import Artist
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure as Drawing
 from matplotlib.lines import Line2D
-from matplotlib.patches import Patch
 
 from experiments.criteria.quantities import SAME_WORK, updates_per_step
+from experiments.planning.quick import GRID_STUDY
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
-from plots.figures.drawing import BLACK, GREY, PALETTE, SKY, VERMILION, legend_label, style, svg_bytes
-from plots.pages.standard.notes import listed
+from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label, style, svg_bytes
 from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.records import RecordSet
-from plots.render.blocks import Figure, Paragraph, Row, Table
+from plots.render.blocks import Figure, Row, Table
 from plots.render.formats import NOTHING, whole, with_interval
 from plots.render.text import literal
 
@@ -38,8 +35,6 @@ _MODES = {
     "pipelined": "pipelined threads",
     "asynchronous": "asynchronous threads",
 }
-_OVERSUBSCRIBED = " (oversubscribed)"
-_REFERENCE_MARK: dict[str, Any] = {"marker": "D", "linestyle": "", "color": VERMILION, "markersize": 4}
 
 
 @dataclass(frozen=True)
@@ -52,46 +47,39 @@ class Grid:
 
     def label(self, mode: str) -> str:
         if any(speedup.oversubscribed for speedup in self.speedups[mode].values()):
-            return _MODES[mode] + _OVERSUBSCRIBED
+            return f"{_MODES[mode]} (oversubscribed)"
         return _MODES[mode]
 
 
 def grid_of(records: RecordSet) -> Grid | None:
     """None if no speedup was measured."""
-    estimates = Estimates(records)
-    cells = [cell for cell in records.plan["cells"].values() if cell["study"] == "workers"]
+    estimates = Estimates(records, f"{GRID_STUDY}.")
+    cells = [cell for cell in records.plan["cells"].values() if cell["study"] == GRID_STUDY]
     tasks = {cell["group"]: cell["title"] for cell in sorted(cells, key=lambda cell: cell["title"])}
     workers = max((cell["workers"] for cell in cells), default=0)
     serial_speeds = {}
     speedups: dict[str, dict[str, Measured]] = {}
     for mode in _MODES:
         for group, task in tasks.items():
-            speedup = estimates.of("workers.speedup", f"workers.{group}-{mode}-{workers}")
-            serial = estimates.of("workers.throughput", f"workers.{group}-serial")
+            speedup = estimates.of(f"{GRID_STUDY}.speedup", f"{group}-{mode}-{workers}")
+            serial = estimates.of(f"{GRID_STUDY}.throughput", f"{group}-serial")
             if speedup and serial:
                 speedups.setdefault(mode, {})[task] = speedup
                 serial_speeds[task] = serial
     return Grid(workers, serial_speeds, speedups) if speedups else None
 
 
-def grid_caveats(grid: Grid, records: RecordSet) -> list[Paragraph]:
-    """Names the speedups that the cores cannot explain, and those whose runs did other work."""
-    too_high = []
-    other_work = []
+def grid_caveats(grid: Grid, records: RecordSet) -> list[Table]:
+    """A table of the speedups that the cores cannot explain or whose runs did other work, if there are any."""
+    rows = []
     for mode, by_task in grid.speedups.items():
         for task, speedup in by_task.items():
-            name = f"{_MODES[mode]} on '{literal(task)}'"
             if speedup.bound is not None and speedup.value > speedup.bound:
-                too_high.append(name)
+                rows.append(Row((_MODES[mode], literal(task), "It is more than the cores can give.")))
             updates = [median(map(updates_per_step, records.runs[cell].values())) for cell in speedup.cells]
             if max(updates) > SAME_WORK * min(updates):
-                other_work.append(name)
-    sentences = []
-    if too_high:
-        sentences.append(f"The speedup is more than the cores can give, and so is overstated, for {listed(too_high)}.")
-    if other_work:
-        sentences.append(f"The number of updates per step differs from the serial run's for {listed(other_work)}.")
-    return [Paragraph(" ".join(sentences))] if sentences else []
+                rows.append(Row((_MODES[mode], literal(task), "Its updates per step differ from the serial run's.")))
+    return [Table("caveats", "Speedups to distrust", ("parallel mode", "task", "reason"), tuple(rows))] if rows else []
 
 
 def grid_table(grid: Grid, name: str, title: str) -> Table:
@@ -112,17 +100,11 @@ def grid_table(grid: Grid, name: str, title: str) -> Table:
     return Table(name, title, columns, tuple(rows), figures, figures, data_table(data))
 
 
-def _speedups(grid: Grid) -> list[Measured]:
-    return [speedup for by_task in grid.speedups.values() for speedup in by_task.values()]
-
-
-def _axis_label(grids: Iterable[Grid]) -> str:
-    speedups = [speedup for grid in grids for speedup in _speedups(grid)]
-    is_rough = any(math.isnan(speedup.low) or speedup.confidence < 0.95 for speedup in speedups)
-    text = "speedup over the serial run, with 95 % intervals"
-    if is_rough:
+def _axis_label(speedups: Sequence[Measured]) -> str:
+    text = "speedup over the serial run on the same machine, with 95 % intervals"
+    if any(math.isnan(speedup.low) or speedup.confidence < 0.95 for speedup in speedups):
         text += ", or rough ones where the table says so"
-    return f"{text}; grey marks failed a check" if any(speedup.faults for speedup in speedups) else text
+    return f"{text}\nHollow marks had more busy threads than cores, and grey ones failed a check."
 
 
 def _empty_panels(grids: Sequence[Grid], labels: dict[str, str], row_inches: float) -> tuple[Drawing, dict[str, Axes]]:
@@ -138,33 +120,12 @@ def _empty_panels(grids: Sequence[Grid], labels: dict[str, str], row_inches: flo
         axes.grid(axis="y", visible=False)
         axes.tick_params(length=0)
     # The estimates set the scale, because the interval of two or three pairs can be a hundred times as wide.
-    highest = max(1.0, *(speedup.value for grid in grids for speedup in _speedups(grid)))
+    speedups = [speedup for grid in grids for by_task in grid.speedups.values() for speedup in by_task.values()]
+    highest = max(1.0, *(speedup.value for speedup in speedups))
     panels[0, 0].set(xlim=(0, 1.25 * highest), ylim=(len(labels) - 0.5, -0.5))
     panels[0, 0].set_yticks(range(len(labels)), list(labels.values()))
-    drawing.supxlabel(_axis_label(grids), fontsize=10)
+    drawing.supxlabel(_axis_label(speedups), fontsize=10)
     return drawing, dict(zip(tasks, panels[0], strict=True))
-
-
-def grid_figure(grid: Grid, reference: Grid | None) -> Figure:
-    labels = {mode: grid.label(mode) for mode in grid.speedups}
-    with style("grid"):
-        drawing, panels = _empty_panels([grid], labels, 0.3)
-        if reference:
-            first = next(iter(panels.values()))
-            first.set_xlim(right=max(first.get_xlim()[1], *(1.1 * speedup.value for speedup in _speedups(reference))))
-        for place, (mode, by_task) in enumerate(grid.speedups.items()):
-            for task, speedup in by_task.items():
-                panels[task].barh(place, speedup.value, color=GREY if speedup.faults else SKY)
-                panels[task].plot([speedup.low, speedup.high], [place, place], "|-", color=BLACK, linewidth=1.2)
-                if reference and (theirs := reference.speedups.get(mode, {}).get(task)):
-                    panels[task].plot(theirs.value, place, **_REFERENCE_MARK)
-        handles: list[Artist] = [Patch(color=SKY, label=f"this run, with {grid.workers} workers")]
-        if reference:
-            label = f"the reference machine, with {reference.workers} workers"
-            handles.append(Line2D([], [], label=label, **_REFERENCE_MARK))
-        drawing.legend(handles=handles, loc="outside upper right", ncols=2, fontsize=9)
-        caption = "A bar that passes the dotted line is faster than the serial run. Intervals end at the axis."
-        return Figure("grid", svg_bytes(drawing), caption, "Speedups by task and parallel mode")
 
 
 def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
@@ -187,8 +148,5 @@ def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
                     panels[task].plot([speedup.low, speedup.high], [place, place], color=edge, linewidth=1)
                     panels[task].plot(speedup.value, place, marker, color=edge, markerfacecolor=fill, markersize=4)
         drawing.legend(handles=handles, loc="outside upper right", ncols=2, fontsize=9)
-        caption = (
-            "Each speedup is relative to the serial run on the same machine. A hollow mark had more busy threads than "
-            "cores. Intervals end at the axis."
-        )
+        caption = "A mark beyond the dotted line is faster than the serial run. Intervals end at the axis."
         return Figure(name, svg_bytes(drawing), caption, "Speedups by task, parallel mode and machine")

@@ -1,19 +1,28 @@
-"""The first page: real workloads, the documents' tables, and one line for each claim."""
+"""The first page: the studies' main figures, the documents' tables, and one line for each claim.
+
+A study's module adds to it by defining `opening_sentences(records)` or `overview_section(records, figures)`.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
 
-from plots.pages.answers import answers
+from plots.pages.answers import opening, stated_claims, tally_table
 from plots.pages.headline import answered_tables, brief, document_blocks
-from plots.pages.workloads import workload_blocks
+from plots.pages.verdict_table import reason_cell, verdict_cell
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
 from plots.render.text import Link, literal
+from plots.studies import own_function
 from plots.verdicts.amendments import Amendments
-from plots.verdicts.material import Material, what_would_settle
+from plots.verdicts.evidence import Judged
+from plots.verdicts.material import Material
 
 TITLE = "Parallel reinforcement learning, measured"
+_LEGEND = (
+    "A close verdict is so narrow that another run may change it. A claim marked † depends on the machine. "
+    "One marked ‡ had its criterion amended, and has not been tested on unseen seeds since."
+)
 
 
 def earlier_release(material: Material) -> list[Block]:
@@ -22,50 +31,43 @@ def earlier_release(material: Material) -> list[Block]:
     return [Paragraph("**An earlier release made these records.** Its settings may differ; see each study's commands.")]
 
 
+def _claim_row(material: Material, amendments: Amendments | None, claim: Judged) -> Row:
+    experiment = material.experiments[claim.id]
+    text = f"{claim.id} {experiment.summary or claim.text}"
+    if amendments is not None:
+        amended = any(entry.changes_verdict or not entry.general for entry in amendments.get(claim.id, []))
+        marks = {"†": experiment.depends_on_machine, "‡": amended and claim.id not in material.tested}
+        text += "".join(mark for mark, applies in marks.items() if applies)
+    link = Link(text, f"studies/{material.study_of(claim.id).name}", claim.id)
+    return Row((link, verdict_cell(brief(claim.verdict)), reason_cell(claim)))
+
+
 def claim_tables(material: Material, amendments: Amendments | None) -> list[Table]:
-    """One for each document. Without `amendments` the lines have no marks, which need a legend."""
-    rows: dict[str, list[Row]] = {document: [] for document in material.documents.names}
-    for claim in material.claims:
-        experiment = material.experiments[claim.id]
-        text = f"{claim.id} {experiment.summary or claim.text}"
-        if amendments is not None:
-            amended = any(one.changes_verdict or not one.general for one in amendments.get(claim.id, []))
-            amended &= claim.id not in material.tested
-            text += "†" * experiment.depends_on_machine + "‡" * amended
-        link = Link(text, f"studies/{material.study_of(claim.id).name}", claim.id)
-        verdict = replace(claim.verdict, reason="") if claim.verdict.reason.startswith("n = ") else claim.verdict
-        if settle := what_would_settle(claim):
-            verdict = replace(verdict, words=f"{verdict.short()}; {settle}")
-        verdict = brief(verdict)
-        if claim.note:
-            verdict = replace(verdict, words=f"{verdict.short()}. {claim.note}")
-        rows.setdefault(claim.id.partition(".")[0], []).append(Row((link, verdict)))
-    names = material.documents.names
-    return [Table(key, names.get(key, key), ("claim", "verdict"), tuple(own)) for key, own in rows.items()]
+    """One table for each document. Without `amendments` the lines have no marks, which need a legend."""
+    tables = []
+    for document, name in material.documents.names.items():
+        claims = [claim for claim in material.claims if claim.id.startswith(f"{document}.")]
+        rows = {claim.id: _claim_row(material, amendments, claim) for claim in claims}
+        table = Table(document, name, ("claim", "verdict", "reason"), tuple(rows.values()))
+        tables.append(replace(table, rows=tuple(rows[claim.id] for claim in stated_claims(claims)), data=table))
+    return tables
 
 
 def overview_blocks(material: Material, amendments: Amendments, figures: Mapping[str, Figure]) -> list[Block]:
     """`figures`: those of the studies' pages, by name."""
-
-    def of_study(heading: str, name: str, study: str) -> list[Block]:
-        link = Link("The table and the method behind this figure", f"studies/{study}")
-        return [Heading(2, heading), figures[name], Bullets((link,))] if name in figures else []
-
-    records, tables = material.records, answered_tables(material)
+    records = material.records
     machine = literal(f"{records.usable_cores} cores of {records.plan['machine']['cpu']}")
     measured = {records.study_of(cell) for cell in records.runs}
-    studies = []
+    sections: list[Block] = []
+    links = [Link("All figures, the machine and the files", "run")]
     for study in material.studies:
         title = literal(study.title.partition(":")[0])
-        studies.append(Link(title if study.name in measured else f"{title} (no results)", f"studies/{study.name}"))
-    claims = claim_tables(material, amendments)
-    failures = len(records.plan["failures"])
-    failed = [Paragraph(f"**{failures} runs failed or were skipped after a failure.**")] if failures else []
-    marks = any("‡" in str(row.cells[0]) for table in claims for row in table.rows)
-    amended = " A claim marked ‡ had its criterion or setting amended, and has not been tested on unseen seeds since."
-    frozen = " Criteria were frozen before these seeds were run." if material.tested and not marks else ""
-    if any(claim.verdict.runs_to_settle for claim in material.claims):
-        frozen += " A predicted number of runs includes those already made."
+        links.append(Link(title if study.name in measured else f"{title} (no results)", f"studies/{study.name}"))
+        if overview_section := own_function(study, "overview_section"):
+            sections += overview_section(records, figures)
+    failed = (
+        [Paragraph("**Some runs failed.** The page of all figures lists them.")] if records.plan["failures"] else []
+    )
     return [
         Heading(1, TITLE),
         Paragraph(
@@ -75,21 +77,13 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         ),
         *earlier_release(material),
         *failed,
-        Bullets(answers(material, tables)),
-        Heading(2, "Real workloads"),
-        *workload_blocks(records),
-        *of_study("What is faster in which situation", "what-pays", "workers"),
-        *of_study("How many workers are worth it", "learning_at_scale_seconds", "learning_at_scale"),
-        *document_blocks(tables, figures),
+        Bullets(opening(material)),
+        *sections,
+        *document_blocks(answered_tables(material), figures),
         Heading(2, "Claims"),
-        Paragraph(f"A verdict marked † depends on the machine.{amended * marks}{frozen}"),
-        *claims,
+        tally_table(material.claims, amendments),
+        Paragraph(_LEGEND),
+        *claim_tables(material, amendments),
         Heading(2, "Evidence"),
-        Bullets(
-            (
-                Link("All figures with their numbers of pairs, the placement of the cores, machine and files", "run"),
-                *studies,
-                Link("Amendments: criteria that were changed after data was seen", "amendments"),
-            )
-        ),
+        Bullets((*links, Link("Amendments: criteria that were changed after data was seen", "amendments"))),
     ]

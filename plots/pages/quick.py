@@ -2,35 +2,37 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 from experiments.criteria.documents import load_documents
+from experiments.planning.quick import GRID_STUDY, TABLES_STUDY
 from experiments.planning.study import study_named
 from experiments.running.digest_check import DigestCheck
 from experiments.running.freshness import RecordError
 from plots.estimates.estimates import FinalRecords
 from plots.pages.checks import failed_check_blocks
-from plots.pages.grid import grid_caveats, grid_figure, grid_of, grid_table
+from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure
 from plots.pages.headline import answered_tables_of
 from plots.pages.not_run import without_empty_rows
 from plots.pages.run import failure_blocks
 from plots.pages.settings import machine_blocks
 from plots.pages.stale import stale_text
 from plots.pages.standard.groups import load_warning
-from plots.pages.standard.notes import listed
 from plots.records import RecordSet, load_records
-from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Table
+from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table
 from plots.render.formats import milliseconds
 from plots.render.text import literal
 from plots.verdicts.material import Material
 
 TITLE = "Parallel reinforcement learning: the quick profile"
 REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "amd-epyc-avx2-2-cores.tar.xz"
-_STUDIES = ("ppo", "workers")
+_STUDIES = (TABLES_STUDY, GRID_STUDY)
 _PARTS = {"wait": "the PPO report's timings", "learning": "the convergence table"}
+_METHOD = (
+    "Each row was timed in turns with the serial run. Brackets hold 95 % intervals, unless they are marked as less "
+    "certain for lack of timings. The manual's page `docs/reproducing.md` explains the method."
+)
 _GRID = (
     "Rollout workers only collect experience, and with all-reduce they also share the learning. Pipelined and "
     "asynchronous workers collect while the learner learns, so they act with older weights, and the learner needs one "
@@ -61,18 +63,19 @@ def _machine(records: RecordSet) -> str:
     return literal(f"{cores} of {records.plan['machine']['cpu']}")
 
 
-def _rows_named(cells: list[dict[str, Any]]) -> str:
-    if all(cell["collect"] == "mpi" for cell in cells):
-        return "Some rows with MPI"
-    parts = {_PARTS.get(cell["group"], f"'{literal(cell['title'])}'") for cell in cells}
-    return f"Some rows of {listed(sorted(parts))}"
-
-
 def _left_out(records: RecordSet) -> list[Block]:
-    by_reason = defaultdict(list)
+    rows = []
     for name, reason in records.missing.items():
-        by_reason[reason].append(records.plan["cells"][name])
-    return [Paragraph(f"{_rows_named(cells)} are left out ({reason}).") for reason, cells in by_reason.items()]
+        cell = records.plan["cells"][name]
+        part = "with MPI" if cell["collect"] == "mpi" else _PARTS.get(cell["group"], literal(cell["title"]))
+        rows.append(Row((part, reason)))
+    return [Table("left_out", "Rows that are left out", ("rows", "reason"), tuple(dict.fromkeys(rows)))] if rows else []
+
+
+def _figures_only(table: Table) -> Table:
+    """The reference's intervals belong to another run's estimates, and its own report has them."""
+    rows = [replace(row, cells=tuple(getattr(cell, "figure", cell) for cell in row.cells)) for row in table.rows]
+    return replace(table, rows=tuple(rows))
 
 
 def _reference_for(records: RecordSet) -> Material | None:
@@ -91,11 +94,12 @@ def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]
         return []
     theirs = grid_of(reference) if reference else None
     title = f"Speedup over the serial run with {grid.workers} workers"
-    blocks: list[Block] = [Heading(2, "The same modes on every task"), grid_figure(grid, theirs)]
+    grids = {"this run": grid, "the reference machine": theirs} if theirs else {"this run": grid}
+    blocks: list[Block] = [Heading(2, "The same modes on every task"), grids_figure("grid", grids)]
     blocks += [grid_table(grid, "grid", title), *grid_caveats(grid, records), Paragraph(_GRID)]
     if reference and theirs:
         title = f"The reference for comparison: {theirs.workers} workers on {_machine(reference)}"
-        blocks += [grid_table(theirs, "reference_grid", title), *grid_caveats(theirs, reference)]
+        blocks += [_figures_only(grid_table(theirs, "reference_grid", title)), *grid_caveats(theirs, reference)]
     return blocks
 
 
@@ -105,18 +109,14 @@ def _beside(table: Table, reference: Table, heading: str) -> Table:
     rows = []
     for row, theirs in zip(table.rows, reference.rows, strict=True):
         rows.append(replace(row, cells=(*row.cells, theirs.cells[source])))
-    added = {len(table.columns)}
-    return replace(
-        table,
-        columns=(*table.columns, heading.replace("prl", "reference")),
-        rows=tuple(rows),
-        numeric=table.numeric | added,
-        with_intervals=table.with_intervals | added,
-    )
+    columns = (*table.columns, heading.replace("prl", "reference"))
+    return replace(table, columns=columns, rows=tuple(rows), numeric=table.numeric | {len(table.columns)})
 
 
 def _ppo_tables(material: Material) -> dict[str, Table]:
-    return {answered.table.id: answered.table.without("verdict") for answered in answered_tables_of(material, "ppo")}
+    return {
+        answered.table.id: answered.table.without("verdict") for answered in answered_tables_of(material, TABLES_STUDY)
+    }
 
 
 def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
@@ -126,7 +126,7 @@ def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
     for name, (title, timings) in _PPO_TABLES.items():
         table = replace(ours[name], title=title)
         if timings and theirs:
-            table = _beside(table, theirs[name], timings)
+            table = _beside(table, _figures_only(theirs[name]), timings)
         tables += without_empty_rows([table])
     if not tables:
         return []
@@ -151,20 +151,6 @@ def _check_blocks(check: DigestCheck) -> list[Block]:
     return blocks
 
 
-def _opening(records: RecordSet) -> str:
-    sentences = [f"These runs were made on {_machine(records)}."]
-    counts = [len(runs) for cell, runs in records.runs.items() if records.plan["cells"][cell]["timed"]]
-    if counts:
-        times = {1: "once", 2: "twice"}.get(max(counts), f"{max(counts)} times")
-        at_most = "at most " if min(counts) < max(counts) else ""
-        sentences.append(f"Each row was timed {at_most}{times}, in turns with the serial run.")
-    if counts and min(counts) < records.profile["launches"]:
-        sentences.append("Brackets hold 95 % intervals, unless they are marked as less certain for lack of timings.")
-    else:
-        sentences.append("Brackets hold 95 % intervals.")
-    return " ".join([*sentences, "The manual's page `docs/reproducing.md` explains the method."])
-
-
 def result_blocks(material: Material) -> list[Block]:
     """The part of the page that the terminal shows too."""
     records = material.records
@@ -177,7 +163,7 @@ def result_blocks(material: Material) -> list[Block]:
         warnings.append(f"The reference's timings are left out, because `{REFERENCE.name}` is missing or damaged.")
     return [
         Heading(1, TITLE),
-        Paragraph(_opening(records)),
+        Paragraph(f"These runs were made on {_machine(records)}. {_METHOD}"),
         *map(Paragraph, warnings),
         *_left_out(records),
         *_grid_blocks(records, reference.records if reference else None),

@@ -1,4 +1,7 @@
-"""The page on the run as a whole: every figure of the documents, failures, the machine and the files."""
+"""The page on the run as a whole: every figure of the documents, failures, the machine and the files.
+
+A study's module adds to it by defining `run_section(records)`.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +11,6 @@ from plots.pages.stale import stale_blocks
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Heading, Listing, Paragraph
 from plots.render.text import Link, literal
-from plots.studies.workers.precision import precision_blocks
 from plots.verdicts.material import Material
 from plots.verdicts.summary import summary_table
 
@@ -75,6 +77,6 @@ def run_page(material: Material) -> list[Block]:
         ),
         summary_table(material.experiments, documents, material.records),
         *failed_check_blocks(material.estimates),
-        *precision_blocks(material.records),
+        *(block for hook in material.hooks("run_section") for block in hook(material.records)),
         *closing_blocks(material),
     ]

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import math
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
+from typing import Any
 
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents, load_documents
@@ -15,18 +15,17 @@ from experiments.freeze import tested_claims
 from experiments.planning.study import Study, load_studies
 from plots.estimates.estimates import FinalRecords
 from plots.estimates.export import declared_estimates
-from plots.estimates.measured import FAILED_CHECK, Measured
+from plots.estimates.measured import Measured
 from plots.estimates.reading import comparisons_read
 from plots.records import RecordSet, load_records
 from plots.records.lazy_record import read_lazily
 from plots.render.text import literal
 from plots.studies import StoredStudy, claims_of, own_function
 from plots.studies.ppo.claims import not_measured
-from plots.verdicts import NOT_RECORDED, Kind, Verdict, emulated, not_judged
+from plots.verdicts import Kind, Verdict, emulated, not_judged
 from plots.verdicts.evidence import Judged
 
 _STRICTER = "our threshold missed"
-_MOST_RUNS = 1000
 
 
 @dataclass(frozen=True)
@@ -65,6 +64,10 @@ class Material:
                 by_id.setdefault(estimate.id, estimate.scaled(1 / estimate.factor))
         return list(by_id.values())
 
+    def hooks(self, name: str) -> list[Callable[..., Any]]:
+        """The functions of this name that the studies' modules define, in the order of the studies."""
+        return [hook for study in self.studies if (hook := own_function(study, name))]
+
     def study_of(self, experiment: str) -> Study:
         return next(study for study in self.studies if experiment in study.by_id)
 
@@ -92,22 +95,6 @@ def _marked(claim: Judged, experiment: Experiment) -> Judged:
         if added_cost or experiment.parameters.get("emulated")
         else claim
     )
-
-
-def what_would_settle(claim: Judged) -> str:
-    """Empty unless it is inconclusive."""
-    if claim.verdict.kind is not Kind.INCONCLUSIVE:
-        return ""
-    if FAILED_CHECK in claim.verdict.reason or NOT_RECORDED in claim.verdict.reason:
-        return "only a new measurement could settle it"
-    runs = claim.verdict.runs_to_settle or max((one.verdict.runs_to_settle for one in claim.evidence), default=0.0)
-    if runs > _MOST_RUNS:
-        return f"the figure is so near its threshold that over {_MOST_RUNS:,} runs would be needed"
-    if runs:
-        return f"about {float(f'{math.ceil(runs):.2g}'):.0f} runs are predicted to settle it"
-    if claim.verdict.reason == _STRICTER:
-        return "only a threshold from the document could settle it"
-    return "the runs of profile full could settle it"
 
 
 def judge_study(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

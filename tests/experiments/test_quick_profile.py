@@ -15,6 +15,7 @@ from types import SimpleNamespace
 import pytest
 import synthetic
 from program import PRL, ROOT
+from traced_intervals import formatted_intervals, untraced
 
 from experiments import reproduce
 from experiments.costs.calibration import StepCosts
@@ -216,7 +217,7 @@ def test_a_very_wide_interval_does_not_set_the_figures_scale(monkeypatch):
     limits = []
     monkeypatch.setattr(grid, "svg_bytes", lambda drawing: limits.append(drawing.axes[0].get_xlim()[1]))
     wide = Measured(1.5, 0.001, 450.0, 2)
-    grid.grid_figure(grid.Grid(2, {"task": wide}, {"threads": {"task": wide}}), None)
+    grid.grids_figure("grid", {"this run": grid.Grid(2, {"task": wide}, {"threads": {"task": wide}})})
     assert 1.5 < limits[0] < 3
 
 
@@ -283,8 +284,11 @@ def test_each_stored_machine_is_small_anonymous_and_reproduced(archive):
 
 def test_the_references_timings_stand_beside_every_table_of_timings(tmp_path):
     later = changed_copy(tmp_path / "records", "wait.serial", lambda record: record.update(started_at=2e9))
-    printed = report.write_report(Path(later), tmp_path)
+    with formatted_intervals() as formatted:
+        printed = report.write_report(Path(later), tmp_path)
     assert max(len(line) for line in printed.splitlines() if str(tmp_path) not in line) <= 100
+    estimates = json.loads((tmp_path / "estimates.json").read_text())
+    assert untraced((tmp_path / "report.md").read_text(), formatted, estimates) == []
     tables = tmp_path / "tables/report"
     assert (tables / "grid.csv").read_text() == (tables / "reference_grid.csv").read_text()
     for name, quantity in (("speedup", "speedup"), ("scaling", "speedup"), ("communication", "ms")):

@@ -4,13 +4,15 @@ import re
 
 import pytest
 
-from plots.pages.answers import fastest_sentence, figures_sentence
+from plots.pages.answers import fastest_sentence, figures_sentence, tally_table
 from plots.pages.headline import Answered
 from plots.readme import with_tables
 from plots.render.blocks import Row, Table
 from plots.render.html import render_html
 from plots.render.markdown import render_markdown
 from plots.verdicts import Kind, Verdict
+from plots.verdicts.amendments import Amendment
+from plots.verdicts.evidence import Judged
 from prl.statistics import Estimate
 
 
@@ -50,3 +52,16 @@ def test_both_formats_give_a_verdict_in_its_own_words():
 def test_a_readme_part_without_an_end_does_not_swallow_the_text_after_it(tmp_path):
     with pytest.raises(ValueError, match="short: speedup"):
         with_tables("<!-- short: speedup -->\nprose\n<!-- text: answers -->\n<!-- end -->", tmp_path)
+
+
+def test_the_tally_counts_amended_criteria_and_verdicts_that_they_changed():
+    verdicts = {"D0.c1": Verdict(Kind.CONFIRMED, "emulated"), "D0.c2": Verdict(Kind.CONFIRMED)}
+    verdicts |= {"D0.c3": Verdict(Kind.REFUTED), "D4.f1": Verdict(Kind.NOT_JUDGED)}
+    claims = [Judged(name, "", verdict, "", ()) for name, verdict in verdicts.items()]
+    harmless, deciding = (Amendment("", "", "", "", "", changes, False) for changes in (False, True))
+    amendments = {"D0.c1": [harmless], "D0.c2": [deciding, deciding], "D4.f1": [deciding]}
+    assert [row.cells for row in tally_table(claims, amendments).rows] == [
+        ("confirmed", "2", "1", "2", "1"),
+        ("refuted", "1", "0", "0", "0"),
+        ("all", "3", "1", "2", "1"),
+    ]

@@ -11,6 +11,7 @@ from experiments.criteria.definitions import FOLDER
 from experiments.released.cell import load_cells
 from experiments.planning.study import load_studies
 from plots.estimates.estimates import Estimates
+from plots.figures import grouped_intervals
 from plots.records import RecordSet
 from plots.studies.workers.what_pays import situations, what_pays_blocks, what_pays_table
 
@@ -63,3 +64,16 @@ def test_every_row_is_one_that_a_study_declares() -> None:
                 rows["schedules.speedup_to_target"] = [f"schedules.{cell}" for cell in way["learning"][:2]]
             for comparison, (subject, baseline) in rows.items():
                 assert any(baseline in entry.baselines_of(subject) for entry in estimates.declared(comparison)), subject
+
+
+def test_the_drawing_names_emulation_and_baselines_and_an_outlier_does_not_set_its_scale(monkeypatch) -> None:
+    drawings = []
+    monkeypatch.setattr(grouped_intervals, "svg_bytes", drawings.append)
+    speeds = {"workers.native-serial": 100.0, "workers.native-threads-2": 150.0}
+    records = records_of(speeds | {"hosts.one-central-100m-0": 100.0, "hosts.one-split-100m-0": 1.0})
+    records.plan["cells"]["hosts.one-split-100m-0"] = {"options": {"bandwidth": "100M"}}
+    what_pays_blocks(records)
+    (axes,) = drawings[0].axes
+    notes = [text.get_text() for text in axes.texts if "baseline" in text.get_text()]
+    assert [("emulated" in note, "serial" in note) for note in notes] == [(False, True), (True, False)]
+    assert axes.get_xlim()[0] > 0.1 and axes.texts[-1].get_text().startswith("0.0100 [")

@@ -54,6 +54,14 @@ def fastest_workers(seconds: dict[int, Measured]) -> int | None:
     return min(reached, key=lambda workers: seconds[workers].value, default=None)
 
 
+def best_workers(results: Results, task: str, regime: str) -> tuple[int, float] | None:
+    """The fastest number of workers, and its speedup over the fastest serial run, which may have another batch."""
+    seconds = projected_seconds(results, task, regime)
+    best = fastest_workers(seconds)
+    serial = [time.value for time in projected_seconds(results, task, regime, serial=True).values()]
+    return None if best is None else (best, min(serial) / seconds[best].value)
+
+
 def checks(results: Results, regime: str) -> list[Check]:
     found = []
     for task in results.labels:

@@ -1,20 +1,23 @@
-"""The study's tables. Intervals are of 95 %."""
+"""The rows of the study's declared tables, and the tables that rest on its models or have a column for each task."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Sequence
+import re
+from collections.abc import Iterable, Iterator, Sequence
 
+from experiments.planning.table import Values
+from plots.estimates.declared import built_in_studies
 from plots.estimates.measured import Measured
 from plots.render.blocks import Block, Row, Table
-from plots.render.formats import NOTHING, inline, interval, number, percent, whole
+from plots.render.formats import NOTHING, number, percent, whole, with_interval
 from plots.studies.learning_at_scale.critical_batch import largest_misfit
-from plots.studies.learning_at_scale.projection import REGIMES, checks, fastest_workers, projected_seconds
+from plots.studies.learning_at_scale.projection import REGIMES, best_workers, checks
 from plots.studies.learning_at_scale.results import BASE, Results, batch_of
 from plots.studies.whole_training.quantities import target_of
+from plots.verdicts.rules import Rules
 from prl.statistics import Estimate
 
-_NOT_RUN = "not run"
 _GOAL = {True: "met", False: "missed", None: "undecided"}
 
 
@@ -32,13 +35,33 @@ def rule_outcome(results: Results, ratio: Measured) -> str:
     return _GOAL[is_below(ratio, math.nextafter(most, math.inf))]
 
 
-def _shown(estimate: Estimate | None, digits: int = 2) -> str:
-    return inline(number(estimate.value, digits), interval(estimate, digits)) if estimate else _NOT_RUN
-
-
 def _missed(results: Results, task: str, settings: Sequence[str]) -> str:
     missed = sum(results.missed(task, setting) for setting in settings)
     return f"{missed} of {sum(len(results.runs(task, setting)) for setting in settings)}"
+
+
+def _results(rules: Rules) -> Results:
+    return Results(built_in_studies()["learning_at_scale"], rules.records)
+
+
+def configuration_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
+    """A row for each configuration that was run, and whose setting matches the regular expression `settings`."""
+    results = _results(rules)
+    for task, label in parameters.get("labels", results.labels).items():
+        for setting in filter(re.compile(parameters["settings"]).fullmatch, results.settings(task)):
+            configuration = results.first_run(task, setting)["configuration"]
+            rate = configuration["hyperparameters"]["learning_rate"]
+            row = {"cell": f"{task}-{setting}", "task": task, "label": label, "setting": setting}
+            yield configuration | row | {"regime": setting.removeprefix("round-"), "rate": f"{rate:g}"}
+
+
+def goal(rules: Rules, row: Values) -> str | None:
+    ratio = rules.estimates.of("learning_at_scale.rounds_ratio", row["cell"])
+    return rule_outcome(_results(rules), ratio) if ratio else None
+
+
+def missed_seeds(rules: Rules, row: Values) -> str:
+    return _missed(_results(rules), row["task"], [row["cell"].partition("-")[2]])
 
 
 def _table(
@@ -61,16 +84,10 @@ def workers_table(results: Results, critical: dict[str, Estimate]) -> Block:
         if task in critical:
             run = results.first_run(task, settings[0])
             environments = critical[task].scaled(run["configuration"]["environments"] / batch_of(run))
-            row[1:3] = [_shown(critical[task]), _shown(environments)]
+            row[1:3] = [with_interval(critical[task], 2), with_interval(environments, 2)]
         for regime in REGIMES:
-            seconds = projected_seconds(results, task, regime)
-            best = fastest_workers(seconds)
-            if best is None:
-                row += [NOTHING, NOTHING]
-                continue
-            # A larger batch can save steps in a serial run too, which is no gain of the workers.
-            serial = min(time.value for time in projected_seconds(results, task, regime, serial=True).values())
-            row += [str(best), number(serial / seconds[best].value, 2)]
+            best = best_workers(results, task, regime)
+            row += [str(best[0]), number(best[1], 2)] if best else [NOTHING, NOTHING]
         rows.append(row)
     return _table(
         "workers", "The critical batch size, and the workers with the least projected time", columns, rows, (1, 2)
@@ -88,58 +105,22 @@ def ratio_table(results: Results, name: str, title: str, labels: dict[str, str],
     """It has a row for each setting in `labels`, and a column for each task."""
     by_label = {label: results.ratios(setting, baseline) for setting, label in labels.items()}
     tasks = [task for task in results.labels if any(task in ratios for ratios in by_label.values())]
-    rows = [[label, *(_shown(ratios.get(task)) for task in tasks)] for label, ratios in by_label.items() if ratios]
+    rows = [
+        [label, *(with_interval(ratios.get(task), 2) for task in tasks)] for label, ratios in by_label.items() if ratios
+    ]
     columns = ["setting", *(results.labels[task] for task in tasks)]
     return _table(name, title, columns, rows, range(1, len(columns)))
-
-
-def final_return_table(results: Results) -> Block:
-    rows = []
-    for staggered in results.settings("long"):
-        together = staggered.replace("staggered", "together")
-        if gain := results.of("return_gain", "long", staggered, together):
-            configuration = results.first_run("long", staggered)["configuration"]
-            sizes = map(whole, (configuration["environments"], configuration["steps"], gain.n))
-            returns = (_shown(results.of("return", "long", setting)) for setting in (together, staggered))
-            rows.append([*sizes, *returns, _shown(gain, 1)])
-    columns = ["environments", "steps", "seeds", "not staggered", "staggered", "gain"]
-    title = "Final return of PPO on Pendulum at an equal batch (interquartile mean)"
-    return _table("final_return", title, columns, rows, (3, 4, 5), texts=0)
-
-
-def rule_table(results: Results) -> Block:
-    rows = []
-    for task, label in results.labels.items():
-        if ratio := results.of("rounds_ratio", task, "many", "few"):
-            row = [label, rule_outcome(results, ratio), _shown(ratio)]
-            for setting in ("few", "many"):
-                row += [_shown(results.of("rounds", task, setting)), _missed(results, task, [setting])]
-            rows.append(row)
-    columns = ["task", "goal", "ratio of rounds", "rounds before", "missed before", "rounds after", "missed after"]
-    title = "Rounds to the target before and after multiplying the environments by 16"
-    return _table("rule", title, columns, rows, (2, 3, 5), texts=2)
 
 
 def projection_table(results: Results) -> Block:
     rows = []
     for regime in REGIMES:
         for check in checks(results, regime):
-            times = [_shown(check.projected, 3), _shown(check.measured, 3), percent(check.error)]
+            times = [with_interval(check.projected), with_interval(check.measured), percent(check.error)]
             identical = f"{check.identical} of {check.measured.n}"
             rows.append([results.labels[check.task], regime, str(check.workers), *times, identical])
     columns = ["task", "steps", "workers", "projected", "measured", "error", "bitwise identical to the serial run"]
     return _table("projection", "Projected and measured seconds to the target", columns, rows, (3, 4), texts=2)
-
-
-def cost_table(results: Results) -> Block:
-    rows = []
-    for task, label in results.labels.items():
-        for regime in REGIMES:
-            costs = [results.of(phase, task, f"round-{regime}") for phase in ("collecting", "learning")]
-            if all(costs):
-                rows.append([label, regime, *(_shown(cost, 3) for cost in costs)])
-    columns = ["task", "steps", "collecting", "learning"]
-    return _table("costs", "Microseconds per environment step with one worker", columns, rows, (2, 3), texts=2)
 
 
 def papers_table(results: Results) -> Block:
@@ -158,28 +139,20 @@ def papers_table(results: Results) -> Block:
 def tasks_table(results: Results) -> Block:
     rows = []
     for task, label in results.labels.items():
-        if not results.runs(task, BASE):
-            continue
-        run = results.first_run(task, BASE)
-        rollout = batch_of(run) / run["configuration"]["environments"]
-        updates = run["counts"]["updates"] / run["counts"]["rounds"]
-        rows.append([label, *map(whole, (target_of(run), rollout, updates, len(results.runs(task, BASE))))])
+        if results.runs(task, BASE):
+            run = results.first_run(task, BASE)
+            rollout = batch_of(run) / run["configuration"]["environments"]
+            updates = run["counts"]["updates"] / run["counts"]["rounds"]
+            rows.append([label, *map(whole, (target_of(run), rollout, updates, len(results.runs(task, BASE))))])
     columns = ["task", "target return", "rollout length", "mean updates per round", "seeds"]
     return _table("tasks", "The tasks with 16 environments", columns, rows)
 
 
-def settings_table(results: Results) -> Block:
-    timed = ("round", *REGIMES)
-    rows = []
-    for task, label in results.labels.items():
-        for setting in results.settings(task):
-            if setting.startswith(timed):
-                continue
-            configuration = results.first_run(task, setting)["configuration"]
-            sizes = [whole(configuration[key]) for key in ("environments", "steps_per_round", "steps")]
-            rate = f"{configuration['hyperparameters']['learning_rate']:g}"
-            needed = [_shown(results.of(quantity, task, setting)) for quantity in ("rounds", "steps")]
-            rows.append([label, setting, *sizes, rate, _missed(results, task, [setting]), *needed])
-    columns = ["task", "configuration", "environments", "batch", "step limit", "learning rate", "seeds that missed"]
-    title = "Median rounds and steps to the target"
-    return _table("settings", title, [*columns, "rounds", "steps"], rows, (7, 8), texts=2)
+def all_tables(results: Results, critical: dict[str, Estimate]) -> Iterator[Block]:
+    yield workers_table(results, critical)
+    yield fit_table(results, critical)
+    for ratios in results.study.experiment("learning_at_scale.workers").parameters["ratios"]:
+        yield ratio_table(results, **ratios)
+    yield projection_table(results)
+    yield papers_table(results)
+    yield tasks_table(results)

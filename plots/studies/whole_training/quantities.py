@@ -17,8 +17,13 @@ def target_of(record: Record) -> float:
     return float(words[words.index("--stop-at-return") + 1])
 
 
+def steps_to_target(record: Record) -> float:
+    """The steps up to the first of the evaluations that end the run."""
+    return held_from(record, target_of(record), _IN_A_ROW, "steps")
+
+
 def holds_target(record: Record) -> bool:
-    return math.isfinite(held_from(record, target_of(record), _IN_A_ROW, "steps"))
+    return math.isfinite(steps_to_target(record))
 
 
 def wall_seconds_to_target(record: Record) -> float:

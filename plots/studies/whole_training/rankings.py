@@ -32,7 +32,6 @@ class Ranking:
     speedups: dict[str, Measured] = field(default_factory=dict)
     chosen: str = ""  # the one with the highest speedup among those that nobody beats
     fastest: tuple[str, ...] = ()  # all that nobody beats, the chosen one first; none unless the baseline is beaten
-    has_winner: bool = False  # the chosen one beats each rival
 
     @property
     def whole_training(self) -> bool:
@@ -82,8 +81,7 @@ def _ranked(records: RecordSet, ranking: Ranking) -> Ranking:
     ranking = replace(ranking, speedups=speedups, chosen=chosen)
     if choice.speedup.oversubscribed or choice.speedup.faults or not choice.qualified:
         return ranking
-    named = tuple(cell for cell in choice.named if cell in speedups)
-    return replace(ranking, fastest=named, has_winner=choice.winner == chosen)
+    return replace(ranking, fastest=tuple(cell for cell in choice.named if cell in speedups))
 
 
 def short_timing(records: RecordSet, stated: dict[str, Any]) -> Ranking:

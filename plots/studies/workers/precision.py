@@ -4,45 +4,28 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from plots.estimates.declared import declarations
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
+from plots.estimates.native import native_speedups
 from plots.records import RecordSet
-from plots.render.blocks import Block, Heading, Paragraph, Row, Table
-from plots.render.formats import NOTHING, interval, number, percent
+from plots.render.blocks import Block, FilesOnly, Heading, Paragraph, Row, Table
+from plots.render.formats import NOTHING, interval, number, percent, with_interval
 from prl.core_distance import PLACEMENTS, placements
-from prl.measuring.control import describe_control
 from prl.measuring.estimates import FEWEST
 from prl.statistics import Estimate
 
-_CONTROL = "workers.control"
 _FEWEST_FOR_PLACEMENTS = 13
+_READING = (
+    "The true speedup of the control is 1, so distrust close verdicts if its interval misses 1. A virtual machine's "
+    "host may move its cores during a run. `tables/run/placements.csv` has the speedups by the placement of the cores, "
+    "and all other tables count every pair of timings."
+)
 
 
 def control_sentence(records: RecordSet) -> str:
-    if ratio := Estimates(records).of(_CONTROL, "workers.control-again"):
-        return describe_control(ratio)
+    if ratio := Estimates(records).of("workers.control", "workers.control-again"):
+        return f"As a control, a serial run had a speedup of {with_interval(ratio)} over itself, with n = {ratio.n}."
     return "These records have no control, which would show how large a difference the machine can resolve."
-
-
-def _native_speedups(records: RecordSet) -> list[Measured]:
-    """The declared ratios of speeds over a single worker that have no injected cost and a core for each worker."""
-    estimates = Estimates(records)
-    found: dict[str, Measured] = {}
-    for declaration in declarations(records.plan):
-        is_speedup = declaration.estimator == "paired_ratio" and declaration.quantity.endswith("_per_second")
-        if not is_speedup or declaration.id == _CONTROL:
-            continue
-        for row in estimates.rows(declaration):
-            over_serial = (records.cell(row.baseline) or {}).get("workers") == 1
-            if over_serial and row.basis == "native" and row.n >= FEWEST and not row.oversubscribed:
-                found.setdefault(row.subject, row)
-    return list(found.values())
-
-
-def native_speedups(records: RecordSet) -> dict[str, Estimate]:
-    """By subject."""
-    return {row.subject: row for row in _native_speedups(records)}
 
 
 def by_placements(records: RecordSet, measured: Measured) -> dict[str, tuple[float, Estimate]]:
@@ -68,7 +51,7 @@ def by_placements(records: RecordSet, measured: Measured) -> dict[str, tuple[flo
 
 def placement_table(records: RecordSet) -> Table:
     rows = []
-    for row in _native_speedups(records):
+    for row in native_speedups(records).values():
         if row.n >= _FEWEST_FOR_PLACEMENTS:
             for name, (share, gain) in by_placements(records, row).items():
                 bounds = interval(gain) if gain.n >= FEWEST else NOTHING
@@ -79,12 +62,5 @@ def placement_table(records: RecordSet) -> Table:
 
 
 def precision_blocks(records: RecordSet) -> list[Block]:
-    blocks: list[Block] = [Heading(2, "How precise the timings are"), Paragraph(control_sentence(records))]
-    if (table := placement_table(records)).rows:
-        text = (
-            "The host moved this machine's cores during the run. Near cores share a cache, and cores that lie apart do "
-            "not. Changing means that they lay differently before and after a launch. All other tables count every "
-            "pair, whatever its placement."
-        )
-        blocks += [Paragraph(text), table]
-    return blocks
+    text = Paragraph(f"{control_sentence(records)} {_READING}")
+    return [Heading(2, "How precise the timings are"), text, FilesOnly("", (placement_table(records),))]

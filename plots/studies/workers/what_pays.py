@@ -6,27 +6,25 @@ says nothing and is left out."""
 
 from __future__ import annotations
 
-import math
-from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
-from matplotlib import pyplot as plt
-from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
-
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import FAILED_CHECK, faults_of
-from plots.studies.whole_training.rankings import headline_rankings, short_timing, stated_entries, stated_modes
+from plots.figures.drawing import BLUE, GREEN, GREY, VERMILION
+from plots.figures.grouped_intervals import Dot, grouped_intervals
 from plots.records import RecordSet
-from plots.render.blocks import Answer, Block, Figure, MethodNotes, Row, Table
-from plots.figures.drawing import BLACK, GREEN, GREY, VERMILION, style, svg_bytes
-from plots.render.formats import NOTHING, inline, interval, number
-from plots.render.text import Link
-from plots.verdicts.rules import Rules
+from plots.render.blocks import Block, Figure, Row, Table
+from plots.render.formats import NOTHING, interval, number, with_interval
+from plots.render.text import plain
+from plots.studies.whole_training.rankings import minibatch_text, stated_entries, stated_modes
 from plots.verdicts import Kind, judge_above
+from plots.verdicts.rules import Rules
 from prl.measuring.decisions import compared
 from prl.statistics import Estimate
 
+NAME = "what-pays"
+_KEY = {GREEN: "more steps/s", VERMILION: "fewer steps/s", GREY: "unclear", BLUE: "speedup in time to a target return"}
 _COLOURS = {Kind.CONFIRMED: GREEN, Kind.INCONCLUSIVE: GREY, Kind.REFUTED: VERMILION}
 
 
@@ -45,8 +43,7 @@ class Way:
         return judge_above(self.gain, 1.0).kind
 
     def __str__(self) -> str:
-        bounds = interval(self.gain)
-        return f"{self.label} {number(self.gain.value)}" + ("" if bounds == NOTHING else f" {bounds}")
+        return f"{self.label} {with_interval(self.gain)}"
 
 
 @dataclass(frozen=True)
@@ -54,6 +51,7 @@ class Situation:
     when: str
     against: str
     ways: tuple[Way, ...]  # the fastest first
+    note: str = ""  # for the figure: whether it is emulated, and its baseline
 
 
 def _with_learning(way: Way, rules: Rules, cell: str, base: str, target: float) -> Way:
@@ -66,43 +64,26 @@ def _with_learning(way: Way, rules: Rules, cell: str, base: str, target: float) 
 
 def _situation(records: RecordSet, stated: dict[str, Any]) -> Situation:
     ways = []
+    basis = "native cost"
     for cell, label, entry in stated_modes(records, stated["ways"]):
         gain = Estimates(records).of(stated["comparison"], cell, stated["base"])
         if gain and not gain.oversubscribed:
+            if gain.basis != "native":
+                basis = gain.basis
             if (hosts := (records.cell(cell) or {}).get("hosts", 1)) > 1:
                 label += f" on {hosts} hosts"
             way, rules = Way(label, gain), Rules(records, cell.partition(".")[0])
             ways.append(_with_learning(way, rules, *entry["learning"]) if "learning" in entry else way)
-    return Situation(stated["when"], stated["against"], tuple(sorted(ways, key=lambda way: -way.gain.value)))
+    ways.sort(key=lambda way: -way.gain.value)
+    minibatches = minibatch_text(records, stated["base"]) if stated.get("names_minibatch") else ""
+    note = plain(f"{basis}; baseline: {stated['against']}{minibatches}")
+    return Situation(stated["when"], stated["against"], tuple(ways), note)
 
 
 def situations(records: RecordSet) -> list[Situation]:
     """Those in which something has been measured."""
     stated = stated_entries("situation")
     return [found for found in (_situation(records, one) for one in stated) if found.ways]
-
-
-def workloads(records: RecordSet) -> Iterator[tuple[dict[str, Any], dict[str, Estimate]]]:
-    """Each [[workload]] of the file, with the speedups of its first mode and then its fastest, by label."""
-    for stated in stated_entries("workload"):
-        ranking = short_timing(records, stated)
-        yield stated, {ranking.labels[cell]: ranking.speedups[cell] for cell in ranking.simplest_and_chosen}
-
-
-def fastest_table(records: RecordSet) -> Table:
-    rankings = headline_rankings(records)
-    title = "The simplest and the fastest mode: speedup in steps/s, with 95 % intervals"
-    rankings += [short_timing(records, stated) for stated in stated_entries("workload") if stated["against"] != "serial"]
-    rows = []
-    for ranking in rankings:
-        known = (ranking.description, ranking.against)
-        for cell in dict.fromkeys([*ranking.simplest_and_chosen, *ranking.fastest]):
-            gain = ranking.speedups[cell]
-            mode = Link(ranking.labels[cell], f"studies/{ranking.study}")
-            rows.append(Row((*known, mode, inline(number(gain.value), interval(gain)), str(gain.n)), strong=cell in ranking.fastest))
-        if not ranking.speedups:
-            rows.append(Row((*known, NOTHING, "not run", "0"), measured=False))
-    return Table("real", title, ("workload", "baseline", "parallel mode", "speedup", "pairs"), tuple(rows), frozenset({3, 4}), frozenset({3}))
 
 
 def what_pays_table(found: list[Situation]) -> Table:
@@ -120,55 +101,19 @@ def what_pays_table(found: list[Situation]) -> Table:
 
 
 def what_pays_figure(found: list[Situation]) -> Figure:
-    name = "what-pays"
-    lines = sum(len(situation.ways) + 1.6 for situation in found)
-    with style(name):
-        drawing, axes = plt.subplots(figsize=(6.6, 0.21 * lines + 0.6))
-        at, places, labels = 0.0, [], []
-        for situation in found:
-            axes.annotate(situation.when, (0.0, -at), xycoords=("axes fraction", "data"), xytext=(-4, 0),
-                          textcoords="offset points", ha="right", va="center", fontsize=9, weight="bold")  # fmt: skip
-            for way in situation.ways:
-                at += 1.0
-                places.append(-at)
-                labels.append(way.label)
-                colour = _COLOURS[way.kind]
-                if not math.isnan(way.gain.low):
-                    axes.plot([way.gain.low, way.gain.high], [-at, -at], color=colour, linewidth=2.2)
-                axes.plot([way.gain.value], [-at], "o", color=colour, markersize=4.5)
-                axes.annotate(number(way.gain.value), (1.01, -at), xycoords=("axes fraction", "data"), va="center", fontsize=9)
-                if way.sooner and 0 < way.sooner.value < math.inf:
-                    axes.plot([way.sooner.value], [-at], "D", color=BLACK, markerfacecolor="none", markersize=5)
-            at += 1.6
-        axes.axvline(1.0, color=BLACK, linewidth=1.0)
-        axes.set_xscale("log")
-        axes.xaxis.set_major_locator(FixedLocator([0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 4, 8, 16]))
-        axes.xaxis.set_minor_locator(NullLocator())
-        axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}"))
-        axes.set_yticks(places, labels, fontsize=9)
-        axes.set_ylim(-at + 0.6, 0.8)
-        axes.margins(x=0.04)
-        axes.grid(axis="y", visible=False)
-        axes.set_xlabel("speedup in steps/s (dots) and in time to target (diamonds)")
-        return Figure(
-            name,
-            svg_bytes(drawing),
-            "Speedup over each situation's baseline, with 95 % intervals. Green is faster and red is slower. Grey is unclear, "
-            "or failed a check. Step costs, slow workers and the link between hosts are emulated.",
-            "Dots with intervals around a line at 1, grouped by situation.",
-        )
+    groups = {}
+    for situation in found:
+        dots = groups[situation.when, situation.note or f"baseline: {situation.against}"] = []
+        for way in situation.ways:
+            dots.append(Dot(way.label, way.gain, _COLOURS[way.kind]))
+            if way.sooner:
+                dots.append(Dot(f"the same in time to target, {way.held} seeds", way.sooner, BLUE))
+    svg = grouped_intervals(NAME, groups, "speedup over each situation's baseline", _KEY)
+    caption = "A time to target includes the luck of the seeds, and its row counts those that got there. An arrow marks a speedup beyond the axis."
+    return Figure(NAME, svg, caption, "Speedups by situation and parallel mode")
 
 
 def what_pays_blocks(records: RecordSet) -> list[Block]:
     """None where nothing has been measured."""
     found = situations(records)
-    if not found:
-        return []
-    text = (
-        "Rollout workers divide the time of the steps, and all-reduce also divides the learner's time. If a mode changes "
-        "the batches or the policy lag, the table also gives its speedup in time to a target return. For stragglers, that figure comes "
-        "from runs whose steps take a tenth of the time."
-    )
-    won = sum(any(way.kind is Kind.CONFIRMED for way in situation.ways) for situation in found)
-    answer = Answer((f"A parallel mode was shown to have more steps/s than its baseline in {won} of {len(found)} measured situations.",))
-    return [answer, MethodNotes((text,)), what_pays_figure(found), what_pays_table(found)]
+    return [what_pays_figure(found), what_pays_table(found)] if found else []

@@ -10,9 +10,10 @@ import pytest
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
 from experiments.reference import evaluations_only
+from plots.pages.section import section_blocks
 from plots.records import Record, RecordSet
 from plots.render.blocks import Paragraph
-from plots.studies.learning_at_scale import blocks
+from plots.studies.learning_at_scale import figures
 from plots.studies.learning_at_scale.critical_batch import critical_batches, fit_critical_batch, largest_misfit
 from plots.studies.learning_at_scale.projection import checks, fastest_workers, projected_seconds
 from plots.studies.learning_at_scale.results import Results
@@ -102,4 +103,16 @@ def test_the_rule_may_cost_four_times_the_steps(steps: list[float], outcome: str
 def test_runs_that_all_miss_still_give_a_page() -> None:
     names = [cell.name.partition(".")[2] for cell in STUDY.cells if cell.group.startswith(("pendulum", "cheetah"))]
     results = results_of({name: [run(4, math.inf)] * 2 for name in names})
-    assert blocks(STUDY, load_documents(), results.records, lambda experiment: Paragraph(experiment.id))
+    assert section_blocks(STUDY, load_documents(), results.records, lambda experiment: Paragraph(experiment.id))
+
+
+def test_the_figure_has_the_serial_run_at_each_batch_and_keeps_open_intervals(monkeypatch: pytest.MonkeyPatch) -> None:
+    drawings = []
+    monkeypatch.setattr(figures, "svg_bytes", drawings.append)
+    cells = {"pendulum-round-blocking": [run(4, math.inf)], "pendulum-batch-4": [run(4, 1000)] * 8}
+    cells["pendulum-batch-64"] = [run(64, 1000)] * 5 + [run(64, math.inf)] * 3
+    figures.seconds_figure(results_of(cells))
+    blocking = drawings[0].axes[1]
+    serial, workers = (list(line.get_ydata()) for line in blocking.lines)
+    assert (serial, workers) == (pytest.approx([0.17, 0.17]), pytest.approx([0.17, 0.02]))
+    assert all(band.get_xy()[:, 1].max() > blocking.get_ylim()[1] for band in blocking.patches) and blocking.patches

@@ -6,12 +6,12 @@ import re
 import pytest
 
 from plots.estimates.estimates import Estimates
-from plots.pages.answers import fastest_sentences
-from plots.pages.workloads import headline_table
 from plots.records import RecordSet
-from plots.studies.whole_training import seeds_held
-from plots.studies.whole_training.quantities import start_up_seconds
+from plots.studies.whole_training.headline import opening_sentences
+from plots.studies.whole_training.quantities import start_up_seconds, steps_taken, steps_to_target
 from plots.studies.whole_training.rankings import headline_rankings
+from plots.studies.whole_training.tables import headline_table, seeds_at_target
+from plots.verdicts.rules import Rules
 
 SERIAL = "whole_training.pendulum-serial"
 THREADS = "whole_training.pendulum-learner-threads-2"
@@ -56,7 +56,7 @@ def test_the_sentence_and_the_table_name_the_same_fastest_modes(ranks, fastest):
     records = records_of(training(150), ranks)
     ranking = headline_rankings(records)[0]
     assert set(ranking.fastest) == fastest
-    assert len(re.findall(r"\*\*.*?\*\*", fastest_sentences(records)[0])) == len(fastest)
+    assert len(re.findall(r"\*\*.*?\*\*", opening_sentences(records)[0])) == len(fastest)
     bold = {row.cells[2] for row in headline_table(records).rows if row.strong}
     assert bold == {ranking.labels[cell] for cell in fastest}
 
@@ -76,8 +76,12 @@ def test_seeds_that_miss_the_target_are_counted():
     records.runs[THREADS].update(dict.fromkeys(range(1, 10), training(150, last_return=-201)))
     wall = Estimates(records).of("whole_training.wall_seconds_to_target", THREADS)
     assert (wall.value, wall.n) == (math.inf, 14)
-    assert re.findall(r"\d+", seeds_held(records, THREADS)) == ["5", "14"]
+    assert re.findall(r"\d+", seeds_at_target(Rules(records, ""), {"cell": THREADS})) == ["5", "14"]
 
 
 def test_start_up_includes_a_wait_in_the_first_round_but_no_evaluation():
     assert start_up_seconds(training(100, launch=0.3, first_round_wait=0.5, evaluation=2.0)) == pytest.approx(0.8)
+
+
+def test_the_steps_to_the_target_leave_out_those_that_only_confirm_it():
+    assert (steps_to_target(training(100)), steps_taken(training(100))) == (200, 1000)

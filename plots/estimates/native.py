@@ -1,0 +1,25 @@
+"""The speedups that show how precise a machine's timings are, whichever study declares them."""
+
+from __future__ import annotations
+
+from plots.estimates.declared import declarations
+from plots.estimates.estimates import Estimates
+from plots.estimates.measured import Measured
+from plots.records import RecordSet
+from prl.measuring.estimates import FEWEST
+
+
+def native_speedups(records: RecordSet) -> dict[str, Measured]:
+    """By subject, the speedups over a single worker that have no injected cost and a core for each worker."""
+    estimates = Estimates(records)
+    found: dict[str, Measured] = {}
+    for declaration in declarations(records.plan):
+        is_speedup = declaration.estimator == "paired_ratio" and declaration.quantity.endswith("_per_second")
+        # A comparison whose sides differ in nothing is a control.
+        if not is_speedup or not declaration.differs:
+            continue
+        for row in estimates.rows(declaration):
+            over_serial = (records.cell(row.baseline) or {}).get("workers") == 1
+            if over_serial and row.basis == "native" and row.n >= FEWEST and not row.oversubscribed:
+                found.setdefault(row.subject, row)
+    return found

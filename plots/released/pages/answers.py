@@ -1,0 +1,41 @@
+"""Sentences on the fastest mode and on the documents' figures."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+
+from plots.pages.headline import Answered
+from plots.render.formats import with_interval
+from plots.studies.whole_training.headline import opening_sentences
+from plots.verdicts import Kind
+from prl.measuring.decisions import Side, compared
+from prl.statistics import Estimate
+
+fastest_sentences = opening_sentences
+
+
+def fastest_sentence(workload: str, gains: Mapping[str, Estimate]) -> str:
+    """`gains`: by mode, the speedup of the simplest mode and then that of the one that was chosen as the fastest."""
+    surely = max((gain.low for gain in gains.values() if compared(gain) is Side.ABOVE), default=1.0)
+    faster = [mode for mode, gain in gains.items() if compared(gain) is Side.ABOVE and gain.high >= surely]
+    mode = (faster or list(gains))[-1]
+    name = mode.replace(", ", " and ")
+    speed = f"{with_interval(gains[mode])} times the serial speed"
+    if not faster:
+        return f"On {workload}, no parallel mode was shown to be faster: with {name}, PPO ran at {speed}."
+    if rivals := [other for other, gain in gains.items() if other != mode and gain.high >= gains[mode].low]:
+        rival = rivals[0].replace(", ", " and ")
+        return f"On {workload}, PPO ran at {speed} with **{name}**, which is not clearly faster than {rival}."
+    return f"On {workload}, PPO was fastest with **{name}**, at {speed}."
+
+
+def figures_sentence(tables: Iterable[Answered]) -> str:
+    # The speed table and the scaling table share rows, which count once.
+    kinds = Counter({key: verdict.kind for table in tables for key, verdict in table.figures.items()}.values())
+    tested = kinds.total() - kinds[Kind.NOT_RUN] - kinds[Kind.NOT_COMPARABLE]
+    different = kinds[Kind.EXCEEDED] + kinds[Kind.NOT_REACHED] + kinds[Kind.ABOVE_OPTIMUM]
+    return (
+        f"Of {tested} figures tested from the documents, {kinds[Kind.MATCHED]} held within 10 %, {different} came out "
+        f"differently, and {tested - kinds[Kind.MATCHED] - different} remained undecided."
+    )

@@ -1,0 +1,56 @@
+"""The sentences and the figure that say which mode is fastest, on the first page and in the README."""
+
+from __future__ import annotations
+
+from plots.figures.drawing import ORANGE, SKY
+from plots.figures.grouped_intervals import Dot, grouped_intervals
+from plots.pages.standard.notes import listed
+from plots.records import RecordSet
+from plots.render.blocks import Figure
+from plots.render.formats import with_interval
+from plots.render.text import plain
+from plots.studies.whole_training.rankings import Ranking, headline_rankings, minibatch_text
+
+NAME = "fastest"
+_CAPTION = (
+    "Rollout threads only step the environments. With learner threads, the actor and the critic learn at the same "
+    "time. With all-reduce, the workers share the learning too, and average their gradients."
+)
+
+
+def _sentence(ranking: Ranking) -> str:
+    names = {cell: label.replace(", ", " with ") for cell, label in ranking.labels.items()}
+    chosen, *tied = [f"**{names[cell]}**" for cell in ranking.fastest] or [names[ranking.chosen]]
+    speedup = ranking.speedups[ranking.chosen]
+    scope = "start-up included" if ranking.whole_training else "in the first rounds"
+    sentence = f"On {ranking.workload}, {chosen} trained {with_interval(speedup)} times as fast as serial PPO, {scope}"
+    if speedup.oversubscribed:
+        return f"{sentence}, with more workers than cores."
+    return f"{sentence}, and were not clearly faster than {listed(tied)}." if tied else f"{sentence}."
+
+
+def opening_sentences(records: RecordSet) -> list[str]:
+    """One sentence for each workload that was run."""
+    sentences = [_sentence(ranking) for ranking in headline_rankings(records) if ranking.speedups]
+    return sentences or ["These records do not show which mode is fastest; the study `whole_training` measures that."]
+
+
+def _dot(ranking: Ranking, cell: str) -> Dot:
+    speedup = ranking.speedups[cell]
+    label = f"{ranking.labels[cell]} (oversubscribed)" if speedup.oversubscribed else ranking.labels[cell]
+    return Dot(label, speedup, ORANGE if cell in ranking.fastest else SKY)
+
+
+def fastest_figure(records: RecordSet) -> Figure | None:
+    """The speedups on the workloads without emulation, or None if none of them was run."""
+    found = [ranking for ranking in headline_rankings(records) if ranking.speedups]
+    if not found:
+        return None
+    groups = {}
+    for ranking in found:
+        note = plain(f"baseline: serial PPO{minibatch_text(records, ranking.baseline)}")
+        groups[ranking.workload, note] = [_dot(ranking, cell) for cell in ranking.selection]
+    timed = "a whole training" if found[0].whole_training else "the first rounds"
+    axis = f"speedup of {timed} on {records.usable_cores} cores, at native cost"
+    svg = grouped_intervals(NAME, groups, axis, {ORANGE: "fastest, or tied with the fastest", SKY: "other modes"})
+    return Figure(NAME, svg, _CAPTION, "Speedups of PPO by environment and parallel mode")
