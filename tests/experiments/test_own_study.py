@@ -87,6 +87,35 @@ def test_a_mistake_is_named_before_anything_runs(call, capsys, right, wrong, nam
     assert not Path("out").exists()
 
 
+TABLE = """
+[[table]]
+id = "paper"
+title = "Speed"
+rows = [{ cell = "speed-serial" }]
+columns = [{ heading = "steps/s", quantity = "steps_per_second" }]
+"""
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "named"),
+    [
+        ("columns", "colums", "'columns'"),
+        ("heading", "headng", "'heading'"),
+        ("speed-serial", "speed-seriel", "'speed-serial'"),
+        ('quantity = "steps_per_second"', 'comparison = "speedups"', "'speedup'"),
+        ("steps_per_second", "math:sqrt", "module:function"),
+        ('quantity = "steps_per_second"', 'function = "math:sqrt"', "module:function"),
+        ('[{ cell = "speed-serial" }]', '"math:sqrt"', "module:function"),
+    ],
+)
+def test_a_mistake_in_a_table_is_named_before_anything_runs(call, capsys, right, wrong, named):
+    Path("mine.toml").write_text(STUDY + TABLE.replace(right, wrong))
+    assert call("--study", "mine.toml") == 2
+    error = capsys.readouterr().err
+    assert "mine.toml" in error and named in error, error
+    assert not Path("out").exists()
+
+
 @pytest.mark.parametrize("steps", ['"100k"', "1e5", '"0.1M"', "100_000"])
 def test_a_length_is_read_as_prl_train_reads_it(steps):
     assert study_of(STUDY.replace("800", steps)).cells[0].option("steps") == "100000"

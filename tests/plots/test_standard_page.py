@@ -9,25 +9,30 @@ from unittest import mock
 
 import pytest
 import synthetic
+from matplotlib.text import Text
+from traced_intervals import formatted_intervals, untraced
 
 from experiments.criteria.documents import load_documents
 from experiments.criteria.quantities import QUANTITIES
 from experiments.machine.build import Build
 from experiments.planning.study import load_study, study_named
-from plots.estimates.export import declared_estimates
+from plots.estimates.export import declared_estimates, estimates_document
 from plots.figures.drawing import figure_options
 from plots.pages.chosen import page_for_terminal
 from plots.pages.standard import figures, page
-from plots.pages.standard.answer import answers
+from plots.pages.standard.answer import answer
 from plots.pages.standard.curves import scaling_curves
 from plots.pages.standard.groups import groups_of
 from plots.pages.standard.tables import final_tables, speed_table
 from plots.pages.study import commands_table
 from plots.records import RecordSet
-from plots.render.blocks import Bullets, Paragraph, Table
-from plots.render.data import render_csv
+from plots.render.blocks import Answer, Bullets, Caveat, Paragraph, Table
+from plots.render.cells import Bounds
+from plots.render.data import table_csv
 from plots.render.files import figure_and_table_files
 from plots.render.formats import interval
+from plots.render.html import render_html
+from plots.render.markdown import render_markdown
 from plots.render.terminal import WIDTH, render_table
 from plots.render.text import plain, spans
 from plots.studies.ppo.communication_tables import communication_tables
@@ -91,13 +96,17 @@ def estimates_of(records, cell):
 
 def named_as_best(records):
     (group,) = groups_of(records, "mine")
-    return [text for style, text in spans(answers(group)[0]) if style == "bold"]
+    return [text for style, text in spans(answer([group])[0]) if style == "bold"]
+
+
+def blocks_of(study, records):
+    with mock.patch("matplotlib.figure.Figure.savefig"):
+        return page.blocks(study, None, records, None)
 
 
 def page_of(study, records):
     """Its text, and its tables by id."""
-    with mock.patch("matplotlib.figure.Figure.savefig"):
-        blocks = page.blocks(study, None, records, None)
+    blocks = blocks_of(study, records)
     texts = [block.text for block in blocks if isinstance(block, Paragraph)]
     texts += [item for block in blocks if isinstance(block, Bullets) for item in block.items]
     return plain(" ".join(texts)), {block.id: block for block in blocks if isinstance(block, Table)}
@@ -146,7 +155,7 @@ def test_a_speedup_above_its_bound_fails_unless_the_mode_saves_updates():
     assert "64" in named_as_best(records)[0]
     change(records, "threads-2", counts={"environment_steps": STEPS, "updates": 25})
     assert not estimates_of(records, "threads-2")["speedup"].faults
-    assert "0.25" in answers(groups_of(records, "mine")[0])[0]
+    assert "0.25" in answer(groups_of(records, "mine"))[0]
 
 
 def test_oversubscribed_rows_and_single_runs_are_never_the_fastest():
@@ -192,7 +201,8 @@ def test_hosts_get_a_column_a_curve_and_a_bound_from_all_their_cores():
     (point,) = scaling_curves(records)[-1].points
     assert (point.hosts, point.speedup.bound, point.speedup.faults) == (2, 128, ())
     for table in page_of(study, records)[1].values():
-        assert table.rows[-1].cells[table.columns.index("hosts")] == "2"
+        if table.data:
+            assert table.rows[-1].cells[table.columns.index("hosts")] == "2"
         assert max(map(len, render_table(table).splitlines())) <= WIDTH
 
 
@@ -212,11 +222,12 @@ def test_own_entries_and_missing_runs_reach_the_page_as_text():
     del records.runs["mine.g-serial"]
     records.missing["mine.g-serial"] = "the simulator crashed"
     text, tables = page_of(study, records)
-    for part in ("`a` $b$", "above **2**", "the simulator crashed", "No time for gossip."):
+    for part in ("`a` $b$", "above **2**", "No time for gossip."):
         assert part in text
+    assert "the simulator crashed" in tables["mine.g.remarks"].rows[0].cells[-1]
+    assert tables["no_estimate"].rows[0].cells[:2] == ("rate", "g-serial")
     assert "10,000" in tables["mine.rate"].rows[0].cells
     assert "speedup" not in tables["mine.g.speedup"].columns
-    assert page.judge(study, None, records) == []
 
 
 @pytest.mark.parametrize("hosts", [1, 2])
@@ -279,16 +290,17 @@ def test_the_terminal_tells_of_a_busy_machine_and_of_too_few_evaluations():
 @pytest.mark.parametrize("seeds", [3, 6])
 def test_the_answer_quotes_the_speedup_of_the_table(seeds):
     (group,) = groups_of(noisy_study(seeds)[1], "mine")
-    assert interval(group.known["mine.g-mpi"].estimates["speedup"]) in answers(group)[0]
+    assert interval(group.known["mine.g-mpi"].estimates["speedup"]) in answer([group])[0]
     assert "2 comparisons" in final_tables(group)[0].title
 
 
 def test_headings_give_the_true_confidence_and_csv_columns_stay_the_same():
     tables = [speed_table(groups_of(noisy_study(seeds)[1], "mine")[0])[0] for seeds in (1, 3, 5)]
-    rows = [list(csv.DictReader(render_csv(table).splitlines()))[-1] for table in tables]
+    rows = [list(csv.DictReader(table_csv(table).splitlines()))[-1] for table in tables]
     assert list(rows[0]) == list(rows[1]) == list(rows[2])
     assert [row["speedup_confidence"] for row in rows] == ["", "rough", str(1 - 2 / 2**5)]
-    assert "94 % interval" in tables[2].columns
+    bounds = tables[2].rows[-1].cells[tables[2].columns.index("94 % interval")]
+    assert isinstance(bounds, Bounds) and bounds.endswith("]") and bounds.estimate.confidence == 1 - 2 / 2**5
 
 
 def test_no_target_is_held_before_the_first_evaluation():
@@ -348,4 +360,95 @@ def test_only_a_speedup_above_its_bound_is_marked():
         run["seconds"]["collect"] = STEPS / run["steps_per_second"] - run["seconds"]["learn"]
     assert not estimates_of(records, "threads-2")["speedup"].faults
     (table,) = speed_table(groups_of(records, "mine")[0])
-    assert [row.cells[:2] for row in table.rows if "(b)" in row.cells[0]] == [("threads (b)", "2")]
+    assert [row.cells[:2] for row in table.rows if "(b" in row.cells[0]] == [("threads (b)", "2")]
+
+
+def test_many_groups_get_three_sentences_with_one_on_learning_and_every_table_marks_its_winner():
+    source = "target_return = 5" + "".join(
+        PAIR.partition("= 5")[2].replace("groups.g", f"groups.{name}") for name in "abcd"
+    )
+    study, records = study_and_records(source)
+    (sentences,) = (block.items for block in blocks_of(study, records) if isinstance(block, Answer))
+    assert len(sentences) == 3 and "6 of 6" in sentences[-1]
+    assert not any(". " in sentence for sentence in sentences)
+    rows = page_of(study, records)[1]["mine.d.speedup"].rows
+    assert [row.cells[0] for row in rows if "(f)" in row.cells[0]] == ["MPI + all-reduce (f)"]
+
+
+def test_rivals_that_tie_are_named_together_and_none_is_named_while_the_baseline_is_unbeaten():
+    _, records = study_and_records(PAIR)
+    for cell in ("threads", "mpi"):
+        change(records, cell, steps_per_second=18_000, seconds={})
+    assert len(named_as_best(records)) == 2
+    change(records, "serial", steps_per_second=18_000, seconds={})
+    assert named_as_best(records) == []
+
+
+@pytest.mark.parametrize(
+    ("fields", "remark"),
+    [
+        ({"counts": {"rounds": 10, "environment_steps": STEPS, "updates": 0}}, "no update"),
+        ({"curve": curve([0] * 10)}, "seeds missed the target"),
+        ({"curve": []}, "no return"),
+        ({"configuration": {"collect": "threads", "workers": 2, "seed": 1}}, "repeated seed"),
+    ],
+)
+def test_a_warning_appears_when_it_applies_and_a_table_names_the_configuration(fields, remark):
+    study, records = study_and_records(PAIR, seeds=2)
+    before = [block for block in blocks_of(study, records) if isinstance(block, Caveat)]
+    assert len(before) == 1  # what the study left out
+    change(records, "threads", **fields)
+    blocks = blocks_of(study, records)
+    assert sum(isinstance(block, Caveat) for block in blocks) > len(before)
+    ((row,),) = (block.rows for block in blocks if isinstance(block, Table) and block.id == "mine.g.remarks")
+    assert row.cells[0].startswith("threads") and remark in row.cells[-1]
+
+
+@pytest.mark.parametrize("source", [PAIR, SWEEP])
+def test_the_speed_figure_names_its_baseline_its_intervals_and_its_caveats(source):
+    _, records = study_and_records(source.replace('"threads"', '"threads", step-cost = "wait:1ms"'), seeds=5)
+    for seed, run in records.runs["mine.g-serial"].items():
+        run["steps_per_second"] *= 1 + seed / 50
+        run["seconds"] = {}
+    change(records, "mpi" if source == PAIR else "mpi-64", oversubscribed=True)
+    with mock.patch("matplotlib.figure.Figure.savefig", autospec=True) as save:
+        figures.speed_figure(groups_of(records, "mine")[0])
+    texts = " ".join(text.get_text() for text in save.call_args.args[0].findobj(Text))
+    for part in ("over serial", "94 % intervals", "emulated", "oversubscribed"):
+        assert part in texts
+
+
+TABLE = """
+[[table]]
+id = "mine.paper"
+title = "For the <paper>"
+rows = [{ cell = "g-serial", label = "**one** <b>`x`" }, { cell = "g-threads", label = "=two | 2" }]
+columns = [
+  { heading = "mode", text = "{label}" },
+  { heading = "speedup", comparison = "speedup", interval = "column" },
+  { heading = "steps/s", quantity = "steps_per_second", format = "whole", interval = "inline" },
+]
+"""
+
+
+def test_a_table_of_a_users_study_is_shown_with_its_labels_as_text_and_its_intervals_exported():
+    study, records = study_and_records(PAIR + TABLE)
+    with formatted_intervals() as seen:
+        blocks = blocks_of(study, records)
+    file = figure_and_table_files("studies/mine", blocks, latex=False)["tables/mine/mine.paper.csv"]
+    serial, threads = csv.DictReader(file.splitlines())
+    assert (serial["mode"], serial["steps/s"], threads["mode"]) == ("**one** <b>`x`", "10000", "'=two | 2")
+    assert float(threads["speedup"]) == pytest.approx(1 / (0.1 + 0.9 / 2), abs=0.005)
+    assert "**one** &lt;b&gt;`x`" in render_html("", blocks)
+    assert "For the <paper>" in page_for_terminal(blocks)
+    records.plan["build"] = synthetic.BUILD
+    records.plan["profile"] = {"name": "default"}
+    document = estimates_document(records, declared_estimates(records, ["mine"]))
+    assert seen and untraced(render_markdown(blocks), seen, document) == []
+
+
+def test_a_function_in_the_table_of_a_stored_study_is_refused():
+    study, records = study_and_records(PAIR + TABLE)
+    records.plan["studies"]["mine"]["source"] = PAIR + TABLE.replace('comparison = "speedup"', 'function = "math:sqrt"')
+    with pytest.raises(ValueError, match="module:function"):
+        blocks_of(study, records)

@@ -5,7 +5,8 @@ from __future__ import annotations
 import hashlib
 import math
 import re
-from collections.abc import Mapping, Sequence
+import textwrap
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import compress
 from typing import Any
 
@@ -15,7 +16,7 @@ from matplotlib import ticker
 from matplotlib.axes import Axes
 
 from experiments.criteria.quantities import TRAFFIC_KINDS
-from plots.estimates.measured import Measured
+from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.figures.drawing import (
     BLACK,
     BLUE,
@@ -31,10 +32,10 @@ from plots.figures.drawing import (
 )
 from plots.pages.standard.curves import Curve, curves_of
 from plots.pages.standard.groups import Cell, Group
-from plots.pages.standard.tables import baseline_words, communicating
+from plots.pages.standard.tables import baseline_words, communicating, level_of, marks
 from plots.records import Record
 from plots.render.blocks import Figure
-from plots.render.text import literal
+from plots.render.text import literal, plain
 
 _COLOURS = (BLUE, ORANGE, GREEN, VERMILION, PURPLE, SKY, BLACK)
 _MARKERS = "osD^vP"
@@ -42,6 +43,7 @@ _DASHES = ("solid", "dashed", "dotted")
 _REFERENCE: dict[str, Any] = {"color": GREY, "linewidth": 1, "linestyle": "dashed"}
 _BESIDE: dict[str, Any] = {"loc": "upper left", "bbox_to_anchor": (1.02, 1.0), "fontsize": 9}
 _INTERVAL: dict[str, Any] = {"linewidth": 1, "label": "_interval"}
+_CAVEATS = {"o": "oversubscribed", "e": "emulated", "u": "other work", "t": "out of turn", "b": "above its bound"}
 _CURVE_POINTS = 100
 # What a learning curve shows is the first of these that its runs have.
 _CURVE_KEYS = {"evaluation_return": "evaluation return", "training_return": "training return", "error": "error of Q"}
@@ -52,6 +54,28 @@ def _name(group: Group, what: str) -> str:
     name = f"{group.study}.{group.name}.{what}"
     safe = re.sub(r"[^\w.-]", "_", name, flags=re.ASCII)
     return name if safe == name else f"{safe}-{hashlib.sha256(name.encode()).hexdigest()[:6]}"
+
+
+def _with_caveats(title: str, group: Group, table: str, cells: Sequence[Cell]) -> str:
+    """A label with the marks that these cells have in the figure's table, in words."""
+    letters = {letter for cell in cells for letter in marks(group, table, cell)}
+    words = [word for letter, word in _CAVEATS.items() if letter in letters]
+    if table == "speedup":
+        speedups = [cell.estimates["speedup"] for cell in cells if "speedup" in cell.estimates]
+        if any(speedup.faults for speedup in speedups):
+            words.append(FAILED_CHECK)
+        if len(group.baselines) > 1 and speedups:
+            words.insert(0, f"over {group.known[speedups[0].baseline].title}")
+    return ", ".join([title, *words])
+
+
+def _labels(group: Group, table: str, cells: Sequence[Cell]) -> list[str]:
+    return [_with_caveats(cell.title, group, table, [cell]) for cell in cells]
+
+
+def interval_words(estimates: Iterable[Measured]) -> str:
+    levels = sorted(set(map(level_of, estimates)) - {""})
+    return f"{' or '.join(levels) or 'no valid'} intervals"
 
 
 def _bar_panels(titles: Sequence[str], count: int = 1) -> tuple[Any, Sequence[Axes]]:
@@ -77,13 +101,12 @@ def _values(cells: Sequence[Cell], comparison: str, factor: float = 1.0) -> list
     return [factor * cell.estimates[comparison].value if comparison in cell.estimates else 0.0 for cell in cells]
 
 
-def _draw_scaling(axes: Axes, index: int, curve: Curve, estimates: Mapping[int, Measured]) -> None:
+def _draw_scaling(axes: Axes, index: int, curve: Curve, label: str, estimates: Mapping[int, Measured]) -> None:
     colour = _COLOURS[index % len(_COLOURS)]
     marker = _MARKERS[index % len(_MARKERS)]
     line = {curve.baseline_workers: 1.0} if curve.baseline_workers == 1 else {}
     line |= {workers: estimate.value for workers, estimate in estimates.items()}
     dashes = "dashed" if curve.points[0].hosts > 1 else "solid"
-    label = legend_label(curve.mode)
     axes.plot(list(line), list(line.values()), color=colour, marker=marker, linestyle=dashes, label=label)
     for workers, estimate in estimates.items():
         axes.plot([workers, workers], [estimate.low, estimate.high], color=colour, **_INTERVAL)
@@ -91,25 +114,31 @@ def _draw_scaling(axes: Axes, index: int, curve: Curve, estimates: Mapping[int, 
             axes.plot(workers, estimate.value, color=colour, marker=marker, markerfacecolor="white")
 
 
-def _scaling_drawing(curves: Sequence[Curve], quantity: str) -> Any:
+def _scaling_drawing(group: Group, curves: Sequence[Curve], quantity: str) -> Any:
     drawing, (speedup, efficiency) = plt.subplots(1, 2, figsize=(8.0, 3.4))
     drawing.subplots_adjust(wspace=0.33)
     for index, curve in enumerate(curves):
-        _draw_scaling(speedup, index, curve, {point.workers: point.speedup for point in curve.points})
+        cells = [group.known[point.speedup.subject] for point in curve.points]
+        # Hollow marks tell which points are oversubscribed.
+        label = legend_label(_with_caveats(curve.mode, group, "speedup", cells).replace(f", {_CAVEATS['o']}", ""))
+        _draw_scaling(speedup, index, curve, label, {point.workers: point.speedup for point in curve.points})
         efficiencies = {point.workers: point.efficiency for point in curve.points if point.efficiency}
-        _draw_scaling(efficiency, index, curve, efficiencies)
+        _draw_scaling(efficiency, index, curve, label, efficiencies)
     points = [point for curve in curves for point in curve.points]
     first = curves[0].baseline_workers
     counts = sorted({first, *(point.workers for point in points)})
     speedup.plot(counts, [count / first for count in counts], **_REFERENCE)
     efficiency.axhline(1, label="linear scaling", **_REFERENCE)
+    efficiency.plot([], [], "|", color=BLACK, markersize=10, label=interval_words(point.speedup for point in points))
+    if any(point.speedup.oversubscribed for point in points):
+        efficiency.plot([], [], "o", color=BLACK, markerfacecolor="white", label=_CAVEATS["o"])
     for axes in (speedup, efficiency):
         axes.set_xscale("log", base=2)
         axes.set_xticks(counts, map(str, counts))
         axes.set_xlabel("workers")
     speedup.set_yscale("log", base=2)
     speedup.yaxis.set_major_formatter("{x:.3g}")
-    speedup.set_ylabel(quantity)
+    speedup.set_ylabel(textwrap.fill(quantity, 30))
     # The rough interval of a few runs would otherwise flatten every curve.
     heights = [1.0, counts[-1] / first, *(point.speedup.value for point in points)]
     speedup.set_ylim(min(heights) / 1.5, max(heights) * 1.2)
@@ -120,8 +149,10 @@ def _scaling_drawing(curves: Sequence[Curve], quantity: str) -> Any:
     return drawing
 
 
-def _speed_drawing(cells: Sequence[Cell], comparison: str, quantity: str) -> Any:
-    drawing, (axes,) = _bar_panels([cell.title for cell in cells])
+def _speed_drawing(group: Group, comparison: str, quantity: str) -> Any:
+    cells = group.having(comparison)
+    quantity += f", with {interval_words(cell.estimates[comparison] for cell in cells)}"
+    drawing, (axes,) = _bar_panels(_labels(group, "speedup", cells))
     values = _values(cells, comparison)
     colours = ["white" if cell.oversubscribed else SKY for cell in cells]
     axes.barh(range(len(cells)), values, 0.6, color=colours, edgecolor=SKY)
@@ -134,17 +165,13 @@ def _speed_drawing(cells: Sequence[Cell], comparison: str, quantity: str) -> Any
     return drawing
 
 
-def _mark_cut_intervals(drawing: Any) -> bool:
-    """Returns whether any interval leaves its panel."""
-    is_cut = False
+def _mark_cut_intervals(drawing: Any) -> None:
     for axes in drawing.axes:
         lowest, highest = np.sort([axes.get_xlim(), axes.get_ylim()]).T
         for line in [line for line in axes.lines if line.get_label() == _INTERVAL["label"]]:
             for end in line.get_xydata():
                 for arrow in compress("<v>^", [*(end < lowest), *(end > highest)]):
                     axes.plot(*np.clip(end, lowest, highest), arrow, color=line.get_color(), ms=3, clip_on=False)
-                    is_cut = True
-    return is_cut
 
 
 def speed_figure(group: Group) -> list[Figure]:
@@ -153,30 +180,23 @@ def speed_figure(group: Group) -> list[Figure]:
         return []
     name = _name(group, "speedup")
     curves = curves_of(group)
-    quantity = "scaled speedup" if group.scaling == "weak" else "speedup"
-    caption = f"{quantity.capitalize()} over {baseline_words(group)}."
+    quantity = f"{'scaled speedup' if group.scaling == 'weak' else 'speedup'} over {plain(baseline_words(group))}"
     with style(name):
         if any(len(curve.points) > 1 for curve in curves):
-            drawing = _scaling_drawing(curves, quantity)
+            drawing = _scaling_drawing(group, curves, quantity)
         elif curves:
-            drawing = _speed_drawing(group.having("speedup"), "speedup", quantity)
+            drawing = _speed_drawing(group, "speedup", quantity)
         else:
-            drawing = _speed_drawing(group.having("throughput"), "throughput", "steps/s")
-            caption = "Environment steps per second."
-        caption += f" The runs are those of '{literal(group.title)}'."
-        if any(len(cell.runs) > 1 for cell in group.cells):
-            caption += " Thin lines are the table's intervals."
-        if _mark_cut_intervals(drawing):
-            caption += " Those with an arrowhead continue beyond the axis."
-        if any(cell.oversubscribed for cell in group.cells):
-            caption += " Hollow marks had more busy workers than cores."
+            drawing = _speed_drawing(group, "throughput", "steps/s")
+        _mark_cut_intervals(drawing)
+        caption = f"{literal(group.title)}. An interval that ends in an arrowhead continues beyond the axis."
         return [Figure(name, svg_bytes(drawing, fit=True), caption, "The speed of each configuration.")]
 
 
 def phase_bars(name: str, titles: Sequence[str], phases: Mapping[str, Sequence[float]], unit: str) -> Figure:
     with style(name):
         drawing, (axes,) = _bar_panels(titles)
-        _stack(axes, phases, unit)
+        _stack(axes, phases, f"{unit} (no intervals)")
         axes.legend(ncol=2, loc="lower left", bbox_to_anchor=(0.0, 1.0))
         caption = "Where worker 0's time goes. Each phase includes its communication, and shorter is faster."
         return Figure(name, svg_bytes(drawing, fit=True), caption, "Bars of collection and learning time.")
@@ -190,7 +210,7 @@ def time_figure(group: Group) -> list[Figure]:
         "collecting, or waiting for rollouts": _values(cells, "collecting_microseconds"),
         "learning": _values(cells, "learning_microseconds"),
     }
-    return [phase_bars(_name(group, "time"), [cell.title for cell in cells], phases, "microseconds per step")]
+    return [phase_bars(_name(group, "time"), _labels(group, "time", cells), phases, "microseconds per step")]
 
 
 def communication_figure(group: Group) -> list[Figure]:
@@ -199,10 +219,10 @@ def communication_figure(group: Group) -> list[Figure]:
         return []
     name = _name(group, "communication")
     with style(name):
-        drawing, (moved, spent) = _bar_panels([cell.title for cell in cells], 2)
+        drawing, (moved, spent) = _bar_panels(_labels(group, "communication", cells), 2)
         _stack(moved, {kind: _values(cells, f"{kind}_bytes", 1e-6) for kind in TRAFFIC_KINDS}, "MB per round")
         milliseconds = {kind: _values(cells, f"{kind}_milliseconds") for kind in TRAFFIC_KINDS}
-        _stack(spent, milliseconds, "transfer, ms per round")
+        _stack(spent, milliseconds, "transfer, ms per round (no intervals)")
         moved.legend(ncol=len(TRAFFIC_KINDS), loc="lower left", bbox_to_anchor=(0.0, 1.0))
         caption = "What worker 0 sends and receives in a round, and how long that takes without waiting."
         return [Figure(name, svg_bytes(drawing, fit=True), caption, "Bars of bytes and transfer time by kind.")]
@@ -257,6 +277,7 @@ def learning_curves(name: str, runs: Mapping[str, Sequence[Record]], target: flo
                 axes.set_xlabel(label)
             row[0].xaxis.set_major_formatter(ticker.EngFormatter(sep=""))
             row[0].set(ylabel=_CURVE_KEYS[key], title=environment.rpartition("/")[2])
+            row[-1].fill_between([], [], color=GREY, alpha=0.2, linewidth=0, label="middle half of the seeds")
             row[-1].legend(**_BESIDE)
         caption = "Learning curves. A line is the median over seeds, and its band holds the middle half of them."
         return [Figure(name, svg_bytes(drawing, fit=True), caption, "A learning curve for each configuration.")]
@@ -265,5 +286,6 @@ def learning_curves(name: str, runs: Mapping[str, Sequence[Record]], target: flo
 def learning_figure(group: Group) -> list[Figure]:
     cells = group.having("last_return", "last_error")
     targets = {cell.target for cell in cells}
-    runs = {cell.title: list(cell.runs.values()) for cell in cells}
+    labels = _labels(group, "seconds_to_target" if group.timed else "steps_to_target", cells)
+    runs = {label: list(cell.runs.values()) for label, cell in zip(labels, cells, strict=True)}
     return learning_curves(_name(group, "learning"), runs, targets.pop() if len(targets) == 1 else None, group.timed)

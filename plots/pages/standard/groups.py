@@ -21,6 +21,7 @@ from plots.estimates.measured import Measured
 from plots.records import Record, RecordSet
 from plots.render.formats import percent
 from prl.machine_load import RUN_LIMIT
+from prl.measuring.estimates import FEWEST
 
 _NAMED_BY_MODE = frozenset({*MODE_OPTIONS, "schedule"})
 # How a mode's name gives each setting. Defaults are left out.
@@ -117,6 +118,22 @@ class Group:
         return list(filter(None, (fastest(Estimates(self.records), name) for name in races)))
 
 
+def why_undecided(race: Fastest) -> str:
+    """Empty if the runs can name a winner."""
+    if race.speedup.faults:
+        return "the comparison failed a check"
+    if race.speedup.oversubscribed and race.speedup.quantity != "steps_to_target":
+        return "there were more busy workers than cores"
+    return f"that takes at least {FEWEST} runs of each" if race.speedup.n < FEWEST else ""
+
+
+def unbeaten(race: Fastest) -> tuple[str, ...]:
+    """The winner, or else the subjects that nobody beats, if the baseline is beaten."""
+    if why_undecided(race):
+        return ()
+    return (race.winner,) if race.winner else race.named
+
+
 def workload_name(configurations: Iterable[dict[str, Any]]) -> str:
     """The algorithms and environments of these records' configurations, without the folder of a user's file."""
     names = []
@@ -136,8 +153,8 @@ def load_warning(records: RecordSet, cells: Iterable[str]) -> str:
     if not busy or 4 * busy < len(loads):
         return ""
     return (
-        f"The machine was busy during {busy} of {len(loads)} runs whose load was measured: other processes "
-        f"took up to {percent(max(loads))} of its CPU time. Times and speedups may differ on an idle machine."
+        f"The machine was busy: other processes took over {percent(RUN_LIMIT)} of its CPU time in at least a quarter "
+        "of the runs. Times and speedups may differ on an idle machine."
     )
 
 

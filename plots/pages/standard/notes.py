@@ -1,109 +1,42 @@
-"""What a reader must know beside a group's tables: its setting, what differs between rows, and what is missing."""
+"""What a reader must know beside a group's results: its settings, what sets a row apart, and the warnings."""
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 
-import numpy as np
-
-from experiments.criteria.quantities import (
-    LAST_EPISODES,
-    counted_workers,
-    evaluation_returns,
-    evaluation_steps,
-    updates_per_step,
-)
-from plots.pages.standard.groups import Cell, Group, work_factor
-from plots.pages.standard.tables import communicating
-from plots.render.formats import number, whole
+from plots.pages.standard.groups import Cell, Group
+from plots.render.blocks import Row, Table
+from plots.render.formats import NOTHING, percent, whole
 from plots.render.text import literal
+from prl.machine_load import RUN_LIMIT
 
 _MOST_NAMES = 8
+_SETTINGS = ("algorithm", "environment", "preset", "environments", "steps_per_round", "minibatch", "steps")
+# A row's remark brings its warning to the top of the page, where the terminal prints it too.
+_WARNINGS = {
+    "out of turn": "Some runs **did not take turns** with their baseline's, so a change in the machine's speed would "
+    "look like a speedup. Such a row is never named as the fastest.",
+    "no update": "Some runs **made no update**, so their speed is only that of collecting.",
+    "baseline missing": "A baseline has no results, so nothing is compared with it.",
+    "parallel baseline": "Some speedups and efficiencies are relative to a parallel run, and not to a serial one.",
+    "not weak scaling": "Some rows are not weak scaling, because their workers have another number of environments.",
+    "too few evaluations": "Some runs have fewer than {in_a_row} evaluations, so their steps and seconds to the target "
+    "are missing. Set `evaluate-every`, or train for longer.",
+    "seeds missed the target": "Some seeds missed the target return. They count as needing infinitely many steps.",
+    "no return": "Some runs recorded no return. Set `final-episodes`, or train for longer.",
+    "repeated seed": "Some runs repeat a seed, so their intervals do not show how seeds vary.",
+}
 
 
-def listed(parts: Sequence[str]) -> str:
+def listed(parts: Sequence[str], conjunction: str = "and") -> str:
     """A long list ends with the number of those that it leaves out."""
     if len(parts) > _MOST_NAMES:
         parts = [*parts[: _MOST_NAMES - 1], f"{len(parts) - _MOST_NAMES + 1} more"]
-    return " and ".join(filter(None, [", ".join(parts[:-1]), *parts[-1:]]))
+    return f" {conjunction} ".join(filter(None, [", ".join(parts[:-1]), *parts[-1:]]))
 
 
 def titles(cells: Iterable[Cell]) -> str:
     return listed([literal(cell.title) for cell in cells])
-
-
-def _gathered(facts: Iterable[tuple[Cell, str]], everyone: Sequence[Cell] = ()) -> Iterator[tuple[str, str]]:
-    """Each fact once, after the titles of the cells of which it is true."""
-    by_fact = defaultdict(list)
-    for cell, fact in facts:
-        by_fact[fact].append(cell)
-    for fact, cells in by_fact.items():
-        yield "all configurations" if len(cells) == len(everyone) > 1 else titles(cells), fact
-
-
-def setting(group: Group) -> Iterator[str]:
-    """What all its runs have in common."""
-    phrases = {
-        "algorithm": "the algorithm {}",
-        "environment": "the environment {}",
-        "preset": "the preset {}",
-        "environments": "{:,} environments",
-        "steps_per_round": "{:,} steps per round",
-        "steps": "{:,} steps in total",
-    }
-    common = []
-    for key, phrase in phrases.items():
-        values = {cell.configuration.get(key) for cell in group.measured}
-        if len(values) == 1 and (value := values.pop()):
-            common.append("one environment" if (key, value) == ("environments", 1) else literal(phrase.format(value)))
-    if common:
-        yield f"All runs have {listed(common)}."
-    emulated = [cell for cell in group.measured if cell.emulated]
-    for names, _ in _gathered(((cell, "") for cell in emulated), group.measured):
-        yield f"The figures of {names} are **emulated**: a step cost or a network link was injected."
-    if not group.timed:
-        yield "These runs shared the machine, so no times are shown. A group with `timed = true` has them."
-    yield from _differences(group)
-
-
-def _differences(group: Group) -> Iterator[str]:
-    facts = []
-    for cell in group.measured:
-        if not cell.baseline:
-            continue
-        baseline = group.known[cell.baseline]
-        changes = [
-            f"{key} is {cell.settings.get(key, 'the default')} instead of {baseline.settings.get(key, 'the default')}"
-            for key in sorted(cell.settings | baseline.settings)
-            if cell.settings.get(key) != baseline.settings.get(key)
-        ]
-        if changes or len(group.baselines) > 1 or baseline not in group.cells:
-            name = baseline.title if baseline in group.cells else baseline.name
-            facts.append((cell, literal(f"{name}, and {listed(changes)}" if changes else name)))
-    for names, fact in _gathered(facts):
-        yield f"For {names}, the baseline is {fact}."
-
-
-def speed_notes(group: Group) -> Iterator[str]:
-    pairs = [(cell, group.known[cell.baseline]) for cell in group.having("speedup")]
-    if parallel := [baseline for baseline in group.baselines if pairs and baseline.workers > 1]:
-        yield f"Speedup and efficiency are relative to {titles(parallel)}, and not to a serial run."
-    factors = [(cell, work_factor(cell, baseline)) for cell, baseline in pairs]
-    if unequal := [(cell, number(factor, 2)) for cell, factor in factors if factor != 1]:
-        parts = [f"{factor} for {names}" for names, factor in _gathered(unequal)]
-        yield "The rows do **different work**."
-        yield f"Relative to the baseline, the number of updates per step is {'; '.join(parts)}."
-    if group.scaling == "weak":
-        uneven = [cell for cell, baseline in pairs if _worker_environments(cell) != _worker_environments(baseline)]
-        if uneven:
-            yield f"This is not weak scaling for {titles(uneven)}: a worker has another number of environments there."
-    if threaded := [cell for cell in group.having("efficiency") if counted_workers(cell.record) > cell.workers]:
-        yield f"The efficiency of {titles(threaded)} also counts the threads that run beside the workers."
-    if any(cell.oversubscribed for cell in group.cells):
-        yield "The rows marked (o) are oversubscribed, so they say nothing about scaling."
-    if idle := [cell for cell in group.measured if updates_per_step(cell.record) == 0]:
-        yield f"The runs of {titles(idle)} **made no update**, so their speed is only that of collecting."
 
 
 def _worker_environments(cell: Cell) -> float:
@@ -111,90 +44,105 @@ def _worker_environments(cell: Cell) -> float:
     return float(cell.configuration.get("environments", cell.workers) / cell.workers)
 
 
-def _return_source(cell: Cell) -> str:
-    if cell.record.get("final_evaluation"):
-        return f"a final evaluation of {whole(cell.record['final_evaluation']['episodes'])} episodes"
-    if evaluation_returns(cell.record):
-        return "the last evaluation"
-    return f"about the last {LAST_EPISODES} training episodes, or all if there were fewer"
-
-
-def learning_notes(group: Group) -> Iterator[str]:
-    cells = group.having("last_return")
-    for names, source in _gathered(((cell, _return_source(cell)) for cell in cells), cells):
-        yield f"The final return of {names} comes from {source}."
-    if cells and all((cell.record.get("final_evaluation") or {}).get("action") == "mean" for cell in cells):
-        yield "Evaluations take the policy's most likely action, so their returns can differ widely from training's."
-    if group.having("last_error"):
-        yield "A tabular run has no returns. Its error is the distance of its table Q from the optimal one."
-    wanted = [entry for entry in group.declared if entry.quantity == "last_return"]
-    silent = [cell for cell in group.measured if not cell.estimates.keys() & {"last_return", "last_error"}]
-    if silent := [cell for cell in silent if any(entry.baselines_of(cell.name) for entry in wanted)]:
-        yield f"Not every run of {titles(silent)} recorded a return. Set `final-episodes`, or train for longer."
-    if repeated := [cell for cell in cells if _repeats_a_seed(cell)]:
-        yield f"The runs of {titles(repeated)} repeat a seed, so their intervals do not show how seeds vary."
-    if same := [cell for cell in cells if cell.baseline and _learns_the_same(cell, group.known[cell.baseline])]:
-        yield f"The final weights of {titles(same)} are bitwise identical to the baseline's."
-
-
-def _repeats_a_seed(cell: Cell) -> bool:
-    seeds = {run.get("configuration", {}).get("seed", replicate) for replicate, run in cell.runs.items()}
-    return len(seeds) < len(cell.runs)
-
-
 def _learns_the_same(cell: Cell, baseline: Cell) -> bool:
     digests = {replicate: run.get("parameters_digest") for replicate, run in baseline.runs.items()}
     return all(digests.get(replicate) == run.get("parameters_digest", "") for replicate, run in cell.runs.items())
 
 
+def _remarks(group: Group, cell: Cell) -> list[str]:
+    """What sets a configuration with runs apart."""
+    baseline = group.known.get(cell.baseline, cell)
+    is_compared = "speedup" in cell.estimates
+    is_uneven = _worker_environments(cell) != _worker_environments(baseline)
+    has_return = "last_return" in cell.estimates
+    held = cell.estimates.get("held_share")
+    wanted = {entry.quantity for entry in group.declared if entry.baselines_of(cell.name)}
+    baselines = {name for entry in group.declared for name in entry.baselines_of(cell.name) if name}
+    seeds = {run.get("configuration", {}).get("seed", replicate) for replicate, run in cell.runs.items()}
+    load = max(run.get("other_load", 0.0) for run in cell.runs.values())
+    applies = {
+        "out of turn": cell.out_of_turn,
+        "no update": "steps_per_second" in wanted and cell.record.get("counts", {}).get("updates") == 0,
+        "baseline missing": not baselines <= group.records.runs.keys(),
+        "parallel baseline": is_compared and baseline.workers > 1,
+        "not weak scaling": is_compared and group.scaling == "weak" and is_uneven,
+        "too few evaluations": "holds_target" in wanted and not held,
+        "seeds missed the target": held and held.value < 1,
+        "no return": "last_return" in wanted and not has_return and "last_error" not in cell.estimates,
+        "repeated seed": has_return and len(seeds) < len(cell.runs),
+        "final weights bitwise identical to the baseline's": (
+            has_return and cell.baseline and _learns_the_same(cell, baseline)
+        ),
+        "communication not counted by kind": (
+            "transfer_share" in wanted and cell.workers > 1 and "communication" not in cell.record
+        ),
+        f"other processes took up to {percent(load)} of the CPU time": group.timed and load > RUN_LIMIT,
+    }
+    return [remark for remark, is_true in applies.items() if is_true]
+
+
+def limits(group: Group) -> Iterator[str]:
+    """The warnings that apply to the group."""
+    remarks = {remark for cell in group.measured for remark in _remarks(group, cell)}
+    for remark, warning in _WARNINGS.items():
+        if remark in remarks:
+            yield warning.format(in_a_row=group.records.method.in_a_row)
+    if group.measured and not group.timed:
+        yield "Some runs shared the machine, so no times are shown for them. A group with `timed = true` has times."
+
+
+def _changes(cell: Cell, baseline: Cell) -> Iterator[str]:
+    for key in sorted(cell.settings | baseline.settings):
+        ours, theirs = (side.settings.get(key, "the default") for side in (cell, baseline))
+        if ours != theirs:
+            yield f"{key} is {ours} instead of {theirs}"
+
+
+def remarks_table(group: Group, lists_missing: bool) -> list[Table]:
+    """Without `lists_missing`, the page omits the rows that did not run, and only sums up their reasons."""
+    rows = []
+    for cell in group.cells:
+        baseline = group.known.get(cell.baseline, cell)
+        name = literal(baseline.title if baseline in group.cells else baseline.name) if cell.baseline else NOTHING
+        is_usual = not cell.baseline or (len(group.baselines) == 1 and baseline in group.cells)
+        if not cell.runs:
+            # The reasons are literal already.
+            reason = group.records.missing.get(cell.name, "no record").rstrip(".")
+            rows.append(Row((titles([cell]), name, f"not run: {reason}"), measured=lists_missing))
+        elif (remarks := [*_changes(cell, baseline), *_remarks(group, cell)]) or not is_usual:
+            rows.append(Row((titles([cell]), name, literal("; ".join(remarks)) or NOTHING)))
+    title = f"Remarks on single configurations ({literal(group.title)})"
+    columns = ("configuration", "baseline", "remarks")
+    return [Table(f"{group.study}.{group.name}.remarks", title, columns, tuple(rows))] if rows else []
+
+
+def settings_table(groups: Sequence[Group]) -> Table:
+    """The settings that the runs of each of these groups share."""
+    rows = []
+    for group in groups:
+        settings = [cell.configuration | cell.configuration.get("hyperparameters", {}) for cell in group.measured]
+        cells = [literal(group.title)]
+        for key in _SETTINGS:
+            values = {entry.get(key) or NOTHING for entry in settings}
+            value = values.pop() if len(values) == 1 else "varies"
+            cells.append(whole(value) if isinstance(value, int) else literal(value))
+        rows.append(Row(tuple(cells)))
+    records = groups[0].records
+    title = (
+        f"Settings of the runs, started on {literal(records.plan['machine']['cpu'])} with {records.usable_cores} cores"
+    )
+    columns = ("group", *(key.replace("_", " ") for key in _SETTINGS))
+    return Table(f"{groups[0].study}.settings", title, columns, tuple(rows), frozenset(range(4, len(columns))))
+
+
 def communication_notes(group: Group) -> Iterator[str]:
-    if not any(entry.quantity == "transfer_share" for entry in group.declared):
-        return
-    if uncounted := [cell for cell in group.measured if cell.workers > 1 and "communication" not in cell.record]:
-        yield f"The records of {titles(uncounted)} do not count communication by kind."
-    if any(cell.configuration.get("collect") in ("threads", "processes") for cell in group.having("transfer_share")):
+    settings = [cell.configuration for cell in group.having("transfer_share")]
+    if any(entry.get("collect") in ("threads", "processes") for entry in settings):
         yield (
             "Threads and processes share memory. What they read in place counts as bytes and takes no transfer time, "
             "but gradients between threads are not counted."
         )
-    if any(cell.configuration.get("schedule") == "pipelined" for cell in group.measured):
+    if any(entry.get("schedule") == "pipelined" for entry in settings):
         yield "In a pipeline, waiting adds up the learner's and that of the thread that collects beside it."
-    if any(cell.configuration.get("environment", "").startswith(("gym:", "py:")) for cell in communicating(group)):
+    if any(entry.get("environment", "").startswith(("gym:", "py:")) for entry in settings):
         yield "What a worker exchanges with its own Python interpreter counts as collection time."
-
-
-def limits(group: Group) -> Iterator[str]:
-    """What the runs cannot show. It opens the page, so that the terminal prints it too."""
-    if late := [cell for cell in group.cells if cell.out_of_turn]:
-        yield (
-            f"The runs of {titles(late)} **did not take turns** with the baseline's, so a change in the machine's "
-            "speed would look like a speedup. Such a row is never named as the fastest."
-        )
-    cells = group.measured
-    if unjudged := [cell for cell in cells if cell.target is not None and "held_share" not in cell.estimates]:
-        yield (
-            f"The runs of {titles(unjudged)} have fewer than {group.records.method.in_a_row} evaluations, "
-            "so the steps and seconds to the target are missing. Set `evaluate-every`, or train for longer."
-        )
-
-
-def evaluation_spacing(group: Group) -> Iterator[str]:
-    cells = group.having("held_share")
-    gaps = [(cell, whole(float(np.median(np.diff([0, *evaluation_steps(cell.record)]))))) for cell in cells]
-    for names, gap in _gathered(gaps, cells):
-        yield f"In '{literal(group.title)}', the evaluations of {names} are typically {gap} steps apart."
-
-
-def missing_runs(group: Group) -> Iterator[str]:
-    records = group.records
-    # The reasons are literal already.
-    absent = [(cell, records.missing.get(cell.name, "no record")) for cell in group.cells if not cell.runs]
-    for names, reason in _gathered(absent, group.cells):
-        yield f"Results are missing for {names}: {reason.rstrip('.')}."
-    planned = Counter(run["cell"] for run in records.plan.get("runs", ()))
-    short = [cell for cell in group.measured if len(cell.runs) < planned[cell.name]]
-    for names, done in _gathered(((cell, f"{len(cell.runs)} of {planned[cell.name]}") for cell in short), group.cells):
-        yield f"For {names}, only {done} planned runs finished."
-    baselines = {name for entry in group.declared for _, name in entry.rows(cell.name for cell in group.measured)}
-    for name in sorted(baselines - {"", *records.runs}):
-        yield f"The baseline {literal(name)} has no results, so nothing is compared with it."

@@ -3,39 +3,42 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
+from statistics import median
 
-from experiments.criteria.quantities import TRAFFIC_KINDS
+import numpy as np
+
+from experiments.criteria.quantities import LAST_EPISODES, TRAFFIC_KINDS, evaluation_steps
 from experiments.planning.comparison import Declaration
-from plots.estimates.measured import FAILED_CHECK, Measured
-from plots.pages.standard.groups import Cell, Group, load_warning, work_factor, workload_name
+from plots.estimates.measured import Measured, faults_of
+from plots.pages.standard.groups import Cell, Group, load_warning, unbeaten, work_factor, workload_name
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
+from plots.render.cells import Bounds, Format, number_cell
+from plots.render.data import INTERVAL
 from plots.render.formats import NOTHING, interval, number, percent, percent_interval, whole
 from plots.render.text import literal, plain
-from prl.measuring.estimates import LOOKS
+from prl.statistics import Estimate
 
 Column = tuple[str, Callable[[Cell], str]]
-_INTERVAL = "95 % interval"
 # A table carries its caveats, since a terminal or a paper shows it without the page's notes.
 _MARKS = {
-    "o": "more busy workers than cores",
-    "e": "an emulated cost",
-    "u": "more or fewer updates per step",
+    "o": "oversubscribed rows, whose busy workers outnumber the cores and show nothing about scaling",
+    "e": "an emulated step cost or network link",
+    "u": "different work, with more or fewer updates per step",
     "t": "runs that did not take turns with the baseline's",
-    "b": "a speedup above its physical bound",
+    "b": "a speedup above its physical bound, which needs more replicates",
+    "f": "the fastest, or those that no rival beats",
 }
+_RACES = {"speedup": "fastest", "seconds_to_target": "soonest", "steps_to_target": "soonest"}
 _WITHOUT_TIMES = ("steps_to_target", "final_return", "final_error")
 COUNTS = (
     "The column n counts runs, or pairs of runs. An interval from few runs names its lower confidence, or is called "
     "rough: then it covers 95 % only if the runs are about normally distributed."
 )
-PAIRED = (
-    f"A speedup is the median of the ratios within pairs of runs (a trimmed mean from {LOOKS[0]} pairs on), "
-    "so it need not equal the ratio in the steps/s column."
-)
+PAIRED = "A speedup is estimated within pairs of runs, so it need not equal the ratio in the steps/s column."
 HELD = (
     "A target is held from the first of {} evaluations in a row that reach it. "
     "A seed that misses it counts as infinite, so the median is not held if at least half of them do."
@@ -55,43 +58,59 @@ def _bounds(estimate: Measured) -> str:
 
 
 def _with_interval(heading: str, comparison: str) -> list[Column]:
-    return [_column(heading, comparison, _value), _column(_INTERVAL, comparison, _bounds)]
+    return [_column(heading, comparison, _value), _column(INTERVAL, comparison, _bounds)]
 
 
 def _share(estimate: Measured) -> str:
-    return percent(estimate.value) if estimate.value >= 1e-3 else f"{100 * estimate.value:.2f} %"
+    return percent(estimate.value)
 
 
 def _count(*comparisons: str) -> Column:
-    return "n", lambda cell: next(str(cell.estimates[name].n) for name in comparisons if name in cell.estimates)
+    return "n", lambda cell: next(whole(cell.estimates[name].n) for name in comparisons if name in cell.estimates)
 
 
-def _marks(group: Group, table: str, cell: Cell) -> list[str]:
+def _work(group: Group, cell: Cell) -> float:
+    return work_factor(cell, group.known[cell.baseline]) if cell.baseline else 1.0
+
+
+def marks(group: Group, table: str, cell: Cell) -> list[str]:
+    """The letters of the caveats that the configuration has in this kind of table."""
     if table in _WITHOUT_TIMES:
         return []
-    other_work = table == "speedup" and cell.baseline and work_factor(cell, group.known[cell.baseline]) != 1
-    applies = {"o": cell.oversubscribed, "e": cell.emulated, "u": other_work, "t": cell.out_of_turn}
-    applies["b"] = table == "speedup" and cell.above_bound
-    return [letter for letter in _MARKS if applies[letter]]
+    applies = {"o": cell.oversubscribed, "e": cell.emulated, "t": cell.out_of_turn}
+    if table == "speedup":
+        applies |= {"u": _work(group, cell) != 1, "b": cell.above_bound}
+    return [letter for letter in _MARKS if applies.get(letter)]
+
+
+def level_of(estimate: Estimate) -> str:
+    """The confidence of its interval, as '95 %' or 'rough'. It is empty for one that is missing or fails a check."""
+    return "" if math.isnan(estimate.low) or faults_of(estimate) else estimate.caveat.strip(" ()") or "95 %"
+
+
+def _without_level(cell: Bounds) -> Bounds:
+    bare = Bounds(cell.removesuffix(cell.estimate.caveat))
+    vars(bare).update(vars(cell))
+    return bare
 
 
 def _with_true_levels(table: Table) -> Table:
     """A confidence that all intervals of a column share moves into its heading."""
     headings = list(table.columns)
-    rows = [list(map(str, row.cells)) for row in table.rows]
-    for index, heading in enumerate(table.columns):
-        valid = [row for row in rows if row[index] != NOTHING and FAILED_CHECK not in row[index]]
-        levels = {row[index].partition(" (")[2].rstrip(")") for row in valid}
-        if heading == _INTERVAL and len(levels) == 1 and "" not in levels:
+    rows = [list(row.cells) for row in table.rows]
+    for index in range(len(headings)):
+        bounds = [(row, cell) for row in rows if isinstance(cell := row[index], Bounds) and level_of(cell.estimate)]
+        levels = {level_of(cell.estimate) for _, cell in bounds}
+        if len(levels) == 1:
             headings[index] = f"{levels.pop()} interval"
-            for row in valid:
-                row[index] = row[index].partition(" (")[0]
+            for row, cell in bounds:
+                row[index] = _without_level(cell)
     return replace(table, columns=tuple(headings), rows=tuple(Row(tuple(row)) for row in rows))
 
 
 def _fields(group: Group, table: str, cell: Cell) -> dict[str, object]:
     fields: dict[str, object] = {"configuration": cell.label, "workers": cell.workers, "hosts": cell.hosts}
-    fields["marks"] = " ".join(_marks(group, table, cell))
+    fields["marks"] = " ".join(marks(group, table, cell))
     for comparison in COMPARISONS_BY_TABLE[table]:
         fields |= estimate_fields(comparison, cell.estimates.get(comparison))
     return fields
@@ -120,13 +139,18 @@ def _table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: 
         return []
     leading: list[Column] = []
     if any(cell.workers > 1 for cell in cells):
-        leading.append(("workers", lambda cell: str(cell.workers)))
+        leading.append(("workers", lambda cell: whole(cell.workers)))
     if any(cell.hosts > 1 for cell in cells):
-        leading.append(("hosts", lambda cell: str(cell.hosts)))
+        leading.append(("hosts", lambda cell: whole(cell.hosts)))
     filled = [(heading, text) for heading, text in (*leading, *columns) if any(text(cell) != NOTHING for cell in cells)]
-    marks = [_marks(group, name, cell) for cell in cells]
+    races = group.winners(_RACES[name]) if name in _RACES else []
+    # A group races for seconds if it is timed, and else for steps.
+    winners = {cell for race in races if name in ("speedup", race.speedup.quantity) for cell in unbeaten(race)}
     rows = []
-    for cell, letters in zip(cells, marks, strict=True):
+    used = set()
+    for cell in cells:
+        letters = marks(group, name, cell) + (["f"] if cell.name in winners else [])
+        used.update(letters)
         mark = f" ({', '.join(letters)})" if letters else ""
         rows.append(Row((literal(cell.label) + mark, *(text(cell) for _, text in filled))))
     headings = ("configuration", *(heading for heading, _ in filled))
@@ -134,9 +158,7 @@ def _table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: 
     workload = workload_name(cell.configuration for cell in cells)
     subjects = [group.title] if workload.lower() in group.title.lower() else [workload, group.title]
     title += literal(f" ({'; '.join(filter(None, subjects))})")
-    for letter, meaning in _MARKS.items():
-        if any(letter in letters for letters in marks):
-            title += f"; ({letter}) marks {meaning}"
+    title += "".join(f"; ({letter}) marks {meaning}" for letter, meaning in _MARKS.items() if letter in used)
     table = _with_true_levels(Table(f"{group.study}.{group.name}.{name}", title, headings, tuple(rows), numeric))
     data = data_table([_fields(group, name, cell) for cell in cells])
     return [replace(table, data=data, workload=workload, explanation=_explanation(group, name))]
@@ -157,16 +179,18 @@ def speed_table(group: Group) -> list[Table]:
     cells = group.having("throughput")
     columns = [_column("steps/s", "throughput", lambda estimate: whole(estimate.value))]
     if not group.having("speedup"):
-        columns += [_column(_INTERVAL, "throughput", interval), _count("throughput")]
+        columns += [_column(INTERVAL, "throughput", interval), _count("throughput")]
         return _table(group, "speedup", "Environment steps per second", cells, columns)
     title = f"Speedup over {baseline_words(group)}"
     if group.scaling == "weak":
         title = f"Scaled speedup over {baseline_words(group)}"
-        columns.insert(0, ("envs", lambda cell: str(cell.configuration.get("environments", NOTHING))))
+        columns.insert(0, ("envs", lambda cell: whole(cell.configuration.get("environments", math.nan))))
     speedup, bounds = _with_interval("speedup", "speedup")
-    columns += [_with_baseline(group, speedup, "1.00"), bounds]
+    columns += [_with_baseline(group, speedup, number(1)), bounds]
     if len({cell.workers for cell in (*cells, *group.baselines)}) > 1:
-        columns.append(_with_baseline(group, _column("efficiency", "efficiency", _share), "100 %"))
+        columns.append(_with_baseline(group, _column("efficiency", "efficiency", _share), percent(1)))
+    if any(_work(group, cell) != 1 for cell in cells):
+        columns.append(("relative updates per step", lambda cell: number(_work(group, cell), 2)))
     return _table(group, "speedup", title, cells, [*columns, _count("speedup", "throughput")])
 
 
@@ -184,6 +208,10 @@ def held_seeds(share: Measured) -> str:
     return f"{round(share.value * share.n)} of {share.n}"
 
 
+def evaluation_gap(cell: Cell) -> str:
+    return whole(median(np.diff([0, *evaluation_steps(cell.record)]).tolist()))
+
+
 def target_tables(group: Group) -> list[Table]:
     """Steps and seconds have a table each, since both intervals do not fit into one."""
     tables = []
@@ -193,20 +221,33 @@ def target_tables(group: Group) -> list[Table]:
         for target in dict.fromkeys(cell.target for cell in cells):
             title = f"Median {unit} until a return of {target:g} is held"
             columns = [*_with_interval(unit, f"held_{unit}"), held, _count(f"held_{unit}")]
+            if unit == "steps":
+                columns.append(("steps between evaluations", evaluation_gap))
             aiming = [cell for cell in cells if cell.target == target]
             tables += _table(group, f"{unit}_to_target", title, aiming, columns)
     return tables
+
+
+def _return_source(cell: Cell) -> str:
+    if cell.record.get("final_evaluation"):
+        return f"a final evaluation of {whole(cell.record['final_evaluation']['episodes'])} episodes"
+    return "the last evaluation" if evaluation_steps(cell.record) else f"up to {LAST_EPISODES} last training episodes"
 
 
 def final_tables(group: Group) -> list[Table]:
     tables = []
     for quantity in ("return", "error"):
         name = f"last_{quantity}"
-        title = f"Mean final {quantity}"
+        sources = dict.fromkeys(map(_return_source, group.having("last_return")))
+        title = f"Mean final return in {' or '.join(sources)}"
+        if quantity == "error":
+            title = "Mean final error, which is the distance of the table Q from the optimal one"
         if group.having(f"{name}_gain"):
             title += f", and its difference from {baseline_words(group)}"
             title += widening([entry for entry in group.declared if entry.id == f"{group.study}.{name}_gain"])
         columns = [*_with_interval(quantity, name), *_with_interval("difference", f"{name}_gain"), _count(name)]
+        if quantity == "return" and len(sources) > 1:
+            columns.append(("taken from", _return_source))
         tables += _table(group, f"final_{quantity}", title, group.having(name), columns)
     return tables
 
@@ -221,24 +262,35 @@ def communication_table(group: Group) -> list[Table]:
         for kind in TRAFFIC_KINDS
     ]
     columns += [_column(f"{time} (% of time)", f"{time}_share", _share) for time in ("transfer", "waiting")]
-    columns.append(("n", lambda cell: str(len(cell.runs))))
+    columns.append(("n", lambda cell: whole(len(cell.runs))))
     title = "What worker 0 sends and receives per training iteration, and the share of its time that this takes"
     return _table(group, "communication", title, communicating(group), columns)
 
 
 def transfer_table(group: Group) -> list[Table]:
     columns = [
-        _column(f"{kind} (ms)", f"{kind}_milliseconds", lambda estimate: f"{estimate.value:,.3f}")
+        _column(f"{kind} (ms)", f"{kind}_milliseconds", lambda estimate: number_cell(estimate.value, Format(3)))
         for kind in TRAFFIC_KINDS
     ]
-    columns += [_column("share", "transfer_share", _share), _column(_INTERVAL, "transfer_share", percent_interval)]
-    columns.append(("n", lambda cell: str(len(cell.runs))))
+    columns += [_column("share", "transfer_share", _share), _column(INTERVAL, "transfer_share", percent_interval)]
+    columns.append(("n", lambda cell: whole(len(cell.runs))))
     title = "Worker 0's transfer time per training iteration, and its share of that worker's time"
     return _table(group, "transfer", title, communicating(group), columns)
 
 
-def comparison_table(records: RecordSet, study: str, title: str, estimates: Sequence[Measured]) -> Table:
-    """Of one of the study's own comparisons."""
+def description(declaration: Declaration) -> str:
+    """Words for the title of one of the study's own comparisons."""
+    words = f"{declaration.estimator} of {declaration.quantity.rpartition(':')[2]}".replace("_", " ")
+    words += "".join(f", {key} {value}" for key, value in declaration.arguments.items())
+    if declaration.inverse:
+        words += ", with the baseline first"
+    return literal(words) + widening([declaration])
+
+
+def comparison_table(
+    records: RecordSet, study: str, title: str, estimates: Sequence[Measured], winners: Collection[str] = ()
+) -> Table:
+    """The table of one of the study's own comparisons."""
     rows = []
     fields = []
     for estimate in estimates:
@@ -246,13 +298,17 @@ def comparison_table(records: RecordSet, study: str, title: str, estimates: Sequ
         if estimate.oversubscribed:
             subject += " (oversubscribed)"
         baseline = literal(estimate.baseline.removeprefix(f"{study}.")) or NOTHING
-        rows.append(Row((subject, baseline, number(estimate.value), interval(estimate), str(estimate.n))))
         sides = {"configuration": plain(subject), "baseline": plain(baseline)}
         fields.append(sides | estimate_fields("estimate", estimate))
+        subject += " (f)" if estimate.subject in winners else ""
+        baseline += " (f)" if estimate.baseline in winners else ""
+        rows.append(Row((subject, baseline, number(estimate.value), interval(estimate), whole(estimate.n))))
     runs = [run for estimate in estimates for run in records.runs[estimate.subject].values()]
     if workload := workload_name(run.get("configuration", {}) for run in runs):
         title += f" ({literal(workload)})"
-    columns = ("configuration", "baseline", "estimate", _INTERVAL, "n")
+    if winners:
+        title += f"; (f) marks {_MARKS['f']}"
+    columns = ("configuration", "baseline", "estimate", INTERVAL, "n")
     table = Table(estimates[0].comparison, title, columns, tuple(rows), frozenset({2, 3, 4}))
     table = replace(_with_true_levels(table), data=data_table(fields), workload=workload, explanation=COUNTS)
     return table if any(estimate.baseline for estimate in estimates) else table.without("baseline")
