@@ -7,22 +7,27 @@ from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 from experiments.planning.quick import is_quick
 from experiments.running.digest_check import check_digests
+from experiments.running.freshness import write_json
+from plots.estimates.estimates import FinalRecords
+from plots.estimates.export import estimates_document
 from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
 from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure
 from plots.pages.machine_curves import Machine, Workload, folder_names, workloads_of
 from plots.pages.machines_figure import machines_figure
+from plots.pages.standard.curves import scaling_curves
 from plots.pages.standard.groups import load_warning
 from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.pages.standard.tables import COUNTS, PAIRED
-from plots.records import load_records
+from plots.records import RecordSet, load_records
 from plots.records.archive import records_in, unpacked
 from plots.records.lazy_record import read_lazily
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.files import figure_and_table_files, page_files, write_files
-from plots.render.formats import NOTHING, inline, interval, number, percent, whole
+from plots.render.formats import NOTHING, percent, whole, with_interval
 from plots.render.text import literal, plain
 from prl.records import void_timings
 
@@ -50,12 +55,12 @@ def _speedup_table(workload: Workload) -> Table:
         label = literal(mode) if speedup.basis == "native" else literal(f"{mode}, {speedup.basis}")
         cells = (
             f"{label}, oversubscribed" if speedup.oversubscribed else label,
-            str(point.workers),
+            whole(point.workers),
             literal(machine.name),
             whole(point.throughput.value),
-            inline(number(speedup.value), interval(speedup)),
+            with_interval(speedup),
             percent(point.efficiency.value) if point.efficiency else NOTHING,
-            str(speedup.n),
+            whole(speedup.n),
         )
         rows.append(Row(cells))
         fields: dict[str, object] = {
@@ -134,6 +139,12 @@ def _page(machines: Sequence[Machine], workloads: Sequence[Workload]) -> list[Bl
     ]
 
 
+def _estimates(records: RecordSet) -> dict[str, Any]:
+    points = [point for curve in scaling_curves(records) for point in curve.points]
+    found = (estimate for point in points for estimate in (point.throughput, point.speedup, point.efficiency))
+    return estimates_document(records, filter(None, found))
+
+
 def write_comparison(folders: Sequence[Path], output: Path, only: Sequence[str], latex: bool) -> str:
     """Returns the tables for a terminal. Raises ValueError if the folders have no workload in common."""
     with ExitStack() as archives:
@@ -141,13 +152,18 @@ def write_comparison(folders: Sequence[Path], output: Path, only: Sequence[str],
         failures: list[Block] = []
         for name, folder in zip(folder_names(folders), folders, strict=True):
             files = archives.enter_context(unpacked(records_in(folder)))
-            machines.append(Machine(name, load_records(files, read_lazily)))
+            machines.append(Machine(name, FinalRecords(**vars(load_records(files, read_lazily)))))
             if is_quick(machines[-1].records.plan) and not (check := check_digests(files)).passed:
                 failures.append(Paragraph(f"**{literal(name)}: {check.verdict}**"))
         known = [name for machine in machines for name in study_names(machine.records.plan)]
         workloads = workloads_of(machines, chosen_studies(only, known))
         blocks = _page(machines, workloads)
         blocks[1:1] = failures
+        documents = {machine.name: _estimates(machine.records) for machine in machines}
     warning = " ".join(_warnings(machines, workloads))
     write_files(output, page_files(_PAGE, _TITLE, blocks) | figure_and_table_files(_PAGE, blocks, latex, warning))
+    # The output may be a result folder, which has an estimates.json of its own.
+    for name, document in documents.items():
+        (output / f"{_PAGE}/{name}").mkdir(parents=True, exist_ok=True)
+        write_json(output / f"{_PAGE}/{name}/estimates.json", document)
     return f"{page_for_terminal(blocks)}\n\nreport: {output}/{_PAGE}.html, {output}/{_PAGE}.md"

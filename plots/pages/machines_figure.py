@@ -14,6 +14,7 @@ from matplotlib.lines import Line2D
 
 from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label, style, svg_bytes
 from plots.pages.machine_curves import Workload
+from plots.pages.standard.figures import interval_words
 from plots.render.blocks import Figure
 
 _NAME = "machines"
@@ -41,6 +42,9 @@ def _draw_panel(axes: Axes, workload: Workload, machines: Looks, modes: Looks) -
             axes.vlines(place, speedup.low, speedup.high, color=colour, linewidth=1)
             axes.plot(place, speedup.value, modes[curve.mode]["marker"], color=colour, markerfacecolor=fill)
     title = workload.title
+    drawn = [point.speedup for _, curve in workload.curves for point in curve.points]
+    if any(speedup.basis == "emulated" for speedup in drawn):
+        title += "; with emulated costs"
     if different := workload.differences().keys():
         title += "; run lengths differ" if different <= {"steps", "warmup_rounds"} else "; settings differ"
     axes.set_title(textwrap.fill(title, 36), fontsize=9.5)
@@ -48,7 +52,9 @@ def _draw_panel(axes: Axes, workload: Workload, machines: Looks, modes: Looks) -
     axes.set_xscale("log", base=2)
     axes.set_xticks(sorted(counts), [str(count) for count in sorted(counts)])
     axes.minorticks_off()
-    axes.set(xlabel="workers", ylabel="speedup")
+    baselines = dict.fromkeys(curve.baseline.removeprefix(f"{workload.id}-") for _, curve in workload.curves)
+    quantity = f"speedup over {' or '.join(baselines)} on the same machine, with {interval_words(drawn)}"
+    axes.set(xlabel="workers", ylabel=textwrap.fill(quantity, 34))
 
 
 def _legend_lines(looks: Looks) -> list[Line2D]:
@@ -63,6 +69,8 @@ def machines_figure(workloads: Sequence[Workload]) -> Figure:
     mode_names = dict.fromkeys(curve.mode for workload in workloads for _, curve in workload.curves)
     for mode, marker, dashes in zip(mode_names, cycle(_MARKERS), cycle(_DASHES)):
         modes[mode] = {"color": BLACK, "marker": marker, "linestyle": dashes, "linewidth": 1}
+    if any(point.speedup.oversubscribed for work in workloads for _, curve in work.curves for point in curve.points):
+        modes["oversubscribed"] = {"color": BLACK, "marker": "o", "markerfacecolor": "white", "linestyle": ""}
     across = min(len(workloads), _MOST_PANELS_ACROSS)
     down = math.ceil(len(workloads) / across)
     with style(_NAME):
@@ -72,9 +80,5 @@ def machines_figure(workloads: Sequence[Workload]) -> Figure:
         layout: dict[str, Any] = {"ncols": across + 1, "fontsize": 9}
         drawing.legend(handles=_legend_lines(machines), loc="lower center", bbox_to_anchor=(0.5, 1), **layout)
         drawing.legend(handles=_legend_lines(modes), loc="upper center", bbox_to_anchor=(0.5, 0), **layout)
-        caption = (
-            "Each speedup is relative to the baseline on the same machine, and bars are 95 % intervals. A hollow mark "
-            "had more busy workers than cores. Marks are shifted sideways to keep their bars apart. "
-            "An estimate that fails a check is only in the table."
-        )
+        caption = "Marks are shifted sideways to keep their intervals apart. Those that fail a check are left out."
         return Figure(_NAME, svg_bytes(drawing), caption, "Speedup by workers, for each machine and parallel mode.")

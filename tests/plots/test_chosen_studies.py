@@ -7,6 +7,7 @@ import shutil
 
 import pytest
 from program import ROOT
+from traced_intervals import formatted_intervals, untraced
 
 from plots.records.archive import unpacked
 from plots.report import main
@@ -73,7 +74,14 @@ def test_machines_have_their_own_baselines_and_unlike_work_is_named(folder, tmp_
     edit(folder, "workers.native-serial.*", lambda run: run.update(steps_per_second=run["steps_per_second"] / 2))
     edit(folder, "workers.*", lambda run: run["configuration"]["hyperparameters"].update(epochs=77))
     arguments = [str(RELEASED), str(folder), "--only", "workers", "--output", str(tmp_path)]
-    assert main(arguments) == 0
+    with formatted_intervals() as seen:
+        assert main(arguments) == 0
+    lines = (tmp_path / "machines.md").read_text().splitlines()
+    files = list((tmp_path / "machines").rglob("estimates.json"))
+    assert len(files) == 2 and not (tmp_path / "estimates.json").exists()
+    for file in files:
+        rows = [line for line in lines if f"| {file.parent.relative_to(tmp_path / 'machines')} |" in line]
+        assert len(rows) > 1 and untraced("\n".join(rows), seen, json.loads(file.read_text())) == []
     table = (tmp_path / "tables/machines/workers.native.csv").read_text()
     released, slowed, *_ = csv.DictReader(table.splitlines())
     assert released["machine"] != slowed["machine"]
