@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Sequence
-from functools import partial
+from typing import Any
 
 from experiments.criteria.quantities import communication_share as communication_share
+from experiments.planning.table import tables_of
+from plots.estimates.declared import built_in_studies
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, interval, number, percent, size, whole
+from plots.render.formats import NOTHING, interval, number
 from plots.render.text import literal
-from plots.verdicts.rules import Rules, final_return, steps_per_second
-from prl.records import held_from
-from prl.statistics import Estimate, bootstrap, median
+from plots.tables.declared import filled_table
+from plots.verdicts.rules import Rules, steps_per_second
+from prl.statistics import Estimate
 
 # A row's labels and the configurations that it needs. Its figures are made from their names.
 Entry = tuple[Sequence[str], list[str]]
@@ -64,23 +65,18 @@ def round_bytes(purpose: str, record: Record) -> float:
     return float(record["communication"][purpose]["bytes"] / record["counts"]["rounds"])
 
 
+def _figures(table: str, rules: Rules, cell: str, **keys: Any) -> list[str]:
+    """The figures that a table of the study real_workloads would have for this configuration."""
+    (view,) = (view for view in built_in_studies()["real_workloads"].views if view.id == table)
+    columns = [column for column in view.entry["columns"] if "quantity" in column]
+    entry = {"id": table, "title": "", "prefix": rules.estimates.prefix, "rows": [{"cell": cell}], "columns": columns}
+    (declared,) = tables_of(view.study, entry | keys, {}, ())
+    return [figure for figure in filled_table(declared, rules.records).rows[0].cells if isinstance(figure, str)]
+
+
 def communication(rules: Rules, cell: str) -> list[str]:
-    purposes, times = ("weights", "trajectories", "gradients"), ("transfer_seconds", "waiting_seconds")
-    return [
-        *(size(rules.estimate(cell, partial(round_bytes, purpose)).value) for purpose in purposes),
-        *(percent(rules.estimate(cell, partial(communication_share, time)).value) for time in times),
-    ]
+    return _figures("real.communication", rules, cell)
 
 
 def convergence(target: float, rules: Rules, cell: str) -> list[str]:
-    steps, seconds = (
-        rules.values(cell, partial(held_from, threshold=target, in_a_row=rules.method.in_a_row, axis=axis))
-        for axis in ("steps", "seconds")
-    )
-    return [
-        whole(rules.estimate(cell, steps_per_second).value),
-        f"{sum(map(math.isfinite, steps))}/{len(steps)}",
-        *with_interval(bootstrap([steps], median, positive=True)),
-        *with_interval(bootstrap([seconds], median, positive=True)),
-        whole(rules.mean(cell, final_return).value),
-    ]
+    return _figures("real.convergence", rules, cell, target=target)

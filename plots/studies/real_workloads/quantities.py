@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from experiments.criteria.quantities import LAST_EPISODES as LAST_EPISODES
 from experiments.criteria.quantities import last_training_return as last_training_return
 from plots.records import Record
@@ -11,6 +13,10 @@ _MICROSECONDS = {"us": 1.0, "ms": 1e3, "s": 1e6}
 
 def round_milliseconds(phase: str, record: Record) -> float:
     return float(1e3 * record["seconds"][phase] / record["counts"]["rounds"])
+
+
+collect_milliseconds = partial(round_milliseconds, "collect")
+learn_milliseconds = partial(round_milliseconds, "learn")
 
 
 def step_cost_microseconds(record: Record) -> float:
