@@ -48,8 +48,8 @@ def control_table(rules: Rules, comparison: str, entries: Iterable[Mapping[str, 
     rows = []
     for declaration in rules.estimates.declared(comparison):
         quantity = quantity_of(declaration, rules.method)
-        for subject, control in declaration.rows(labels):
-            cells = [subject.removeprefix(prefix), control.removeprefix(prefix)]
+        for subject, baseline in declaration.rows(labels):
+            cells = [subject.removeprefix(prefix), baseline.removeprefix(prefix)]
             gain = rules.estimates.of(comparison, *cells)
             if gain is None:
                 blanks = [NOTHING] * (len(_COLUMNS) - 1)

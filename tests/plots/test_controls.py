@@ -44,6 +44,7 @@ def test_the_gain_is_in_steps_of_each_worker(together: float, alone: float, gain
     assert float(table.rows[0].cells[3]) == gain
     assert table.rows[0].cells[-1] == outcome
     assert table.rows[0].cells[0] == "rarely"
+    assert table.title.endswith("one worker")
 
 
 def test_nothing_is_found_without_the_control() -> None:
