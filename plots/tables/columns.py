@@ -7,9 +7,11 @@ from plots.render.formats import number, whole
 from plots.verdicts.rules import Rules
 
 
-def mean_lag(rules: Rules, row: Values) -> str:
-    return number(rules.staleness(row["cell"]).mean)
+def mean_lag(rules: Rules, row: Values) -> str | None:
+    staleness = rules.staleness(row["cell"])
+    return number(staleness.mean) if staleness.lags else None
 
 
-def largest_lag(rules: Rules, row: Values) -> str:
-    return whole(rules.staleness(row["cell"]).largest)
+def largest_lag(rules: Rules, row: Values) -> str | None:
+    staleness = rules.staleness(row["cell"])
+    return whole(staleness.largest) if staleness.lags else None
