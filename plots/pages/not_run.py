@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from plots.render.blocks import Block, Details, FilesOnly, Paragraph, Row, Table, all_blocks
+from plots.render.formats import NOTHING
 
 _NOT_RUN = re.compile(r"(?:0, )?not run(?:[:,] (?P<reason>.*))?", re.DOTALL)
 _TOO_FEW_CORES = re.compile(r"\d+ workers that .* on \d+ cores?")
@@ -21,13 +22,19 @@ def _reason(row: Row) -> str | None:
     return None
 
 
+def _without_empty_verdicts(table: Table) -> Table:
+    """In some tables, the last column only says why a row did not run."""
+    is_empty = table.columns[-1] == "verdict" and all(row.cells[-1] in ("", NOTHING) for row in table.rows)
+    return table.without("verdict") if is_empty else table
+
+
 def _with_rows(blocks: Iterable[Block], is_kept: Callable[[Row], bool]) -> list[Block]:
     """A table or a fold that has nothing left goes too."""
     kept: list[Block] = []
     for block in blocks:
         if isinstance(block, Table):
             if rows := tuple(filter(is_kept, block.rows)):
-                kept.append(replace(block, rows=rows))
+                kept.append(_without_empty_verdicts(replace(block, rows=rows)))
         elif isinstance(block, FilesOnly):
             continue
         elif isinstance(block, Details):
