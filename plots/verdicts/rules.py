@@ -4,22 +4,23 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-from plots.estimates.estimates import Estimates, share_of_seeds
+from plots.estimates.estimates import Estimates
 from plots.estimates.pairing import ratio_in_pairs
 from plots.verdicts.evidence import Evidence, no_evidence, share_evidence
 from plots.records.method import Method
 from plots.records import Record, RecordSet
-from plots.verdicts import Kind, Verdict, judge_above, not_run
+from plots.verdicts import Kind, Verdict, judge_above, not_judged, not_run
 from prl.records import held_from
 from prl.statistics import Estimate, bootstrap, interquartile_mean, mean, median
 
 Quantity = Callable[[Record], float]
+BESIDE = not_judged("beside it")
 
 
 def evaluated(record: Record) -> list[Record]:
@@ -256,12 +257,13 @@ def judged_share(where: str, what: str, share: Estimate, parameters: dict[str, A
     return share_evidence(where, f"{what} ({reached}/{share.n})", share, verdict)
 
 
-def seeds_evidence(where: str, what: str, reached: int, seeds: int, parameters: dict[str, Any]) -> Evidence:
-    """As judged_share(), from counts."""
-    return judged_share(where, what, share_of_seeds(reached, seeds), parameters)
+def beside(evidence: Evidence) -> Evidence:
+    """Marks a row that decides nothing. One without runs keeps its reason."""
+    return replace(evidence, verdict=BESIDE) if evidence.n else evidence
 
 
-def paired_difference(samples: NDArray[np.float64]) -> NDArray[np.float64]:
-    """Mean of first less second along the last axis."""
-    means = samples.mean(axis=1)
-    return np.asarray(means[:, 0] - means[:, 1])
+def held_rows(rules: Rules, parameters: dict[str, Any], deciding: list[str]) -> tuple[list[Verdict], list[Evidence]]:
+    """The verdicts of the deciding rows, and each row's share of seeds that hold the target."""
+    held = {row["cell"]: rules.held_evidence(row["label"], row["cell"], parameters) for row in parameters["rows"]}
+    verdicts = [evidence.verdict for cell, evidence in held.items() if cell in deciding]
+    return verdicts, [evidence if cell in deciding else beside(evidence) for cell, evidence in held.items()]

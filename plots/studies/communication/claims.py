@@ -9,25 +9,14 @@ from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
 from plots.estimates.estimates import Estimates
 from plots.records import Record, RecordSet
-from plots.render.formats import inline, interval, number, percent
-from plots.verdicts import (
-    OVERSUBSCRIBED,
-    REPLICATES_AT_LEAST,
-    Kind,
-    Verdict,
-    by_parts,
-    judge_above,
-    judge_below,
-    not_judged,
-    not_run,
-    resting_on,
-)
+from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, by_parts, judge_below, not_run, resting_on
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
-from plots.verdicts.rules import Rules
+from plots.verdicts.rules import Rules, beside
 
 _AS_IS = REGIME_NAMES["as_is"]
 _WITH_WAITING = "communication.overhead_seconds_ratio"
 _ASYNCHRONOUS = "ranks-free"
+_NO_AGREEMENT = "The asynchronous ratio is not shown to lie on the same side of 1 with and without waiting."
 
 
 def _over_link(experiment: Experiment, records: RecordSet) -> Evidence:
@@ -50,10 +39,6 @@ def _evidence(experiment: Experiment, pair: Record, rules: Rules, comparison: st
     return evidence_of(_AS_IS, pair["what"], ratio, judge_below(ratio, experiment.parameters["line"]))
 
 
-def _beside(evidence: Evidence) -> Evidence:
-    return replace(evidence, verdict=not_judged("beside it")) if evidence.n else evidence
-
-
 def _if_waiting_agrees(transfer: Verdict, with_waiting: Verdict) -> Verdict:
     """Asynchrony moves time between transfers and waiting, so transfers alone neither confirm nor refute it."""
     if transfer.kind not in (Kind.CONFIRMED, Kind.REFUTED):
@@ -64,21 +49,6 @@ def _if_waiting_agrees(transfer: Verdict, with_waiting: Verdict) -> Verdict:
     return resting_on(verdict, [transfer, with_waiting])
 
 
-def _practical_effect(rules: Rules) -> str:
-    """A ratio alone hides how little there may be to save."""
-    speedup = rules.estimates.of("communication.asynchronous_speedup", f"timing-{_ASYNCHRONOUS}")
-    share = rules.estimates.of("communication.moving_share", "timing-ranks-central")
-    if not speedup or not share or speedup.faults or speedup.oversubscribed or speedup.n < REPLICATES_AT_LEAST:
-        return ""
-    finding = "No practical gain from asynchronous actors was shown"
-    if judge_above(speedup, 1.0).kind is Kind.CONFIRMED:
-        finding = "Asynchronous actors were faster"
-    return (
-        f"{finding}: their speedup is {inline(number(speedup.value), interval(speedup))}, "
-        f"and transfers take {percent(share.value)} of a synchronous round."
-    )
-
-
 def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet, comparison: str) -> Judged:
     rules = Rules(records, "communication")
     parameters = experiment.parameters
@@ -87,6 +57,7 @@ def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet
     link = parameters.get("link", {})
     deciding = [_over_link(experiment, records)] if link else []
     others = []
+    is_unsettled = False
     for pair in parameters["ratios"]:
         found = _evidence(experiment, pair, rules, comparison)
         if not pair["decides"] or pair["cell"] == link.get("instead_of"):
@@ -96,7 +67,8 @@ def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet
         others.append(replace(waiting, what=f"{waiting.what}, moving and waiting"))
         if pair["cell"] == _ASYNCHRONOUS and parameters.get("waiting_must_agree"):
             found = replace(found, verdict=_if_waiting_agrees(found.verdict, waiting.verdict))
+            is_unsettled = found.verdict.kind is Kind.INCONCLUSIVE
         deciding.append(found)
     verdict = by_parts(evidence.verdict for evidence in deciding)
-    judged = conclude(experiment, documents, verdict, [*deciding, *map(_beside, others)])
-    return replace(judged, note=_practical_effect(rules))
+    judged = conclude(experiment, documents, verdict, [*deciding, *map(beside, others)])
+    return replace(judged, note=_NO_AGREEMENT) if is_unsettled and verdict == Verdict(Kind.INCONCLUSIVE) else judged

@@ -9,8 +9,8 @@ from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number
-from plots.verdicts.rules import Rules
-from plots.verdicts import Kind, Verdict, judge_within, not_judged
+from plots.verdicts.rules import BESIDE, Rules
+from plots.verdicts import REPLICATES_AT_LEAST, Kind, Verdict, judge_within
 from prl.statistics import Estimate, bootstrap, mean, ratio_of_means
 
 LABELS = {
@@ -21,7 +21,6 @@ LABELS = {
     "random-pairs": "random pairs",
     "random-peer": "random peer, push-sum",
 }
-_SEEDS_AT_LEAST = 3
 
 
 def second_eigenvalue(graph: str, members: int) -> float | None:
@@ -70,11 +69,9 @@ def _squared_factors(values: list[float], experiment: Experiment) -> tuple[float
     return sum(factors), len(factors)
 
 
-def _enough(seeds: int) -> Verdict | None:
-    return Verdict(Kind.INCONCLUSIVE, f"n = {seeds}") if seeds < _SEEDS_AT_LEAST else None
-
-
 def _is_exact(left: list[float], below: float) -> Verdict:
+    if len(left) < REPLICATES_AT_LEAST:
+        return Verdict(Kind.INCONCLUSIVE, f"n = {len(left)}")
     return Verdict(Kind.CONFIRMED if all(value < below for value in left) else Kind.REFUTED)
 
 
@@ -82,7 +79,7 @@ def factor(experiment: Experiment, records: list[Record], graph: str, members: i
     parameters, seeds = experiment.parameters, [disagreements(record, graph, members) for record in records]
     if graph == "one-peer":
         left = [values[round(math.log2(members))] / values[0] for values in seeds]
-        return Factor(bootstrap([left], mean), 0.0, _enough(len(left)) or _is_exact(left, parameters["exact"]))
+        return Factor(bootstrap([left], mean), 0.0, _is_exact(left, parameters["exact"]))
     if graph == "random-pairs":
         squared = bootstrap([[_squared_factors(values, experiment) for values in seeds]], ratio_of_means)
         expected = expected_squared_factor(members)
@@ -90,7 +87,7 @@ def factor(experiment: Experiment, records: list[Record], graph: str, members: i
     estimate = bootstrap([[_late_factor(values, experiment) for values in seeds]], mean)
     modulus = second_eigenvalue(graph, members)
     if modulus is None:
-        return Factor(estimate, None, not_judged("beside it"))
+        return Factor(estimate, None, BESIDE)
     return Factor(estimate, modulus, judge_within(estimate, modulus, parameters["tolerance"]))
 
 
@@ -112,7 +109,8 @@ def mixing_table(experiment: Experiment, rules: Rules) -> Table:
                 below = measured.estimate.value < experiment.parameters["exact"]
                 figures = (f"{'below' if below else 'above'} {experiment.parameters['exact']:g}", NOTHING)
             else:
-                figures = (number(measured.estimate.value), interval(measured.estimate))
+                estimate = rules.estimates.derived(f"gossip.mixing.{graph}-{members}", measured.estimate, [cell])
+                figures = (number(estimate.value), interval(estimate))
             rows.append(Row((*known, *figures, theory, str(measured.estimate.n), measured.verdict)))
     return Table(
         experiment.id,

@@ -10,8 +10,8 @@ from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number
-from plots.verdicts.rules import Rules, mean_over_run, steps_per_second
-from plots.studies.gossip.traffic import Traffic, disagreement_over_run
+from plots.verdicts.rules import Rules
+from plots.studies.gossip.traffic import Traffic
 from plots.verdicts import OVERSUBSCRIBED, Verdict, judge_above, not_judged
 from prl.statistics import Estimate
 
@@ -27,13 +27,13 @@ def late_lag(record: Record) -> float:
     return float(np.quantile(lags, 0.95, method="inverted_cdf")) if lags and max(lags) > 0 else math.nan
 
 
-_QUANTITIES = (
-    ("steps/s", steps_per_second),
-    ("evaluation, mean over the run", mean_over_run),
-    ("disagreement, mean over the run", disagreement_over_run),
-    ("bytes a step", bytes_a_step),
-    ("lag of an average, 95th percentile", late_lag),
-)
+_COMPARISONS = {
+    "steps/s": "steps_per_second",
+    "evaluation, mean over the run": "mean_over_run",
+    "disagreement, mean over the run": "disagreement_over_run",
+    "bytes a step": "bytes_a_step",
+    "lag of an average, 95th percentile": "late_lag",
+}
 
 
 def judge_pairs(experiment: Experiment, rules: Rules) -> tuple[Estimate | None, Verdict]:
@@ -58,9 +58,10 @@ def pairs_table(experiment: Experiment, rules: Rules) -> Table:
         rows.append(Row((what, *[NOTHING] * 4, verdict), measured=False))
     else:
         rows.append(Row((what, NOTHING, number(ratio.value), interval(ratio), str(ratio.n), verdict)))
-        for name, quantity in _QUANTITIES:
-            estimates = [rules.estimate(parameters[cell], quantity) for cell in ("mixing", "pairs")]
-            mixing, pairs = (NOTHING if math.isnan(one.value) else number(one.value) for one in estimates)
-            rows.append(Row((name, mixing, pairs, interval(estimates[1]), str(estimates[1].n), "")))
+        for name, comparison in _COMPARISONS.items():
+            mixing, pairs = (rules.estimates.of(f"gossip.{comparison}", parameters[key]) for key in ("mixing", "pairs"))
+            figures = (number(pairs.value), interval(pairs), str(pairs.n)) if pairs else (NOTHING,) * 3
+            rows.append(Row((name, number(mixing.value) if mixing else NOTHING, *figures, "")))
     columns = ("quantity", "in rounds", "asynchronous", "95 % interval", "launches", "verdict")
-    return Table(experiment.id, "Gossip with one of 4 workers 4 times slower", columns, tuple(rows), frozenset({1, 2, 3, 4}))
+    title = "Gossip with emulated steps, where one of four workers is four times slower"
+    return Table(experiment.id, title, columns, tuple(rows), frozenset({1, 2, 3, 4}))

@@ -7,8 +7,10 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from plots.verdicts.rules import steps_to
+from experiments.planning.table import Values
 from plots.records import Record
+from plots.render.formats import size
+from plots.verdicts.rules import Rules, steps_to
 
 BYTES_OF_A_PARAMETER = 4
 # Of messages: where every worker has a copy of its own.
@@ -55,6 +57,23 @@ class Traffic:
         """Until `in_a_row` evaluations reach it; infinity if they never do."""
         steps = steps_to(self.record, threshold, in_a_row)
         return self.at(steps) if math.isfinite(steps) else math.inf
+
+
+def _traffic(rules: Rules, row: Values) -> list[Traffic]:
+    return [Traffic(record, row["messages"]) for record in rules.seeds(row["cell"])]
+
+
+def bytes_to_target(rules: Rules, row: Values) -> str:
+    sent = np.median([run.bytes_to(row["threshold_return"], rules.method.in_a_row) for run in _traffic(rules, row)])
+    return size(float(sent)) if math.isfinite(sent) else f"> {bytes_in_all(rules, row)}"
+
+
+def bytes_in_all(rules: Rules, row: Values) -> str:
+    return size(float(np.mean([run.total for run in _traffic(rules, row)])))
+
+
+def bytes_of_busiest(rules: Rules, row: Values) -> str:
+    return size(float(np.mean([run.busiest for run in _traffic(rules, row)])))
 
 
 def includes_normaliser(record: Record) -> bool:

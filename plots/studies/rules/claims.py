@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any
 
 import numpy as np
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
-from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
+from plots.verdicts.evidence import Judged, conclude, evidence_of, no_evidence
 from plots.records import RecordSet
-from plots.verdicts.rules import Rules, judged_share, mean_over_run
+from plots.verdicts.rules import BESIDE, Rules, beside, held_rows, judged_share, mean_over_run
 from plots.verdicts import Verdict, all_of, judge_above, not_judged, not_run
 from prl.statistics import Estimate, bootstrap, mean
-
-_BESIDE = not_judged("beside it")
 
 
 def _gain_over_lags(rules: Rules, pairs: list[tuple[str, str]]) -> Estimate | None:
@@ -27,25 +24,6 @@ def _gain_over_lags(rules: Rules, pairs: list[tuple[str, str]]) -> Estimate | No
             returns = {cell: mean_over_run(rules.runs(cell)[seed]) for cell in cells}
             gains.append(np.mean([returns[corrected] - returns[uncorrected] for corrected, uncorrected in pairs]))
     return rules.estimates.derived("rules.vtrace_gain_over_lags", bootstrap([gains], mean), cells) if gains else None
-
-
-def _beside(evidence: Evidence) -> Evidence:
-    """For a row that decides nothing. One without runs keeps its reason."""
-    return replace(evidence, verdict=_BESIDE) if evidence.n else evidence
-
-
-def _held_rows(rules: Rules, parameters: dict[str, Any], deciding: list[str]) -> tuple[list[Verdict], list[Evidence]]:
-    """The verdicts of the deciding rows, and each row's share of seeds that hold the target."""
-    verdicts = []
-    evidence = []
-    for row in parameters["rows"]:
-        held = rules.held_evidence(row["label"], row["cell"], parameters)
-        if row["cell"] in deciding:
-            verdicts.append(held.verdict)
-            evidence.append(held)
-        else:
-            evidence.append(_beside(held))
-    return verdicts, evidence
 
 
 def judge_d3_c4(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
@@ -65,7 +43,7 @@ def judge_d3_c4(experiment: Experiment, documents: Documents, rules: Rules) -> J
     if parameters["rate_line"]:
         held = [rules.held_evidence(row["label"], row["cell"], parameters) for row in parameters["measured"]]
         verdict = all_of(one.verdict for one in held)
-        evidence = [*held, _beside(evidence[0])]
+        evidence = [*held, beside(evidence[0])]
     for lag, pair in pairs.items():
         at = f"lag {lag}"
         if why := rules.why_not(list(pair)):
@@ -73,18 +51,18 @@ def judge_d3_c4(experiment: Experiment, documents: Documents, rules: Rules) -> J
             continue
         for comparison, name in (("rules.vtrace_gain", what), ("rules.vtrace_final_gain", "final return, with ratios less without")):
             if gain := rules.estimates.of(comparison, *pair):
-                evidence.append(evidence_of(at, name, gain, _BESIDE))
+                evidence.append(evidence_of(at, name, gain, BESIDE))
     return conclude(experiment, documents, verdict, evidence)
 
 
 def judge_d3_c3(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     parameters = experiment.parameters
-    verdicts, evidence = _held_rows(rules, parameters, parameters["decides"])
+    verdicts, evidence = held_rows(rules, parameters, parameters["decides"])
     what = "seconds to 475, synchronous over asynchronous"
     for pair in parameters["ratios"]:
         cells = [pair["asynchronous"], pair["synchronous"]]
         ratio = rules.estimates.of("rules.a3c_speedup_to_target", *cells, target=parameters["threshold_return"])
-        evidence.append(evidence_of(pair["where"], what, ratio, rules.why_not(cells) or _BESIDE))
+        evidence.append(evidence_of(pair["where"], what, ratio, rules.why_not(cells) or BESIDE))
     return conclude(experiment, documents, all_of(verdicts), evidence)
 
 
@@ -101,20 +79,9 @@ def judge_d3_c5(experiment: Experiment, documents: Documents, rules: Rules) -> J
             evidence.append(no_evidence(where, what, ratios[-1]))
         else:
             ratios.append(judge_above(ratio, parameters["line"]))
-            evidence.append(evidence_of(where, what, ratio, ratios[-1] if cell == more[-1] else _BESIDE))
-    learned, held = _held_rows(rules, parameters, [parameters["learning"]])
+            evidence.append(evidence_of(where, what, ratio, ratios[-1] if cell == more[-1] else BESIDE))
+    learned, held = held_rows(rules, parameters, [parameters["learning"]])
     return conclude(experiment, documents, all_of([ratios[-1], *learned]), evidence + held)
-
-
-def _weights_note(rules: Rules, target: float) -> str:
-    """Why the printed program cannot learn, and how far the other two forms get."""
-    if not rules.runs("d1-printed"):
-        return ""
-    sentences = ["As printed, the agents never receive new weights, so their episodes cannot improve."]
-    for cell, form in (("d1-published", "With new weights"), ("d1-repaired", "With exploration, a target network and replay too")):
-        if held := rules.estimates.of("rules.held", cell, target=target):
-            sentences.append(f"{form}, {round(held.value * held.n)} of {held.n} seeds held a return of {target:g}.")
-    return " ".join(sentences)
 
 
 def judge_d1_c4(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
@@ -131,11 +98,12 @@ def judge_d1_c4(experiment: Experiment, documents: Documents, rules: Rules) -> J
             decided = episodes.verdict
             evidence.append(episodes)
         else:
-            evidence.append(_beside(episodes))
+            evidence.append(beside(episodes))
         if rules.runs(cell):
-            evidence.append(_beside(rules.held_evidence(row["label"], cell, parameters)))
+            evidence.append(beside(rules.held_evidence(row["label"], cell, parameters)))
     claim = conclude(experiment, documents, decided, evidence)
-    return replace(claim, note=_weights_note(rules, parameters["threshold_return"]))
+    note = "As printed, the agents never receive new weights, so their episodes cannot improve."
+    return replace(claim, note=note) if rules.runs("d1-printed") else claim
 
 
 _JUDGES = {

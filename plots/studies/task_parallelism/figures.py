@@ -39,10 +39,5 @@ def search_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         axes.set_xlim(left=0)
         axes.set_xlabel("seconds since the search began")
         axes.legend(fontsize=8.5, ncol=2, loc="lower right", bbox_to_anchor=(1.0, 1.0))
-        return Figure(
-            name,
-            svg_bytes(drawing),
-            "Searches for settings of A2C that reach 475 on CartPole-v1, a bar for each launch: both random searches of a launch "
-            "try the same eight settings. Halving tries 18, most of them for a ninth of the rounds.",
-            "Bars of seconds for three searches, with marks where trials begin and where they reach the target.",
-        )
+        caption = "Each bar is one search. Halving tries 18 settings, most of them for a ninth of the rounds."
+        return Figure(name, svg_bytes(drawing), caption, "When each search's trials begin and reach the target.")

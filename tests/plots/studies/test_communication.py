@@ -15,7 +15,7 @@ from experiments.planning.study import load_studies
 from plots.records import RecordSet
 from plots.verdicts.rules import Rules
 from plots.studies import section_of
-from plots.studies.communication import Cost, crossover_bytes_per_second, crossover_words, update_seconds
+from plots.studies.communication import Cost, crossover_bytes_per_second, crossover_words, learned_table, update_seconds
 from plots.studies.communication.meetings import meetings_table
 from plots.verdicts import Kind
 
@@ -153,8 +153,8 @@ def test_a_saving_that_waiting_undoes_confirms_nothing(waiting: float, kind: Kin
     assert claim.verdict.kind is kind
 
 
-@pytest.mark.parametrize(("final_return", "fastest"), [(-150.0, "random-k"), (-400.0, "fp16")])
-def test_only_a_codec_that_learns_is_named_the_fastest(final_return: float, fastest: str) -> None:
+@pytest.mark.parametrize(("final_return", "named"), [(-150.0, {"fp16", "random-k"}), (-400.0, {"fp16"})])
+def test_only_a_codec_that_learns_is_named(final_return: float, named: set[str]) -> None:
     sizes = {"fp16": 270_000, "random-k:0.01": 5400}
     costs = {name: {"135000": {"encode_seconds": 1e-6, "decode_seconds": 1e-6, "encoded_bytes": size}} for name, size in sizes.items()}
     records = {
@@ -164,4 +164,24 @@ def test_only_a_codec_that_learns_is_named_the_fastest(final_return: float, fast
     }
     runs = {f"communication.{cell}": dict.fromkeys(range(1, 7), run) for cell, run in records.items()}
     _, ranking = crossover_words(STUDY.experiment("communication.less"), RecordSet({"cells": {}}, {}, runs, {}, None))
-    assert {name for name in ("fp16", "random-k") for item in ranking.items if name in item} == {fastest}
+    assert {name for name in ("fp16", "random-k") for item in ranking.items if name in item} == named
+
+
+def test_a_difference_of_returns_is_that_of_the_returns_beside_it() -> None:
+    """Two seeds that collapse move a mean, but not an interquartile mean."""
+    returns = {"plain": [-900.0] * 2 + [-170.0] * 10, "fp16": [-160.0] * 12}
+    runs = {
+        f"communication.learning-{cell}": {seed: {"final_evaluation": {"mean": value}} for seed, value in enumerate(values)}
+        for cell, values in returns.items()
+    }
+    table = learned_table(STUDY.experiment("communication.less"), RecordSet({"cells": {}}, {}, runs, {}, None))
+    plain, fp16 = table.rows[:2]
+    assert float(fp16.cells[4].figure) == float(fp16.cells[1]) - float(plain.cells[1]) == 10
+
+
+def test_an_unclear_transfer_ratio_names_waiting_as_its_reason() -> None:
+    steady = {"every-1": (0.08, 0), "every-8": (0.01, 0), "ranks-central": (0.01, 0.1)}
+    runs = {f"communication.timing-{cell}": dict.fromkeys(range(6), record(*spent)) for cell, spent in steady.items()}
+    runs["communication.timing-ranks-free"] = {launch: record(0.008 + 0.002 * launch, 0) for launch in range(6)}
+    claim, _ = section_of(STUDY).judge(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
+    assert claim.verdict.kind is Kind.INCONCLUSIVE and "waiting" in claim.note

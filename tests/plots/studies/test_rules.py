@@ -17,6 +17,7 @@ from experiments.planning.profile import load_profile
 from experiments.released.rules import load_rules
 from experiments.planning.study import StudyCell
 from plots.verdicts.evidence import Judged
+from plots.pages.not_run import without_rows_not_run
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Paragraph, Table
 from plots.render.formats import censored
@@ -24,7 +25,14 @@ from plots.render.terminal import WIDTH, render_table
 from plots.verdicts.rules import Rules, first_episode_steps, judge_reached, mean_over_run
 from plots.studies.rules.claims import judge_rule_claims
 from plots.studies.rules.section import rule_blocks
-from plots.studies.rules.tables import agents_table, lag_table, learning_tables, narrow_learning_table, staleness_table
+from plots.studies.rules.tables import (
+    agents_table,
+    forms_table,
+    lag_table,
+    learning_tables,
+    narrow_learning_table,
+    staleness_table,
+)
 from plots.verdicts import Kind, Verdict
 
 DEFAULT = load_rules(load_profile("default"))
@@ -160,7 +168,7 @@ def test_lags_are_weighed_by_segments(runs: Runs) -> None:
     assert staleness.mean == pytest.approx(1.16)
     assert (staleness.quantile(0.5), staleness.quantile(0.95), staleness.largest) == (0, 5, 5)
     table = staleness_table([{"cell": "learning-impala-threads-2", "label": "x"}], record_set(runs))
-    assert table.rows[0].cells == ("x", "1.16", "0", "5", "5", "72 %", "5")
+    assert table.rows[0].cells[:7] == ("x", "1.16", "0", "5", "5", "72 %", "5")
 
 
 # --- what is judged
@@ -194,7 +202,8 @@ def test_one_seed_that_misses_among_many_leaves_tables_and_claims_confirmed(runs
     claims = judge_rule_claims(experiments, load_documents(), record_set(many))
     table = learning_tables(experiments["rules.learning"], record_set(many))[0]
     assert {claim.verdict.kind for claim in claims[1:]} == {row.cells[-1].kind for row in table.rows} == {Kind.CONFIRMED}
-    assert "14 of 15" in claims[0].note and not judged({})["D1.c4"].note
+    assert any("14/15" in row.what for row in claims[0].evidence)
+    assert claims[0].note and not judged({})["D1.c4"].note
 
 
 def test_a_correction_that_changes_nothing_is_inconclusive(runs: Runs) -> None:
@@ -288,3 +297,27 @@ def test_the_terminal_has_room_for_the_learning_table(runs: Runs) -> None:
     for have in (runs, {}):
         text = render_table(narrow_learning_table(load_experiments()["rules.learning"], record_set(have)))
         assert max(map(len, text.splitlines())) <= WIDTH
+
+
+def test_each_row_of_learning_has_its_own_target(runs: Runs) -> None:
+    experiment = load_experiments()["rules.learning"]
+    rows = experiment.parameters["rows"]
+    experiment.parameters["rows"] = [rows[0], rows[0] | {"threshold_return": 9999}]
+    table = learning_tables(experiment, record_set(runs))[0]
+    assert [row.cells[2] for row in table.rows] == ["5/5", "0/5"]
+
+
+def test_workers_without_recorded_lags_have_none_in_the_table(runs: Runs) -> None:
+    for made in runs["rules.learning-a2c"].values():
+        made["staleness"] = []
+    table = forms_table(load_experiments()["D3.c3"], record_set(runs))
+    largest = [row.cells[table.columns.index("largest lag")] for row in table.rows]
+    assert (largest[0], largest[-1]) == ("–", "2")
+
+
+def test_a_page_drops_a_column_that_only_says_why_rows_did_not_run(runs: Runs) -> None:
+    del runs["rules.lag-corrected-16"]
+    learning = learning_tables(load_experiments()["rules.learning"], record_set(runs))[0]
+    lags = lag_table(load_experiments()["D3.c4"], record_set(runs))
+    shown = without_rows_not_run([learning, lags])
+    assert [table.columns for table in shown] == [learning.columns, lags.columns[:-1]]

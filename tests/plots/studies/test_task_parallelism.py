@@ -6,7 +6,9 @@ import math
 import tomllib
 from argparse import Namespace
 from typing import Any
+from unittest import mock
 
+import pytest
 import synthetic
 
 from experiments.criteria.documents import load_documents
@@ -123,4 +125,15 @@ def test_tables_and_figure_are_made_of_the_records() -> None:
     tables = {block.id: block for block in made if hasattr(block, "columns")}
     assert "2.00" in str(tables["D0.c4.search"].rows[1].cells[4])
     assert len(tables["D0.c6.ways"].rows) == 11
-    assert [block.name for block in made if isinstance(block, Figure)] == ["task-parallelism-searches", "task-parallelism-ways"]
+    figures = sorted(block.name for block in made if isinstance(block, Figure))
+    assert figures == ["task-parallelism-searches", "task-parallelism-ways"]
+
+
+def test_the_ways_of_both_regimes_share_one_scale_of_speedups() -> None:
+    rules = Rules(records({"wait-tasks": 1.0, "busy-one": 8.0}), STUDY.name)
+    with mock.patch("matplotlib.figure.Figure.savefig", autospec=True) as saved:
+        section.ways_figure(STUDY.experiment("D0.c6"), rules)
+    (axes,) = saved.call_args.args[0].axes
+    dots = [line.get_xdata()[0] for line in axes.lines if line.get_marker() == "o"]
+    assert (dots[0], dots[-1]) == pytest.approx((4, 2))
+    assert "emulated" in axes.get_xlabel()
