@@ -1,6 +1,5 @@
 """The released functions of the studies rules, gossip, communication and task_parallelism, under their old names."""
 
-import tarfile
 from unittest import mock
 
 import numpy as np
@@ -20,12 +19,9 @@ EXPERIMENTS = load_experiments()
 
 
 @pytest.fixture(scope="module")
-def records(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("released")
-    with tarfile.open(ROOT / "tests/released/4d877aed/records.tar.xz") as archive:
-        archive.extractall(folder, filter="data")
+def records():
     with mock.patch("matplotlib.figure.Figure.savefig"):
-        yield load_records(next(folder.rglob("plan.json")).parent)
+        yield load_records(ROOT / "results/reference/amd-epyc-avx2-2-cores/records")
 
 
 def figures_in(table, heading):
