@@ -5,24 +5,26 @@ from __future__ import annotations
 import math
 import re
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.verdicts.evidence import Evidence, Judged, conclude
+from experiments.planning.table import Values
+from plots.estimates.measured import Measured
+from plots.verdicts.evidence import Judged, conclude, evidence_of
 from plots.records import Record, RecordSet
-from plots.render.blocks import Block, Heading, Paragraph, Row, Table
-from plots.render.formats import NOTHING, censored, interval, number, percent, rate_text, time_text
+from plots.render.blocks import Answer, Block, Row, Table
+from plots.render.formats import NOTHING, SECONDS, number, percent, rate_text, time_text
 from plots.figures.interval_figure import interval_figure, labelled_estimates
 from plots.render.text import literal
-from plots.verdicts.rules import Rules, steps_per_second
-from plots.studies import Stated
-from plots.verdicts import Verdict, not_judged, not_run
+from plots.tables.declared import filled_table
+from plots.verdicts.rules import Rules
+from plots.verdicts import not_judged, not_run
 
 _MEASURED = not_judged("measured; no claim")
 _NO_FILE = "no CUDA device, and experiments/gpu.sh has left no figures of one"
-_SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}
 
 
 def collected_per_second(record: Record) -> float:
@@ -66,7 +68,7 @@ def kernels_of(document: dict[str, Any], name: str) -> list[Kernel]:
         rates = [(key, float(value)) for key, value in row.items() if key.endswith("/s")]
         for unit, rate in rates[:1]:
             where = row["name"].removeprefix(name).lstrip("/")
-            found.append(Kernel(where, float(row["real_time"]) * _SECONDS[row["time_unit"]], rate, unit))
+            found.append(Kernel(where, float(row["real_time"]) * SECONDS[row["time_unit"]], rate, unit))
     return found
 
 
@@ -77,7 +79,7 @@ def checks_text(document: dict[str, Any]) -> str:
     context = document["context"]
     device = ", ".join(f"{what} {context[what]}" for what in ("device", "capability", "driver", "cuda", "commit") if context.get(what))
     passed = f"{len(checks) - len(failing)} of {len(checks)} checks pass, most against the CPU"
-    return f"Measured on {device}; {passed}" + (f"; failing: {', '.join(failing)}." if failing else ".")
+    return f"The kernels were measured on {device}; {passed}" + (f"; failing: {', '.join(failing)}." if failing else ".")
 
 
 def kernels_table(experiment: Experiment, document: dict[str, Any] | None) -> Table:
@@ -99,80 +101,38 @@ def kernels_table(experiment: Experiment, document: dict[str, Any] | None) -> Ta
     return Table("GPU.kernels", title, columns, tuple(rows), frozenset({2, 3, 4, 5}))
 
 
-def speed_table(experiment: Experiment, rules: Rules) -> Table:
-    columns = ("environment", "where rounds are collected", "steps/s", "95 % interval", "over 2 threads", "collecting, steps/s",
-               "kernel", "copies", "n")  # fmt: skip
-    rows = []
-    for environment in experiment.parameters["environments"]:
-        for place in experiment.parameters["places"]:
-            cell, base = (f"speed-{environment['name']}-{name}" for name in (place["name"], "threads"))
-            known = (environment["label"], place["label"])
-            if why := rules.why_not([cell]):
-                rows.append(Row((*known, why, *[NOTHING] * (len(columns) - 3)), measured=False))
-                continue
-            speed, ratio = rules.estimate(cell, steps_per_second), rules.estimates.of("gpu.speedup", cell, base)
-            speedup = number(1.0) if cell == base else NOTHING
-            if ratio:
-                speedup = number(ratio.value) + (ratio.caveat if ratio.faults else "")
-            shares = [rules.estimate(cell, share).value for share in (kernel_share, copying_share)]
-            figures = (
-                number(speed.value),
-                interval(speed),
-                speedup,
-                number(rules.estimate(cell, collected_per_second).value),
-                *(NOTHING if math.isnan(share) else percent(share) for share in shares),
-                str(speed.n),
-            )
-            rows.append(Row((*known, *figures)))
-    title = "PPO, 4,096 environments of 32 steps a round; kernel and copies are shares of a round"
-    return Table("D4.gpu", title, columns, tuple(rows), frozenset(range(2, len(columns))))
+def over_threads(rules: Rules, row: Values) -> Measured | str | None:
+    return number(1.0) if row["place_name"] == "threads" else rules.estimates.of("gpu.speedup", row["cell"])
 
 
-def learning_table(experiment: Experiment, rules: Rules) -> Table:
-    columns = ("environment", "threshold", "seeds that hold it", "steps", "seconds", "n")
-    rows = []
-    for environment in experiment.parameters["environments"]:
-        cell, threshold = f"learning-{environment['name']}", float(environment["threshold_return"])
-        if why := rules.why_not([cell]):
-            rows.append(Row((environment["label"], number(threshold), why, NOTHING, NOTHING, NOTHING), measured=False))
-            continue
-        passage = rules.passage(cell, threshold)
-        steps = censored(passage.steps.value, passage.steps_budget)
-        seconds = censored(passage.seconds.value, passage.seconds_budget)
-        reached = f"{passage.reached}/{passage.n}"
-        rows.append(Row((environment["label"], number(threshold), reached, steps, seconds, str(passage.n))))
-    title = "PPO, preset tuned with 64x64, collected on the GPU: medians over seeds"
-    return Table("GPU.learning", title, columns, tuple(rows), frozenset(range(1, len(columns))))
+def _to_threshold(comparison: str, rules: Rules, row: Values) -> Measured | None:
+    return rules.estimates.of(comparison, row["cell"], target=row["threshold_return"])
+
+
+held = partial(_to_threshold, "gpu.held")
+steps = partial(_to_threshold, "gpu.steps_to_target")
+seconds = partial(_to_threshold, "gpu.seconds_to_target")
 
 
 def judge_gpu(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
-    evidence, verdicts = [], []
+    evidence = []
     for environment in experiment.parameters["environments"]:
         gpu, threads = (f"speed-{environment['name']}-{place}" for place in ("gpu", "threads"))
         for what, comparison in (("steps/s", "gpu.speedup"), ("steps/s of collecting", "gpu.collection_speedup")):
             where = f"{environment['label']}, GPU over 2 threads"
             ratio = rules.estimates.of(comparison, gpu, threads)
-            verdict: Verdict = rules.why_not([gpu, threads]) or _MEASURED
-            verdicts.append(verdict)
-            figures = (NOTHING, NOTHING, 0) if ratio is None else (number(ratio.value), interval(ratio), ratio.n)
-            evidence.append(Evidence(where, what, *figures, verdict))
-    decided = next((verdict for verdict in verdicts if verdict is not _MEASURED), _MEASURED)
+            evidence.append(evidence_of(where, what, ratio, rules.why_not([gpu, threads]) or _MEASURED))
+    decided = next((row.verdict for row in evidence if row.verdict is not _MEASURED), _MEASURED)
     return conclude(experiment, documents, decided, evidence)
 
 
-def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
-    rules, experiment = Rules(records, study.name), study.experiment("D4.f2")
+def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block | None]:
+    speeds = filled_table(next(view for view in study.views if view.id == "D4.gpu"), records)
     document = records.gpu_kernels
-    speed = speed_table(experiment, rules)
     return [
-        Heading(3, "D4.f2: rounds collected on a GPU"),
-        stated(experiment),
-        *interval_figure("gpu-speed", "speed in steps/s", labelled_estimates(speed)),
-        speed,
-        learning_table(experiment, rules),
-        Heading(3, "Kernels"),
-        kernels_table(experiment, document),
-        *([Paragraph(literal(checks_text(document)))] if document else []),
+        *interval_figure("gpu-speed", "speed in steps/s, at native cost", labelled_estimates(speeds)),
+        kernels_table(study.experiment("D4.f2"), document),
+        Answer((literal(checks_text(document)),)) if document else None,
     ]
 
 

@@ -2,35 +2,43 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
+from experiments.planning.table import Values
+from plots.estimates.declared import built_in_studies
+from plots.estimates.estimates import Estimates
 from plots.figures.interval_figure import interval_figure
-from plots.mode_tables import mode_table
 from plots.records import RecordSet
-from plots.render.blocks import Answer, Block, Caveat
+from plots.render.blocks import Answer, Block
 from plots.render.formats import NOTHING, whole
-from plots.studies import Stated
-from plots.verdicts.evidence import Judged
 from plots.verdicts.rules import Rules, final_return
 from prl.statistics import Estimate
 
 
-def _returns(rules: Rules, cell: str) -> list[str]:
-    returns = rules.values(cell, final_return)
-    median = rules.estimates.of("zoo.final_return", cell)
-    assert median is not None
-    return [whole(value) for value in (median.value, min(returns), max(returns))]
+def rows(rules: Rules, parameters: Values) -> Iterator[Values]:
+    for cell in built_in_studies()["zoo"].cells:
+        name = cell.name.removeprefix("zoo.returns-")
+        yield dict(cell.options) | {"name": name, "zoo": parameters["published"].get(name, NOTHING)}
 
 
-def _beside_published(rules: Rules, cells: list[str], published: dict[str, float | str]) -> list[Block]:
+def worst_return(rules: Rules, row: Values) -> str:
+    return whole(min(rules.values(row["cell"], final_return)))
+
+
+def best_return(rules: Rules, row: Values) -> str:
+    return whole(max(rules.values(row["cell"], final_return)))
+
+
+def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block]:
     """A published return that is text comes from another version of the environment, and is not compared."""
     gaps = []
-    for cell in cells:
-        theirs = published.get(cell.partition("-")[2])
-        median = rules.estimates.of("zoo.final_return", cell)
+    for name, theirs in study.experiment("zoo.returns").parameters["published"].items():
+        median = Estimates(records).of("zoo.final_return", f"zoo.returns-{name}")
         if median and isinstance(theirs, int | float):
             gap = Estimate(median.value - theirs, median.low - theirs, median.high - theirs, median.n)
-            gaps.append((cell.partition("-")[2], gap.scaled(100 / abs(theirs))))
+            gaps.append((name, gap.scaled(100 / abs(theirs))))
     if not gaps:
         return []
     reached = sum(gap.value >= 0 for _, gap in gaps)
@@ -41,21 +49,3 @@ def _beside_published(rules: Rules, cells: list[str], published: dict[str, float
     )
     quantity = "median return's difference from the published one, in per cent"
     return [Answer(sentences), *interval_figure("zoo-returns", quantity, gaps, mark=0)]
-
-
-def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
-    rules, experiment = Rules(records, study.name), study.experiment("zoo.returns")
-    cells = {cell.name.partition(".")[2]: cell for cell in study.cells}
-    if not any(map(rules.runs, cells)):
-        return [stated(experiment), Caveat(f"Not run. Run `make reproduce PROFILE=full ONLY={study.name}`.")]
-    published, entries = experiment.parameters["published"], []
-    for name, cell in cells.items():
-        labels = [str(cell.option(key)) for key in ("algorithm", "preset", "env", "steps")]
-        entries.append(([*labels, str(published.get(name.partition("-")[2], NOTHING))], [name]))
-    columns = "algorithm|preset|environment|steps|zoo|median|worst seed|best seed"
-    table = mode_table(rules, experiment.id, "Final returns", columns, entries, _returns)
-    return [*_beside_published(rules, list(cells), published), stated(experiment), table]
-
-
-def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
-    return []

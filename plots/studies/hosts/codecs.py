@@ -3,54 +3,47 @@
 from __future__ import annotations
 
 from statistics import median
+from typing import cast
 
-from experiments.criteria.definitions import Experiment
-from plots.estimates.estimates import Estimates
-from plots.studies.simulated_scaling.exchanges import measured_seconds
-from plots.records import Record, RecordSet
-from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, interval, milliseconds, number
+from experiments.planning.table import Values
+from plots.estimates.measured import Measured
+from plots.render.cells import Number
+from plots.render.formats import milliseconds, number
 from plots.studies.communication import Costs, update_seconds
-from plots.verdicts import Verdict, judge_above, judge_below, not_judged, not_run
-from prl.statistics import Estimate
+from plots.studies.simulated_scaling.exchanges import measured_seconds
+from plots.verdicts import Verdict, judge_above, judge_below, not_judged
+from plots.verdicts.rules import Rules
 
-_PLAIN = "direct"
 _WORKERS = 2
-_COLUMNS = ("codec", "link", "plain ms", "encoded ms", "encoded / plain", "95 % interval", "predicted", "n", "prediction")
 
 
-def _predicted(experiment: Experiment, costs: Costs, codec: str, bits_per_second: float) -> float | None:
+def plain_time(rules: Rules, row: Values) -> str:
+    return encoded_time(rules, row | {"codec_value": "direct"})
+
+
+def encoded_time(rules: Rules, row: Values) -> str:
+    return milliseconds(median(measured_seconds(rules.seeds(row["cell"]), row["codec_value"], _WORKERS)))
+
+
+def time_ratio(rules: Rules, row: Values) -> Measured | None:
+    return rules.estimates.of(f"hosts.{row['codec_value']}_time_ratio", row["cell"])
+
+
+def predicted_ratio(rules: Rules, row: Values) -> Number | None:
     """Encoded over plain, by the crossover's equation."""
+    costs = Costs(rules.records)
     if costs.why_not():
         return None
-    floats = experiment.parameters["floats"]
     encoded, plain = (
-        update_seconds(4 * floats, cost, _WORKERS, bits_per_second / 8) for cost in (costs.typical(codec, floats), None)
+        update_seconds(4 * row["floats"], cost, _WORKERS, row["link_bits_per_second"] / 8)
+        for cost in (costs.typical(row["codec_value"], row["floats"]), None)
     )
-    return encoded / plain
+    return cast(Number, number(encoded / plain))
 
 
-def _row(experiment: Experiment, costs: Costs, runs: list[Record], codec: str, link: dict[str, str | float], ratio: Estimate) -> Row:
-    encoded, plain = (measured_seconds(runs, form, _WORKERS) for form in (codec, _PLAIN))
-    predicted = _predicted(experiment, costs, codec, float(link["bits_per_second"]))
-    verdict: Verdict = not_judged("no costs of codecs")
-    if predicted is not None:
-        verdict = judge_below(ratio, 1.0) if predicted < 1 else judge_above(ratio, 1.0)
-    figures = (milliseconds(median(plain)), milliseconds(median(encoded)), number(ratio.value))
-    shown = NOTHING if predicted is None else number(predicted)
-    return Row((codec, str(link["label"]), *figures, interval(ratio), shown, str(ratio.n), verdict))
-
-
-def codecs_table(experiment: Experiment, records: RecordSet) -> Table:
-    rows, costs = [], Costs(records)
-    for codec in experiment.parameters["codecs"]:
-        for link in experiment.parameters["links"]:
-            cell = f"hosts.exchanges-{link['link']}"
-            runs = list(records.runs.get(cell, {}).values())
-            if ratio := Estimates(records).of(f"hosts.{codec}_time_ratio", cell):
-                rows.append(_row(experiment, costs, runs, codec, link, ratio))
-            else:
-                why = not_run(records.missing.get(cell, "no such configuration in these records"))
-                rows.append(Row((codec, link["label"], *[NOTHING] * 6, why), measured=False))
-    title = "An update's exchange with encoded gradients and with plain ones, 2 workers"
-    return Table(experiment.id, title, _COLUMNS, tuple(rows), frozenset(range(2, 8)))
+def prediction_verdict(rules: Rules, row: Values) -> Verdict:
+    ratio = time_ratio(rules, row)
+    predicted = predicted_ratio(rules, row)
+    if ratio is None or predicted is None:
+        return not_judged("no costs of codecs")
+    return judge_below(ratio, 1.0) if predicted.value < 1 else judge_above(ratio, 1.0)

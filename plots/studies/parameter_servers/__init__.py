@@ -8,57 +8,23 @@ from dataclasses import replace
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.verdicts.controls import control_blocks
-from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
+from plots.verdicts.controls import control_table
+from plots.verdicts.evidence import Judged, evidence_of
 from plots.records import RecordSet
-from plots.render.blocks import Block, Heading, Paragraph
+from plots.render.blocks import Block
 from plots.verdicts.rules import Rules, judge_reached
-from plots.studies import Stated
 from plots.studies.parameter_servers.figures import STEP_SIZES, forms_figure, sizes_figure, synchronous_forms_figure
-from plots.studies.parameter_servers.networks import networks_table
-from plots.studies.parameter_servers.q_network import q_network_blocks, q_network_evidence, q_network_words
-from plots.studies.parameter_servers.tables import coordination_table, server_rows, servers_table, steps_table, undone_table
+from plots.studies.parameter_servers.q_network import q_network_evidence
+from plots.studies.parameter_servers.tables import gain_table, server_rows
+from plots.studies.tabular.claims import BESIDE, Judge
 from plots.studies.tabular.runs import Tabular
-from plots.time_to_target import passage_table
-from plots.verdicts import Kind, Verdict, all_of, any_of, by_parts, judge_above, judge_below, not_judged, not_run
+from plots.verdicts import Kind, Verdict, all_of, any_of, by_parts, judge_above, judge_below, not_judged
 from prl.statistics import Estimate
 
-_BESIDE = not_judged("beside it")
 _SEEDS_AT_LEAST = 3
 _TABLES = {"limits": "random table", "lake": "FrozenLake-v1"}
 _UNITS = {"changes": "changes of the table", "transitions": "transitions"}
 _FORMS = {"shared": "one shared table", "merge": "merged"}
-
-
-class _Judge:
-    """Evidence for one claim as it is gathered; what is judged decides, what is beside it does not."""
-
-    def __init__(self, experiment: Experiment, tabular: Tabular):
-        self.parameters = experiment.parameters
-        self._experiment = experiment
-        self.tabular = tabular
-        self.evidence: list[Evidence] = []
-        self.verdicts: list[Verdict] = []
-
-    def missing(self, where: str, what: str, cells: list[str]) -> bool:
-        """Notes why there are no figures of these cells, if there are none."""
-        absent = [cell for cell in cells if not self.tabular.runs(cell)]
-        if absent:
-            why = self.tabular.why_not(absent) or not_run("no record yet")
-            self.evidence.append(no_evidence(where, what, why))
-            self.verdicts.append(why)
-        return bool(absent)
-
-    def add(self, where: str, what: str, estimate: Estimate, verdict: Verdict, share: bool = False) -> None:
-        self.evidence.append((share_evidence if share else evidence_of)(where, what, estimate, verdict))
-        if verdict is not _BESIDE:
-            self.verdicts.append(verdict)
-
-    def of(self, comparison: str, *cells: str, **arguments: float) -> Estimate | None:
-        return self.tabular.estimates.of(f"parameter_servers.{comparison}", *cells, **arguments)
-
-    def judged(self, documents: Documents) -> Judged:
-        return conclude(self._experiment, documents, all_of(self.verdicts), self.evidence)
 
 
 def _above(estimate: Estimate, line: float) -> Verdict:
@@ -71,12 +37,26 @@ def _exceptions(ratios: dict[tuple[str, str], Estimate], line: float) -> str:
     for unit in _UNITS.values():
         settings = [where for (where, of), ratio in ratios.items() if of == unit and _above(ratio, line).kind is Kind.REFUTED]
         if settings:
-            wins.append(f"The asynchronous server needed fewer {unit} on {' and on '.join(settings)}.")
-    return " ".join(wins)
+            wins.append(f"fewer {unit} on {' and on '.join(settings)}")
+    return f"The asynchronous server needed {', and '.join(wins)}." if wins else ""
+
+
+def _scope_note(tabular: Tabular) -> str:
+    """Names the setting that D2.c2 is judged in, and what the runs beside that setting show."""
+    def has_outcome(subject: str, baseline: str, kind: Kind) -> bool:
+        ratio = tabular.estimates.of("parameter_servers.speedup", subject, baseline)
+        return bool(ratio and not ratio.oversubscribed and judge_above(ratio, 1.0).kind is kind)
+
+    note = "The verdict holds for a merge after every update"
+    if all(has_outcome(server, "servers-serial", Kind.REFUTED) for server in ("servers-average-2", "servers-merge-2")):
+        note += ", where both servers are slower than a single learner"
+    if has_outcome("forms-average", "forms-merge", Kind.CONFIRMED):
+        note += "; with 16 updates between merges, the synchronous server is faster"
+    return f"{note}."
 
 
 def judge_faster_per_update(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
-    judge = _Judge(experiment, tabular)
+    judge = Judge(experiment, tabular)
     part, line = judge.parameters["part"], judge.parameters["line"]
     single_decides = judge.parameters.get("single_learner_decides", False)
     asynchronous = {}
@@ -87,24 +67,24 @@ def judge_faster_per_update(experiment: Experiment, documents: Documents, tabula
             for unit, words in _UNITS.items():
                 ratio = judge.of(f"{unit}_ratio", other, average, part=part)
                 decides = unit == "changes" if single_decides else other == merge
-                judge.add(where, f"{words} to 5 %, {name} / averaged", ratio, _above(ratio, line) if decides else _BESIDE)
+                judge.add(where, f"{words} to 5 %, {name} / averaged", ratio, _above(ratio, line) if decides else BESIDE)
                 if other == merge:
                     asynchronous[where, words] = ratio
     table, (serial, average, _) = next(iter(judge.parameters["tables"].items()))
     for unit, words in _UNITS.items():
         if ratio := judge.of(f"{unit}_ratio", "servers-whole-2", average, part=part):
             where = f"{table} with merge rate 1"
-            judge.add(where, f"{words} to 5 %, the asynchronous server / averaged", ratio, _BESIDE)
+            judge.add(where, f"{words} to 5 %, the asynchronous server / averaged", ratio, BESIDE)
             asynchronous[where, words] = ratio
     ratio = judge.of("changes_ratio", serial, judge.parameters["more"], part=part)
     if ratio and ratio.value > 0:  # else four workers never got there
-        judge.add("4 workers", "changes of the table to 5 %, a single learner / averaged", ratio, _BESIDE)
+        judge.add("4 workers", "changes of the table to 5 %, a single learner / averaged", ratio, BESIDE)
     combine = by_parts if judge.parameters.get("may_be_mixed") and not single_decides else all_of
     return replace(judge.judged(documents), verdict=combine(judge.verdicts), note=_exceptions(asynchronous, line))
 
 
 def judge_asynchronous(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
-    judge = _Judge(experiment, tabular)
+    judge = Judge(experiment, tabular)
     part, line = judge.parameters["part"], judge.parameters["line"]
     average, merge = judge.parameters["synchronous"], judge.parameters["asynchronous"]
     if judge.missing("2 workers", "asynchronous / synchronous", [average, merge]):
@@ -119,7 +99,7 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, tabular: Ta
         decides = (other, base) == (merge, average)
         rate = judge.of("speedup", other, base)
         if rate is not None:
-            verdict = (tabular.why_not([other, base]) or judge_above(rate, line)) if decides else _BESIDE
+            verdict = (tabular.why_not([other, base]) or judge_above(rate, line)) if decides else BESIDE
             judge.add("updates/s", what, rate, verdict)
         counts = decides or (any_setting and other in judge.parameters["fair"])
         among = 1 + len(judge.parameters["fair"]) if counts and judge.parameters["corrected"] else 1
@@ -129,14 +109,14 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, tabular: Ta
         for (effect, verdicts), estimate in zip(effects.items(), (swing, slower), strict=True):
             verdict = any_of([_above(estimate, line)]) if any_setting else _above(estimate, line)
             verdicts += [verdict] if counts else []
-            judge.evidence.append(evidence_of(effect, what + f", interval of {100 - 5 / among:g} %" * (among > 1), estimate, verdict if counts else _BESIDE))
-        judge.add("error at the end", what, judge.of("error_ratio", other, base), _BESIDE)
+            judge.evidence.append(evidence_of(effect, what + f", interval of {100 - 5 / among:g} %" * (among > 1), estimate, verdict if counts else BESIDE))
+        judge.add("error at the end", what, judge.of("error_ratio", other, base), BESIDE)
     judge.verdicts += map(any_of if any_setting else all_of, effects.values())
-    return judge.judged(documents)
+    return replace(judge.judged(documents), note=_scope_note(tabular))
 
 
 def judge_convergence(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
-    judge = _Judge(experiment, tabular)
+    judge = Judge(experiment, tabular)
     for cell in [*judge.parameters["falling"], *judge.parameters["broken"]]:
         group, form, size = cell.split("-")
         where = f"{_TABLES[group]}, {_FORMS[form]}, step size {STEP_SIZES[size][0]}"
@@ -146,15 +126,15 @@ def judge_convergence(experiment: Experiment, documents: Documents, tabular: Tab
         if judge.missing(where, "slope", [cell]):
             continue
         fit, error = judge.of("slope", cell), judge.of("error", cell)
-        judge.add(where, "slope", fit, _BESIDE if broken else judge_below(fit, judge.parameters["slope"]))
+        judge.add(where, "slope", fit, BESIDE if broken else judge_below(fit, judge.parameters["slope"]))
         arrives = cell in judge.parameters["arriving"]
-        verdict = judge_below(error, judge.parameters["part"]) if arrives else _BESIDE
+        verdict = judge_below(error, judge.parameters["part"]) if arrives else BESIDE
         judge.add(where, "error at the end, of the largest value", error, verdict, share=True)
     return judge.judged(documents)
 
 
 def judge_forms(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
-    judge = _Judge(experiment, tabular)
+    judge = Judge(experiment, tabular)
     for where, cell in judge.parameters["forms"].items():
         if judge.missing(where, "seeds that get to 5 %", [cell]):
             continue
@@ -162,81 +142,35 @@ def judge_forms(experiment: Experiment, documents: Documents, tabular: Tabular) 
         reached = round(share.value * share.n)
         verdict = judge_reached(reached, share.n, _SEEDS_AT_LEAST)
         judge.add(where, f"seeds that get to 5 % ({reached}/{share.n})", share, verdict, share=True)
-        judge.add(where, "M updates/s", judge.of("updates_per_second", cell).scaled(1e-6), _BESIDE)
+        judge.add(where, "M updates/s", judge.of("updates_per_second", cell).scaled(1e-6), BESIDE)
     return judge.judged(documents)
-
-
-_JUDGES = {
-    "D2.c1": judge_faster_per_update,
-    "D2.c2": judge_asynchronous,
-    "D2.c3": judge_convergence,
-    "D2.c5": judge_forms,
-}
-_WITH_Q_NETWORK = {"D2.c1": ["dqn_steps_ratio"], "D2.c2": ["dqn_speedup", "dqn_steps_ratio", "dqn_drawdown_ratio"]}
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
     tabular = Tabular(records, study.name)
-    rules = Rules(records, study.name)
-    claims = {name: judge_claim(study.experiment(name), documents, tabular) for name, judge_claim in _JUDGES.items()}
-    for name, comparisons in _WITH_Q_NETWORK.items():
-        claim = claims[name]
-        evidence = (*claim.evidence, *q_network_evidence(rules, comparisons))
-        note = f"{claim.note} {q_network_words(rules, comparisons)}".strip()
-        claims[name] = replace(claim, evidence=evidence, note=note)
-    return list(claims.values())
+
+    def with_q_network(claim: Judged, *comparisons: str) -> Judged:
+        beside = q_network_evidence(Rules(records, study.name), list(comparisons))
+        return replace(claim, evidence=(*claim.evidence, *beside))
+
+    convergence = judge_faster_per_update(study.experiment("D2.c1"), documents, tabular)
+    speed = judge_asynchronous(study.experiment("D2.c2"), documents, tabular)
+    return [
+        with_q_network(convergence, "dqn_steps_ratio"),
+        with_q_network(speed, "dqn_speedup", "dqn_steps_ratio", "dqn_drawdown_ratio"),
+        judge_convergence(study.experiment("D2.c3"), documents, tabular),
+        judge_forms(study.experiment("D2.c5"), documents, tabular),
+    ]
 
 
-def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
+def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block | None]:
     tabular = Tabular(records, study.name)
     rules = Rules(records, study.name)
-    forms, synchronous, sizes = forms_figure(tabular), synchronous_forms_figure(tabular), sizes_figure(tabular)
-    names = [cell.name.partition(".")[2] for cell in study.cells if cell.group == "networks"]
-    networks = [{"cell": name, "label": ", ".join(name.split("-")[1:])} for name in names]
-    coordination = study.experiment("parameter_servers.coordination")
     return [
-        Paragraph(
-            "'Changes' counts the updates of the server's table. A synchronous update uses one transition from every "
-            "worker, and an asynchronous merge uses one worker's. On average, a synchronous update moves a value as "
-            "far as a single learner's does, so averaging reduces noise but not bias. 'Oscillation' is the standard "
-            "deviation of log10 error about its trend. 'Lag' counts the other workers' merges since a worker last "
-            "received the table. With more workers than cores, counts of updates are valid, but seconds are not."
-        ),
-        *(stated(study.experiment(name)) for name in ("D2.c1", "D2.c2")),
-        servers_table(tabular, "servers", "D2.servers", "Servers of tables, synchronised after every update"),
-        *([forms] if forms else []),
-        Paragraph(
-            "A worker that merges its whole table also sends stale values for the entries that it did not update. "
-            "That undoes part of what other workers have learned about those entries. Sending only the updated "
-            "entries avoids this."
-        ),
-        undone_table(tabular),
-        *control_blocks(rules, "parameter_servers.table_gain", server_rows(tabular), "a single learner"),
-        *q_network_blocks(rules),
-        Heading(3, "D2.c5: the synchronous forms"),
-        stated(study.experiment("D2.c5")),
-        servers_table(tabular, "forms", "D2.forms", "Forms of a server, 16 updates of a worker between synchronisations"),
-        *([synchronous] if synchronous else []),
-        Heading(3, "D2.c3: step sizes"),
-        stated(study.experiment("D2.c3")),
-        Paragraph(
-            "In theory the noise of 1/n^w falls as updates^(-w/2), and for w = 1 the bias as updates^-(1 - gamma), here "
-            "updates^-0.1. A merge that lags by l others pulls back what they have merged, which slows all by 1 + eta l "
-            "(`parallel/agree/server/merging_server.hpp`)."
-        ),
-        steps_table(tabular),
-        *([sizes] if sizes else []),
-        Heading(3, "D2.c4, tables: what coordination costs"),
-        stated(coordination),
-        coordination_table(coordination, tabular),
-        Heading(3, "The asynchronous server with A2C"),
-        Paragraph(
-            "Here the asynchronous server holds a neural network. It lies either in shared memory, or on MPI ranks "
-            "that each serve a range of the parameters. The column 'at the server' is the share of the run that "
-            "worker 0 spends there. The serving ranks have no cores of their own, and a worker waits while it is "
-            "served."
-        ),
-        networks_table(tabular),
-        passage_table("D2.networks_target", "Time until 475 is held", rules, networks, 475.0),
-        *control_blocks(rules, "parameter_servers.a2c_gain", networks, "one worker alone"),
+        forms_figure(tabular),
+        synchronous_forms_figure(tabular),
+        sizes_figure(tabular),
+        control_table(rules, "parameter_servers.table_gain", server_rows(tabular), "a single learner"),
+        gain_table(rules, "dqn_gain", "D2.q_network"),
+        gain_table(rules, "a2c_gain", "D2.networks_target"),
     ]

@@ -12,26 +12,29 @@ from numpy.typing import NDArray
 
 from plots.records import Record
 from plots.render.blocks import Figure
-from plots.figures.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILION, label_ends, style, svg_bytes
-from plots.studies.tabular.runs import Tabular
+from plots.figures.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
+from plots.studies.parameter_servers.quantities import changes_of
+from plots.studies.tabular.runs import Tabular, steps_taken
 
 Across = Callable[[Record], NDArray[np.float64]]
+# A panel's title, the label and the values of its x axis, and by cell the label and the colour of a line.
+_Panel = tuple[str, str, Across, dict[str, tuple[str, str]]]
 
 _LOOKS_SHOWN = 120
-_FORMS = (
-    ("servers-serial", "single learner", BLACK),
-    ("servers-average-2", "averaged", BLUE),
-    ("servers-merge-2", "merged, rate 1/2", VERMILION),
-    ("servers-whole-2", "merged, rate 1", ORANGE),
-    ("servers-gradients-2", "gradients", PURPLE),
-    ("servers-shared-2", "shared table", GREEN),
-)
+_FORMS = {
+    "servers-serial": ("single learner", BLACK),
+    "servers-average-2": ("synchronous: averaged", BLUE),
+    "servers-merge-2": ("asynchronous: merged, rate 1/2", VERMILION),
+    "servers-whole-2": ("asynchronous: merged, rate 1", ORANGE),
+    "servers-gradients-2": ("gradients sent, no barrier", PURPLE),
+    "servers-shared-2": ("shared table", GREEN),
+}
 # Document D2's three, by the section that has them.
-_SYNCHRONOUS_FORMS = (
-    ("forms-experience", "experience (3.1)", GREEN),
-    ("forms-average", "parameters (4.1)", BLUE),
-    ("forms-gradients", "gradients (5.1)", PURPLE),
-)
+_SYNCHRONOUS_FORMS = {
+    "forms-experience": ("experience (3.1)", GREEN),
+    "forms-average": ("parameters (4.1)", BLUE),
+    "forms-gradients": ("gradients (5.1)", PURPLE),
+}
 STEP_SIZES = {
     "w06": ("1/n^0.6", BLUE),
     "w08": ("1/n^0.8", SKY),
@@ -47,8 +50,7 @@ def _transitions(record: Record) -> NDArray[np.float64]:
 
 
 def _changes(record: Record) -> NDArray[np.float64]:
-    changes = record["counts"]["merges"] or record["counts"]["updates"]
-    return _transitions(record) * float(changes) / float(record["counts"]["environment_steps"])
+    return _transitions(record) * changes_of(record) / steps_taken(record)
 
 
 def _seconds(record: Record) -> NDArray[np.float64]:
@@ -61,105 +63,60 @@ def _kilobytes(record: Record) -> NDArray[np.float64]:
     return _transitions(record) * each / 1e3
 
 
-def _draw(axes: Axes, runs: list[Record], across: Across, colour: str) -> tuple[float, float]:
-    """The median and the range of the seeds, at looks that all have and that a logarithmic axis can show. Returns where the line
-    ends."""
+def _draw(axes: Axes, runs: list[Record], across: Across, colour: str, text: str) -> None:
+    """The median and the range of the seeds, at looks that all have and that a logarithmic axis can show."""
     count = min(len(run["curve"]) for run in runs)
     looks = np.unique(np.geomspace(1, count, _LOOKS_SHOWN).round().astype(int)) - 1
     errors = np.array([[run["curve"][i]["error"] / run["optimum"]["largest_value"] for i in looks] for run in runs])
     places = np.median([across(run)[looks] for run in runs], axis=0)
     axes.fill_between(places, errors.min(axis=0), errors.max(axis=0), color=colour, linewidth=0, alpha=0.15)
-    middle = np.median(errors, axis=0)
-    axes.plot(places, middle, color=colour)
-    return float(places[-1]), float(middle[-1])
+    axes.loglog(places, np.median(errors, axis=0), color=colour, label=text)
 
 
-def _finish(axes: Axes, title: str, label: str) -> None:
-    axes.set_xscale("log")
-    axes.set_yscale("log")
-    axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{100 * value:g} %"))
-    axes.yaxis.set_minor_formatter(NullFormatter())
-    axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,.0f}" if value >= 1 else f"{value:g}"))
-    axes.set_title(title)
-    axes.set_xlabel(label)
-
-
-def _panels(
-    name: str, tabular: Tabular, cells: tuple[tuple[str, str, str], ...], axes_of: tuple[tuple[Across, str, str], ...]
-) -> bytes:
-    """The error of each cell, a panel for each axis that it is shown over. Empty if there are no runs."""
-    forms = [(list(tabular.runs(cell).values()), text, colour) for cell, text, colour in cells if tabular.runs(cell)]
-    if not forms:
-        return b""
+def _figure(name: str, tabular: Tabular, setting: str, panels: list[_Panel]) -> Figure | None:
+    """The error over time. A panel without runs is omitted."""
+    panels = [panel for panel in panels if any(map(tabular.runs, panel[-1]))]
+    if not panels:
+        return None
     with style(name):
-        drawing, panels = plt.subplots(1, 3, figsize=(12.2, 3.6), sharey=True, gridspec_kw={"wspace": 0.08})
-        for axes, (across, title, label) in zip(panels, axes_of, strict=True):
-            ends = [(*_draw(axes, runs, across, colour), text, colour) for runs, text, colour in forms]
-            _finish(axes, title, label)
-            if axes is panels[-1]:
-                label_ends(axes, [(axes.get_xlim()[1], y, text, colour) for _, y, text, colour in ends], 0.075)
-        panels[0].set_ylabel("||Q - Q*|| of the largest |Q*|")
-        return svg_bytes(drawing)
+        size = (2.0 + 3.5 * len(panels), 3.9)
+        drawing, (row,) = plt.subplots(1, len(panels), figsize=size, sharey=True, squeeze=False, layout="constrained")
+        for axes, (title, label, across, lines) in zip(row, panels, strict=True):
+            for cell, (text, colour) in lines.items():
+                if tabular.runs(cell):
+                    _draw(axes, tabular.seeds(cell), across, colour, text)
+            axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{100 * value:g} %"))
+            axes.yaxis.set_minor_formatter(NullFormatter())
+            axes.set(title=title, xlabel=label)
+        row[0].set_ylabel("error, as a share of the largest |Q*|")
+        row[-1].legend(title="median and range\nof the seeds", loc="center left", bbox_to_anchor=(1, 0.5))
+        drawing.suptitle(setting)
+        caption = "The error of Q-learning on a random MDP with 64 state-action pairs."
+        return Figure(name, svg_bytes(drawing), caption, "Curves of the distance to Q*, on logarithmic axes.")
 
 
 def forms_figure(tabular: Tabular) -> Figure | None:
-    axes_of = (
-        (_changes, "over changes of the table", "updates or synchronisations"),
-        (_transitions, "over transitions", "transitions of all workers"),
-        (_seconds, "over seconds", "seconds"),
-    )
-    name = "servers-forms"
-    svg = _panels(name, tabular, _FORMS, axes_of)
-    if not svg:
-        return None
-    return Figure(
-        name,
-        svg,
-        "The error on a random MDP with 64 state-action pairs, by synchronisation strategy. Two workers synchronise after every update. Lines are medians over seeds, and bands span all seeds.",
-        "Three panels of the distance to Q* over changes of the table, transitions and seconds, a line for each form.",
-    )
+    panels = [
+        ("", "changes of the server's table", _changes, _FORMS),
+        ("", "transitions of all workers", _transitions, _FORMS),
+        ("", "seconds at native cost", _seconds, _FORMS),
+    ]
+    return _figure("servers-forms", tabular, "Two workers synchronise after every update", panels)
 
 
 def synchronous_forms_figure(tabular: Tabular) -> Figure | None:
-    axes_of = (
-        (_transitions, "over transitions", "transitions of all workers"),
-        (_kilobytes, "over what crosses", "kilobytes between workers and server"),
-        (_seconds, "over seconds", "seconds"),
-    )
-    name = "servers-synchronous-forms"
-    svg = _panels(name, tabular, _SYNCHRONOUS_FORMS, axes_of)
-    if not svg:
-        return None
-    return Figure(
-        name,
-        svg,
-        "The three forms that document D2 calls synchronous, 2 workers, 16 updates or transitions of each between meetings: "
-        "what each needs to come near Q*. Lines are medians over seeds, and bands span their errors.",
-        "Three panels of the distance to Q* over transitions, kilobytes and seconds, a line for each of the three forms.",
-    )
+    panels = [
+        ("", "transitions of all workers", _transitions, _SYNCHRONOUS_FORMS),
+        ("", "kilobytes between workers and server", _kilobytes, _SYNCHRONOUS_FORMS),
+        ("", "seconds at native cost", _seconds, _SYNCHRONOUS_FORMS),
+    ]
+    return _figure("servers-synchronous-forms", tabular, "Two workers synchronise after every 16 updates", panels)
 
 
 def sizes_figure(tabular: Tabular) -> Figure | None:
-    forms = (("shared", "one shared table"), ("merge", "merged, rate 1/2"), ("average", "averaged"))
-    forms = [(form, title) for form, title in forms if any(tabular.runs(f"limits-{form}-{size}") for size in STEP_SIZES)]
-    if not forms:
-        return None
-    name = "servers-step-sizes"
-    with style(name):
-        drawing, (panels,) = plt.subplots(1, len(forms), figsize=(3.8 * len(forms), 3.6), sharey=True, squeeze=False, gridspec_kw={"wspace": 0.3})
-        for axes, (form, title) in zip(panels, forms, strict=True):
-            ends = []
-            for size, (text, colour) in STEP_SIZES.items():
-                runs = list(tabular.runs(f"limits-{form}-{size}").values())
-                if runs:
-                    ends.append((*_draw(axes, runs, _transitions, colour), text, colour))
-            _finish(axes, title, "updates of all workers")
-            label_ends(axes, [(axes.get_xlim()[1], y, text, colour) for _, y, text, colour in ends], 0.075)
-        panels[0].set_ylabel("||Q - Q*|| of the largest |Q*|")
-        svg = svg_bytes(drawing)
-    return Figure(
-        name,
-        svg,
-        "Step sizes that fulfil the conditions (1/n^0.6 to 1/n) and break them (1/n^0.4, 0.1, 1/n^2), 2 workers.",
-        "Panels of the distance to Q* over updates, a line for each step size: one shared table, merged and averaged tables.",
-    )
+    panels = []
+    for form, title in (("shared", "one shared table"), ("merge", "merged, rate 1/2"), ("average", "averaged")):
+        lines = {f"limits-{form}-{size}": line for size, line in STEP_SIZES.items()}
+        panels.append((title, "updates of all workers", _transitions, lines))
+    setting = "Two workers; step sizes from 1/n^0.6 to 1/n meet the conditions for convergence"
+    return _figure("servers-step-sizes", tabular, setting, panels)

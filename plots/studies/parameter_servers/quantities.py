@@ -21,10 +21,13 @@ def transitions_to(record: Record, part: float) -> float:
     return next((float(point["steps"]) for point in record["curve"] if point["error"] <= line), math.inf)
 
 
+def changes_of(record: Record) -> float:
+    """The changes of the table that is learned: meetings, merges, or single updates."""
+    return float(record["counts"]["merges"] or record["counts"]["updates"])
+
+
 def changes_to(record: Record, part: float) -> float:
-    """The same in changes of the table that is learned: meetings, merges, or single updates."""
-    changes = record["counts"]["merges"] or record["counts"]["updates"]
-    return transitions_to(record, part) * float(changes) / float(record["counts"]["environment_steps"])
+    return transitions_to(record, part) * changes_of(record) / float(record["counts"]["environment_steps"])
 
 
 def transitions_per_worker(record: Record, part: float) -> float:

@@ -1,22 +1,22 @@
-"""Tables of parameter servers: forms side by side, step sizes, what coordination costs."""
+"""The rows and columns of the parameter servers' tables that their study's file cannot state."""
 
 from __future__ import annotations
 
 import numpy as np
 
-from experiments.criteria.definitions import Experiment
+from experiments.planning.table import Values
+from plots.estimates.declared import built_in_studies
 from plots.records import Record
-from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, censored, interval, number, percent, percent_interval, whole
-from plots.studies.parameter_servers.quantities import changes_to, oscillation, transitions_to
-from plots.studies.tabular.runs import Tabular, relative_error, step_size_text, updates_per_second
-from plots.verdicts import Verdict, judge_below, not_run
-from prl.statistics import bootstrap, median
+from plots.render.blocks import Table
+from plots.render.formats import censored, number
+from plots.studies.parameter_servers.quantities import changes_of, changes_to, transitions_to
+from plots.studies.tabular.runs import Tabular, steps_taken, updates_per_second
+from plots.studies.tabular.tables import recorded_rows
+from plots.verdicts import Verdict, judge_below
+from plots.verdicts.controls import control_table
+from plots.verdicts.rules import Rules
 
 PART = 0.05  # of the largest |Q*|: where a passage counts
-# Two workers of the same table: updates of single cells, and merges of whole tables.
-_SINGLE_CELLS = "servers-shared-2"
-_OTHERS = ("servers-gradients-2", "servers-whole-2", "servers-stale-2", "servers-merge-2")
 
 
 def label(record: Record) -> str:
@@ -35,102 +35,58 @@ def label(record: Record) -> str:
     return f"asynchronous: merged, rate {number(own['merge_rate'], 2)}{kept}"
 
 
-def _first(tabular: Tabular, cell: str) -> Record:
-    return next(iter(tabular.runs(cell).values()))
-
-
-def _form(tabular: Tabular, cell: str) -> tuple[str, str, str]:
-    record = _first(tabular, cell)
-    busy = " (oversubscribed)" if record["oversubscribed"] else ""
-    return record["configuration"]["environment"], f"{label(record)}{busy}", str(record["configuration"]["workers"])
-
-
-def _learning(tabular: Tabular, cell: str) -> tuple[str, ...]:
-    runs = list(tabular.runs(cell).values())
-    limits = [min(float(r["counts"][key] or r["counts"]["updates"]) for r in runs) for key in ("environment_steps", "merges")]
-    passages = [bootstrap([tabular.values(cell, lambda r, to=to: to(r, PART))], median) for to in (transitions_to, changes_to)]
-    error, swing = tabular.estimate(cell, relative_error), tabular.estimate(cell, oscillation)
-    reached = f"{sum(np.isfinite(tabular.values(cell, lambda r: transitions_to(r, PART))))}/{len(runs)}"
-    texts = [censored(passage.value, limit) for passage, limit in zip(passages, limits, strict=True)]
-    return (reached, *texts, percent(error.value), percent_interval(error), number(swing.value, 2))
-
-
-def servers_table(tabular: Tabular, group: str, identity: str, title: str) -> Table:
-    rows = []
-    for cell in tabular.cells(group):
-        runs = list(tabular.runs(cell).values())
-        busy = runs[0]["oversubscribed"]
-        rate = NOTHING if busy else number(tabular.timing(cell, updates_per_second).value / 1e6)
-        moved = tabular.estimate(cell, lambda r: r["counts"]["server_bytes"] / r["counts"]["updates"])
-        lag = bootstrap([tabular.values(cell, lambda r: r["lag"]["mean"])], median)
-        lag_text = number(lag.value, 2) if "merged" in label(runs[0]) else NOTHING
-        rows.append(Row((*_form(tabular, cell), rate, *_learning(tabular, cell), whole(moved.value), lag_text, str(len(runs)))))
-    columns = (
-        *("table", "form", "W", "M updates/s", "to 5 %", "transitions to it", "changes to it"),
-        *("error at the end", "95 % interval", "oscillation", "bytes per update", "lag", "n"),
-    )
-    return Table(identity, title, columns, tuple(rows), frozenset(range(2, len(columns))))
+def form(rules: Rules, row: Values) -> str:
+    return f"{label(row['record'])}{row['mark']}"
 
 
 def server_rows(tabular: Tabular) -> list[dict[str, str]]:
     """The `cell` and the `label` of each configuration that synchronises after every update."""
-    rows = []
-    for cell in tabular.cells("servers"):
-        record = _first(tabular, cell)
-        rows.append({"cell": cell, "label": f"{record['configuration']['environment']} ({label(record)})"})
-    return rows
+    rows = recorded_rows(tabular, {"groups": ["servers"]})
+    return [{"cell": row["cell"], "label": f"{row['environment']} ({label(row['record'])})"} for row in rows]
 
 
-def steps_table(tabular: Tabular) -> Table:
-    rows = []
-    for cell in [*tabular.cells("limits"), *tabular.cells("lake")]:
-        first = _first(tabular, cell)
-        rule = (step_size_text(first), first["configuration"]["hyperparameters"]["robbins_monro"])
-        fit = tabular.estimates.of("parameter_servers.slope", cell)
-        error = tabular.estimates.of("parameter_servers.error", cell)
-        figures = (number(fit.value, 2), interval(fit, 2), percent(error.value), percent_interval(error), str(error.n))
-        rows.append(Row((*_form(tabular, cell)[:2], *rule, *figures)))
-    columns = ("table", "form", "step size", "its conditions", "slope", "95 % interval", "error at the end", "95 % interval", "n")
-    title = "Q-learning by 2 workers with step sizes that fulfil and break the conditions (means over seeds)"
-    return Table("D2.step_sizes", title, columns, tuple(rows), frozenset(range(4, len(columns))))
+def gain_table(rules: Rules, comparison: str, table: str) -> Table:
+    """The gains over one worker, for the rows of a declared table."""
+    view = next(view for view in built_in_studies()["parameter_servers"].views if view.id == table)
+    return control_table(rules, f"parameter_servers.{comparison}", view.entry["rows"], "one worker alone")
 
 
-def coordination_table(experiment: Experiment, tabular: Tabular) -> Table:
-    parameters = experiment.parameters
-    (average, merge), serial = parameters["pair"], parameters["serial"]
-    pairs = [
-        ("averaged / merged, after every update", average, merge),
-        ("averaged / merged, after 16 updates", *parameters["rarer"]),
-        ("averaged / the serial code", average, serial),
-        ("merged / the serial code", merge, serial),
-    ]
-    rows = []
-    for what, ours, theirs in pairs:
-        why, ratio = tabular.why_not([ours, theirs]), tabular.estimates.of("parameter_servers.speedup", ours, theirs)
-        decides = (ours, theirs) == (average, merge)
-        if ratio is None:
-            rows.append(Row((what, NOTHING, NOTHING, "0", why or not_run("no record yet")), measured=False))
-            continue
-        verdict: str | Verdict = (why or judge_below(ratio, parameters["line"])) if decides else "beside it"
-        rows.append(Row((what, number(ratio.value), interval(ratio), str(ratio.n), verdict)))
-    title = "Updates/s of the synchronous server over the asynchronous one, 2 workers"
-    return Table("D2.coordination", title, ("ratio", "value", "95 % interval", "n", "verdict"), tuple(rows), frozenset({1, 2, 3}))
+def rate_with_cores(record: Record) -> float:
+    return np.nan if record["oversubscribed"] else updates_per_second(record)
 
 
-def undone_table(tabular: Tabular) -> Table:
-    """What merges of whole tables take back, by the transitions that it costs."""
-    rows = []
-    for cell in (_SINGLE_CELLS, *_OTHERS):
-        missing = [name for name in (cell, _SINGLE_CELLS) if not tabular.runs(name)]
-        if missing:
-            why = tabular.why_not(missing) or not_run("no record yet")
-            rows.append(Row((cell, *[NOTHING] * 3, f"0, {why}"), measured=False))
-            continue
-        limit = float(_first(tabular, cell)["counts"]["environment_steps"])
-        own = bootstrap([tabular.values(cell, lambda r: transitions_to(r, PART))], median)
-        ratio = tabular.estimates.of("parameter_servers.transitions_ratio", cell, _SINGLE_CELLS)
-        over = (number(ratio.value), interval(ratio)) if ratio else (NOTHING, NOTHING)
-        rows.append(Row((label(_first(tabular, cell)), censored(own.value, limit), *over, str(own.n))))
-    columns = ("form", "transitions to 5 %", "over the first", "95 % interval", "n")
-    title = "What merges of whole tables undo: transitions that 2 workers need"
-    return Table("D2.undone", title, columns, tuple(rows), frozenset({1, 2, 3, 4}))
+def bytes_per_update(record: Record) -> float:
+    return float(record["counts"]["server_bytes"] / record["counts"]["updates"])
+
+
+def merge_lag(record: Record) -> float:
+    return float(record["lag"]["mean"]) if "merged" in label(record) else np.nan
+
+
+def median_transitions(rules: Rules, row: Values) -> str:
+    runs = rules.seeds(row["cell"])
+    return censored(np.median([transitions_to(run, PART) for run in runs]), min(map(steps_taken, runs)))
+
+
+def median_changes(rules: Rules, row: Values) -> str:
+    runs = rules.seeds(row["cell"])
+    return censored(np.median([changes_to(run, PART) for run in runs]), min(map(changes_of, runs)))
+
+
+def coordination_rows(rules: Rules, parameters: Values) -> list[Values]:
+    average, merge = parameters["pair"]
+    pairs = {
+        "averaged / merged, after every update": (average, merge),
+        "averaged / merged, after 16 updates": parameters["rarer"],
+        "averaged / the serial code": (average, parameters["serial"]),
+        "merged / the serial code": (merge, parameters["serial"]),
+    }
+    return [{"label": text, "cell": cell, "baseline": baseline} for text, (cell, baseline) in pairs.items()]
+
+
+def coordination_verdict(rules: Rules, row: Values) -> Verdict | str | None:
+    if [row["cell"], row["baseline"]] != list(row["pair"]):
+        return "beside it"
+    ratio = rules.estimates.of("parameter_servers.speedup", *row["pair"])
+    why = Tabular(rules.records, "parameter_servers").why_not(row["pair"])
+    return why or (judge_below(ratio, row["line"]) if ratio else None)

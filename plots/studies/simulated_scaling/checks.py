@@ -103,11 +103,13 @@ def _exchange_checks(experiment: Experiment, records: RecordSet) -> Iterator[Che
     labels = {row["name"]: row["label"] for row in experiment.parameters["rows"]}
     for place in experiment.parameters["places"]:
         simulated = _simulated(records, f"exchanges-{place['name']}")
-        runs = list(records.runs.get(f"hosts.exchanges-{place['name']}", {}).values())
+        cell = f"hosts.exchanges-{place['name']}"
+        runs = list(records.runs.get(cell, {}).values())
         if simulated is None or not runs:
             continue
         for (form, workers), point in form_points(simulated).items():
-            measured = median_interval(measured_seconds(runs, form, workers))
+            seconds = median_interval(measured_seconds(runs, form, workers))
+            measured = Estimates(records).derived(f"simulated_scaling.exchange_seconds.{form}-{workers}", seconds, [cell])
             setting = f"{place['label']}, {labels[form]}, W = {workers}"
             in_turn, busy = point.get("in_turn_seconds"), crowded(runs, form, workers, records.usable_cores)
             yield Check(setting, measured, point["seconds"], in_turn, busy)
@@ -119,10 +121,15 @@ def _table(identity: str, title: str, checks: Iterable[Check], tolerance: float)
     return Table(identity, title, columns, tuple(check.row(tolerance) for check in checks), frozenset(range(1, 8)))
 
 
+def all_checks(experiment: Experiment, records: RecordSet) -> tuple[list[Check], list[Check]]:
+    """The checks against training, and those against exchanges alone."""
+    trained = [check for checks in (_machine_checks, _link_checks, _central_checks) for check in checks(experiment, records)]
+    return trained, list(_exchange_checks(experiment, records))
+
+
 def checks_tables(experiment: Experiment, records: RecordSet) -> list[Table]:
     tolerance = experiment.parameters["tolerance"]
-    trained = [check for checks in (_machine_checks, _link_checks, _central_checks) for check in checks(experiment, records)]
-    alone = _exchange_checks(experiment, records)
+    trained, alone = all_checks(experiment, records)
     return [
         _table("D4.simulated_check", "The simulation beside measured training", trained, tolerance),
         _table("D4.simulated_exchanges", "The simulation beside each strategy's exchange alone", alone, tolerance),
@@ -136,6 +143,6 @@ def checks_words(tables: Iterable[Table], tolerance: float) -> str:
     if not judged:
         return "These records have no measurement to check the simulation against."
     return (
-        f"The simulation was checked against measurements, with a tolerance of {100 * tolerance:g} %. Of {judged} checks it "
+        f"Of {judged} checks against measurements, with a tolerance of {100 * tolerance:g} %, the simulation "
         f"passed {kinds[Kind.CONFIRMED]}, failed {kinds[Kind.REFUTED]} and left {kinds[Kind.INCONCLUSIVE]} undecided."
     )

@@ -4,19 +4,27 @@ from __future__ import annotations
 
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.figures.interval_figure import interval_figure, labelled_estimates
+from plots.estimates.measured import Measured
+from plots.figures.interval_figure import interval_figure
 from plots.records import RecordSet
-from plots.render.blocks import Block
-from plots.studies import Stated
-from plots.studies.tabular.claims import judge_tabular_claims
-from plots.studies.tabular.tables import speed_table, tabular_tables
+from plots.render.blocks import Figure
+from plots.studies.tabular.claims import judge_tabular_claims, speedups_by_placement
+from plots.studies.tabular.runs import Tabular
 from plots.verdicts.evidence import Judged
 
+_LABELS = {"D0.c3": "each thread owns half of the table", "D1.c1": "both share one lock-free table"}
 
-def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
-    speedups = labelled_estimates(speed_table(records))
-    figure = interval_figure("tabular-speedup", "speedup in updates/s over the serial code", speedups, mark=1)
-    return [*figure, *tabular_tables(records)]
+
+def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Figure]:
+    tabular = Tabular(records)
+    speedups: list[tuple[str, Measured]] = []
+    for claim, label in _LABELS.items():
+        experiment = study.experiment(claim)
+        if speedup := tabular.estimates.of("tabular.speedup", experiment.parameters["decides"]):
+            ratios = {"all pairs": speedup} | speedups_by_placement(experiment, tabular)
+            speedups += [(f"{label} ({pairs})", ratio) for pairs, ratio in ratios.items()]
+    quantity = "speedup of two threads over the serial code in updates/s"
+    return interval_figure("tabular-speedup", quantity, speedups, mark=1)
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

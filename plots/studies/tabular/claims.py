@@ -6,15 +6,47 @@ from dataclasses import replace
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
+from plots.estimates.measured import Measured
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
 from plots.studies.workers.precision import by_placements
 from plots.records import RecordSet
-from plots.render.formats import inline, interval, number
+from plots.render.formats import whole
 from plots.studies.tabular.runs import Tabular
 from plots.verdicts import Kind, Verdict, all_of, judge_above, judge_below, not_judged
 from prl.measuring.estimates import FEWEST
+from prl.statistics import Estimate
 
-_BESIDE = not_judged("beside it")
+BESIDE = not_judged("beside it")
+_PLACEMENTS = {"near": "cores share a cache", "apart": "cores share no cache"}
+
+
+class Judge:
+    """Evidence for one claim as it is gathered; what is judged decides, what is beside it does not."""
+
+    def __init__(self, experiment: Experiment, tabular: Tabular):
+        self.parameters = experiment.parameters
+        self._experiment = experiment
+        self.tabular = tabular
+        self.evidence: list[Evidence] = []
+        self.verdicts: list[Verdict] = []
+
+    def missing(self, where: str, what: str, cells: list[str]) -> bool:
+        """Notes why there are no figures of these cells, if there are none. Oversubscribed runs still give values."""
+        why = self.tabular.why_not([cell for cell in cells if not self.tabular.runs(cell)])
+        if why:
+            self.add(where, what, None, why)
+        return bool(why)
+
+    def add(self, where: str, what: str, estimate: Estimate | None, verdict: Verdict, share: bool = False) -> None:
+        self.evidence.append((share_evidence if share else evidence_of)(where, what, estimate, verdict))
+        if verdict is not BESIDE:
+            self.verdicts.append(verdict)
+
+    def of(self, comparison: str, *cells: str, **arguments: float) -> Measured | None:
+        return self.tabular.estimates.of(self.tabular.estimates.prefix + comparison, *cells, **arguments)
+
+    def judged(self, documents: Documents, decided_by: str | None = None) -> Judged:
+        return conclude(self._experiment, documents, all_of(self.verdicts), self.evidence, decided_by)
 
 
 def _place(cell: str) -> str:
@@ -22,8 +54,16 @@ def _place(cell: str) -> str:
     return cell.split("-")[-2]
 
 
-def _speedups(experiment: Experiment, tabular: Tabular) -> tuple[Verdict, list[Evidence]]:
-    """The deciding verdict, and a row for every ratio to the serial code."""
+def speedups_by_placement(experiment: Experiment, tabular: Tabular) -> dict[str, Measured]:
+    """The deciding speedup for each placement of the cores. Empty unless both have enough pairs."""
+    speedup = tabular.estimates.of("tabular.speedup", experiment.parameters["decides"], experiment.parameters["serial"])
+    found = by_placements(tabular.records, speedup) if speedup and not speedup.faults else {}
+    ratios = {_PLACEMENTS[name]: ratio for name, (_, ratio) in found.items() if name in _PLACEMENTS and ratio.n >= FEWEST}
+    return ratios if len(ratios) == len(_PLACEMENTS) else {}
+
+
+def judge_d1_c1(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
+    """Judges the deciding speedup. Every ratio to the serial code gets a row."""
     parameters = experiment.parameters
     serial, decided, evidence = parameters["serial"], not_judged("no ratio"), []
     for cell in parameters["ratios"]:
@@ -32,28 +72,14 @@ def _speedups(experiment: Experiment, tabular: Tabular) -> tuple[Verdict, list[E
         why = tabular.why_not([cell, serial])
         ratio = tabular.estimates.of("tabular.speedup", cell, serial)
         decides = cell == parameters["decides"]
-        if ratio is None:
-            verdict = why or not_judged("no launches to compare")
-            evidence.append(no_evidence(_place(cell), what, verdict))
-        else:
-            verdict = why or judge_above(ratio, parameters["line"])
-            evidence.append(evidence_of(_place(cell), what, ratio, verdict if decides else _BESIDE))
+        verdict = why or (judge_above(ratio, parameters["line"]) if ratio else not_judged("no launches to compare"))
+        evidence.append(evidence_of(_place(cell), what, ratio, verdict if decides or not ratio else BESIDE))
         decided = verdict if decides else decided
-    return decided, evidence
-
-
-def _placement_note(experiment: Experiment, tabular: Tabular) -> str:
-    """The deciding speedup for each placement of the cores. Empty unless both have enough pairs."""
-    speedup = tabular.estimates.of("tabular.speedup", experiment.parameters["decides"], experiment.parameters["serial"])
-    if speedup is None or speedup.faults:
-        return ""
-    figures = {}
-    for placement, (_, ratio) in by_placements(tabular.estimates.records, speedup).items():
-        if ratio.n >= FEWEST:
-            figures[placement] = f"{inline(number(ratio.value), interval(ratio))} in {ratio.n} pairs"
-    if "near" not in figures or "apart" not in figures:
-        return ""
-    return f"The speedup was {figures['near']} where the cores shared a cache, and {figures['apart']} where they did not."
+    where = _place(parameters["decides"])
+    placements = speedups_by_placement(experiment, tabular)
+    evidence += [evidence_of(where, f"speedup where {words}", ratio, BESIDE) for words, ratio in placements.items()]
+    note = "The figure pools cores that shared a cache with cores that did not." if placements else ""
+    return replace(conclude(experiment, documents, decided, evidence, where), note=note)
 
 
 def judge_d0_c3(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
@@ -66,40 +92,27 @@ def judge_d0_c3(experiment: Experiment, documents: Documents, tabular: Tabular) 
     else:
         digests = {record["values_digest"] for cell in cells for record in tabular.runs(cell).values()}
         same = Verdict(Kind.CONFIRMED if len(digests) == 1 else Kind.REFUTED)
-        bits = Evidence("all modes", what, str(len(digests) - 1), "–", len(cells), same)
-    speed, evidence = _speedups(experiment, tabular)
-    where = _place(experiment.parameters["decides"])
-    claim = conclude(experiment, documents, all_of([same, speed]), [bits, *evidence], where)
-    return replace(claim, note=_placement_note(experiment, tabular))
-
-
-def judge_d1_c1(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
-    verdict, evidence = _speedups(experiment, tabular)
-    claim = conclude(experiment, documents, verdict, evidence, _place(experiment.parameters["decides"]))
-    return replace(claim, note=_placement_note(experiment, tabular))
+        bits = Evidence("all modes", what, whole(len(digests) - 1), "–", len(cells), same)
+    speed = judge_d1_c1(experiment, documents, tabular)
+    return replace(speed, verdict=all_of([same, speed.verdict]), evidence=(bits, *speed.evidence))
 
 
 def judge_d1_c2(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
-    parameters = experiment.parameters
-    verdicts, evidence = [], []
-    for printed, corrected in zip(parameters["printed"], parameters["corrected"], strict=True):
+    judge = Judge(experiment, tabular)
+    for printed, corrected in zip(judge.parameters["printed"], judge.parameters["corrected"], strict=True):
         where = f"{printed.rpartition('-a')[2]} actions"
-        # Only values are judged, so threads without a core of their own do no harm.
-        absent = [cell for cell in (printed, corrected) if not tabular.runs(cell)]
-        if absent:
-            verdicts.append(tabular.why_not(absent) or not_judged("no records"))
-            evidence.append(no_evidence(where, "error of 4 subsets", verdicts[-1]))
+        if judge.missing(where, "error of 4 subsets", [printed, corrected]):
             continue
-        error = tabular.estimates.of("tabular.relative_error", printed)
-        verdicts.append(judge_below(error, parameters["line"]))
-        evidence.append(share_evidence(where, "error of 4 subsets, each with its own maximum", error, verdicts[-1]))
-        predicted = tabular.estimates.of("tabular.subset_bias", printed)
-        evidence.append(share_evidence(where, "the same by value iteration of the subsets' own equation", predicted, _BESIDE))
-        own = tabular.estimates.of("tabular.subset_error", printed)
-        evidence.append(share_evidence(where, "distance of the run from that solution", own, _BESIDE))
-        repaired = tabular.estimates.of("tabular.relative_error", corrected)
-        evidence.append(share_evidence(where, "error with the maximum over all actions", repaired, _BESIDE))
-    return conclude(experiment, documents, all_of(verdicts), evidence, "both tables")
+        error = judge.of("relative_error", printed)
+        verdict = judge_below(error, judge.parameters["line"])
+        judge.add(where, "error of 4 subsets, each with its own maximum", error, verdict, share=True)
+        for what, comparison, cell in (
+            ("the same by value iteration of the subsets' own equation", "subset_bias", printed),
+            ("distance of the run from that solution", "subset_error", printed),
+            ("error with the maximum over all actions", "relative_error", corrected),
+        ):
+            judge.add(where, what, judge.of(comparison, cell), BESIDE, share=True)
+    return judge.judged(documents, "both tables")
 
 
 def judge_d1_c3(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
@@ -119,37 +132,30 @@ def judge_d1_c3(experiment: Experiment, documents: Documents, tabular: Tabular) 
             else:
                 verdict = why or judge_above(ratio, parameters["line"])
                 what += f" ({tabular.reached(single)} and {tabular.reached(cell)} reached it)"
-                evidence.append(evidence_of(where, what, ratio, verdict if decides or why else _BESIDE))
+                evidence.append(evidence_of(where, what, ratio, verdict if decides or why else BESIDE))
                 steps = tabular.estimates.of("tabular.relative_steps", cell, single)
-                evidence.append(evidence_of(where, f"steps of {agents} agents together / of 1", steps, _BESIDE))
+                evidence.append(evidence_of(where, f"steps of {agents} agents together / of 1", steps, BESIDE))
             if decides:
                 verdicts.append(verdict)
     return conclude(experiment, documents, all_of(verdicts), evidence)
 
 
 def judge_d1_c5(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
+    judge = Judge(experiment, tabular)
     parameters = experiment.parameters
-    verdicts, evidence = [], []
     for cell in [*parameters["exact"], *parameters["relative"], parameters["astray"]]:
-        runs = tabular.runs(cell)
-        why = tabular.why_not([cell])
-        if not runs:
-            verdicts.append(why or not_judged("no records"))
-            evidence.append(no_evidence(cell.removeprefix("limit-"), "||Q - Q*||", verdicts[-1]))
+        if judge.missing(cell.removeprefix("limit-"), "||Q - Q*||", [cell]):
             continue
-        where = next(iter(runs.values()))["configuration"]["environment"]
+        where = tabular.seeds(cell)[0]["configuration"]["environment"]
+        error = judge.of("absolute_error" if cell in parameters["exact"] else "relative_error", cell)
         if cell in parameters["exact"]:
-            error = tabular.estimates.of("tabular.absolute_error", cell)
-            verdicts.append(judge_below(error, parameters["exact_line"]))
-            evidence.append(evidence_of(where, "||Q - Q*||, step size 1, no chance", error, verdicts[-1]))
-            continue
-        error = tabular.estimates.of("tabular.relative_error", cell)
-        if cell == parameters["astray"]:
-            evidence.append(share_evidence(where, "||Q - Q*|| of the largest value, step size 1 with chance", error, _BESIDE))
-            continue
-        verdicts.append(judge_below(error, parameters["relative_line"]))
-        evidence.append(share_evidence(where, "||Q - Q*|| of the largest value, step size 1/n^0.8", error, verdicts[-1]))
-    return conclude(experiment, documents, all_of(verdicts), evidence, "all tables")
+            judge.add(where, "||Q - Q*||, step size 1, no chance", error, judge_below(error, parameters["exact_line"]))
+        elif cell == parameters["astray"]:
+            judge.add(where, "||Q - Q*|| of the largest value, step size 1 with chance", error, BESIDE, share=True)
+        else:
+            verdict = judge_below(error, parameters["relative_line"])
+            judge.add(where, "||Q - Q*|| of the largest value, step size 1/n^0.8", error, verdict, share=True)
+    return judge.judged(documents, "all tables")
 
 
 _JUDGES = {

@@ -18,7 +18,7 @@ from experiments.running.freshness import RecordError
 from experiments.planning.profile import load_profile
 from experiments.planning.study import load_studies
 from plots.records import RecordSet
-from plots.render.blocks import Table
+from plots.render.blocks import Paragraph, Table
 from plots.studies import gpu as section
 
 STUDY = next(study for study in load_studies() if study.name == "gpu")
@@ -67,7 +67,7 @@ def records(kernels: dict[str, Any] | None = None) -> RecordSet:
 
 
 def tables(made: RecordSet) -> dict[str, Table]:
-    blocks = section.blocks(STUDY, load_documents(), made, lambda experiment: section.Paragraph(experiment.line))
+    blocks = section.blocks(STUDY, load_documents(), made, lambda experiment: Paragraph(experiment.line))
     return {block.id: block for block in blocks if isinstance(block, Table)}
 
 

@@ -12,7 +12,7 @@ import pytest
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
 from plots.records import RecordSet
-from plots.studies.parameter_servers import judge_faster_per_update
+from plots.studies.parameter_servers import judge_asynchronous, judge_faster_per_update
 from plots.studies.parameter_servers.q_network import drawdown
 from plots.studies.parameter_servers.quantities import changes_to, oscillation, ratio_of_medians, slope, transitions_to
 from plots.studies.parameter_servers.tables import undone_table
@@ -77,7 +77,7 @@ def test_what_merges_undo_is_shown_against_updates_of_single_cells() -> None:
     assert rows["one shared table"].cells[1:3] == ("4,000", "–")
     assert rows["asynchronous: merged, rate 1.0"].cells[1:3] == ("8,000", "2.00")
     assert rows["asynchronous: merged, rate 0.50"].cells[1] == "> 19,000"
-    assert not rows["servers-stale-2"].measured
+    assert not rows["asynchronous: merged, rate 0.50, kept stale"].measured
 
 
 @pytest.mark.parametrize(("random", "lake", "kind"), [(8, 8, Kind.CONFIRMED), (8, 2, Kind.MIXED), (2, 2, Kind.REFUTED)])
@@ -88,6 +88,19 @@ def test_a_winner_that_depends_on_the_mdp_is_mixed(random: int, lake: int, kind:
     claim = judge_faster_per_update(study_named("parameter_servers").experiment("D2.c1"), load_documents(), tabular)
     assert claim.verdict.kind is kind
     assert ("FrozenLake" in claim.note) == (lake < 4)
+
+
+@pytest.mark.parametrize("serial", [0.5, 4.0])
+@pytest.mark.parametrize("rarely_averaged", [0.8, 1.2])
+def test_the_note_on_speed_names_its_setting_and_follows_the_runs_beside_it(serial: float, rarely_averaged: float) -> None:
+    rates = {"servers-serial": serial, "servers-average-2": 1.0, "servers-merge-2": 1.0, "forms-average": rarely_averaged, "forms-merge": 1.0}
+    run = record([3.0 * (i + 1) ** -1.0 * (1 + i % 3) for i in range(200)]) | {"error": 0.1}
+    runs = {f"parameter_servers.{cell}": dict.fromkeys(range(8), run | {"updates_per_second": rate}) for cell, rate in rates.items()}
+    tabular = Tabular(RecordSet({"cells": {}}, {}, runs, {}, None), "parameter_servers")
+    note = judge_asynchronous(study_named("parameter_servers").experiment("D2.c2"), load_documents(), tabular).note
+    assert "every update" in note and ". " not in note
+    assert ("single learner" in note) == (serial > 1)
+    assert ("16 updates" in note) == (rarely_averaged > 1)
 
 
 @pytest.mark.parametrize(("returns", "expected"), [([10, 20, 500], 0), ([100, 50, 200, 150], (0.5 + 0.25) / 4)])

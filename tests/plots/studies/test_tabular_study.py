@@ -6,6 +6,7 @@ import math
 import random
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 import synthetic
@@ -17,6 +18,8 @@ from experiments.planning.profile import load_profile
 from experiments.released.tabular import TabularCell, load_tabular_cells, tabular_stages
 from plots.verdicts.evidence import Judged
 from plots.records import RecordSet
+from experiments.planning.study import study_named
+from plots.studies import tabular
 from plots.studies.tabular.claims import judge_tabular_claims
 from plots.studies.tabular.tables import tabular_tables
 from plots.verdicts import OVERSUBSCRIBED, Kind
@@ -162,8 +165,13 @@ def test_the_speedup_of_each_placement_stands_beside_the_verdict(runs: dict[str,
         cores = {"round_trip_seconds": {"before": [trip], "after": [trip]}, "speed_together": {"before": [1.0], "after": [1.0]}}
         serial[launch] = {**serial[1], "updates_per_second": 1.0}
         shared[launch] = {**shared[1], "updates_per_second": speed, "cores": cores}
-    note = judged(runs)["D1.c1"].note
-    assert note.index("1.25") < note.index("0.625")
+    claim = judged(runs)["D1.c1"]
+    near, apart = claim.evidence[-2:]
+    assert claim.note and (near.measured, apart.measured) == ("1.25", "0.625")
+    assert near.bounds.estimate.id.endswith("@near") and apart.bounds.estimate.id.endswith("@apart")
+    with mock.patch.object(tabular, "interval_figure") as drawn:
+        tabular.special_blocks(study_named("tabular"), load_documents(), record_set(runs))
+    assert [estimate.value for _, estimate in drawn.call_args.args[2][-2:]] == pytest.approx([1.25, 0.625])
 
 
 def test_workers_that_share_a_core_give_no_verdict(runs: dict[str, dict[int, dict[str, Any]]]) -> None:

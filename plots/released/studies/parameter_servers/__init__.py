@@ -1,0 +1,3 @@
+"""The section on parameter servers as a function."""
+
+from plots.released.studies import blocks as blocks
