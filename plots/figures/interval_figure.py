@@ -39,6 +39,6 @@ def interval_figure(
             axes.axvline(mark, color=BLACK, linewidth=1, linestyle=":")
         axes.set_yticks(range(len(labels)), labels)
         axes.set_ylim(len(labels) - 0.5, -0.5)
-        axes.set_xlabel(quantity)
+        axes.set_xlabel(f"{quantity}\n(lines show confidence intervals)")
         caption = f"Dots show the {quantity}, and lines show its interval."
         return [Figure(name, svg_bytes(drawing), caption, f"The {quantity}, by configuration")]
