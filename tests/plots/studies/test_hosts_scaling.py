@@ -5,9 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 from types import SimpleNamespace
 
+from program import ROOT
+
 from experiments.criteria.documents import load_documents
 from experiments.hosts.run import mpirun_command
-from experiments.planning.study import load_studies
+from experiments.planning.study import load_studies, study_named
+from plots.records import load_records
 from plots.studies.hosts.scaling import scaling_table
 
 
@@ -30,6 +33,11 @@ def test_a_speedup_is_over_the_serial_rounds_beside_it() -> None:
     first, second = table.rows[:2]
     assert first.measured and first.cells[:4] == ("100 Mb/s", "4", "750", "3.00") and first.cells[5:8] == ("4.01", "2.90", "2")
     assert not second.measured and second.cells[-1].reason == "no network namespaces"
+
+
+def test_the_page_names_the_size_of_the_network_that_was_sent() -> None:
+    run = load_records(ROOT / "tests/released/f21396c9/records").runs["hosts.one-central-100m-0"][1]
+    assert f"{run['counts']['parameters']:,}" in " ".join(study_named("hosts").outline.method)
 
 
 def test_either_host_has_half_of_the_ranks() -> None:
