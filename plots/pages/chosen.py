@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import difflib
-import textwrap
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
 from itertools import takewhile
@@ -14,8 +13,8 @@ from plots.pages import settings
 from plots.pages.run import failure_blocks
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Table
-from plots.render.terminal import WIDTH, render_table
-from plots.render.text import Link, plain
+from plots.render.terminal import blocks_for_terminal
+from plots.render.text import Link
 
 
 def study_names(plan: dict[str, Any]) -> list[str]:
@@ -81,13 +80,8 @@ def first_page(records: RecordSet, pages: dict[str, list[Block]]) -> list[Block]
 
 def page_for_terminal(page: list[Block]) -> str:
     """The sentences that open a page, and its tables apart from the folded ones."""
-    parts = []
     title, *body = relinked(page, lambda _: False)
-    opening = takewhile(lambda block: not isinstance(block, Heading | Table | Figure), body)
-    for block in (title, *opening):
-        if isinstance(block, Heading | Paragraph):
-            parts.append(textwrap.fill(plain(block.text), WIDTH))
-        elif isinstance(block, Bullets):
-            parts += [textwrap.fill(plain(item), WIDTH) for item in block.items]
-    parts += [render_table(block) for block in body if isinstance(block, Table)]
-    return "\n\n".join(parts)
+    printed = [title]
+    for block in takewhile(lambda block: not isinstance(block, Heading | Table | Figure), body):
+        printed += map(Paragraph, block.items) if isinstance(block, Bullets) else [block]
+    return blocks_for_terminal([*printed, *(block for block in body if isinstance(block, Table))])

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import replace
@@ -18,6 +17,7 @@ from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
 from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure
 from plots.pages.machine_curves import Machine, Workload, folder_names, workloads_of
 from plots.pages.machines_figure import machines_figure
+from plots.pages.stale import stale_text
 from plots.pages.standard.curves import scaling_curves
 from plots.pages.standard.groups import load_warning
 from plots.pages.standard.table_data import data_table, estimate_fields
@@ -86,19 +86,11 @@ def _warnings(machines: Sequence[Machine], workloads: Sequence[Workload]) -> lis
     if len({machine.records.plan["build"].get("source_digest") for machine in machines}) > 1:
         warnings.append("The machines ran different versions of prl, so a difference may come from the code.")
     for machine in machines:
-        if void := void_timings(machine.records.plan["machine"]):
-            warnings.append(f"{machine.name}: {void}")
         curves = [curve for workload in workloads for owner, curve in workload.curves if owner is machine]
         cells = [cell for curve in curves for point in curve.points for cell in point.speedup.cells]
-        if busy := load_warning(machine.records, cells):
-            warnings.append(f"{machine.name}: {busy}")
-    stale = defaultdict(set)
-    for workload in workloads:
-        for machine, curve in workload.curves:
-            if reason := machine.records.stale.get(curve.baseline):
-                stale[machine.name, reason].add(curve.study)
-    for (name, reason), studies in stale.items():
-        warnings.append(f"In {name}, records of {', '.join(sorted(studies))} were {reason}.")
+        texts = [void_timings(machine.records.plan["machine"]), load_warning(machine.records, cells)]
+        texts += [stale_text(machine.records, study) for study in dict.fromkeys(curve.study for curve in curves)]
+        warnings += [f"{machine.name}: {text}" for text in texts if text]
     return list(map(literal, warnings))
 
 

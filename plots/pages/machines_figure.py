@@ -14,33 +14,20 @@ from matplotlib.lines import Line2D
 
 from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label, style, svg_bytes
 from plots.pages.machine_curves import Workload
-from plots.pages.standard.figures import interval_words
+from plots.pages.standard.figures import DASHES, MARKERS, draw_curve, interval_words, workers_axis
 from plots.render.blocks import Figure
 
 _NAME = "machines"
 _MOST_PANELS_ACROSS = 3
 _SPREAD = 0.14  # of the points at one number of workers, as a share of that number
-# The two lengths have no common factor, so that pairs repeat late.
-_MARKERS = "os^DvPX<>pd*h"
-_DASHES = ("-", "--", "-.")
 Looks = dict[str, dict[str, Any]]
 
 
 def _draw_panel(axes: Axes, workload: Workload, machines: Looks, modes: Looks) -> None:
-    counts = set()
     for index, (machine, curve) in enumerate(workload.curves):
         shift = 1 + _SPREAD * ((index + 0.5) / len(workload.curves) - 0.5)
-        colour = machines[machine.name]["color"]
-        points = [point for point in curve.points if not point.speedup.faults]
-        counts.update([curve.baseline_workers, *(point.workers for point in points)])
-        workers = [curve.baseline_workers, *(point.workers * shift for point in points)]
-        speedups = [1.0, *(point.speedup.value for point in points)]
-        axes.plot(workers, speedups, color=colour, linewidth=1.2, linestyle=modes[curve.mode]["linestyle"])
-        for place, point in zip(workers[1:], points, strict=True):
-            speedup = point.speedup
-            fill = "white" if speedup.oversubscribed else colour
-            axes.vlines(place, speedup.low, speedup.high, color=colour, linewidth=1)
-            axes.plot(place, speedup.value, modes[curve.mode]["marker"], color=colour, markerfacecolor=fill)
+        speedups = {point.workers: point.speedup for point in curve.points if not point.speedup.faults}
+        draw_curve(axes, curve, speedups, shift, **(modes[curve.mode] | machines[machine.name]))
     title = workload.title
     drawn = [point.speedup for _, curve in workload.curves for point in curve.points]
     if any(speedup.basis == "emulated" for speedup in drawn):
@@ -49,12 +36,10 @@ def _draw_panel(axes: Axes, workload: Workload, machines: Looks, modes: Looks) -
         title += "; run lengths differ" if different <= {"steps", "warmup_rounds"} else "; settings differ"
     axes.set_title(textwrap.fill(title, 36), fontsize=9.5)
     axes.axhline(1, color=GREY, linewidth=0.8)
-    axes.set_xscale("log", base=2)
-    axes.set_xticks(sorted(counts), [str(count) for count in sorted(counts)])
-    axes.minorticks_off()
+    workers_axis(axes, [curve for _, curve in workload.curves])
     baselines = dict.fromkeys(curve.baseline.removeprefix(f"{workload.id}-") for _, curve in workload.curves)
     quantity = f"speedup over {' or '.join(baselines)} on the same machine, with {interval_words(drawn)}"
-    axes.set(xlabel="workers", ylabel=textwrap.fill(quantity, 34))
+    axes.set_ylabel(textwrap.fill(quantity, 34))
 
 
 def _legend_lines(looks: Looks) -> list[Line2D]:
@@ -67,7 +52,7 @@ def machines_figure(workloads: Sequence[Workload]) -> Figure:
     machines: Looks = {name: {"color": colour} for name, colour in zip(names, colours, strict=False)}
     modes: Looks = {}
     mode_names = dict.fromkeys(curve.mode for workload in workloads for _, curve in workload.curves)
-    for mode, marker, dashes in zip(mode_names, cycle(_MARKERS), cycle(_DASHES)):
+    for mode, marker, dashes in zip(mode_names, cycle(MARKERS), cycle(DASHES)):
         modes[mode] = {"color": BLACK, "marker": marker, "linestyle": dashes, "linewidth": 1}
     if any(point.speedup.oversubscribed for work in workloads for _, curve in work.curves for point in curve.points):
         modes["oversubscribed"] = {"color": BLACK, "marker": "o", "markerfacecolor": "white", "linestyle": ""}

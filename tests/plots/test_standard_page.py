@@ -452,3 +452,13 @@ def test_a_function_in_the_table_of_a_stored_study_is_refused():
     records.plan["studies"]["mine"]["source"] = PAIR + TABLE.replace('comparison = "speedup"', 'function = "math:sqrt"')
     with pytest.raises(ValueError, match="module:function"):
         blocks_of(study, records)
+
+
+def test_the_legend_of_communication_has_a_kind_that_takes_time_but_no_bytes():
+    _, records = study_and_records(PAIR, seeds=1)
+    control = {"bytes": 0, "transfer_seconds": 0.002, "waiting_seconds": 0.0}
+    records.runs["mine.g-threads"][1]["communication"]["control"] = control
+    with mock.patch("matplotlib.figure.Figure.savefig", autospec=True) as save:
+        figures.communication_figure(groups_of(records, "mine")[0])
+    legend = save.call_args.args[0].axes[0].get_legend()
+    assert [text.get_text() for text in legend.get_texts()] == ["weights", "gradients", "control"]

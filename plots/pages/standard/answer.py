@@ -17,7 +17,7 @@ from prl.measuring.decisions import Side, side_of
 def _outcome(group: Group, race: Fastest, beat: str) -> str:
     """The first clause of a sentence. `beat` says what it is to beat a rival, as 'ran faster than' does."""
     if reason := why_undecided(race):
-        return f"No configuration is named as the fastest, since {reason}"
+        return f"The runs cannot show which configuration {beat} the others, since {reason}"
     names = [f"**{literal(group.known[name].title)}**" for name in unbeaten(race)]
     if race.winner:
         return f"{names[0]} {beat} each of its rivals"

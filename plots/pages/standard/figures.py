@@ -17,19 +17,7 @@ from matplotlib.axes import Axes
 
 from experiments.criteria.quantities import TRAFFIC_KINDS
 from plots.estimates.measured import FAILED_CHECK, Measured
-from plots.figures.drawing import (
-    BLACK,
-    BLUE,
-    GREEN,
-    GREY,
-    ORANGE,
-    PURPLE,
-    SKY,
-    VERMILION,
-    legend_label,
-    style,
-    svg_bytes,
-)
+from plots.figures.drawing import BLACK, GREY, PALETTE, SKY, legend_label, style, svg_bytes
 from plots.pages.standard.curves import Curve, curves_of
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.tables import baseline_words, communicating, level_of, marks
@@ -37,9 +25,10 @@ from plots.records import Record
 from plots.render.blocks import Figure
 from plots.render.text import literal, plain
 
-_COLOURS = (BLUE, ORANGE, GREEN, VERMILION, PURPLE, SKY, BLACK)
-_MARKERS = "osD^vP"
-_DASHES = ("solid", "dashed", "dotted")
+_COLOURS = (*PALETTE, BLACK)
+# The two lengths have no common factor, so that pairs repeat late.
+MARKERS = "osD^vPX<>pd*h"
+DASHES = ("solid", "dashed", "dotted")
 _REFERENCE: dict[str, Any] = {"color": GREY, "linewidth": 1, "linestyle": "dashed"}
 _BESIDE: dict[str, Any] = {"loc": "upper left", "bbox_to_anchor": (1.02, 1.0), "fontsize": 9}
 _INTERVAL: dict[str, Any] = {"linewidth": 1, "label": "_interval"}
@@ -89,9 +78,10 @@ def _bar_panels(titles: Sequence[str], count: int = 1) -> tuple[Any, Sequence[Ax
 
 
 def _stack(axes: Axes, parts: Mapping[str, Sequence[float]], unit: str) -> None:
+    """A part without widths is left out, and the others keep their colours."""
     left: Any = 0.0
     for (label, widths), colour in zip(parts.items(), _COLOURS, strict=False):
-        if any(widths):
+        if widths:
             axes.barh(range(len(widths)), widths, 0.6, left=left, color=colour, label=label)
             left = np.add(left, widths)
     axes.set(xlabel=unit, xlim=(0, 1.05 * np.max(left) or 1))
@@ -101,17 +91,24 @@ def _values(cells: Sequence[Cell], comparison: str, factor: float = 1.0) -> list
     return [factor * cell.estimates[comparison].value if comparison in cell.estimates else 0.0 for cell in cells]
 
 
-def _draw_scaling(axes: Axes, index: int, curve: Curve, label: str, estimates: Mapping[int, Measured]) -> None:
-    colour = _COLOURS[index % len(_COLOURS)]
-    marker = _MARKERS[index % len(_MARKERS)]
-    line = {curve.baseline_workers: 1.0} if curve.baseline_workers == 1 else {}
-    line |= {workers: estimate.value for workers, estimate in estimates.items()}
-    dashes = "dashed" if curve.points[0].hosts > 1 else "solid"
-    axes.plot(list(line), list(line.values()), color=colour, marker=marker, linestyle=dashes, label=label)
+def draw_curve(axes: Axes, curve: Curve, estimates: Mapping[int, Measured], shift: float = 1.0, **look: Any) -> None:
+    """Draws estimates by their workers, moved sideways by the factor `shift`. Oversubscribed ones are hollow."""
+    line = {1.0: 1.0} if curve.baseline_workers == 1 else {}
+    line |= {workers * shift: estimate.value for workers, estimate in estimates.items()}
+    axes.plot(list(line), list(line.values()), **look)
     for workers, estimate in estimates.items():
-        axes.plot([workers, workers], [estimate.low, estimate.high], color=colour, **_INTERVAL)
+        axes.plot([workers * shift] * 2, [estimate.low, estimate.high], color=look["color"], **_INTERVAL)
         if estimate.oversubscribed:
-            axes.plot(workers, estimate.value, color=colour, marker=marker, markerfacecolor="white")
+            axes.plot(workers * shift, estimate.value, look["marker"], color=look["color"], markerfacecolor="white")
+
+
+def workers_axis(axes: Axes, curves: Sequence[Curve]) -> list[int]:
+    """Returns the numbers of workers that it marks."""
+    counts = sorted({curves[0].baseline_workers, *(point.workers for curve in curves for point in curve.points)})
+    axes.set_xscale("log", base=2)
+    axes.set_xticks(counts, map(str, counts))
+    axes.set_xlabel("workers")
+    return counts
 
 
 def _scaling_drawing(group: Group, curves: Sequence[Curve], quantity: str) -> Any:
@@ -121,21 +118,20 @@ def _scaling_drawing(group: Group, curves: Sequence[Curve], quantity: str) -> An
         cells = [group.known[point.speedup.subject] for point in curve.points]
         # Hollow marks tell which points are oversubscribed.
         label = legend_label(_with_caveats(curve.mode, group, "speedup", cells).replace(f", {_CAVEATS['o']}", ""))
-        _draw_scaling(speedup, index, curve, label, {point.workers: point.speedup for point in curve.points})
+        look: dict[str, Any] = {"color": _COLOURS[index % len(_COLOURS)], "marker": MARKERS[index % len(MARKERS)]}
+        look |= {"label": label, "linestyle": "dashed" if curve.points[0].hosts > 1 else "solid"}
+        draw_curve(speedup, curve, {point.workers: point.speedup for point in curve.points}, **look)
         efficiencies = {point.workers: point.efficiency for point in curve.points if point.efficiency}
-        _draw_scaling(efficiency, index, curve, label, efficiencies)
+        draw_curve(efficiency, curve, efficiencies, **look)
     points = [point for curve in curves for point in curve.points]
     first = curves[0].baseline_workers
-    counts = sorted({first, *(point.workers for point in points)})
+    counts = workers_axis(speedup, curves)
+    workers_axis(efficiency, curves)
     speedup.plot(counts, [count / first for count in counts], **_REFERENCE)
     efficiency.axhline(1, label="linear scaling", **_REFERENCE)
     efficiency.plot([], [], "|", color=BLACK, markersize=10, label=interval_words(point.speedup for point in points))
     if any(point.speedup.oversubscribed for point in points):
         efficiency.plot([], [], "o", color=BLACK, markerfacecolor="white", label=_CAVEATS["o"])
-    for axes in (speedup, efficiency):
-        axes.set_xscale("log", base=2)
-        axes.set_xticks(counts, map(str, counts))
-        axes.set_xlabel("workers")
     speedup.set_yscale("log", base=2)
     speedup.yaxis.set_major_formatter("{x:.3g}")
     speedup.set_ylabel(textwrap.fill(quantity, 30))
@@ -220,10 +216,12 @@ def communication_figure(group: Group) -> list[Figure]:
     name = _name(group, "communication")
     with style(name):
         drawing, (moved, spent) = _bar_panels(_labels(group, "communication", cells), 2)
-        _stack(moved, {kind: _values(cells, f"{kind}_bytes", 1e-6) for kind in TRAFFIC_KINDS}, "MB per round")
-        milliseconds = {kind: _values(cells, f"{kind}_milliseconds") for kind in TRAFFIC_KINDS}
+        # Both panels share one legend, and waking a thread takes time but no bytes.
+        users = {kind: cells if group.having(f"{kind}_milliseconds") else [] for kind in TRAFFIC_KINDS}
+        _stack(moved, {kind: _values(users[kind], f"{kind}_bytes", 1e-6) for kind in users}, "MB per round")
+        milliseconds = {kind: _values(users[kind], f"{kind}_milliseconds") for kind in users}
         _stack(spent, milliseconds, "transfer, ms per round (no intervals)")
-        moved.legend(ncol=len(TRAFFIC_KINDS), loc="lower left", bbox_to_anchor=(0.0, 1.0))
+        moved.legend(ncol=len(users), loc="lower left", bbox_to_anchor=(0.0, 1.0))
         caption = "What worker 0 sends and receives in a round, and how long that takes without waiting."
         return [Figure(name, svg_bytes(drawing, fit=True), caption, "Bars of bytes and transfer time by kind.")]
 
@@ -243,7 +241,7 @@ def _draw_seeds(axes: Axes, index: int, title: str, seeds: list[list[Record]], a
         return
     grid = np.linspace(start, end, min(_CURVE_POINTS, max(map(len, seeds))))
     values = [np.interp(grid, [point[axis] for point in points], [point[key] for point in points]) for points in seeds]
-    axes.plot(grid, np.median(values, axis=0), linestyle=_DASHES[index % len(_DASHES)], **look)
+    axes.plot(grid, np.median(values, axis=0), linestyle=DASHES[index % len(DASHES)], **look)
     low, high = np.quantile(values, [0.25, 0.75], axis=0)
     axes.fill_between(grid, low, high, color=look["color"], alpha=0.12, linewidth=0)
 
