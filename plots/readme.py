@@ -29,7 +29,7 @@ BENCH_SAMPLES = REFERENCE.with_name(f"bench-{REFERENCE.name}")
 COMPARE_SAMPLES = REFERENCE.with_name(f"compare-{REFERENCE.name}")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
 _PART = re.compile(r"<!-- (\w+: \w+) -->\n(?:(?!<!--).)*(<!-- end -->)?", re.DOTALL)
-_ONLY_IN_THE_REPORT = ("steps/s,", "ms,", "final return,", "verdict")
+_ONLY_IN_THE_REPORT = ("steps/s,", "ms,", "final return,", "verdict", "reason")
 
 
 def _markdown(*blocks: Block) -> str:

@@ -48,7 +48,7 @@ from plots.verdicts.export import verdict_data
 from prl.records import void_timings
 
 ROOT = Path(__file__).resolve().parent.parent
-_NOT_IN_THE_TERMINAL = ("steps/s,", "ms,", "final return,", "minutes,", "verdict")
+_NOT_IN_THE_TERMINAL = ("steps/s,", "ms,", "final return,", "minutes,", "verdict", "reason")
 
 
 def _without_baseline(table: Table) -> Table:

@@ -115,7 +115,8 @@ def _beside(table: Table, reference: Table, heading: str) -> Table:
 
 def _ppo_tables(material: Material) -> dict[str, Table]:
     return {
-        answered.table.id: answered.table.without("verdict") for answered in answered_tables_of(material, TABLES_STUDY)
+        answered.table.id: answered.table.without("verdict", "reason")
+        for answered in answered_tables_of(material, TABLES_STUDY)
     }
 
 

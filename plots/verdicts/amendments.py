@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
-from experiments.criteria.definitions import load_experiments
 from experiments.freeze import amendment_entries
 from plots.verdicts import Kind
 from plots.verdicts.evidence import Judged
 from plots.verdicts.material import Material, judge_study
-from plots.verdicts.summary import summary_table
+from plots.verdicts.summary import figure_rows
 
 
 @dataclass(frozen=True)
@@ -48,12 +48,9 @@ def _by_method(material: Material, changes: dict[str, Any]) -> Outcomes:
         for claim in judge_study(study, material.documents, records):
             if claim != today[claim.id] and claim.verdict.kind is not Kind.NOT_JUDGED:
                 yield claim.id, *_outcome(claim, today[claim.id])
-    if not any(study.name in ("ppo", "reinforce") for study in material.studies):
-        return
-    experiments = load_experiments() | material.experiments
-    tables = [summary_table(experiments, material.documents, one).rows for one in (records, material.records)]
+    figures = partial(figure_rows, material.studies, material.experiments, material.documents)
     changed = defaultdict(list)
-    for old, new in zip(*tables, strict=True):
+    for old, new in zip(figures(records), figures(material.records), strict=True):
         if old != new:
             table, name, _, measured, bounds, _, verdict, _ = old.cells
             changed[str(table)].append((f"{name}: {measured} {bounds}, {verdict}", verdict != new.cells[-2]))

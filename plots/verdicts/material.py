@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
@@ -21,9 +21,8 @@ from plots.records import RecordSet, load_records
 from plots.records.lazy_record import read_lazily
 from plots.render.text import literal
 from plots.studies import StoredStudy, claims_of, own_function
-from plots.studies.ppo.claims import not_measured
-from plots.verdicts import Kind, Verdict, emulated, not_judged
-from plots.verdicts.evidence import Judged
+from plots.verdicts import Kind, Verdict, emulated, not_judged, not_run
+from plots.verdicts.evidence import Judged, conclude
 
 _STRICTER = "our threshold missed"
 
@@ -100,6 +99,13 @@ def _marked(claim: Judged, experiment: Experiment) -> Judged:
 def judge_study(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
     claims = claims_of(study, documents, records.as_measured(study.name))
     return [_marked(fair_verdict(claim, study.experiment(claim.id)), study.experiment(claim.id)) for claim in claims]
+
+
+def not_measured(experiments: dict[str, Experiment], documents: Documents, judged: Iterable[Judged]) -> list[Judged]:
+    """The claims that nothing here can be run for, each with why."""
+    left = (documents.claims.keys() & experiments.keys()) - {claim.id for claim in judged}
+    unmeasured = [experiments[name] for name in sorted(left)]
+    return [conclude(experiment, documents, not_run(experiment.parameters["why"]), []) for experiment in unmeasured]
 
 
 def _studies(records: RecordSet) -> list[Study]:

@@ -123,3 +123,11 @@ def test_steps_that_one_seed_could_have_given_are_not_comparable() -> None:
     row = {"cell": "learning.x", "document": ["parallel PPO", 4]}
     seeds = learning(*(run([-900.0] * late + [-199.0]) for late in [10, *[15] * 29]))
     assert judge_row(load_experiments()["D4.convergence"], load_documents(), seeds, row)[0].kind.value == "not comparable"
+
+
+@pytest.mark.parametrize(("quickest", "verdict"), [(11, "not comparable"), (12, "not reached")])
+def test_steps_between_two_evaluations_of_the_quickest_seed_are_not_comparable(quickest: int, verdict: str) -> None:
+    """The reported 24,200 lie between the evaluations at 22,528 and 24,576 steps."""
+    row = {"cell": "learning.x", "document": ["parallel PPO", 4]}
+    seeds = learning(*(run([-900.0] * late + [-199.0]) for late in [quickest, *[15] * 29]))
+    assert judge_row(load_experiments()["D4.convergence"], load_documents(), seeds, row)[0].kind.value == verdict

@@ -14,7 +14,7 @@ from plots.pages.outline import PLACE, Outline, findings, outlines
 from plots.pages.overview import overview_blocks
 from plots.pages.study import build_page
 from plots.pages.verdict_table import deciding_evidence
-from plots.render.blocks import Answer, Figure, Heading, Listing, MethodNotes, Question, Table, all_blocks
+from plots.render.blocks import Answer, Figure, FilesOnly, Heading, Listing, MethodNotes, Question, Table, all_blocks
 from plots.render.markdown import render_markdown
 from plots.verdicts import Kind, Verdict
 from plots.verdicts.amendments import Amendment
@@ -49,13 +49,14 @@ def test_every_page_has_each_part_at_most_once_and_in_order(pages):
 
 
 def test_only_rows_that_did_not_run_leave_the_page_and_they_stay_in_its_files(material):
-    runs = {cell: own for cell, own in material.records.runs.items() if cell != "wait.mpi-4"}
-    records = replace(material.records, runs=runs, missing=material.records.missing | {"wait.mpi-4": "out of memory"})
+    runs = {cell: own for cell, own in material.records.runs.items() if cell != "wait.mpi-8"}
+    records = replace(material.records, runs=runs, missing=material.records.missing | {"wait.mpi-8": "out of memory"})
     with mock.patch("matplotlib.figure.Figure.savefig"):
         page = build_page(replace(material, records=records), {}, material.study_of("D4.speed"))
     assert render_markdown(page.shown).count("out of memory") == 1
     assert "out of memory" in str(rows_of(page.exported))
-    assert {row for row in rows_of(page.exported) if row.measured} <= set(rows_of(page.shown))
+    of_page = [block for block in page.exported if not isinstance(block, FilesOnly)]
+    assert {row for row in rows_of(of_page) if row.measured} <= set(rows_of(page.shown))
 
 
 def test_an_amendment_is_stated_once_and_keeps_its_files(pages):

@@ -162,7 +162,7 @@ def test_rows_without_records_read_not_run(copied: Path, tmp_path: Path) -> None
     for path in copied.glob("wait.mpi-8.*.json"):
         path.unlink()
     write_report(copied, tmp_path)
-    rows = [line for line in (tmp_path / "studies/ppo.md").read_text(encoding="utf-8").splitlines() if "not run" in line]
+    rows = [line for line in (tmp_path / "studies/ppo.md").read_text(encoding="utf-8").splitlines() if "Not run" in line]
     assert any("no record yet" in row for row in rows)
 
 
@@ -245,12 +245,14 @@ def test_check_finds_every_table_and_names_what_lacks(
 ) -> None:
     shutil.copytree(report.folder, tmp_path, dirs_exist_ok=True)
     assert check_report(["--report", str(tmp_path)]) == 0
-    assert len(missing(tmp_path / "nowhere")) == 2
+    assert sum("has no measured row" not in line for line in missing(tmp_path / "nowhere")) == 2
     page = (tmp_path / "studies/ppo.html").read_text(encoding="utf-8")
-    (tmp_path / "studies/ppo.html").write_text(page.replace('data-table="D4.scaling"', 'data-table="x"'), encoding="utf-8")
+    (tmp_path / "studies/ppo.html").write_text(page.replace('data-table="D4.convergence"', 'data-table="x"'), encoding="utf-8")
+    for path in tmp_path.glob("tables/ppo/D4.scaling*.csv"):
+        path.unlink()
     assert check_report(["--report", str(tmp_path)]) == 1
     errors = capsys.readouterr().err
-    assert "D4.scaling" in errors and "D4.speed" not in errors
+    assert "D4.convergence" in errors and "D4.scaling" in errors and "D4.speed" not in errors
 
 
 @pytest.mark.usefixtures("no_studies", "no_drawing")

@@ -2,66 +2,54 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
+from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Caveat, Heading, Paragraph
-from plots.studies import Stated
-from plots.studies.ppo import bits, learning_figures, settings, timing_figures
-from plots.studies.ppo.audit import audit_blocks
+from plots.render.blocks import Answer, Block, Caveat, Row
+from plots.studies.ppo import audit, bits, learning_figures, programs, settings, side_by_side, timing_figures
+from plots.studies.ppo import communication_tables as communication
+from plots.studies.ppo import convergence_tables as convergence
+from plots.studies.ppo import speed_tables as speed
 from plots.studies.ppo.claims import judge_claims
-from plots.studies.ppo.communication_tables import communication_tables
-from plots.studies.ppo.convergence_tables import convergence_tables
-from plots.studies.ppo.programs import curves_table, programs_table
-from plots.studies.ppo.side_by_side import bounds_table
-from plots.studies.ppo.speed_tables import speed_tables
+from plots.studies.ppo.report_tables import document_tables as document_tables
 from plots.verdicts.evidence import Judged
 
 
-def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
+def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block | None]:
     if not records.calibration:
         return [Caveat("Not run: there is no record yet.")]
-    speed, convergence, scaling, communication = (
-        study.experiment(f"D4.{name}") for name in ("speed", "convergence", "scaling", "communication")
-    )
-    programs = study.experiment("D4.programs")
-    found: list[Block | None] = [
-        Heading(3, "The document's own programs"),
-        stated(programs),
-        programs_table(programs, records, documents),
-        bounds_table(programs, documents, records),
-        curves_table(programs, records),
-        Heading(3, "Training speed"),
-        stated(speed),
-        *speed_tables(speed, documents, records),
-        Paragraph(
-            "`W` is the number of rollout workers. Rank 0 both collects and learns. With central inference, workers "
-            "only step their environments, and rank 0 computes every action. With split gradients, every worker "
-            "learns from its own environments."
-        ),
-        timing_figures.phase_figure(speed, records),
-        Heading(3, "Convergence"),
-        stated(convergence),
-        *convergence_tables(convergence, documents, records),
-        learning_figures.curves_over_steps(convergence, records, documents),
-        learning_figures.curves_over_seconds(convergence, records),
-        Heading(3, "Do all modes learn the same?"),
-        Bullets(tuple(bits.sentence(agreement) for agreement in bits.agreements(records))),
-        Heading(3, "Scaling"),
-        stated(scaling),
-        *speed_tables(scaling, documents, records),
+    experiments = study.by_id
+    answers = {table.heading: table.answer for table in document_tables(experiments, documents, records)}
+    return [
+        Answer((answers["Speedup"], answers["Convergence"], answers["Communication"])),
+        programs.programs_table(experiments["D4.programs"], records, documents),
+        side_by_side.bounds_table(experiments["D4.programs"], documents, records),
+        programs.curves_table(experiments["D4.programs"], records),
+        *speed.speed_tables(experiments["D4.speed"], documents, records),
+        *speed.speed_tables(experiments["D4.scaling"], documents, records),
+        *convergence.convergence_tables(experiments["D4.convergence"], documents, records),
+        *communication.communication_tables(experiments["D4.communication"], documents, records),
         timing_figures.speedup_figure(documents, records),
-        Heading(3, "Communication"),
-        stated(communication),
-        *communication_tables(communication, documents, records),
-        timing_figures.communication_figure(communication, documents, records),
-        *audit_blocks(study.experiment("D4.audit"), documents, records),
-        Heading(3, "Settings that the PPO report leaves open"),
+        timing_figures.phase_figure(experiments["D4.speed"], records),
+        timing_figures.communication_figure(experiments["D4.communication"], documents, records),
+        learning_figures.curves_over_steps(experiments["D4.convergence"], records, documents),
+        learning_figures.curves_over_seconds(experiments["D4.convergence"], records),
+        bits.bits_table(records),
+        *audit.audit_blocks(experiments["D4.audit"], documents, records),
         *settings.settings_blocks(records),
-        Heading(3, "Calibration of the step cost"),
         *settings.calibration_blocks(records),
     ]
-    return [block for block in found if block is not None]
+
+
+def document_figures(experiments: dict[str, Experiment], documents: Documents, records: RecordSet) -> Iterator[Row]:
+    yield from speed.summary_rows(experiments["D4.speed"], documents, records)
+    yield from convergence.summary_rows(experiments["D4.convergence"], documents, records)
+    yield from speed.summary_rows(experiments["D4.scaling"], documents, records)
+    yield from communication.summary_rows(experiments["D4.communication"], documents, records)
+    yield from side_by_side.judged_figures(experiments["D4.programs"], documents, records)
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

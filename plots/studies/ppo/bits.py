@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from plots.records import Record, RecordSet
+from plots.render.blocks import Row, Table
 
 
 @dataclass(frozen=True)
@@ -44,14 +45,18 @@ def agreements(records: RecordSet) -> list[Agreement]:
     return [
         _compare(records, "4 environments, every mode with 4 workers", "bits"),
         _compare(records, "16 environments, native cost, 1 to 16 workers", "as_is"),
-        _compare(records, "16 environments, busy, 1 to 16 workers", "busy"),
-        _compare(records, "16 environments, wait, 1 to 16 workers", "wait"),
+        _compare(records, "16 environments, CPU-bound steps, 1 to 16 workers", "busy"),
+        _compare(records, "16 environments, blocking steps, 1 to 16 workers", "wait"),
     ]
 
 
-def sentence(agreement: Agreement) -> str:
-    if agreement.compared == 0:
-        return f"{agreement.what}: not run"
+def outcome(agreement: Agreement) -> str:
     if agreement.differing:
-        return f"{agreement.what}: **different parameters** in {', '.join(agreement.differing)}"
-    return f"{agreement.what}: {agreement.compared} runs are bitwise identical to the first mode with their seed and length"
+        return f"**different parameters** in {', '.join(agreement.differing)}"
+    return "bitwise identical" if agreement.compared else "not run"
+
+
+def bits_table(records: RecordSet) -> Table:
+    rows = tuple(Row((found.what, str(found.compared), outcome(found)), found.compared > 0) for found in agreements(records))
+    title = "The final parameters of each mode, compared with those of another mode with the same seed"
+    return Table("bits", title, ("setting", "runs", "outcome"), rows, frozenset({1}))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -11,7 +11,7 @@ from typing import Any
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
-from plots.studies.ppo.learning import HELD, Learning, judge_effect
+from plots.studies.ppo.learning import Learning, judge_effect
 from plots.records import RecordSet
 from plots.render.formats import interval, number, percent, whole
 from plots.studies.ppo.programs import mode_name
@@ -33,7 +33,16 @@ def _missing(timing: Timing, cells: list[str]) -> Verdict | None:
     return OVERSUBSCRIBED if any(timing.oversubscribed(cell) for cell in cells) else None
 
 
-def _overall(experiment: Experiment, documents: Documents, by_regime: dict[str, Verdict], evidence: list[Evidence]) -> Judged:
+def _timings(experiment: Experiment, records: RecordSet, cell: str) -> list[Timing]:
+    """Of the regimes that have the cell or may decide."""
+    timings = (Timing(records, regime) for regime in REGIMES)
+    return [timing for timing in timings if timing.exists(cell) or timing.regime in experiment.parameters["decides"]]
+
+
+def _overall(experiment: Experiment, documents: Documents, evidence: list[Evidence]) -> Judged:
+    """The evidence of a regime is the parts of its verdict."""
+    parts = {regime: [row.verdict for row in evidence if row.where == REGIME_NAMES[regime]] for regime in REGIMES}
+    by_regime = {regime: found[0] if len(found) == 1 else by_parts(found) for regime, found in parts.items() if found}
     regime, verdict = decide(by_regime, experiment.parameters["decides"])
     return conclude(experiment, documents, verdict, evidence, REGIME_NAMES.get(regime, ""))
 
@@ -75,51 +84,30 @@ def judge_c1(experiment: Experiment, documents: Documents, records: RecordSet) -
     verdicts, evidence = _against_distributed(experiment, records, parameters["pairs"], faster, _by_either_form)
     counts = parameters["workers"] if isinstance(parameters["workers"], list) else [parameters["workers"]]
     where, verdict = decide(verdicts, [f"{REGIME_NAMES[r]}, {n} workers" for r in parameters["decides"] for n in counts])
-    claim = conclude(experiment, documents, verdict if where else _NO_PAIRS, evidence, where)
-    regime, _, workers = where.partition(", ")
-    for row in evidence:
-        if row.n and row.where == regime and row.what.endswith(workers) and row.verdict.kind is verdict.kind:
-            return replace(claim, note=f"Judged on the {row.what.partition(' / ')[0]} against distributed PPO with {workers}.")
-    return claim
-
-
-def _efficiency_change(timing: Timing, at_8: str, at_16: str) -> Estimate | None:
-    """Efficiency at 16 workers over that at 8; the serial rate cancels."""
-    ratio = timing.estimates.of("ppo.speedup_from_8_to_16", at_16, at_8)
-    return ratio.scaled(timing.workers(at_8) / timing.workers(at_16)) if ratio else None
+    return conclude(experiment, documents, verdict if where else _NO_PAIRS, evidence, where)
 
 
 def judge_c2(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
-    parameters = experiment.parameters
-    by_regime: dict[str, Verdict] = {}
-    evidence = []
-    for timing in (Timing(records, regime) for regime in REGIMES):
-        at_8, at_16, serial = parameters["at_8"], parameters["at_16"], parameters["serial"]
-        if not timing.exists(at_8) and timing.regime not in parameters["decides"]:
+    parameters, evidence = experiment.parameters, []
+    at_8, at_16, serial = parameters["at_8"], parameters["at_16"], parameters["serial"]
+    line = parameters["speedup_at_8"] * (1 - parameters["tolerance"])
+    for timing in _timings(experiment, records, at_8):
+        where, missing = REGIME_NAMES[timing.regime], _missing(timing, [at_8, at_16, serial])
+        speedup, ratio = timing.speedup(at_8), timing.estimates.of("ppo.speedup_from_8_to_16", at_16, at_8)
+        if speedup is None or ratio is None:
+            evidence.append(no_evidence(where, "speedup at 8 and 16 workers", missing or _NO_PAIRS))
             continue
-        speedup, change = timing.speedup(at_8), _efficiency_change(timing, at_8, at_16)
-        missing = _missing(timing, [at_8, at_16, serial])
-        if speedup is None or change is None:
-            by_regime[timing.regime] = missing or not_run("no launches to compare")
-            evidence.append(no_evidence(REGIME_NAMES[timing.regime], "speedup at 8 and 16 workers", by_regime[timing.regime]))
-            continue
-        line = parameters["speedup_at_8"] * (1 - parameters["tolerance"])
+        # In the efficiency at 16 workers over that at 8, the serial rate cancels.
+        change = ratio.scaled(timing.workers(at_8) / timing.workers(at_16))
         unreachable = out_of_reach(timing, at_8, serial, line) if parameters["must_be_reachable"] else None
         parts = [missing or unreachable or judge_above(speedup, line), missing or judge_below(change, 1.0)]
-        where = REGIME_NAMES[timing.regime]
         evidence.append(evidence_of(where, f"speedup of 8 {mode_name(at_8)} (threshold {number(line, 2)})", speedup, parts[0]))
         evidence.append(evidence_of(where, f"efficiency of 16 / of 8 {mode_name(at_8)} (threshold 1)", change, parts[1]))
-        by_regime[timing.regime] = by_parts(parts)
-    claim = _overall(experiment, documents, by_regime, evidence)
+    claim = _overall(experiment, documents, evidence)
     if claim.verdict.kind is not Kind.NOT_COMPARABLE:
         return claim
     growth = [row for row in evidence if row.where == claim.decided_by][-1]
     return replace(claim, note=f"The sub-linear growth alone is {growth.verdict.kind.value}.")
-
-
-def _reached(learning: Learning, cell: str, threshold: float) -> str:
-    crossing = learning.crossing(cell, threshold, HELD)
-    return f"{crossing.reached}/{crossing.steps.n}"
 
 
 def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
@@ -144,7 +132,7 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
         if cell == parameters["decides"] and parts[0].kind is Kind.REFUTED:
             note = f"A mean saving of the reported {whole(parameters['reported_saving'])} steps is excluded."
         bounds = interval(steps, 1)
-        reached = " and ".join(_reached(learning, name, threshold) for name in (cell, single))
+        reached = " and ".join(learning.held_cell(name, threshold) for name in (cell, single))
         evidence.append(
             Evidence(where, f"steps to -200, difference ({reached} held it)", whole(steps.value), bounds, steps.n, parts[0])
         )
@@ -158,25 +146,21 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
 def judge_c4(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
     cells = experiment.parameters["cells"]
     few, many = cells[0], cells[-1]
-    by_regime: dict[str, Verdict] = {}
     evidence = []
-    for timing in (Timing(records, regime) for regime in REGIMES):
-        if not timing.exists(many) and timing.regime not in experiment.parameters["decides"]:
-            continue
+    for timing in _timings(experiment, records, many):
         where, missing = REGIME_NAMES[timing.regime], _missing(timing, [few, many])
         slope = None
         if timing.exists(few) and timing.exists(many):
             doublings = math.log2(timing.workers(many) / timing.workers(few))
             slope = timing.estimates.of("ppo.share_growth", many, few, doublings=doublings)
         if slope is None:
-            by_regime[timing.regime] = missing or _NO_PAIRS
-            evidence.append(no_evidence(where, "slope of the share", by_regime[timing.regime]))
+            evidence.append(no_evidence(where, "slope of the share", missing or _NO_PAIRS))
             continue
-        verdict = by_regime[timing.regime] = missing or judge_above(slope, 0.0)
+        verdict = missing or judge_above(slope, 0.0)
         shares = {cell: timing.estimates.of("ppo.transfer_share", cell) for cell in cells}
         listed = ", ".join(f"{percent(share.value)} with {timing.workers(cell)}" for cell, share in shares.items() if share)
         evidence.append(share_evidence(where, f"share of {listed} {mode_name(many)}; slope a doubling", slope, verdict))
-    claim = _overall(experiment, documents, by_regime, evidence)
+    claim = _overall(experiment, documents, evidence)
     if claim.verdict.kind is Kind.CONFIRMED and claim.decided_by == REGIME_NAMES["wait"]:
         if Timing(records, "wait").workers(many) > records.usable_cores:
             return replace(claim, note="The workers share cores, which favours the claim.")
@@ -186,27 +170,23 @@ def judge_c4(experiment: Experiment, documents: Documents, records: RecordSet) -
 def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
     parameters = experiment.parameters
     cell, serial = parameters["cell"], parameters["serial"]
-    by_regime: dict[str, Verdict] = {}
     evidence = []
-    for timing in (Timing(records, regime) for regime in REGIMES):
-        if not timing.exists(cell) and timing.regime not in parameters["decides"]:
-            continue
+    for timing in _timings(experiment, records, cell):
         where, missing = REGIME_NAMES[timing.regime], _missing(timing, [cell, serial])
         workers = timing.workers(cell) if timing.exists(cell) else 0
         loss = timing.estimates.of("ppo.loss_seconds", cell, serial, workers=workers)
         explained = timing.estimates.of("ppo.loss_explained", cell, serial, workers=workers)
         if loss is None or explained is None:
-            by_regime[timing.regime] = missing or _NO_PAIRS
-            evidence.append(no_evidence(where, "loss explained by communication", by_regime[timing.regime]))
+            evidence.append(no_evidence(where, "loss explained by communication", missing or _NO_PAIRS))
             continue
-        verdict = by_regime[timing.regime] = missing or judge_above(explained, parameters["line"])
+        verdict = missing or judge_above(explained, parameters["line"])
         learned = timing.typical(cell, lambda run: round_seconds(run) * learning_share(run)) * (1 - 1 / workers)
         what = (
             f"{workers} {mode_name(cell)}: loss {number(1e3 * loss.value)} ms a round, of it {number(1e3 * learned)} ms learning that "
             "is not divided; part that communication explains"
         )
         evidence.append(share_evidence(where, what, explained, verdict))
-    return _overall(experiment, documents, by_regime, evidence)
+    return _overall(experiment, documents, evidence)
 
 
 def judge_c7(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
@@ -231,12 +211,6 @@ _JUDGES = {
     "D4.c6": judge_c6,
     "D4.c7": judge_c7,
 }
-
-
-def not_measured(experiments: dict[str, Experiment], documents: Documents, judged: Iterable[Judged]) -> list[Judged]:
-    """The claims that nothing here can be run for, each with why."""
-    left = (documents.claims.keys() & experiments.keys()) - {claim.id for claim in judged}
-    return [conclude(experiments[name], documents, not_run(experiments[name].parameters["why"]), []) for name in sorted(left)]
 
 
 def _with_ours(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:

@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.estimates.estimates import as_share_of_time
-from plots.tables.host_column import with_hosts
+from experiments.planning.table import Values
+from plots.estimates.declared import built_in_studies
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, milliseconds, number, percent, percent_interval, size, whole
-from plots.studies.ppo.timing import ALL_PURPOSES, POLICY_PURPOSES, Timing, per_round, share
-from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, not_run
+from plots.render.formats import NOTHING, milliseconds, number, percent, size, whole
+from plots.studies.ppo.subjects import summary_row
+from plots.studies.ppo.timing import ALL_PURPOSES, POLICY_PURPOSES, Timing, per_round, shown_regime
+from plots.tables.declared import filled_table
+from plots.tables.estimate_cells import estimate_cells, share_cells
+from plots.tables.host_column import with_hosts
+from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, decide, not_run
+from plots.verdicts.rules import Rules
 from prl.statistics import Estimate
 
 # The document's rows and the purposes that they are measured as.
@@ -19,8 +26,6 @@ _ROWS = {
     "trajectory transfer": ("trajectories",),
 }
 TOTAL = "together"
-# What learning moves, wherever it is done.
-_LEARNING_PURPOSES = (*POLICY_PURPOSES, "gradients")
 
 
 def transfer(timing: Timing, cell: str, purposes: tuple[str, ...], as_share: bool) -> Estimate | None:
@@ -49,27 +54,27 @@ def judge_share(experiment: Experiment, timing: Timing, purposes: tuple[str, ...
     return Verdict(Kind.NOT_COMPARABLE, experiment.parameters["not_comparable"])
 
 
-def _judged_row(experiment: Experiment, timing: Timing, row: tuple[str, tuple[str, ...], float, float]) -> Row:
-    name, purposes, document_ms, document_share = row
-    cell = experiment.parameters["judged_cell"]
-    verdict = judge_share(experiment, timing, purposes, document_share)
-    known = (REGIME_NAMES[timing.regime], name, number(document_ms, 4), percent(document_share, 3))
-    part = transfer(timing, cell, purposes, as_share=True)
-    spent = transfer(timing, cell, purposes, as_share=False)
-    if part is None or spent is None:
-        return Row((*known, NOTHING, NOTHING, NOTHING, "0", verdict), measured=False)
-    measured = (number(spent.value), percent(part.value), percent_interval(part), str(part.n))
-    return Row((*known, *measured, verdict), strong=name == TOTAL)
-
-
 def judged_table(experiment: Experiment, documents: Documents, records: RecordSet) -> Table:
-    timings = [Timing(records, regime) for regime in REGIMES]
-    rows = [_judged_row(experiment, timing, row) for timing in timings for row in document_rows(documents)]
+    cell, rows, hosts = experiment.parameters["judged_cell"], [], []
+    for timing in (Timing(records, regime) for regime in REGIMES):
+        for name, purposes, document_ms, document_share in document_rows(documents):
+            known = (REGIME_NAMES[timing.regime], name, number(document_ms, 4), percent(document_share, 3))
+            spent, part = (transfer(timing, cell, purposes, as_share) for as_share in (False, True))
+            verdict = judge_share(experiment, timing, purposes, document_share)
+            rows.append(Row((*known, estimate_cells(spent)[0], *share_cells(part), verdict), measured=bool(part)))
+            hosts.append(timing.hosts(cell))
     columns = ("regime", "communication", "doc. ms", "doc. share", "ms per round", "share", "95 % interval", "n", "verdict")
     title = f"{documents.tables[experiment.id]['title']}: MPI with 4 workers against the document"
-    table = Table(experiment.id, title, columns, tuple(rows), frozenset(range(2, 8)))
-    cell = experiment.parameters["judged_cell"]
-    return with_hosts(table, [timing.hosts(cell) for timing in timings for _ in document_rows(documents)], 2)
+    return with_hosts(Table(experiment.id, title, columns, tuple(rows), frozenset(range(2, 8))), hosts, 2)
+
+
+def summary_rows(experiment: Experiment, documents: Documents, records: RecordSet) -> Iterator[Row]:
+    for name, purposes, _, figure in document_rows(documents):
+        verdicts = {regime: judge_share(experiment, Timing(records, regime), purposes, figure) for regime in REGIMES}
+        regime, verdict = decide(verdicts, experiment.parameters["decides"])
+        part = transfer(Timing(records, regime), experiment.parameters["judged_cell"], purposes, as_share=True)
+        what = f"share of the round, {name}, W = 4"
+        yield summary_row(experiment.id, what, percent(figure, 3), share_cells(part), verdict, REGIME_NAMES[regime])
 
 
 def _detail_row(timing: Timing, label: str, cell: str) -> Row:
@@ -80,18 +85,10 @@ def _detail_row(timing: Timing, label: str, cell: str) -> Row:
     def mean_of(purposes: tuple[str, ...], key: str) -> float:
         return timing.typical(cell, lambda record: sum(per_round(record, purpose, key) for purpose in purposes))
 
-    together = as_share_of_time(timing.estimate(cell, lambda record: share(record, _LEARNING_PURPOSES)))
-    cells = (
-        milliseconds(mean_of(("weights",), "transfer_seconds")),
-        milliseconds(mean_of(("trajectories",), "transfer_seconds")),
-        milliseconds(mean_of(("gradients",), "transfer_seconds")),
-        percent(together.value),
-        percent_interval(together),
-        milliseconds(mean_of(ALL_PURPOSES, "waiting_seconds")),
-        size(mean_of(ALL_PURPOSES, "bytes")),
-        whole(mean_of(ALL_PURPOSES, "messages")),
-        str(together.n),
-    )
+    *together, launches = share_cells(timing.estimates.of("ppo.exchange_share", cell))
+    cells = [milliseconds(mean_of((purpose,), "transfer_seconds")) for purpose in (*POLICY_PURPOSES, "gradients")]
+    cells += [*together, milliseconds(mean_of(ALL_PURPOSES, "waiting_seconds"))]
+    cells += [size(mean_of(ALL_PURPOSES, "bytes")), whole(mean_of(ALL_PURPOSES, "messages")), launches]
     return Row((label, f"{workers} (o)" if timing.oversubscribed(cell) else workers, *cells))
 
 
@@ -110,3 +107,29 @@ def detail_table(experiment: Experiment, records: RecordSet, regime: str) -> Tab
 def communication_tables(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Table]:
     details = [detail_table(experiment, records, regime) for regime in REGIMES]
     return [judged_table(experiment, documents, records), *details]
+
+
+def judged_workers(parameters: Values, records: RecordSet) -> int:
+    """The number of workers at which the document's communication is judged."""
+    counts = parameters["communication_workers"]
+    return int(next((count for count in counts if count <= records.usable_cores), counts[0]))
+
+
+def transport_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
+    """With the most ranks that have a core each, and with as many as the document's figures imply."""
+    records = rules.records
+    cores = (records.cell("as_is.mpi-8") or {}).get("cores_of_hosts") or records.usable_cores
+    native, judged = max((ranks for ranks in (4, 8) if ranks <= cores), default=2), judged_workers(parameters, records)
+    for regime, ranks in dict.fromkeys([("as_is", native), (shown_regime(records, judged), judged)]):
+        timing = Timing(records, regime)
+        hosts = timing.hosts(f"mpi-{ranks}")
+        of_mpi = f"across {hosts} hosts" if hosts > 1 else "in shared memory"
+        for cell, transport in ((f"mpi-{ranks}", of_mpi), (f"link-{ranks}", "over 1 Gb/s")):
+            steps = "native cost" if regime == "as_is" else "emulated"
+            if timing.launches(cell) and timing.oversubscribed(cell):
+                steps += ", oversubscribed"
+            yield {"cell": f"{regime}.{cell}", "steps": steps, "transport": transport, "ranks": ranks}
+
+
+def transports_table(records: RecordSet) -> Table:
+    return filled_table(next(view for view in built_in_studies()["ppo"].views if view.id == "transports"), records)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
@@ -10,12 +11,14 @@ import numpy as np
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.studies.ppo.learning import HELD, Crossing, Learning
+from plots.studies.ppo.learning import HELD, Crossing, Learning, evaluations
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, censored, censored_interval, interval, number, seconds, whole
+from plots.render.formats import NOTHING, number, seconds, whole
 from plots.studies.ppo.settings import network_of
+from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import Timing, rate, round_seconds
+from plots.tables.estimate_cells import estimate_cells, figures_table
 from plots.verdicts import NO_FIGURE, Kind, Verdict, judge_figure, not_run
 
 WITHIN_SEEDS = Verdict(Kind.NOT_COMPARABLE, "within the range of our seeds")
@@ -50,7 +53,9 @@ def judge_row(experiment: Experiment, documents: Documents, learning: Learning, 
     of_steps = judge_figure(crossing.steps, steps, tolerance, higher_is_better=False)
     of_final = judge_figure(learning.final_return(row["cell"]), final, tolerance)
     fewest, most = learning.steps_range(row["cell"], experiment.parameters["threshold_return"])
-    if fewest <= steps <= most:
+    # The quickest seed crossed at some time after the evaluation before the one that showed it.
+    before = max((at for at, _ in evaluations(learning.seeds(row["cell"])[0]) if at < fewest), default=0)
+    if fewest <= steps <= most or (before < steps < fewest < math.inf and of_steps.kind is not Kind.MATCHED):
         of_steps = WITHIN_SEEDS
     if row.get("deviates"):
         of_steps = of_final = Verdict(Kind.NOT_COMPARABLE)
@@ -86,6 +91,11 @@ def _together(verdicts: tuple[Verdict, ...]) -> Verdict:
     return Verdict(Kind.MIXED, words="; ".join(verdict.short() for verdict in verdicts))
 
 
+def _listed(figures: list[str]) -> str:
+    """A single figure stays a number for the CSV file."""
+    return figures[0] if len(figures) == 1 else "; ".join(figures)
+
+
 def distinct_runs(experiment: Experiment, documents: Documents, learning: Learning) -> list[Runs]:
     by_cell: dict[str, list[dict[str, Any]]] = {}
     for row in measured_rows(experiment, learning.records):
@@ -98,37 +108,31 @@ def distinct_runs(experiment: Experiment, documents: Documents, learning: Learni
         steps, finals = zip(*(_figures(documents, row) for row in rows), strict=True)
         judged = zip(*(judge_row(experiment, documents, learning, row) for row in rows), strict=True)
         of_steps, of_final = map(_together, judged)
-        theirs = ("; ".join(map(whole, steps)), "; ".join(number(final, 4) for final in finals))
+        theirs = (_listed(list(map(whole, steps))), _listed([number(final, 4) for final in finals]))
         found.append(Runs(label, cell, *theirs, (of_steps, of_final), rows[0]))
     return found
 
 
-def _steps_row(experiment: Experiment, learning: Learning, runs: Runs) -> Row:
-    if not learning.seeds(runs.cell):
-        return Row((runs.label, runs.steps, NOTHING, NOTHING, NOTHING, NOTHING, runs.verdicts[0]), measured=False)
-    crossing = learning.crossing(runs.cell, experiment.parameters["threshold_return"], HELD)
-    cells = (
-        censored(crossing.steps.value, crossing.budget),
-        censored_interval(crossing.steps, crossing.budget),
-        f"{crossing.reached}/{crossing.steps.n}",
-        censored(learning.crossing(runs.cell, experiment.parameters["threshold_return"], 1).steps.value, crossing.budget),
-    )
-    return Row((runs.label, runs.steps, *cells, runs.verdicts[0]), strong="document" in runs.first)
+def _final_cells(learning: Learning, cell: str) -> tuple[str, str, str]:
+    return estimate_cells(learning.estimates.of("ppo.final_return", cell), 4)
 
 
-def _final_row(learning: Learning, runs: Runs) -> Row:
-    if not learning.seeds(runs.cell):
-        return Row((runs.label, runs.final, NOTHING, NOTHING, "0", NOTHING, runs.verdicts[1]), measured=False)
-    final = learning.final_return(runs.cell)
-    cells = (number(final.value, 4), interval(final, 4), str(final.n), whole(learning.final_episodes(runs.cell)))
-    return Row((runs.label, runs.final, *cells, runs.verdicts[1]), strong="document" in runs.first)
+def summary_rows(experiment: Experiment, documents: Documents, records: RecordSet) -> Iterator[Row]:
+    learning = Learning(records)
+    for row in measured_rows(experiment, records):
+        if "document" in row and not row.get("deviates"):
+            steps, final = _figures(documents, row)
+            of_steps, of_final = judge_row(experiment, documents, learning, row)
+            held = learning.steps_cells(row["cell"], experiment.parameters["threshold_return"], HELD)
+            yield summary_row(experiment.id, f"steps to -200, {row['label']}", whole(steps), held, of_steps, "seeds")
+            end = _final_cells(learning, row["cell"])
+            yield summary_row(experiment.id, f"final return, {row['label']}", number(final, 4), end, of_final, "seeds")
 
 
 def composed_seconds(crossing: Crossing, steps_per_second: float) -> str:
     """Median seconds to the threshold: steps of the curve by the measured rate of the mode."""
-    limit = crossing.budget / steps_per_second
     if math.isinf(crossing.steps.value):
-        return f"> {seconds(limit)}"
+        return f"> {seconds(crossing.budget / steps_per_second)}"
     return seconds(crossing.steps.value / steps_per_second)
 
 
@@ -153,54 +157,37 @@ def _composed_row(experiment: Experiment, records: RecordSet, row: dict[str, Any
 def direct_table(records: RecordSet) -> Table | None:
     """Seconds of whole trainings that paid the step cost, against the composed ones. None where none were run."""
     rows = []
+    timing = Timing(records, "wait")
     for name, launches in records.runs.items():
-        if not name.startswith("direct."):
-            continue
-        timing, cell = Timing(records, "wait"), name.removeprefix("direct.")
-        if not timing.launches(cell):
+        cell = name.removeprefix("direct.")
+        if cell == name or not timing.launches(cell):
             continue
         direct = float(np.mean([round_seconds(record) * len(record["seconds"]["rounds"]) for record in launches.values()]))
         steps = float(np.mean([record["counts"]["environment_steps"] for record in launches.values()]))
         composed = steps / timing.typical(cell, rate)
-        rows.append(
-            Row((cell, whole(steps), seconds(composed), seconds(direct), number(direct / composed), str(len(launches))))
-        )
+        rows.append(Row((cell, whole(steps), seconds(composed), seconds(direct), number(direct / composed), str(len(launches)))))
     columns = ("configuration", "steps", "composed", "measured directly", "ratio", "n")
-    title = "Composed seconds checked directly, wait"
-    return Table("D4.convergence", title, columns, tuple(rows), frozenset(range(1, 6))) if rows else None
+    title = "Projected seconds beside those of whole trainings with blocking steps"
+    return figures_table("D4.convergence", title, columns, rows) if rows else None
 
 
 def convergence_tables(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Table]:
-    learning = Learning(records)
-    definitions = measured_rows(experiment, records)
-    threshold = number(experiment.parameters["threshold_return"])
-    title = documents.tables[experiment.id]["title"]
-    distinct = distinct_runs(experiment, documents, learning)
-    steps = tuple(_steps_row(experiment, learning, runs) for runs in distinct)
-    final = tuple(_final_row(learning, runs) for runs in distinct)
-    composed = tuple(_composed_row(experiment, records, row) for row in definitions if "rounds" in row)
-    tables = [
-        Table(
-            experiment.id,
-            f"{title}: steps until {threshold} is held, median over seeds",
-            ("configuration", "doc. steps", "steps", "95 % interval", "held", "first touch", "verdict"),
-            steps,
-            frozenset(range(1, 6)),
-        ),
-        Table(
-            experiment.id,
-            f"{title}: mean return of the final policy, interquartile mean over seeds",
-            ("configuration", "doc. return", "return", "95 % interval", "n", "episodes", "verdict"),
-            final,
-            frozenset(range(1, 6)),
-        ),
-        Table(
-            experiment.id,
-            f"Seconds to {threshold}, composed of the median steps and the measured steps/s",
-            ("configuration", "held", *(f"{REGIME_NAMES[regime]} (composed)" for regime in REGIMES)),
-            composed,
-            frozenset(range(1, 2 + len(REGIMES))),
-        ),
+    learning, target = Learning(records), experiment.parameters["threshold_return"]
+    steps, final = [], []
+    for runs in distinct_runs(experiment, documents, learning):
+        ran = bool(learning.seeds(runs.cell))
+        held = (*learning.steps_cells(runs.cell, target, HELD)[:2], learning.held_cell(runs.cell, target))
+        first_touch = learning.steps_cells(runs.cell, target, 1)[0]
+        steps.append(Row((runs.label, runs.steps, *held, first_touch, runs.verdicts[0]), ran))
+        episodes = whole(learning.final_episodes(runs.cell)) if ran else NOTHING
+        final.append(Row((runs.label, runs.final, *_final_cells(learning, runs.cell), episodes, runs.verdicts[1]), ran))
+    composed = [_composed_row(experiment, records, row) for row in measured_rows(experiment, records) if "rounds" in row]
+    of_steps = ("configuration", "doc. steps", "steps", "95 % interval", "held", "first touch", "verdict")
+    of_final = ("configuration", "doc. return", "return", "95 % interval", "n", "episodes", "verdict")
+    of_seconds = ("configuration", "held", *(f"{REGIME_NAMES[regime]} (composed)" for regime in REGIMES))
+    return [
+        figures_table(experiment.id, f"Steps until {target:g} is held, median over seeds", of_steps, steps),
+        figures_table(experiment.id, "Final return, interquartile mean over seeds", of_final, final),
+        figures_table(experiment.id, f"Seconds to {target:g}, projected from median steps and steps/s", of_seconds, composed),
+        *filter(None, [direct_table(records)]),
     ]
-    direct = direct_table(records)
-    return [*tables, direct] if direct else tables

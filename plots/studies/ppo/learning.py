@@ -9,10 +9,12 @@ import numpy as np
 
 from plots.estimates.estimates import Estimates
 from plots.records import Record, RecordSet
+from plots.render.formats import NOTHING, censored, censored_interval
+from plots.tables.estimate_cells import NO_ESTIMATE
 from plots.verdicts import judge_effect as judge_effect
 from plots.verdicts.rules import Curve, steps_to
 from prl.records import held_from as held_from
-from prl.statistics import Estimate, bootstrap, interquartile_mean
+from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean
 
 HELD = 0
 
@@ -34,6 +36,14 @@ def evaluations(record: Record) -> list[tuple[int, float]]:
 
 def budget(record: Record) -> int:
     return int(record["counts"]["environment_steps"])
+
+
+def curve_over_seeds(runs: list[dict[int, float]], statistic: Statistic) -> Curve:
+    """At the steps for which all runs have a return."""
+    steps = sorted(set.intersection(*map(set, runs)))
+    points = [bootstrap([[run[at] for run in runs]], statistic) for at in steps]
+    value, low, high = (np.array([getattr(point, name) for point in points]) for name in ("value", "low", "high"))
+    return Curve(np.array(steps, float), value, low, high)
 
 
 class Learning:
@@ -62,11 +72,18 @@ class Learning:
         median_steps = self.estimates.of("ppo.steps_to_target", cell, target=threshold, **arguments)
         if median_steps is None:
             raise ValueError(f"{cell} has no runs")
-        return Crossing(
-            steps=median_steps,
-            reached=sum(math.isfinite(value) for value in steps),
-            budget=min(budget(record) for record in runs),
-        )
+        return Crossing(median_steps, sum(map(math.isfinite, steps)), min(map(budget, runs)))
+
+    def steps_cells(self, cell: str, threshold: float, in_a_row: int) -> tuple[str, str, str]:
+        """The median steps of crossing(), their interval and the number of seeds."""
+        if not self.seeds(cell):
+            return NO_ESTIMATE
+        found = self.crossing(cell, threshold, in_a_row)
+        return censored(found.steps.value, found.budget), censored_interval(found.steps, found.budget), str(found.steps.n)
+
+    def held_cell(self, cell: str, threshold: float) -> str:
+        """How many seeds held the threshold, and of how many."""
+        return f"{self.crossing(cell, threshold, HELD).reached}/{len(self.seeds(cell))}" if self.seeds(cell) else NOTHING
 
     def steps_range(self, cell: str, threshold: float) -> tuple[float, float]:
         """The steps until the threshold is held, of the quickest seed and of the slowest."""
@@ -91,13 +108,4 @@ class Learning:
     def curve(self, cell: str) -> Curve | None:
         """At the evaluations that all seeds have."""
         runs = [dict(evaluations(record)) for record in self.seeds(cell)]
-        if not runs:
-            return None
-        steps = sorted(set.intersection(*(set(run) for run in runs)))
-        points = [bootstrap([[run[at] for run in runs]], interquartile_mean) for at in steps]
-        return Curve(
-            steps=np.array(steps, float),
-            value=np.array([point.value for point in points]),
-            low=np.array([point.low for point in points]),
-            high=np.array([point.high for point in points]),
-        )
+        return curve_over_seeds(runs, interquartile_mean) if runs else None

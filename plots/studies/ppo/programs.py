@@ -6,15 +6,13 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents, load_documents
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, censored, censored_interval, inline, with_interval
+from plots.render.formats import NOTHING, inline, with_interval
 from plots.studies.ppo.learning import HELD, Learning
 from plots.studies.ppo.side_by_side import speedups
-from plots.studies.ppo.speed_tables import amdahl_bound
+from plots.studies.ppo.speed_tables import amdahl_remark
 from plots.studies.ppo.subjects import Subject, subject_table
 from plots.studies.ppo.timing import Timing
 from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, not_judged
-from plots.verdicts.rules import mean_over_run
-from prl.statistics import bootstrap, mean
 
 _MODES = {"torch-single": "single process", "torch-parallel": "vector processes", "torch-ray": "Ray actors"}
 _MODES |= {"torch-ray-vector": "RayVecEnv", "torch-ray-put": "Ray actors, `ray.put`", "torch-loop": "in-process VecEnv"}
@@ -42,10 +40,11 @@ def programs_table(experiment: Experiment, records: RecordSet, documents: Docume
         elif timing.oversubscribed(cell):
             verdict = OVERSUBSCRIBED
         else:
-            bound, beaten = amdahl_bound(timing, cell, single)
-            verdict = not_judged(f"{'beats its ' * beaten}Amdahl bound {bound}")
+            verdict = not_judged(amdahl_remark(timing, cell, single))
         subjects.append(Subject(label, name, f"{regime}.{single}", verdicts.get(name, verdict)))
-    return subject_table(experiment.id, "The document's design in PyTorch", records, subjects)
+    return subject_table(
+        experiment.id, "The report's programs in PyTorch, and the phases of a round", records, subjects
+    )
 
 
 def curves_table(experiment: Experiment, records: RecordSet) -> Table | None:
@@ -53,12 +52,11 @@ def curves_table(experiment: Experiment, records: RecordSet) -> Table | None:
     learning, cells = Learning(records), experiment.parameters["curves"]
     if not all(learning.seeds(cell) for cell in cells.values()):
         return None
-    areas, rows = [[mean_over_run(run) for run in learning.seeds(cell)] for cell in cells.values()], []
-    for (label, cell), area in zip(cells.items(), areas, strict=True):
-        held = learning.crossing(cell, experiment.parameters["threshold_return"], HELD)
-        steps = inline(censored(held.steps.value, held.budget), censored_interval(held.steps, held.budget))
-        returns = (bootstrap([area], mean), learning.final_return(cell))
-        rows.append(Row((label, *map(with_interval, returns), steps, f"{held.reached}/{held.steps.n}")))
+    target, rows = experiment.parameters["threshold_return"], []
+    for label, cell in cells.items():
+        returns = (learning.estimates.of("ppo.mean_over_run", cell), learning.final_return(cell))
+        steps = inline(*learning.steps_cells(cell, target, HELD)[:2])
+        rows.append(Row((label, *map(with_interval, returns), steps, learning.held_cell(cell, target))))
     difference = learning.estimates.of("ppo.curves_difference", *cells.values())
     rows.append(Row(("difference", with_interval(difference), *[NOTHING] * 3)))
     columns = ("program", "mean return over the run", "final return", "steps until held", "held")

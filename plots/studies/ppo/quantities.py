@@ -37,6 +37,11 @@ def waiting_share(record: Record) -> float:
     return waiting_seconds(record) / round_seconds(record)
 
 
+def exchange_share(record: Record) -> float:
+    """Of a round, for all that learning moves, wherever it is done."""
+    return share(record, (*POLICY_PURPOSES, "gradients"))
+
+
 def share_growth(many: Record, few: Record, doublings: int) -> float:
     """Of the transfers' share of a round, for each doubling of the workers."""
     return (share(many, POLICY_PURPOSES) - share(few, POLICY_PURPOSES)) / doublings

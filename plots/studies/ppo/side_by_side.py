@@ -10,14 +10,15 @@ from dataclasses import dataclass
 
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
-from experiments.planning.quick import is_quick
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, interval, number, percent, percent_interval, with_interval
-from plots.studies.ppo.communication_tables import TOTAL, document_rows, transfer
-from plots.studies.ppo.speed_tables import amdahl_bound, amdahl_limit
+from plots.render.cells import Format, number_cell
+from plots.render.formats import number, percent
+from plots.studies.ppo.communication_tables import TOTAL, document_rows, judged_workers, transfer
+from plots.studies.ppo.speed_tables import amdahl_limit, amdahl_remark
 from plots.studies.ppo.subjects import summary_row
-from plots.studies.ppo.timing import Timing
+from plots.studies.ppo.timing import Timing, shown_regime
+from plots.tables.estimate_cells import estimate_cells, inline_cell, share_cells
 from plots.verdicts import Kind, Verdict, emulated, judge_figure, not_run
 from prl.statistics import Estimate
 
@@ -41,17 +42,12 @@ class Comparison:
 
 # Of the records of the first two releases.
 WITHOUT_DESIGN = Verdict(Kind.NOT_COMPARABLE, "MPI replaces Ray")
-OTHER_ROUND = Verdict(Kind.NOT_COMPARABLE, "only the share differs, not the time")
+OTHER_ROUND = Verdict(Kind.NOT_COMPARABLE, "Ray's round has another length")
 
 
 def has_design(records: RecordSet) -> bool:
     """Whether the release that made the records could run the document's own programs."""
     return any(".torch-" in name for name in records.plan["cells"])
-
-
-def shown_regime(records: RecordSet, workers: int) -> str:
-    """Native cost where every worker has a core. The quick profile has only emulated steps."""
-    return "as_is" if workers <= records.usable_cores and not is_quick(records.plan) else "wait"
 
 
 def out_of_reach(timing: Timing, cell: str, baseline: str, needed: float) -> Verdict | None:
@@ -73,9 +69,7 @@ def _judge_speedup(experiment: Experiment, timing: Timing, cell: str, figure: fl
         return verdict
     if timing.regime == "as_is":
         return judge_figure(speedup, figure, tolerance)
-    bound, beaten = amdahl_bound(timing, cell, single)
-    reason = f"emulated, with an Amdahl bound of {bound}"
-    return Verdict(Kind.NOT_COMPARABLE, f"{reason} (beaten)" if beaten else reason)
+    return Verdict(Kind.NOT_COMPARABLE, f"emulated, {amdahl_remark(timing, cell, single)}")
 
 
 def speedups(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Comparison]:
@@ -88,18 +82,14 @@ def speedups(experiment: Experiment, documents: Documents, records: RecordSet) -
             timing = Timing(records, "wait")
         verdict = _judge_speedup(experiment, timing, cell, figure) if has_design(records) else WITHOUT_DESIGN
         design, ours, link = (timing.speedup(row.get(side, "")) for side in ("design", "ours", "link"))
-        found.append(
-            Comparison(
-                row["table"], row["label"], workers, timing.regime, figure, design, ours, link, verdict, cell=cell
-            )
-        )
+        reported = (row["table"], row["label"], workers, timing.regime, figure)
+        found.append(Comparison(*reported, design, ours, link, verdict, cell=cell))
     return found
 
 
 def transfers(experiment: Experiment, documents: Documents, records: RecordSet, as_share: bool) -> list[Comparison]:
     """Milliseconds or shares of a round: the document's two rows, then their sum."""
-    counts, tolerance = experiment.parameters["communication_workers"], experiment.parameters["tolerance"]
-    workers = next((count for count in counts if count <= records.usable_cores), counts[0])
+    workers, tolerance = judged_workers(experiment.parameters, records), experiment.parameters["tolerance"]
     timing, found = Timing(records, shown_regime(records, workers)), []
     cell = f"torch-ray-{workers}"
     for name, purposes, milliseconds, share in document_rows(documents):
@@ -121,9 +111,8 @@ def transfers(experiment: Experiment, documents: Documents, records: RecordSet, 
             if verdict.kind in (Kind.EXCEEDED, Kind.NOT_REACHED) and in_reported_round.kind is not verdict.kind:
                 verdict = OTHER_ROUND
             verdict = verdict if timing.regime == "as_is" else emulated(verdict)
-        found.append(
-            Comparison("D4.communication", name, workers, timing.regime, figure, design, ours, link, verdict, put, cell)
-        )
+        reported = ("D4.communication", name, workers, timing.regime, figure)
+        found.append(Comparison(*reported, design, ours, link, verdict, put, cell))
     return found
 
 
@@ -132,61 +121,36 @@ def is_projected(comparison: Comparison) -> bool:
     return comparison.table == "D4.communication" and comparison.label != TOTAL
 
 
+def _bounds_row(label: str, reported: str, figure: Comparison) -> Row:
+    sides = map(inline_cell, (figure.design, figure.ours, figure.link))
+    return Row((label, REGIME_NAMES[figure.regime], reported, *sides, figure.verdict), measured=bool(figure.ours))
+
+
 def bounds_table(experiment: Experiment, documents: Documents, records: RecordSet) -> Table:
     """What the first page leaves out: the limits by Amdahl's law, and prl over a slow link."""
-    rows = [
-        Row(
-            (
-                f"speedup, {one.label}, {one.workers} workers",
-                REGIME_NAMES[one.regime],
-                number(one.document, 2),
-                *_sides(one),
-                one.verdict,
-            ),
-            bool(one.ours),
-        )
-        for one in speedups(experiment, documents, records)
-    ]
-    for one in transfers(experiment, documents, records, as_share=False):
-        what = one.label.replace("together", "all communication")
-        label = f"milliseconds, {what}, {one.workers} workers" + ", projected for the link" * is_projected(one)
-        rows.append(
-            Row((label, REGIME_NAMES[one.regime], f"{one.document:.1f}", *_sides(one), one.verdict), bool(one.ours))
-        )
-    columns = (
-        "figure",
-        "steps",
-        "reported",
-        "PyTorch and Ray",
-        "prl",
-        "prl over 1 Gb/s",
-        "verdict, or Amdahl bounds of both",
-    )
-    return Table(
-        "D4.bounds",
-        "The document's figures with bounds and a slow link",
-        columns,
-        tuple(rows),
-        frozenset(range(2, 6)),
-        frozenset(range(3, 6)),
-    )
-
-
-def _sides(one: Comparison) -> list[str]:
-    return [with_interval(side) if side else NOTHING for side in (one.design, one.ours, one.link)]
+    rows = []
+    for gain in speedups(experiment, documents, records):
+        rows.append(_bounds_row(f"speedup, {gain.label}, {gain.workers} workers", number(gain.document, 2), gain))
+    for time in transfers(experiment, documents, records, as_share=False):
+        label = f"milliseconds, {time.label.replace(TOTAL, 'all communication')}, {time.workers} workers"
+        label += ", projected for the link" if is_projected(time) else ""
+        rows.append(_bounds_row(label, number_cell(time.document, Format(decimals=1)), time))
+    sides = ("PyTorch and Ray", "prl", "prl over 1 Gb/s")
+    columns = ("figure", "steps", "reported", *sides, "verdict, or Amdahl bounds of both")
+    title = "The document's figures with bounds and a slow link"
+    return Table("D4.bounds", title, columns, tuple(rows), frozenset(range(2, 6)), frozenset(range(3, 6)))
 
 
 def judged_figures(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Row]:
     """The design's figures, for the table of all figures."""
     rows = []
-    for what, comparisons, show, bounds in (
-        ("speedup", speedups(experiment, documents, records), number, interval),
-        ("milliseconds", transfers(experiment, documents, records, as_share=False), number, interval),
-        ("share of the round", transfers(experiment, documents, records, as_share=True), percent, percent_interval),
+    for what, figures, show, digits, cells in (
+        ("speedup", speedups(experiment, documents, records), number, 2, estimate_cells),
+        ("milliseconds", transfers(experiment, documents, records, as_share=False), number, 4, estimate_cells),
+        ("share of the round", transfers(experiment, documents, records, as_share=True), percent, 3, share_cells),
     ):
-        for one in comparisons:
-            name = f"{what}, the document's design, {one.label}, W = {one.workers}"
-            measured = (show(one.design.value), bounds(one.design), one.design.n) if one.design else None
-            theirs = show(one.document, {"speedup": 2, "milliseconds": 4}.get(what, 3))
-            rows.append(summary_row(one.table, name, theirs, measured, one.verdict, REGIME_NAMES[one.regime]))
+        for figure in figures:
+            name = f"{what}, the document's design, {figure.label}, W = {figure.workers}"
+            reported, regime = show(figure.document, digits), REGIME_NAMES[figure.regime]
+            rows.append(summary_row(figure.table, name, reported, cells(figure.design), figure.verdict, regime))
     return rows

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
@@ -11,9 +12,11 @@ from experiments.criteria.documents import Documents
 from plots.tables.host_column import with_hosts
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, interval, number, whole
+from plots.render.formats import NOTHING, number, whole
 from plots.studies.ppo import amdahl
+from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import Timing
+from plots.tables.estimate_cells import estimate_cells
 from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, beats_bound, decide, not_judged, not_run
 from prl.statistics import Estimate
 
@@ -39,13 +42,6 @@ def regime_title(records: RecordSet, regime: str) -> str:
     return f"CPU-bound steps of {cost}" if regime == "busy" else f"blocking steps of {cost}"
 
 
-def _document_figures(experiment: Experiment, documents: Documents, row: Definition) -> tuple[float, float]:
-    if not row.document:
-        return math.nan, math.nan
-    figures = documents.row(experiment.id, *row.document)
-    return float(figures["fps"]), float(figures["speedup"])
-
-
 def amdahl_limit(timing: Timing, workers: int, baseline: str) -> float:
     """The most that rollout workers can gain on the baseline; not a number without its runs."""
     learning = timing.estimates.of("ppo.learning_share", baseline)
@@ -61,6 +57,12 @@ def amdahl_bound(timing: Timing, cell: str, baseline: str) -> tuple[str, bool]:
     return number(limit), beats_bound(speedup.scaled(1 / limit))
 
 
+def amdahl_remark(timing: Timing, cell: str, baseline: str) -> str:
+    """The limit comes from other launches than the cell's, whose share of learning differs, so it is only a prediction."""
+    limit, beaten = amdahl_bound(timing, cell, baseline)
+    return f"clearly beats Amdahl's prediction of {limit}" if beaten else f"Amdahl's law predicts {limit}"
+
+
 def _verdict(timing: Timing, row: Definition, workers: int, baseline: str, figure: float) -> Verdict:
     """Never matched or exceeded: only the document's own program is like for like (side_by_side.py)."""
     if row.baseline:
@@ -68,11 +70,7 @@ def _verdict(timing: Timing, row: Definition, workers: int, baseline: str, figur
     if timing.oversubscribed(row.cell):
         return OVERSUBSCRIBED
     if timing.regime != "as_is" and workers > 1 and not row.cell.endswith("-split"):
-        bound, beaten = amdahl_bound(timing, row.cell, baseline)
-        if timing.regime == "wait" and not beaten:
-            # The serial run may have shorter rounds, so its share of learning gives no strict bound.
-            return not_judged(f"emulated, Amdahl's law predicts {bound}")
-        return not_judged(f"{'beats its' if beaten else 'emulated,'} Amdahl bound {bound}")
+        return not_judged(f"emulated, {amdahl_remark(timing, row.cell, baseline)}")
     if math.isnan(figure):
         return NO_FIGURE
     return not_judged("base") if workers == 1 else Verdict(Kind.NOT_COMPARABLE, "cheaper steps")
@@ -86,15 +84,15 @@ def speed_rows(experiment: Experiment, documents: Documents, records: RecordSet,
         if regime not in row.regimes or not timing.exists(row.cell):
             continue
         workers = timing.workers(row.cell)
-        figures = _document_figures(experiment, documents, row)
-        speed = timing.speed(row.cell)
+        reported = documents.row(experiment.id, *row.document) if row.document else {}
+        figures = (float(reported.get("fps", math.nan)), float(reported.get("speedup", math.nan)))
+        speed, speedup = timing.speed(row.cell), timing.estimates.of("ppo.speedup", row.cell, baseline)
+        if speed and row.baseline:
+            speedup = Estimate(1.0, 1.0, 1.0, speed.n)
         if speed is None:
             verdict = not_run(timing.why_missing(row.cell))
-            rows.append(SpeedRow(row, workers, *figures, None, None, verdict, timing.hosts(row.cell)))
-            continue
-        speedup = Estimate(1.0, 1.0, 1.0, speed.n) if row.baseline else timing.estimates.of("ppo.speedup", row.cell, baseline)
-        if speedup is None:
-            verdict = not_run(f"no serial launch to hold it against: {timing.why_missing(baseline)}")
+        elif speedup is None:
+            verdict = not_run(f"no serial launch to compare it with: {timing.why_missing(baseline)}")
         else:
             verdict = _verdict(timing, row, workers, baseline, figures[1])
         rows.append(SpeedRow(row, workers, *figures, speed, speedup, verdict, timing.hosts(row.cell)))
@@ -102,15 +100,11 @@ def speed_rows(experiment: Experiment, documents: Documents, records: RecordSet,
 
 
 def _cells(row: SpeedRow) -> Row:
-    figures = (whole(row.document_rate), number(row.document_speedup, 2))
-    label = row.definition.label
-    strong = bool(row.definition.document) and not row.definition.baseline
-    if row.speed is None:
-        return Row((label, str(row.workers), *figures, NOTHING, NOTHING, NOTHING, "0", row.verdict), measured=False)
-    speedup = number(row.speedup.value) if row.speedup else NOTHING
-    bounds = interval(row.speedup) if row.speedup and not row.definition.baseline else NOTHING
-    measured = (whole(row.speed.value), speedup, bounds, str(row.speed.n))
-    return Row((label, str(row.workers), *figures, *measured, row.verdict), strong=strong)
+    known = (row.definition.label, str(row.workers), whole(row.document_rate), number(row.document_speedup, 2))
+    speedup, bounds, _ = estimate_cells(row.speedup)
+    speed, launches = (whole(row.speed.value), row.speed.n) if row.speed else (NOTHING, 0)
+    measured = (speed, speedup, NOTHING if row.definition.baseline else bounds, str(launches))
+    return Row((*known, *measured, row.verdict), measured=launches > 0)
 
 
 def speed_table(experiment: Experiment, title: str, rows: list[SpeedRow]) -> Table:
@@ -141,17 +135,21 @@ class Decision:
 
 
 def decisions(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Decision]:
-    by_regime = {regime: speed_rows(experiment, documents, records, regime) for regime in REGIMES}
-    order = experiment.parameters["decides"]
-    out = []
-    for definition in experiment.rows:
-        if not definition.document or definition.baseline:
-            continue
-        rows = {name: next((r for r in rows if r.definition == definition), None) for name, rows in by_regime.items()}
-        present = {name: row for name, row in rows.items() if row is not None}
-        regime, verdict = decide({name: row.verdict for name, row in present.items()}, order)
-        row = present.get(regime)
-        if row is None or row.workers == 1:
-            continue
-        out.append(Decision(definition.label, row.workers, row.document_speedup, REGIME_NAMES[regime], row.speedup, verdict, row))
-    return out
+    by_definition: dict[Definition, dict[str, SpeedRow]] = {}
+    for regime in REGIMES:
+        for row in speed_rows(experiment, documents, records, regime):
+            if row.definition.document and row.workers > 1:
+                by_definition.setdefault(row.definition, {})[regime] = row
+    found = []
+    for rows in by_definition.values():
+        regime, verdict = decide({name: row.verdict for name, row in rows.items()}, experiment.parameters["decides"])
+        if row := rows.get(regime):
+            reported = (row.definition.label, row.workers, row.document_speedup)
+            found.append(Decision(*reported, REGIME_NAMES[regime], row.speedup, verdict, row))
+    return found
+
+
+def summary_rows(experiment: Experiment, documents: Documents, records: RecordSet) -> Iterator[Row]:
+    for decision in decisions(experiment, documents, records):
+        name, reported = f"speedup, {decision.label}, W = {decision.workers}", number(decision.document_speedup, 2)
+        yield summary_row(experiment.id, name, reported, estimate_cells(decision.speedup), decision.verdict, decision.regime)

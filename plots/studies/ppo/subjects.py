@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from plots.estimates.estimates import Estimates
-from plots.records import Record, RecordSet
+from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, number, whole, with_interval
-from plots.studies.ppo.timing import POLICY_PURPOSES, per_round, rate, rounds_of
+from plots.render.formats import NOTHING, milliseconds, whole, with_interval
+from plots.studies.ppo.timing import POLICY_PURPOSES, rounds_of
+from plots.tables.estimate_cells import NO_ESTIMATE, inline_cell
 from plots.verdicts import Verdict, not_run
 from prl.statistics import Estimate
 
@@ -26,9 +27,12 @@ class Subject:
     baseline: str
     verdict: Verdict
 
+    @property
+    def study(self) -> str:
+        return "reinforce" if self.cell.startswith("reinforce.") else "ppo"
+
     def speedup(self, records: RecordSet) -> Estimate | None:
-        study = "reinforce" if self.cell.startswith("reinforce.") else "ppo"
-        return Estimates(records).of(f"{study}.speedup", self.cell, self.baseline)
+        return Estimates(records).of(f"{self.study}.speedup", self.cell, self.baseline)
 
 
 def _row(records: RecordSet, subject: Subject) -> Row:
@@ -37,34 +41,31 @@ def _row(records: RecordSet, subject: Subject) -> Row:
     if not runs:
         return Row((*known, *[NOTHING] * 7, "0", not_run(records.missing[subject.cell])), measured=False)
 
-    def over_launches(quantity: Callable[[Record], float]) -> Estimate:
-        return records.method.estimate([quantity(run) for run in runs])
+    def typical(part: str, key: str) -> float:
+        return records.method.estimate([run[part][key] / rounds_of(run) for run in runs]).value
 
-    def phase(name: str) -> str:
-        return number(over_launches(lambda run: 1e3 * run["seconds"][name] / rounds_of(run)).value)
-
-    def transfer(purpose: str) -> str:
-        if purpose not in runs[0]["communication"]:
-            return NOTHING
-        return with_interval(over_launches(lambda run: 1e3 * per_round(run, purpose, "transfer_seconds")))
-
+    estimates = Estimates(records)
     speedup = "1" if subject.cell == subject.baseline else with_interval(subject.speedup(records))
-    steps = whole(over_launches(lambda run: run["counts"]["environment_steps"] / rounds_of(run)).value)
-    times = (phase("collect"), phase("learn"), *map(transfer, POLICY_PURPOSES))
-    return Row((*known, with_interval(over_launches(rate)), speedup, steps, *times, str(len(runs)), subject.verdict))
+    cells = [inline_cell(estimates.of(f"{subject.study}.speed", subject.cell)), speedup]
+    cells.append(whole(typical("counts", "environment_steps")))
+    cells += [milliseconds(typical("seconds", phase)) for phase in ("collect", "learn")]
+    for purpose in POLICY_PURPOSES:
+        is_sent = purpose in runs[0]["communication"]
+        seconds = estimates.of(f"{subject.study}.{purpose}_seconds", subject.cell) if is_sent else None
+        cells.append(inline_cell(seconds, scale=1e3))
+    return Row((*known, *cells, str(len(runs)), subject.verdict))
 
 
 def subject_table(identity: str, title: str, records: RecordSet, subjects: Iterable[Subject]) -> Table:
     """Folders of earlier releases have none of these cells, and get no rows."""
     rows = tuple(_row(records, subject) for subject in subjects if records.cell(subject.cell))
-    title = f"{title}; medians with 95 % intervals. Sampling includes the transfers"
     columns = (*_COLUMNS, *_COLUMNS_OF_TRANSFERS)
     return Table(identity, title, columns, rows, frozenset({1, *range(3, 11)}), frozenset({3, 4, 8, 9}))
 
 
 def summary_row(
-    table: str, what: str, theirs: str, measured: tuple[str, str, int] | None, verdict: Verdict, where: str
+    table: str, what: str, theirs: str, measured: tuple[str, str, int | str] | None, verdict: Verdict, where: str
 ) -> Row:
     """In the form of plots/verdicts/summary.py. `measured`: the figure, its interval and its replicates."""
-    figure, bounds, n = measured or (NOTHING, NOTHING, 0)
-    return Row((table, what, theirs, figure, bounds, str(n), verdict, where), measured=bool(n))
+    figure, bounds, n = measured or NO_ESTIMATE
+    return Row((table, what, theirs, figure, bounds, str(n), verdict, where), measured=int(n) > 0)

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from experiments.planning.quick import is_quick
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.estimates.pairing import pairs_of, ratio_in_pairs
@@ -78,6 +79,11 @@ def phases(record: Record) -> Phases:
         wait=sum(waiting.values()),
         learn=max(0.0, learn - learning),
     )
+
+
+def shown_regime(records: RecordSet, workers: int) -> str:
+    """Native cost where every worker has a core. The quick profile has only emulated steps."""
+    return "as_is" if workers <= records.usable_cores and not is_quick(records.plan) else "wait"
 
 
 class Timing:

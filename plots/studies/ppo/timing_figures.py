@@ -2,147 +2,106 @@
 
 from __future__ import annotations
 
-from functools import partial
+from collections.abc import Sequence
 
 import numpy as np
 from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
-from matplotlib.patches import Rectangle
-from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator
 
-from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
+from experiments.criteria.definitions import REGIMES, Experiment
 from experiments.criteria.documents import Documents
-from plots.tables.host_column import hosts_suffix
+from plots.estimates.measured import Measured
+from plots.figures.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
 from plots.records import RecordSet
 from plots.render.blocks import Figure
-from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
 from plots.render.formats import number
-from plots.studies.ppo.timing import Timing, phases, rate, share
-from prl.statistics import Estimate
+from plots.studies.ppo.timing import Timing, phases, rate
+from plots.tables.host_column import hosts_suffix
 
-_WORKERS = (1, 2, 4, 8, 16)
-# Label, cells, their baseline and colour.
-_FAMILIES = (
-    ("PyTorch: Ray actors", "torch-ray-{}", "torch-single", ORANGE),
-    ("PyTorch: vector processes", "torch-parallel-{}", "torch-single", SKY),
-    ("prl: MPI", "mpi-{}", "serial", VERMILION),
-    ("prl: MPI, all-reduce", "mpi-{}-split", "serial", PURPLE),
-    ("prl: processes", "processes-{}", "serial", BLUE),
-    ("prl: threads", "threads-{}", "serial", GREEN),
+TITLES = {"as_is": "native cost", "busy": "emulated CPU-bound steps", "wait": "emulated blocking steps"}
+_CAVEAT = "Bars are 95 % intervals. Workers that compute are shown only with a core each; workers that block share cores."
+_WORKERS = (2, 4, 8, 16)
+_Series = Sequence[tuple[str, str, str, str, str]]  # label, comparison, pattern of the cells, colour and marker
+_Reported = Sequence[tuple[str, dict[int, float], str]]  # label, values by workers, and colour
+_SPEEDUPS = (
+    ("PyTorch: Ray actors", "ppo.speedup", "torch-ray-{}", ORANGE, "^"),
+    ("PyTorch: vector processes", "ppo.speedup", "torch-parallel-{}", SKY, "^"),
+    ("prl: MPI", "ppo.speedup", "mpi-{}", VERMILION, "o"),
+    ("prl: MPI, all-reduce", "ppo.speedup", "mpi-{}-split", PURPLE, "o"),
+    ("prl: processes", "ppo.speedup", "processes-{}", BLUE, "o"),
+    ("prl: threads", "ppo.speedup", "threads-{}", GREEN, "o"),
 )
-_BAR_WIDTH = 0.14
-Bar = tuple[str, str, Estimate]  # label, colour and speedup
+_SHARES = (
+    ("weights, Ray", "ppo.weights_share", "torch-ray-{}", BLUE, "^"),
+    ("weights, prl's MPI", "ppo.weights_share", "mpi-{}", BLUE, "o"),
+    ("trajectories, Ray", "ppo.trajectories_share", "torch-ray-{}", VERMILION, "^"),
+    ("trajectories, prl's MPI", "ppo.trajectories_share", "mpi-{}", VERMILION, "o"),
+)
 
 
-def _title(regime: str) -> str:
-    return REGIME_NAMES[regime] + ("" if regime == "as_is" else " steps (emulated)")
-
-
-def _doubling_axis(axes: Axes) -> None:
-    axes.set_xscale("log", base=2)
-    axes.xaxis.set_major_locator(FixedLocator(_WORKERS))
-    axes.xaxis.set_minor_locator(NullLocator())
-    axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}"))
-    axes.set_xlabel("workers W")
-
-
-def _across(timing: Timing, pattern: str) -> str:
-    return hosts_suffix(timing.hosts(pattern.format(workers)) for workers in _WORKERS)
-
-
-def _speedup_bars(timing: Timing) -> dict[int, list[Bar]]:
+def _points(timing: Timing, comparison: str, pattern: str) -> dict[int, Measured]:
     """By number of workers, without oversubscribed runs and failed checks."""
-    bars: dict[int, list[Bar]] = {}
-    for workers in _WORKERS[1:]:
-        for label, pattern, baseline, colour in _FAMILIES:
-            cell = pattern.format(workers)
-            speedup = timing.estimates.of("ppo.speedup", cell, baseline)
-            if speedup is not None and not speedup.faults and not timing.oversubscribed(cell):
-                bars.setdefault(workers, []).append((label + _across(timing, pattern), colour, speedup))
-    return bars
+    found = {workers: timing.estimates.of(comparison, pattern.format(workers)) for workers in _WORKERS}
+    sound = {workers: point for workers, point in found.items() if point and not point.faults}
+    return {workers: point for workers, point in sound.items() if not timing.oversubscribed(pattern.format(workers))}
 
 
-def _speedup_panel(axes: Axes, bars: dict[int, list[Bar]], reported: dict[int, float]) -> None:
-    for at, (workers, group) in enumerate(bars.items()):
-        for index, (label, colour, speedup) in enumerate(group):
-            place = at + _BAR_WIDTH * (index - (len(group) - 1) / 2)
-            axes.bar(place, speedup.value, _BAR_WIDTH, color=colour, label=label)
-            axes.plot([place, place], [speedup.low, speedup.high], color=BLACK, linewidth=1)
-        axes.hlines(reported[workers], at - 0.45, at + 0.45, BLACK, "dashed", linewidth=1.2, label="reported for distributed PPO")
-    axes.axhline(1, color=GREY, linewidth=1)
-    axes.set_xticks(range(len(bars)), map(str, bars))
-    axes.set_xlabel("workers")
-    axes.set_ylim(bottom=0)
-    axes.grid(axis="x", visible=False)
+def _draw_series(axes: Axes, timing: Timing, series: _Series, scale: float) -> None:
+    for index, (label, comparison, pattern, colour, marker) in enumerate(series):
+        if points := _points(timing, comparison, pattern):
+            # Series stand a little apart, so that equal values stay visible.
+            places = np.log2(list(points)) + 0.06 * (index - (len(series) - 1) / 2)
+            values, lows, highs = scale * np.array([(point.value, point.low, point.high) for point in points.values()]).T
+            label += hosts_suffix(timing.hosts(pattern.format(workers)) for workers in points)
+            axes.plot(places, values, color=colour, marker=marker, linewidth=0.8, label=label)
+            axes.vlines(places, lows, highs, color=colour)
+
+
+def _by_workers(name: str, records: RecordSet, series: _Series, reported: _Reported, quantity: str) -> Figure | None:
+    """A panel for each regime that has points, all on one logarithmic scale. A `quantity` with % is that of a share."""
+    timings = [Timing(records, regime) for regime in REGIMES]
+    timings = [timing for timing in timings if any(_points(timing, *entry[1:3]) for entry in series)]
+    if not timings:
+        return None
+    is_share = "%" in quantity
+    with style(name):
+        drawing = plt.figure(figsize=(9.6, 4.4), layout="constrained")
+        (panels,) = drawing.subplots(1, len(timings), squeeze=False, sharex=True, sharey=True)
+        legend = {}
+        for axes, timing in zip(panels, timings, strict=True):
+            for label, values, colour in reported:
+                axes.plot(np.log2(list(values)), list(values.values()), "x--", color=colour, linewidth=1, label=label)
+            _draw_series(axes, timing, series, 100 if is_share else 1)
+            axes.set_xticks(np.log2(_WORKERS), map(str, _WORKERS))
+            axes.set(title=TITLES[timing.regime], xlabel=f"workers (this host has {records.usable_cores} cores)")
+            legend.update({label: handle for handle, label in zip(*axes.get_legend_handles_labels(), strict=True)})
+        panels[0].set_yscale("log", base=10 if is_share else 2)
+        panels[0].yaxis.set_major_formatter("{x:g}")
+        panels[0].set_ylabel(quantity)
+        drawing.legend(legend.values(), legend.keys(), loc="outside lower center", ncols=3, fontsize=9, title=_CAVEAT)
+        return Figure(name, svg_bytes(drawing), "The vertical scale is logarithmic.", f"{name.capitalize()} by workers")
 
 
 def speedup_figure(documents: Documents, records: RecordSet) -> Figure | None:
-    found = {regime: bars for regime in REGIMES if (bars := _speedup_bars(Timing(records, regime)))}
-    if not found:
-        return None
-    name = "speedup"
-    reported = {row["workers"]: row["speedup"] for row in documents.rows("D4.scaling")}
-    with style(name):
-        widths = [len(bars) + 0.5 for bars in found.values()]
-        drawing, (panels,) = plt.subplots(1, len(found), figsize=(9.6, 3.4), squeeze=False, width_ratios=widths)
-        drawing.subplots_adjust(wspace=0.3)
-        legend = {}
-        for axes, (regime, bars) in zip(panels, found.items(), strict=True):
-            _speedup_panel(axes, bars, reported)
-            axes.set_title(_title(regime).replace(" (", "\n("))
-            handles, labels = axes.get_legend_handles_labels()
-            legend.update(zip(labels, handles, strict=True))
-        panels[0].set_ylabel("speedup over the single process")
-        drawing.legend(legend.values(), legend.keys(), loc="upper center", ncols=4, bbox_to_anchor=(0.5, -0.03), fontsize=9)
-        return Figure(
-            name,
-            svg_bytes(drawing),
-            "Speedup over the serial code, with its interval. Each panel has its own scale. Runs with more busy workers "
-            "than cores are left out, as are those that fail a check.",
-            "Speedup by workers beside the reported one, at native cost and with CPU-bound and blocking steps.",
-        )
+    distributed = {row["workers"]: row["speedup"] for row in documents.rows("D4.scaling") if row["workers"] > 1}
+    parallel = {row["workers"]: row["speedup"] for row in documents.rows("D4.speed") if "parallel" in row["configuration"]}
+    reported = [("reported: distributed PPO", distributed, BLACK), ("reported: parallel PPO", parallel, SKY)]
+    return _by_workers("speedup", records, _SPEEDUPS, reported, "speedup over the program's\nown single process")
 
 
 def communication_figure(experiment: Experiment, documents: Documents, records: RecordSet) -> Figure | None:
-    if records.any_record is None:
-        return None
-    name = "communication"
-    purposes = (("weights", BLUE, 0), ("trajectories", VERMILION, 1))
-    document = documents.rows("D4.communication")
-    with style(name):
-        drawing, panels = plt.subplots(1, 2, figsize=(8.6, 3.9), sharey=True, gridspec_kw={"wspace": 0.08})
-        for axes, regime in zip(panels, ("as_is", "wait"), strict=True):
-            timing = Timing(records, regime)
-            link = _across(timing, "mpi-{}") or ", shared memory"
-            for purpose, colour, row in purposes:
-                for mode, label, marker in (("torch-ray", "Ray", "D"), ("mpi", f"prl (MPI{link})", "o")):
-                    cells = [(w, f"{mode}-{w}") for w in _WORKERS[1:] if timing.launches(f"{mode}-{w}")]
-                    shares = [100 * timing.typical(cell, partial(share, purposes=(purpose,))) for _, cell in cells]
-                    over = [timing.oversubscribed(cell) for _, cell in cells]
-                    axes.plot([w for w, _ in cells], shares, color=colour, marker=marker, label=f"{purpose}, {label}")
-                    axes.plot([w for (w, _), o in zip(cells, over, strict=True) if o],
-                              [s for s, o in zip(shares, over, strict=True) if o],
-                              color=colour, marker=marker, markerfacecolor="white", linestyle="none")  # fmt: skip
-                axes.axhline(100 * document[row]["share_of_total"], color=colour, linestyle=(0, (4, 3)), linewidth=1.1,
-                             label=f"{purpose}, reported (W not stated)")  # fmt: skip
-            _doubling_axis(axes)
-            axes.set_xlim(1.8, 17.8)
-            axes.set_yscale("log")
-            axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g} %"))
-            axes.set_title(_title(regime))
-        panels[0].set_ylabel("share of the round")
-        handles, labels = panels[0].get_legend_handles_labels()
-        drawing.legend(handles, labels, loc="lower center", ncols=2, bbox_to_anchor=(0.5, -0.21), fontsize=9)
-        return Figure(
-            name,
-            svg_bytes(drawing),
-            "Share of a round that the learner spends transferring weights and trajectories, logarithmic. "
-            "Waiting for a peer is not part of it. Hollow: more workers than usable cores.",
-            "Communication shares by workers and regime, beside the document's two figures.",
-        )
+    reported = []
+    for row, purpose, colour in zip(documents.rows(experiment.id), ("weights", "trajectories"), (BLUE, VERMILION), strict=True):
+        shares = dict.fromkeys(_WORKERS, 100 * row["share_of_total"])
+        reported.append((f"{purpose}, reported (workers not stated)", shares, colour))
+    return _by_workers("communication", records, _SHARES, reported, "transfers without waiting,\n% of a round")
 
 
 _PHASES = (("collect", SKY), ("wait", "#d0d7de"), ("transfer", VERMILION), ("learn", ORANGE))
+
+
+def _phase_label(timing: Timing, label: str, cell: str) -> str:
+    return f"{label}, W = {timing.workers(cell)}{' (too few cores)' if timing.oversubscribed(cell) else ''}"
 
 
 def _phase_bars(axes: Axes, timing: Timing, rows: list[tuple[str, str]]) -> None:
@@ -152,45 +111,29 @@ def _phase_bars(axes: Axes, timing: Timing, rows: list[tuple[str, str]]) -> None
         left = 0.0
         for phase, colour in _PHASES:
             width = 100 * float(np.mean([getattr(part, phase) for part in parts])) / total
-            axes.barh(position, width, left=left, color=colour, height=0.72)
+            axes.barh(position, width, left=left, color=colour, height=0.72, label="" if position else phase)
             left += width
         text = f"{number(timing.typical(cell, rate))} steps/s"
         axes.annotate(text, (100, position), xytext=(4, 0), textcoords="offset points", va="center", fontsize=8)
-    axes.set_yticks(range(len(rows)), [f"{label}, W = {timing.workers(cell)}" for label, cell in rows], fontsize=8.5)
-    axes.invert_yaxis()
-    axes.set_xlim(0, 100)
+    axes.set_yticks(range(len(rows)), [_phase_label(timing, label, cell) for label, cell in rows], fontsize=8.5)
+    axes.set(title=TITLES[timing.regime], xlim=(0, 100), ylim=(len(rows) - 0.5, -0.5))
     axes.grid(False)
-    axes.spines["left"].set_visible(False)
-    axes.tick_params(left=False)
 
 
 def phase_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
-    timings = [Timing(records, regime) for regime in REGIMES]
-    by_regime = []
-    for timing in timings:
-        rows = [(row.label.partition(":")[0], row.cell) for row in experiment.rows if timing.regime in row.regimes]
-        by_regime.append([(label, cell) for label, cell in rows if timing.exists(cell) and timing.launches(cell)])
-    if not any(by_regime):
+    by_timing = {}
+    for timing in (Timing(records, regime) for regime in REGIMES):
+        stated = [row for row in experiment.rows if timing.regime in row.regimes]
+        if rows := [(row.label, row.cell) for row in stated if timing.launches(row.cell)]:
+            by_timing[timing] = rows
+    if not by_timing:
         return None
-    name = "phases"
-    heights = [max(1, len(rows)) for rows in by_regime]
+    name, heights = "phases", list(map(len, by_timing.values()))
     with style(name):
-        drawing, panels = plt.subplots(
-            3, 1, figsize=(7.6, 0.26 * sum(heights) + 2.0), gridspec_kw={"height_ratios": heights, "hspace": 0.22}
-        )
-        for axes, timing, rows in zip(panels, timings, by_regime, strict=True):
+        drawing = plt.figure(figsize=(8.6, 0.26 * sum(heights) + 2.0), layout="constrained")
+        panels = drawing.subplots(len(heights), height_ratios=heights, sharex=True, squeeze=False)
+        for (axes,), (timing, rows) in zip(panels, by_timing.items(), strict=True):
             _phase_bars(axes, timing, rows)
-            axes.set_title(REGIME_NAMES[timing.regime])
-        for axes in panels[:-1]:
-            axes.set_xticks([])
-        panels[-1].set_xlabel("share of a round on rank 0 (%), its speed to the right")
-        handles = [Rectangle((0, 0), 1, 1, color=colour) for _, colour in _PHASES]
-        names = ["collect", "wait for a peer", "transfer", "learn"]
-        drawing.legend(handles, names, loc="lower center", ncols=4, bbox_to_anchor=(0.5, 0.92), fontsize=9)
-        return Figure(
-            name,
-            svg_bytes(drawing),
-            "Where a round's time goes on rank 0: acting and stepping (step cost included), waiting for a peer, transfer, "
-            "learning.",
-            "Stacked bars of collecting, waiting, transferring and learning for every row of the speed table, by regime.",
-        )
+        axes.set_xlabel("mean share of a round on rank 0 (%), with W workers")
+        drawing.legend(*axes.get_legend_handles_labels(), loc="outside upper center", ncols=4, fontsize=9)
+        return Figure(name, svg_bytes(drawing), "Collecting includes the step cost.", "Phases of a round")

@@ -2,19 +2,40 @@
 
 from __future__ import annotations
 
+from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.records import RecordSet
-from plots.render.blocks import Block
-from plots.studies import Stated
+from plots.render.blocks import Answer, Block, Row
 from plots.studies.reinforce.claims import judge_reinforce_claims
-from plots.studies.reinforce.section import reinforce_section
+from plots.studies.reinforce.figures import curve_figure, pool_figure
+from plots.studies.reinforce.program import program_figure, program_table
+from plots.studies.reinforce.survey_table import document_tables as document_tables
+from plots.studies.reinforce.survey_table import returns_sentence
+from plots.studies.reinforce.tables import reinforce_summary_rows, reinforce_tables
 from plots.verdicts.evidence import Judged
 
 
-def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
-    experiment = study.experiment("D0.reinforce")
-    return [stated(experiment), *reinforce_section(experiment, documents, records)]
+def result_blocks(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Block]:
+    """Empty where no such run was made."""
+    if not records.plan.get("reinforce") or not any(name.startswith("reinforce.") for name in records.runs):
+        return []
+    (survey,) = document_tables({experiment.id: experiment}, documents, records)
+    return [
+        Answer((survey.answer, returns_sentence(experiment, documents, records))),
+        *reinforce_tables(experiment, documents, records),
+        program_table(experiment, documents, records),
+        *filter(None, [curve_figure(documents, records), pool_figure(experiment, documents, records)]),
+    ]
+
+
+def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block]:
+    return result_blocks(study.experiment("D0.reinforce"), documents, records)
+
+
+def document_figures(experiments: dict[str, Experiment], documents: Documents, records: RecordSet) -> list[Row]:
+    experiment = experiments["D0.reinforce"]
+    return [*reinforce_summary_rows(experiment, documents, records), program_figure(experiment, documents, records)]
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

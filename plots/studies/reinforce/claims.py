@@ -13,12 +13,15 @@ from experiments.criteria.documents import Documents
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.verdicts import judge_effect
 from plots.records import Record, RecordSet
+from plots.render.formats import NOTHING, whole
 from plots.studies.reinforce.program import judge_pool
 from plots.studies.reinforce.runs import Reinforce, Trainings, time_limit, training_returns
 from plots.studies.reinforce.tables import short_of, trainings, why_not_judged
 from plots.verdicts import Kind, Verdict, by_parts, decide, judge_above, judge_below, judge_between, not_judged, not_run
 
 _BESIDE = not_judged("beside it")
+_CONTROL = not_judged("control")
+_BY_CONSTRUCTION = Verdict(Kind.NOT_COMPARABLE, "four processes with emulated steps gain nearly four by construction")
 
 
 def bits_evidence(records: RecordSet) -> Evidence:
@@ -34,7 +37,7 @@ def bits_evidence(records: RecordSet) -> Evidence:
     if not compared:
         return no_evidence("all modes", what, not_run("no record yet"))
     most = max(len(found) for found in digests.values())
-    return Evidence("all modes", what, str(most - 1), "–", compared, Verdict(Kind.CONFIRMED if most == 1 else Kind.REFUTED))
+    return Evidence("all modes", what, whole(most - 1), NOTHING, compared, Verdict(Kind.CONFIRMED if most == 1 else Kind.REFUTED))
 
 
 def judge_d0_c1(experiment: Experiment, table: Experiment, documents: Documents, records: RecordSet) -> Judged:
@@ -54,10 +57,10 @@ def judge_d0_c1(experiment: Experiment, table: Experiment, documents: Documents,
         return conclude(experiment, documents, verdict, [*evidence, bits_evidence(records)], REGIME_NAMES[regime])
     in_range = partial(judge_between, low=parameters["low"], high=parameters["high"])
     verdict, where, of_program = judge_pool(documents, records, in_range)
-    claim = conclude(experiment, documents, verdict, [*of_program, *_beside(evidence), bits_evidence(records)], where)
-    if where == REGIME_NAMES["wait"] and verdict.kind is not Kind.NOT_RUN:
-        return replace(claim, note="Only the start of the training was timed.")
-    return claim
+    if where == REGIME_NAMES["wait"] and verdict.kind is not Kind.NOT_RUN and not parameters.get("emulation_decides"):
+        verdict = _BY_CONSTRUCTION
+        of_program[-1] = replace(of_program[-1], verdict=verdict)
+    return conclude(experiment, documents, verdict, [*of_program, *_beside(evidence), bits_evidence(records)], where)
 
 
 def _beside(evidence: list[Evidence]) -> list[Evidence]:
@@ -113,7 +116,6 @@ def judge_d0_c7(experiment: Experiment, table: Experiment, documents: Documents,
     parameters, reinforce = experiment.parameters, Reinforce(records)
     pairs = [pair for pair in parameters["pairs"] if reinforce.exists(pair[0])] or parameters["pairs"]
     verdicts, places, evidence = [], [], [bits_evidence(records)]
-    note = ""
     for pair in pairs:
         limit = time_limit(pair[0])
         places.append(where := f"{pair[0].rpartition('-n')[2]} environments, episodes of at most {limit} steps")
@@ -132,13 +134,13 @@ def judge_d0_c7(experiment: Experiment, table: Experiment, documents: Documents,
         short = short_of(reinforce, pair[0], documents)
         of_gain = judge_effect(gain, parameters["line"], parameters["confirms_above"])
         parts = [short or of_gain, short or judge_below(ratio, parameters["ratio_line"])]
-        if pair is pairs[0] and parts[0].kind is Kind.REFUTED:
-            note = f"A mean gain of the reported {parameters['line']:g} in return is excluded."
         verdicts.append(by_parts(parts))
         shown = parts if pair is pairs[0] else [_BESIDE, _BESIDE]
+        if parameters.get("not_comparable"):
+            shown = [_CONTROL, _CONTROL]
         evidence.append(evidence_of(where, f"{what}, less that of 1 environment", gain, shown[0]))
         evidence.append(evidence_of(where, "spread over the last epochs / that of 1 environment", ratio, shown[1]))
-    return replace(conclude(experiment, documents, verdicts[0], evidence, places[0]), note=note)
+    return conclude(experiment, documents, verdicts[0], evidence, places[0])
 
 
 _JUDGES = {"D0.c1": judge_d0_c1, "D0.c2": judge_d0_c2, "D0.c7": judge_d0_c7}

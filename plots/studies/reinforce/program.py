@@ -9,10 +9,11 @@ from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import interval, number
+from plots.render.formats import number
 from plots.studies.ppo.subjects import Subject, subject_table, summary_row
 from plots.studies.reinforce.runs import Reinforce
 from plots.studies.reinforce.tables import short_of
+from plots.tables.estimate_cells import estimate_cells
 from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Verdict, decide, judge_figure, not_judged, not_run
 from plots.verdicts.evidence import Evidence, evidence_of
 from prl.statistics import Estimate
@@ -70,11 +71,10 @@ def program_table(experiment: Experiment, documents: Documents, records: RecordS
         _subject("serial", "wait-serial"),
         _subject("pool", "wait-pool-4", not_judged("emulated")),
     ]
-    return subject_table("D0.program", "The document's own program; a round is an epoch", records, subjects)
+    return subject_table("D0.program", "The survey's own program; a round is an epoch", records, subjects)
 
 
 def program_figure(experiment: Experiment, documents: Documents, records: RecordSet) -> Row:
     speedup, theirs = _subject("", "pool-4").speedup(records), number(_their_speedup(experiment, documents))
-    measured = (number(speedup.value), interval(speedup), speedup.n) if speedup else None
     verdict, what = _verdict(experiment, documents, records), "speedup, the document's design, pool, W = 4"
-    return summary_row(experiment.id, what, theirs, measured, verdict, REGIME_NAMES["as_is"])
+    return summary_row(experiment.id, what, theirs, estimate_cells(speedup), verdict, REGIME_NAMES["as_is"])

@@ -12,11 +12,13 @@ from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
 from experiments.costs.reinforce_cost import epoch_at
 from plots.estimates.pairing import pairs_of
-from plots.records import Record, RecordSet
+from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number, percent, seconds, whole
 from plots.studies.ppo import amdahl
-from plots.studies.reinforce.runs import Reinforce, Trainings, break_even_seconds, busiest_worker_steps, training_returns
+from plots.studies.ppo.subjects import summary_row
+from plots.studies.reinforce.runs import Reinforce, Trainings, break_even_seconds, busiest_worker_steps
+from plots.tables.estimate_cells import estimate_cells, figures_table
 from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, beats_bound, decide, judge_figure, not_judged, not_run
 from prl.statistics import Estimate
 
@@ -119,26 +121,17 @@ def time_rows(experiment: Experiment, documents: Documents, records: RecordSet) 
     return found
 
 
-def _regime(row: TimeRow) -> str:
-    return REGIME_NAMES[row.regime] + ("" if row.regime == "as_is" else " (composed)")
-
-
-def _minutes_cells(documents: Documents, row: TimeRow) -> Row:
-    known = (_regime(row), row.definition["label"], str(row.workers), number(_figure(documents, row.definition, "minutes"), 2))
-    if row.minutes is None:
-        return Row((*known, NOTHING, NOTHING, "0", NOTHING, row.minutes_verdict), measured=False)
-    error = NOTHING if row.regime == "as_is" else percent(row.held_out_error)
-    measured = (number(row.minutes.value), interval(row.minutes), str(row.minutes.n), error)
-    return Row((*known, *measured, row.minutes_verdict), strong="document" in row.definition)
-
-
-def _speedup_cells(documents: Documents, row: TimeRow) -> Row:
-    known = (_regime(row), row.definition["label"], str(row.workers), number(_figure(documents, row.definition, "speedup"), 3))
-    if row.speedup is None:
-        return Row((*known, NOTHING, NOTHING, "0", row.speedup_verdict), measured=False)
-    bounds = NOTHING if _is_baseline(row.definition) else interval(row.speedup)
-    measured = (number(row.speedup.value), bounds, str(row.speedup.n))
-    return Row((*known, *measured, row.speedup_verdict), strong="document" in row.definition)
+def _time_cells(documents: Documents, row: TimeRow, what: str) -> Row:
+    """`what` is minutes or speedup."""
+    regime = REGIME_NAMES[row.regime] + ("" if row.regime == "as_is" else " (composed)")
+    reported = number(_figure(documents, row.definition, what), 2 if what == "minutes" else 3)
+    cells = list(estimate_cells(getattr(row, what)))
+    if what == "minutes":
+        cells.append(percent(row.held_out_error) if row.minutes and row.regime != "as_is" else NOTHING)
+    elif _is_baseline(row.definition):
+        cells[1] = NOTHING
+    known = (regime, row.definition["label"], str(row.workers), reported)
+    return Row((*known, *cells, getattr(row, f"{what}_verdict")), measured=bool(getattr(row, what)))
 
 
 @dataclass(frozen=True)
@@ -148,10 +141,6 @@ class ReturnRow:
     value: Estimate | None
     episodes: int
     verdict: Verdict
-
-
-def last_return(record: Record) -> float:
-    return training_returns(record)[-1]
 
 
 def return_rows(experiment: Experiment, documents: Documents, records: RecordSet) -> list[ReturnRow]:
@@ -175,10 +164,8 @@ def return_rows(experiment: Experiment, documents: Documents, records: RecordSet
 
 
 def _return_cells(row: ReturnRow) -> Row:
-    if row.value is None:
-        return Row((row.label, whole(row.figure), NOTHING, NOTHING, "0", NOTHING, row.verdict), measured=False)
-    measured = (number(row.value.value, 4), interval(row.value, 4), str(row.value.n), whole(row.episodes))
-    return Row((row.label, whole(row.figure), *measured, row.verdict), strong=True)
+    episodes = whole(row.episodes) if row.value else NOTHING
+    return Row((row.label, whole(row.figure), *estimate_cells(row.value, 4), episodes, row.verdict), measured=bool(row.value))
 
 
 @dataclass(frozen=True)
@@ -209,63 +196,29 @@ def break_evens(experiment: Experiment, records: RecordSet) -> list[BreakEven]:
     return found
 
 
-def _break_even_cells(records: RecordSet, found: BreakEven) -> Row:
-    cost = found.cost_seconds.scaled(1e6)
-    workers = Reinforce(records).definition(f"as_is-{found.row['cell']}")["workers"]
-    over = " (oversubscribed)" if Reinforce(records).oversubscribed(f"as_is-{found.row['cell']}") else ""
-    return Row(
-        (
-            f"{found.row['label']}{over}",
-            str(workers),
-            seconds(found.serial.value),
-            seconds(found.pool.value),
-            percent(found.steps_saved),
-            "any" if cost.value <= 0 else f"{number(cost.value, 2)} µs",
-            interval(cost, 2),
-            str(cost.n),
-        )
-    )
-
-
-def python_break_even(experiment: Experiment) -> float:
-    """The same for a Python program with the steps/s that the experiment names: seconds. The report does not use it."""
-    figures = experiment.parameters["python"]
-    return float((1 / figures["pool"] - 1 / figures["serial"]) / (1 - 1 / figures["workers"]))
+def _break_even_cells(reinforce: Reinforce, found: BreakEven) -> Row:
+    cost, cell = found.cost_seconds.scaled(1e6), f"as_is-{found.row['cell']}"
+    label = found.row["label"] + (" (oversubscribed)" if reinforce.oversubscribed(cell) else "")
+    totals = (seconds(found.serial.value), seconds(found.pool.value), percent(found.steps_saved))
+    faster_from = "any" if cost.value <= 0 else f"{number(cost.value, 2)} µs"
+    return Row((label, str(reinforce.definition(cell)["workers"]), *totals, faster_from, interval(cost, 2), str(cost.n)))
 
 
 def reinforce_tables(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Table]:
-    title = documents.tables[experiment.id]["title"]
-    rows = time_rows(experiment, documents, records)
-    epochs = Reinforce(records).planned_epochs
+    reinforce, rows = Reinforce(records), time_rows(experiment, documents, records)
+    returns = map(_return_cells, return_rows(experiment, documents, records))
+    minutes, speedups = ([_time_cells(documents, row, what) for row in rows] for what in ("minutes", "speedup"))
+    costs = [_break_even_cells(reinforce, found) for found in break_evens(experiment, records)]
+    of_returns = ("configuration", "doc. return", "return", "95 % interval", "n", "episodes", "verdict")
+    of_minutes = ("regime", "configuration", "W", "doc.", "minutes", "95 % interval", "n", "held-out", "verdict")
+    of_speedups = ("regime", "configuration", "W", "doc.", "speedup", "95 % interval", "n", "verdict")
+    of_costs = ("configuration", "W", "serial", "processes", "steps saved", "faster from", "95 % interval, µs", "n")
+    epochs = reinforce.planned_epochs
     return [
-        Table(
-            experiment.id,
-            f"{title}: mean return of epoch {epochs}, mean over seeds",
-            ("configuration", "doc. return", "return", "95 % interval", "n", "episodes", "verdict"),
-            tuple(map(_return_cells, return_rows(experiment, documents, records))),
-            frozenset(range(1, 6)),
-        ),
-        Table(
-            experiment.id,
-            f"Minutes of {epochs} epochs",
-            ("regime", "configuration", "W", "doc.", "minutes", "95 % interval", "n", "held-out", "verdict"),
-            tuple(_minutes_cells(documents, row) for row in rows),
-            frozenset(range(2, 8)),
-        ),
-        Table(
-            experiment.id,
-            f"Speedup over the serial code, {epochs} epochs",
-            ("regime", "configuration", "W", "doc.", "speedup", "95 % interval", "n", "verdict"),
-            tuple(_speedup_cells(documents, row) for row in rows),
-            frozenset(range(2, 7)),
-        ),
-        Table(
-            experiment.id,
-            "The blocking time per step from which processes are faster, from the seconds at native cost",
-            ("configuration", "W", "serial", "processes", "steps saved", "faster from", "95 % interval, µs", "n"),
-            tuple(_break_even_cells(records, found) for found in break_evens(experiment, records)),
-            frozenset(range(1, 8)),
-        ),
+        figures_table(experiment.id, f"Mean return of epoch {epochs} on CartPole-v1, mean over seeds", of_returns, returns),
+        figures_table(experiment.id, f"Minutes of {epochs} epochs", of_minutes, minutes, texts=2),
+        figures_table(experiment.id, f"Speedup over the serial code, {epochs} epochs", of_speedups, speedups, texts=2),
+        figures_table(experiment.id, "The projected blocking time per step from which processes are faster", of_costs, costs),
     ]
 
 
@@ -274,24 +227,14 @@ def reinforce_summary_rows(experiment: Experiment, documents: Documents, records
     found = []
     for row in return_rows(experiment, documents, records):
         name = f"mean return after {_document_epochs(documents)} epochs, {row.label}"
-        measured = (NOTHING, NOTHING, "0")
-        if row.value:
-            measured = (number(row.value.value, 4), interval(row.value, 4), str(row.value.n))
-        found.append(Row((experiment.id, name, whole(row.figure), *measured, row.verdict, "seeds"), measured=bool(row.value)))
+        found.append(summary_row(experiment.id, name, whole(row.figure), estimate_cells(row.value, 4), row.verdict, "seeds"))
     rows = time_rows(experiment, documents, records)
-    judged = [row for row in rows if "document" in row.definition and not _is_baseline(row.definition)]
+    by_regime = {row.regime: row for row in rows if "document" in row.definition and not _is_baseline(row.definition)}
     for what in ("minutes", "speedup"):
-        for cell in dict.fromkeys(row.definition["cell"] for row in judged):
-            by_regime = {row.regime: row for row in judged if row.definition["cell"] == cell}
-            verdicts = {regime: getattr(row, f"{what}_verdict") for regime, row in by_regime.items()}
-            regime, verdict = decide(verdicts, experiment.parameters["decides"])
-            if regime not in by_regime:
-                continue
-            decided = by_regime[regime]
-            value: Estimate | None = getattr(decided, what)
-            measured = (number(value.value), interval(value), str(value.n)) if value else (NOTHING, NOTHING, "0")
+        verdicts = {regime: getattr(row, f"{what}_verdict") for regime, row in by_regime.items()}
+        regime, verdict = decide(verdicts, experiment.parameters["decides"])
+        if decided := by_regime.get(regime):
             name = f"{what}, {decided.definition['label']}, W = {decided.workers}"
-            figure = number(_figure(documents, decided.definition, what), 3)
-            cells = (experiment.id, name, figure, *measured, verdict, REGIME_NAMES[regime])
-            found.append(Row(cells, measured=value is not None))
+            figure, measured = number(_figure(documents, decided.definition, what), 3), estimate_cells(getattr(decided, what))
+            found.append(summary_row(experiment.id, name, figure, measured, verdict, REGIME_NAMES[regime]))
     return found

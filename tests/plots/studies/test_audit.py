@@ -7,7 +7,6 @@ import pytest
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
 from plots.records import RecordSet
-from plots.render.markdown import render_markdown
 from plots.studies.ppo.amdahl import fit_serial_share, serial_share, speedup
 from plots.studies.ppo.audit import audit_blocks, implied_rounds, loss_against_ideal
 
@@ -69,5 +68,5 @@ def test_a_return_is_impossible_above_what_the_best_policy_has_and_may_have(coll
         "probability_mean_beats": [],
     }
     records = RecordSet({"cells": {}, "machine": {"usable_cores": 2}}, {}, {}, {}, optimum)
-    text = render_markdown(audit_blocks(load_experiments()["D4.audit"], load_documents(), records))
-    assert ("no policy has it" in text) == impossible
+    implied = audit_blocks(load_experiments()["D4.audit"], load_documents(), records)[-1]
+    assert [row.cells[1] for row in implied.rows if "any policy" in row.cells[0]] == ["no" if impossible else "yes"]

@@ -4,14 +4,18 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from matplotlib.figure import Figure
 
 from experiments.costs.calibration import D4_PARAMETERS, step_costs
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import load_studies, study_named
 from experiments.released.cell import load_cells
-from plots.pages.headline import answered_tables
+from plots.estimates.estimates import FinalRecords
+from plots.pages.headline import answered_tables, document_blocks
 from plots.records import load_records
+from plots.render.blocks import Paragraph
+from plots.studies.ppo import learning_figures, timing_figures
 from plots.studies.ppo.convergence_tables import convergence_tables
 from plots.studies.ppo.programs import programs_table
 from plots.studies.ppo.side_by_side import bounds_table
@@ -26,12 +30,16 @@ EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()
 
 
 def verdicts_of(table):
-    return [row.cells[-1] for row in table.rows]
+    return [row.cells[-2 if table.columns[-1] == "reason" else -1] for row in table.rows]
 
 
-def test_a_figure_has_the_same_verdict_on_every_page():
-    records = load_records(RECORDS)
-    material = Material(records, DOCUMENTS, EXPERIMENTS, [], load_studies())
+@pytest.fixture(scope="module")
+def material():
+    return Material(FinalRecords(**vars(load_records(RECORDS))), DOCUMENTS, EXPERIMENTS, [], load_studies())
+
+
+def test_a_figure_has_the_same_verdict_on_every_page(material):
+    records = material.records
     speed, convergence, scaling, communication, reinforce = answered_tables(material)
     summary = {row.cells[1]: row.cells[-2] for row in summary_table(EXPERIMENTS, DOCUMENTS, records).rows}
     exported = {figure["what"]: figure["verdict"] for figure in verdict_data(material, {})["figures"]}
@@ -59,6 +67,48 @@ def test_a_figure_has_the_same_verdict_on_every_page():
     returns = reinforce_tables(EXPERIMENTS["D0.reinforce"], DOCUMENTS, records)[0]
     assert verdicts_of(reinforce.table) == verdicts_of(returns) == in_summary("mean return after")
     assert {verdict.kind for verdict in verdicts_of(returns)} == {Kind.EXCEEDED}
+
+
+def test_the_first_page_has_no_generated_sentence_and_a_verdict_stands_alone(material):
+    tables = answered_tables(material)
+    paragraphs = [block.text for block in document_blocks(tables, {}) if isinstance(block, Paragraph)]
+    assert not any(character.isdigit() for text in paragraphs for character in text)
+    for answered in tables:
+        assert ". " not in answered.answer
+        for *_, verdict, reason in (row.cells for row in answered.table.rows):
+            assert verdict.short() == verdict.kind.value
+            assert reason.endswith(".") and ". " not in reason
+
+
+def test_titles_name_each_programs_step_cost_and_the_workers_that_communicate(material):
+    speed, _, scaling, communication, _ = answered_tables(material)
+    for key in ("step_cost_seconds", "design_step_cost_seconds"):
+        cost = f"{1e3 * material.records.calibration[key]:.2f} ms"
+        assert cost in speed.table.title and cost in scaling.table.title
+    assert "8 workers and emulated" in communication.table.title
+    assert communication.table.rows[-1].cells[-3].figure in communication.answer
+
+
+def test_an_estimate_by_amdahls_law_is_not_called_a_bound(material):
+    """Two Ray actors lie wholly above it."""
+    table = programs_table(EXPERIMENTS["D4.programs"], material.records)
+    remarks = [row.cells[-1].reason for row in table.rows if "Amdahl" in row.cells[-1].reason]
+    assert remarks and not any("bound" in remark for remark in remarks)
+
+
+def test_figures_leave_out_runs_with_more_busy_workers_than_cores(material, monkeypatch):
+    drawings = []
+    monkeypatch.setattr(Figure, "savefig", lambda drawing, *_, **__: drawings.append(drawing))
+    timing_figures.communication_figure(EXPERIMENTS["D4.communication"], DOCUMENTS, material.records)
+    learning_figures.curves_over_seconds(EXPERIMENTS["D4.convergence"], material.records)
+    shares, curves = (drawing.axes for drawing in drawings)
+
+    def points(axes, word):
+        return [len(line.get_xdata()) for line in axes.lines if word in line.get_label()]
+
+    assert (points(shares[0], "MPI"), points(shares[-1], "MPI")) == ([1, 1], [4, 4])
+    assert shares[0].get_ylim() == shares[-1].get_ylim() and "emulated" in shares[-1].get_title("left")
+    assert points(curves[0], "4 ranks") == [0] and points(curves[1], "4 ranks")[0] > 0
 
 
 def test_all_tables_of_the_ppo_report_have_one_network():

@@ -15,6 +15,7 @@ from experiments.machine.build import Build
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
 from experiments.planning.profile import Profile, load_profile
+from experiments.planning.study import study_named
 from experiments.reinforce import (
     calibrate,
     epoch_at,
@@ -31,6 +32,7 @@ from plots.studies.reinforce.runs import Reinforce, compose, epoch_steps
 from plots.studies.reinforce.section import reinforce_section
 from plots.studies.reinforce.tables import break_evens, reinforce_summary_rows, reinforce_tables, time_rows
 from plots.verdicts import OVERSUBSCRIBED, Kind
+from plots.verdicts.material import judge_study
 
 CELLS = load_reinforce_cells()
 TABLE = load_experiments()["D0.reinforce"]
@@ -219,7 +221,11 @@ def test_the_documents_program_decides_and_only_its_rows_get_further_pairs(runs:
         "reinforce.program-wait-serial": {n: {"steps_per_second": 100.0} for n in range(1, 7)},
         "reinforce.program-wait-pool-4": {n: {"steps_per_second": 100 * speedup + n - 3} for n in range(1, 7)},
     }
-    claim = judge_reinforce_claims(load_experiments(), DOCUMENTS, record_set(runs | program, load_profile("default")))[0]
+    records, experiments = record_set(runs | program, load_profile("default")), load_experiments()
+    today = judge_reinforce_claims(experiments, DOCUMENTS, records)[0].verdict
+    assert (today.kind, today.open_cells) == (Kind.NOT_COMPARABLE, set())  # its steps are emulated
+    earlier = replace(experiments["D0.c1"], parameters=experiments["D0.c1"].parameters | {"emulation_decides": True})
+    claim = judge_reinforce_claims(experiments | {"D0.c1": earlier}, DOCUMENTS, records)[0]
     assert claim.verdict.kind is kind
     assert claim.verdict.open_cells == (set(program) if kind is Kind.INCONCLUSIVE else set())
 
@@ -242,7 +248,10 @@ def test_number_of_environments_decides_by_return_and_spread(runs: Runs, gain: f
             curve[50]["training_return"] += 25
             final = {**run["final_evaluation"], "mean": 200.0}
             runs[f"reinforce.{cell}"][seed] = {**run, "curve": curve, "final_evaluation": final}
-    assert judged(runs)["D0.c7"].verdict.kind is kind
+    assert judged(runs)["D0.c7"].verdict.kind is kind  # by the earlier criterion, which the amendments still apply
+    control = judge_study(study_named("reinforce"), DOCUMENTS, record_set(runs, load_profile("default")))[-1]
+    assert (control.verdict.kind, control.verdict.open_cells) == (Kind.NOT_COMPARABLE, set())
+    assert {row.verdict.reason for row in control.evidence[1:] if row.n} == {"control"}
 
 
 def test_badly_predicted_epoch_makes_composed_figures_inconclusive(runs: Runs) -> None:

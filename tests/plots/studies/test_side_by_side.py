@@ -60,12 +60,12 @@ def test_with_enough_cores_the_native_design_takes_the_emulated_rows_place(speed
     assert (native.regime, native.design.value, native.verdict.kind) == ("as_is", pytest.approx(speedup), kind)
     # A tenth of the emulated round is learning: 4 / (1 + 0.1 * 3).
     assert emulated.verdict.kind is Kind.NOT_COMPARABLE and "3.08" in emulated.verdict.reason
-    assert "beaten" not in emulated.verdict.reason
+    assert "beats" not in emulated.verdict.reason
 
 
 def test_a_speedup_above_its_bound_is_flagged_and_ours_is_never_judged():
     launches = {"wait.torch-single": launch(200), "wait.torch-ray-4": launch(200 * 3.5)}
-    assert "beaten" in four_actors(records_of(launches)).verdict.reason
+    assert "beats" in four_actors(records_of(launches)).verdict.reason
     launches = {"as_is.serial": launch(100), "as_is.mpi-4": launch(290), "as_is.torch-single": launch(100)}
     ours = four_actors(records_of(launches, cores=4))
     assert (ours.ours.value, ours.verdict.kind) == (pytest.approx(2.9), Kind.NOT_RUN)

@@ -1,0 +1,3 @@
+"""The study's whole section as a function."""
+
+from plots.released.studies import blocks as blocks

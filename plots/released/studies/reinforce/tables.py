@@ -1,0 +1,15 @@
+"""Quantities of REINFORCE that the report does not use."""
+
+from experiments.criteria.definitions import Experiment
+from plots.records import Record
+from plots.studies.reinforce.runs import epoch_return
+
+
+def last_return(record: Record) -> float:
+    return epoch_return(record)
+
+
+def python_break_even(experiment: Experiment) -> float:
+    """The seconds of a step from which a pool is faster, for a program with the steps/s that the experiment names."""
+    figures = experiment.parameters["python"]
+    return float((1 / figures["pool"] - 1 / figures["serial"]) / (1 - 1 / figures["workers"]))

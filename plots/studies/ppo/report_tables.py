@@ -1,0 +1,153 @@
+"""The PPO report's four tables in their own rows and columns, for the first page."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from experiments.criteria.definitions import Experiment
+from experiments.criteria.documents import Documents
+from plots.records import RecordSet
+from plots.render.blocks import FilesOnly, Paragraph
+from plots.render.cells import Format, number_cell
+from plots.render.formats import NOTHING, inline, milliseconds, number, whole
+from plots.studies.ppo import findings
+from plots.studies.ppo.communication_tables import transports_table
+from plots.studies.ppo.convergence_tables import SMALL_SAMPLE, WITHIN_SEEDS, judge_row, measured_rows
+from plots.studies.ppo.learning import HELD, Learning
+from plots.studies.ppo.side_by_side import Comparison, has_design, speedups, transfers
+from plots.studies.ppo.timing import Timing, shown_regime
+from plots.tables.document_table import Answered, Cells, document_table, verdict_cells
+from plots.tables.estimate_cells import inline_cell
+from plots.tables.host_column import with_hosts
+from plots.verdicts import Kind, not_judged
+
+Experiments = dict[str, Experiment]
+_HOSTS = "hosts, prl"
+_SPEED_TABLES = {
+    "speed": ("Speedup", "speedup", "Training speed of PPO on Pendulum-v1"),
+    "scaling": ("Scaling", "scaling", "Scaling of distributed PPO"),
+}
+_PROGRAMS = Paragraph(
+    "The verdicts are on the report's program, written again in PyTorch and Ray. Emulated steps give one process of "
+    "each program about the reported speed, so the faster program sleeps longer and gains more."
+)
+_CLAUSES = {WITHIN_SEEDS: "one seed could give these steps", SMALL_SAMPLE: "no policy averages this return"}
+_SHARES = {Kind.EXCEEDED: "Ray's share is smaller than reported", Kind.NOT_REACHED: "Ray's share is larger"}
+
+
+def _tenths(value: float) -> str:
+    return number_cell(value, Format(decimals=1))
+
+
+def _steps_text(records: RecordSet, regime: str) -> str:
+    costs = {"PyTorch": "design_step_cost_seconds", "prl": "step_cost_seconds"}
+    used = [
+        side for side, key in costs.items() if key in records.calibration and (side == "prl" or has_design(records))
+    ]
+    sleeps = " and ".join(f"{milliseconds(records.calibration[costs[side]])} ms in {side}" for side in used)
+    return f"emulated steps that sleep for {sleeps}" if regime == "wait" and sleeps else findings.STEPS[regime]
+
+
+def _speed_verdict(figure: Comparison | None, timing: Timing) -> Cells:
+    """A figure may have been judged at native cost, although its table shows emulated steps."""
+    if figure is None:
+        return verdict_cells(not_judged("this is the baseline"))
+    if figure.design and figure.verdict.kind is Kind.NOT_COMPARABLE and timing.regime == "wait":
+        return verdict_cells(figure.verdict, "the steps are emulated")
+    if figure.design and figure.regime != timing.regime:
+        return verdict_cells(figure.verdict, f"without emulation, PyTorch gains {number(figure.design.value)}")
+    return verdict_cells(figure.verdict)
+
+
+def speeds(experiments: Experiments, documents: Documents, records: RecordSet, name: str) -> Answered:
+    """The speed table or the scaling table. All rows of a table have the same kind of steps, so that they compare."""
+    parameters, theirs = experiments["D4.programs"].parameters, documents.rows(f"D4.{name}")
+    timing = Timing(records, shown_regime(records, theirs[-1]["workers"]))
+    judged = {(one.label, one.workers): one for one in speedups(experiments["D4.programs"], documents, records)}
+    our_cells = {parameters["single"]: "serial"} | {row["design"]: row["ours"] for row in parameters["speedups"]}
+    rows, hosts, figures = [], [], {}
+    for row in theirs:
+        configuration = row.get("configuration", NOTHING).partition(" (")[0]
+        figure = judged.get(("parallel" if configuration.startswith("parallel") else "distributed", row["workers"]))
+        design = figure.cell if figure else parameters["single"]
+        if figure:
+            figures["speedup" if figure.regime == "as_is" else "emulated speedup", design] = figure.verdict
+        sides = {"PyTorch": design, "prl": our_cells[design]}
+        cells: Cells = {"configuration": configuration, "workers": whole(row["workers"])}
+        cells["steps/s, reported"] = whole(row["fps"])
+        for side, cell in sides.items():
+            cells[f"steps/s, {side}"] = whole(speed.value) if (speed := timing.speed(cell)) else NOTHING
+        cells["speedup, reported"] = _tenths(row["speedup"])
+        cells |= {f"speedup, {side}": inline_cell(timing.speedup(cell)) for side, cell in sides.items()}
+        rows.append(cells | _speed_verdict(figure, timing))
+        hosts.append(timing.hosts(sides["prl"]))
+    heading, identity, title = _SPEED_TABLES[name]
+    texts = 1 if name == "speed" else 0
+    table = document_table(identity, f"{title}, with {_steps_text(records, timing.regime)}", rows, texts)
+    answer = findings.speedup_answer(timing, theirs[-1]["workers"], theirs[-1]["speedup"])
+    answered = Answered(heading, answer, with_hosts(table, hosts, texts + 1, _HOSTS), figures)
+    if name == "speed":
+        return replace(answered, notes=(_PROGRAMS,))
+    return replace(answered, drawing="speedup", omits=("steps/s",))
+
+
+def convergence(experiments: Experiments, documents: Documents, records: RecordSet) -> Answered:
+    experiment, learning = experiments["D4.convergence"], Learning(records)
+    target, stated = experiment.parameters["threshold_return"], measured_rows(experiment, records)
+    rows, figures = [], {}
+    for theirs, row in zip(documents.rows(experiment.id), stated, strict=False):
+        cell = row["cell"]
+        verdicts = of_steps, of_return = judge_row(experiment, documents, learning, row)
+        figures |= {("convergence speed", row["label"]): of_steps, ("PPO return", row["label"]): of_return}
+        cells: Cells = {
+            "configuration": theirs["configuration"],
+            "workers": whole(theirs["workers"]),
+            f"steps to {target:g}, reported": whole(theirs["steps_to_minus_200"]),
+            f"steps to {target:g}, prl": inline(*learning.steps_cells(cell, target, HELD)[:2]),
+            "seeds of prl that got there": learning.held_cell(cell, target).replace("/", " of "),
+            "final return, reported": _tenths(theirs["final_mean_reward"]),
+            "final return, prl": inline_cell(learning.estimates.of("ppo.final_return", cell)),
+            **verdict_cells(of_steps, ", and ".join(filter(None, map(_CLAUSES.get, verdicts)))),
+        }
+        if of_steps.kind is not of_return.kind:
+            cells["verdict"] = replace(of_steps, words=f"steps: {of_steps.kind.value}; return: {of_return.kind.value}")
+        rows.append(cells)
+    table = document_table("convergence", "Convergence of PPO on Pendulum-v1; the last two rows share their runs", rows)
+    answer = findings.convergence_answer(experiment, documents, learning, stated[1])
+    return Answered("Convergence", answer, table, figures, drawing="learning-over-steps")
+
+
+def communication(experiments: Experiments, documents: Documents, records: RecordSet) -> Answered:
+    times, shares = (transfers(experiments["D4.programs"], documents, records, as_share) for as_share in (False, True))
+    rows = []
+    for time, share in zip(times, shares, strict=True):
+        cells: Cells = {
+            "communication": time.label,
+            "ms, reported": _tenths(time.document),
+            "ms, Ray": inline_cell(time.design, 2),
+            "ms, Ray with `ray.put`": inline_cell(time.put, 2),
+            "ms, prl": inline_cell(time.ours, 2),
+            "% of a round, reported": _tenths(100 * share.document),
+            "% of a round, Ray": inline_cell(share.design, 2, 100),
+            "% of a round, prl": inline_cell(share.ours, 2, 100),
+        }
+        rows.append(cells | verdict_cells(share.verdict, _SHARES.get(share.verdict.kind, "")))
+    *parts, total = shares
+    title = (
+        f"Communication in a round of distributed PPO, with {total.workers} workers and {findings.STEPS[total.regime]}"
+    )
+    hosts = [Timing(records, total.regime).hosts(f"mpi-{total.workers}")] * len(rows)
+    table = with_hosts(document_table("communication", title, rows), hosts, 1, _HOSTS)
+    quantity = "communication share" if total.regime == "as_is" else "emulated communication share"
+    figures = {(quantity, part.label): part.verdict for part in parts}
+    answer = findings.communication_answer(records, times[-1], total)
+    return Answered("Communication", answer, table, figures)
+
+
+def document_tables(experiments: Experiments, documents: Documents, records: RecordSet) -> list[Answered]:
+    return [
+        speeds(experiments, documents, records, "speed"),
+        convergence(experiments, documents, records),
+        speeds(experiments, documents, records, "scaling"),
+        replace(communication(experiments, documents, records), notes=(FilesOnly("", (transports_table(records),)),)),
+    ]

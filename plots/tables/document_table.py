@@ -1,0 +1,65 @@
+"""A source document's table in its own rows and columns, with what was measured here beside each figure."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from plots.estimates.measured import faults_of
+from plots.pages.verdict_table import reason_cell
+from plots.render.blocks import Block, Row, Table
+from plots.render.cells import WithBounds
+from plots.render.formats import NOTHING, with_interval
+from plots.verdicts import Kind, Verdict
+from plots.verdicts.evidence import Judged
+from prl.statistics import Estimate
+
+Cells = dict[str, str | Verdict]  # of a row, by heading
+
+
+@dataclass(frozen=True)
+class Answered:
+    """A table, and one sentence that gives its answer."""
+
+    heading: str
+    answer: str
+    table: Table
+    # The verdict on each reported figure, by its quantity and its row.
+    figures: dict[tuple[str, str], Verdict] = field(default_factory=dict)
+    notes: tuple[Block, ...] = ()  # shown after the table
+    drawing: str = ""  # the name of the study's figure that goes with it
+    omits: tuple[str, ...] = ()  # the starts of the headings that the first page leaves to the CSV file
+
+
+def brief(verdict: Verdict) -> Verdict:
+    """Why something was not run can be long, and stands on the study's page."""
+    return Verdict(Kind.NOT_RUN) if verdict.kind is Kind.NOT_RUN else verdict
+
+
+def verdict_cells(verdict: Verdict, clause: str = "") -> Cells:
+    """The verdict and its reason. A `clause` takes the place of the verdict's own reason."""
+    explained = Judged("", "", replace(verdict, reason=clause or verdict.reason), "", ())
+    return {"verdict": replace(brief(verdict), words=verdict.kind.value), "reason": reason_cell(explained)}
+
+
+def document_table(name: str, title: str, rows: Sequence[Cells], texts: int = 1) -> Table:
+    """The first `texts` columns name the rows. Another program's column is left out if it has no figure."""
+    ours = [heading for heading in rows[0] if "prl" in heading]
+    kept = [key for key in rows[0] if key in (*ours, "reason") or any(row[key] != NOTHING for row in rows)]
+    filled = [Row(tuple(row[key] for key in kept), any(row[key] != NOTHING for key in ours)) for row in rows]
+    inline = [index for index, key in enumerate(kept) if any(isinstance(row[key], WithBounds) for row in rows)]
+    numeric = range(texts, kept.index("verdict"))
+    return Table(name, title, tuple(kept), tuple(filled), frozenset(numeric), frozenset(inline))
+
+
+def sound(estimate: Estimate | None) -> Estimate | None:
+    """No sentence rests on an estimate that fails a check."""
+    return None if estimate is None or faults_of(estimate) else estimate
+
+
+def answer_sentence(
+    reported: str, results: Mapping[str, Estimate | None], show: Callable[[Estimate], str] = with_interval
+) -> str:
+    """`reported` ends where the results begin. The key of each result has the words before its figure."""
+    parts = [f"{words} {show(estimate)}" for words, estimate in results.items() if estimate and sound(estimate)]
+    return f"{reported} {' and '.join(parts) or 'there is no valid measurement'}."
