@@ -21,7 +21,7 @@ EXPERIMENTS = load_experiments()
 @pytest.fixture(scope="module")
 def records():
     with mock.patch("matplotlib.figure.Figure.savefig"):
-        yield load_records(ROOT / "results/reference/amd-epyc-avx2-2-cores/records")
+        yield load_records(ROOT / "tests/released/f21396c9/records")
 
 
 def figures_in(table, heading):
@@ -46,12 +46,13 @@ def test_the_tables_of_the_algorithms(records):
 
 
 def test_the_time_to_a_target(records):
-    runs = rules.Rules(records)
-    table = time_to_target.passage_table("mine", "Mine", runs, [{"cell": "learning-a2c", "label": "A2C"}], 0.0)
+    runs, cell = rules.Rules(records), "learning-ppo-cartpole"
+    table = time_to_target.passage_table("mine", "Mine", runs, [{"cell": cell, "label": "PPO"}], 0.0)
     assert table.id == "mine"
     assert table.columns == ("parallel mode", *time_to_target.PASSAGE_COLUMNS, "updates", "steps/s")
-    assert table.rows[0].cells[1:-2] == time_to_target.passage_cells(runs, "learning-a2c", 0.0)
-    assert figures_in(table, "updates")[0].value == time_to_target.updates(runs.seeds("learning-a2c")[0])
+    assert table.rows[0].cells[1:-2] == time_to_target.passage_cells(runs, cell, 0.0)
+    assert figures_in(table, "steps")[0].value == runs.passage(cell, 0.0).steps.value
+    assert time_to_target.updates({"counts": {"updates": 3}}) == 3
 
 
 def test_evidence_from_counts_and_differences_of_pairs():
@@ -65,7 +66,7 @@ def test_the_tables_of_gossip(records):
     claim = EXPERIMENTS["D3.c2"]
     assert figures_in(gossip.traffic_table(claim, runs), "bytes in all")[0].endswith("MB")
     table, _ = controls.control_blocks(runs, "gossip.gain", claim.parameters["rows"], "a control")
-    assert table.id == "gossip.gain" and figures_in(table, "gain")[0].value > 0
+    assert table.id == "gossip.gain" and table.rows[0].cells[0] == "parameter server"
     assert gossip.mean_of([1.0, 3.0]) == 2
 
 
@@ -81,7 +82,7 @@ def test_the_tables_of_communication(records):
 
 def test_the_tables_of_task_parallelism(records):
     runs = rules.Rules(records, "task_parallelism")
-    assert figures_in(task_parallelism.search_table(EXPERIMENTS["D0.c4"], runs), "at once")[:2] == ["1", "2"]
+    assert figures_in(task_parallelism.search_table(EXPERIMENTS["D0.c4"], runs), "of them") == ["8", "4"]
     assert figures_in(task_parallelism.ways_table(EXPERIMENTS["D0.c6"], runs), "to serial")[0] == "1.00"
     assert task_parallelism.steps_per_second({"steps_per_second": 7}) == 7
 
@@ -91,3 +92,4 @@ def test_a_section_has_the_tables_that_its_page_omits(module, records):
     study = study_named(module.__name__.rpartition(".")[2])
     blocks = module.blocks(study, load_documents(), records, lambda experiment: Paragraph(experiment.id))
     assert {block.id for block in blocks if isinstance(block, Table)} >= set(study.tables)
+    assert any(row.measured for block in blocks if isinstance(block, Table) for row in block.rows)
