@@ -91,7 +91,7 @@ def seconds_figure(results: Results) -> list[Block]:
     if not tasks:
         return []
     with style(SECONDS):
-        drawing, panels = _panels(len(tasks), "workers; the batch grows with them", "seconds to the target", rows=2)
+        drawing, panels = _panels(len(tasks), "workers\n(the batch grows too)", "seconds to the target", rows=2)
         for axes, (regime, task) in zip(panels, product(REGIMES, tasks), strict=True):
             steps = "native cost" if regime == "native" else "emulated, blocking steps"
             axes.set(title=f"{results.labels[task]}:\n{steps}", xticks=[1, 4, 16, 64, 256], xlim=(0.8, 320))
