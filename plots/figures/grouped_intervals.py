@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import partial
 
 import numpy as np
 from matplotlib import pyplot as plt
@@ -46,9 +47,9 @@ def grouped_intervals(name: str, groups: Mapping[tuple[str, str], list[Dot]], ax
         labels: dict[int, str] = {}
         place = 0
         for (heading, note), dots in groups.items():
-            text = {"y": place, "transform": axes.get_yaxis_transform(), "va": "center", "fontsize": 9}
-            axes.text(-0.01, s=heading, ha="right", weight="bold", **text)
-            axes.text(0.02, s=note, style="italic", bbox={"color": "white", "pad": 1}, **text)
+            write = partial(axes.text, transform=axes.get_yaxis_transform(), va="center", fontsize=9)
+            write(-0.01, place, heading, ha="right", weight="bold")
+            write(0.02, place, note, style="italic", bbox={"color": "white", "pad": 1})
             for dot in dots:
                 place += 1
                 labels[place] = dot.label

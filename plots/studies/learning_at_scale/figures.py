@@ -74,7 +74,8 @@ def _draw(axes: Axes, curve: Mapping[int, Estimate], colour: str, look: dict[str
 def _finished(
     drawing: Drawing, name: str, description: str, key: dict[str, dict[str, Any]], caption: str = ""
 ) -> Block:
-    handles = [Line2D([], [], label=label, **{"color": BLACK} | look) for label, look in key.items()]
+    plain: dict[str, Any] = {"color": BLACK}
+    handles = [Line2D([], [], label=label, **plain | look) for label, look in key.items()]
     drawing.legend(handles=handles, loc="outside lower center", ncols=3, title=_READING, title_fontsize=9)
     for axes in drawing.axes:
         if not any(shared.lines for shared in axes.get_shared_y_axes().get_siblings(axes)):
