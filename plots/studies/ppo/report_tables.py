@@ -19,7 +19,7 @@ from plots.studies.ppo.timing import Timing, shown_regime
 from plots.tables.document_table import Answered, Cells, document_table, verdict_cells
 from plots.tables.estimate_cells import inline_cell
 from plots.tables.host_column import with_hosts
-from plots.verdicts import Kind, not_judged
+from plots.verdicts import Kind, Verdict, not_judged
 
 Experiments = dict[str, Experiment]
 _HOSTS = "hosts, prl"
@@ -94,7 +94,8 @@ def speeds(experiments: Experiments, documents: Documents, records: RecordSet, n
 def convergence(experiments: Experiments, documents: Documents, records: RecordSet) -> Answered:
     experiment, learning = experiments["D4.convergence"], Learning(records)
     target, stated = experiment.parameters["threshold_return"], measured_rows(experiment, records)
-    rows, figures = [], {}
+    rows = []
+    figures: dict[tuple[str, str], Verdict] = {}
     for theirs, row in zip(documents.rows(experiment.id), stated, strict=False):
         cell = row["cell"]
         verdicts = of_steps, of_return = judge_row(experiment, documents, learning, row)
