@@ -33,6 +33,7 @@ from experiments.criteria.documents import load_documents
 from experiments.planning.estimate import slowness, wall_seconds
 from experiments.running.digest_check import check_digests
 from experiments.running.earlier_plan import EarlierPlan
+from experiments.running.endings import endings_of
 from experiments.running.execution import Execution, budget_key
 from experiments.running.expected_digests import store_digests
 from experiments.running.freshness import RecordError, is_fresh, read_json, read_measurement, read_run_record, write_json
@@ -201,7 +202,9 @@ def execute(
     claim_budget = 0.0 if task.outside else BUDGET_SECONDS * task.profile.budget_factor
 
     def write_plan() -> None:
-        earlier.replace_by(plan_of(task, list(map(settling.with_further_runs, stages)), execution, costs))
+        measured = list(map(settling.with_further_runs, stages))
+        endings = [ending for pair in zip(stages, measured, strict=True) for ending in endings_of(*pair, task.records)]
+        earlier.replace_by(plan_of(task, measured, execution, costs) | {"endings": endings})
 
     def judged() -> OpenClaims:
         write_plan()
@@ -212,6 +215,10 @@ def execute(
 
     def early(stage: Stage) -> Stage:
         runs = [run for run in stage.runs if (most := getattr(run.cell, "headline_replicates", None)) is None or run.replicate <= most]
+        # A question's further pairs come later, so their baseline's runs must wait for them.
+        asked = [sum(run.cell.name == cell for run in stage.runs) for question in stage.questions for cell in question.cells]
+        if stage.budget_seconds:
+            runs = [run for run in runs if run.replicate <= min(asked)]
         return replace(stage, runs=tuple(runs), budget_seconds=0.0)
 
     chosen = list(filter(task.chosen, stages))

@@ -104,6 +104,9 @@ class EarlierPlan:
         merged["runs"] = [run for run in plan["runs"] if run["cell"] not in stale] + carried
         failed = earlier["failures"].keys() & {run["record"] for run in carried}
         merged["failures"] = {name: earlier["failures"][name] for name in failed} | plan["failures"]
+        if "endings" in plan:
+            merged["endings"] = [ending for ending in plan["endings"] if ending["cell"] not in stale]
+            merged["endings"] += [ending for ending in earlier.get("endings", ()) if ending["cell"] in stale]
         merged["stale"] = []
         left = set(stale)
         for origin in (*earlier.get("stale", ()), earlier):

@@ -16,7 +16,6 @@ from experiments.planning.runs import Run, Stage
 from experiments.running.execution import Execution
 from experiments.running.freshness import SCHEMA_VERSION, read_json, write_json
 from experiments.running.progress import Progress
-from prl.measuring.estimates import LOOKS
 
 FILE_NAME = "further_runs.json"
 # For each claim in the default profile, counted by the cells' planned seconds.
@@ -89,9 +88,6 @@ class Settling:
         spent = sum(self._seconds(cell) for batch in earlier for cell, _, _ in batch["runs"])
         passes = min(sum(run.cell.name == cell for run in runs) for cell in cells)
         more = min(passes, int((budget_seconds - spent) / max(1e-3, sum(map(self._seconds, cells)))))
-        if passes + more in LOOKS:
-            # That size would pass for a measurement that stopped early, and get its wider interval.
-            more -= 1
         # Runs with one number are a pair, so the new ones get numbers that no earlier run of the study has.
         studies = {self._cells[cell][0].study for cell in cells}
         last = max(run.replicate for run in runs if self._cells[run.cell.name][0].study in studies)

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from experiments.criteria.quantities import hosts_of
+from plots.estimates.pairing import split_pairs
 from plots.records import Record
 from prl.measuring.estimates import FEWEST
 from prl.statistics import Estimate
@@ -65,19 +66,9 @@ def staleness_faults(plan: dict[str, Any], cells: Sequence[str]) -> list[str]:
     return []
 
 
-def _is_split(pair: tuple[Record, Record], starts: Sequence[float]) -> bool:
-    """Whether its runs come from two calls of the suite, or one of the `starts` lies between theirs."""
-    if pair[0].get("sitting") != pair[1].get("sitting"):
-        return True
-    earlier, later = sorted(run.get("started_at", math.nan) for run in pair)
-    return any(earlier < start < later for start in starts)
-
-
 def turn_faults(pairs: Sequence[tuple[Record, Record]]) -> list[str]:
-    """A median withstands a minority of split pairs, and a single pair decides nothing anyway."""
-    starts = [run.get("started_at", math.nan) for pair in pairs for run in pair]
-    split = sum(_is_split(pair, starts) for pair in pairs)
-    return [OUT_OF_TURN] if len(pairs) > 1 and 2 * split >= len(pairs) else []
+    """A single pair decides nothing anyway."""
+    return [OUT_OF_TURN] if len(pairs) > 1 and any(split_pairs(pairs)) else []
 
 
 def _settings(record: Record, differs: set[str], machine_keys: Sequence[str]) -> dict[str, Any]:

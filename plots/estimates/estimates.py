@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
@@ -11,16 +12,18 @@ from typing import Any
 import numpy as np
 from scipy import special
 
-from experiments.criteria.quantities import Function, evaluation_returns, evaluation_steps
+from experiments.criteria.quantities import Function, evaluation_returns
 from experiments.planning.comparison import Declaration
 from plots.estimates import checks
 from plots.estimates.declared import comparisons_named
+from plots.estimates.endings import error_of
 from plots.estimates.measured import Measured
-from plots.estimates.pairing import Runs, pairs_of, ratio_in_pairs
+from plots.estimates.pairing import Runs, in_turns, pairs_of, ratio_in_pairs
 from plots.estimates.quantities import bound_of, quantity_of
 from plots.estimates.reading import note_read
 from plots.records import RecordSet
 from plots.records.method import Method
+from prl.measuring.estimates import ERROR
 from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean, median
 
 TIMING_ESTIMATORS = ("typical", "paired_ratio", "of_pairs")
@@ -49,10 +52,26 @@ def as_share_of_time(estimate: Estimate) -> Estimate:
     return replace(estimate, high=1.0) if estimate.value <= 1 < estimate.high else estimate
 
 
-def _from_first_evaluation(steps: Estimate, runs: Runs) -> Estimate:
-    """No run can hold a target before it is evaluated, but a rough interval can begin there."""
-    first = min((step for run in runs.values() for step in evaluation_steps(run)), default=0)
-    return replace(steps, low=float(first)) if steps.low < first <= steps.value else steps
+def _within_the_runs(quantity: str, estimate: Estimate, runs: Runs) -> Estimate:
+    """A rough interval can begin before the first evaluation or end after the longest run, where nothing is known."""
+    axis = "seconds" if quantity.startswith("seconds") else "steps"
+    curves = [run.get("curve", ()) for run in runs.values()]
+    evaluated = [point[axis] for curve in curves for point in curve if point.get("evaluation_return") is not None]
+    if evaluated and estimate.low < min(evaluated) <= estimate.value:
+        estimate = replace(estimate, low=float(min(evaluated)))
+    taken = [run.get("counts", {}).get("environment_steps", 0) for run in runs.values() if axis == "steps"]
+    end = float(max([*evaluated, *taken], default=math.inf))
+    if estimate.value <= end < estimate.high:
+        # A seed that misses the target counts with its whole run in the restricted steps, which thus have an end.
+        estimate = replace(estimate, high=end if quantity.startswith("restricted") else math.inf)
+    return estimate
+
+
+def _is_timing(declaration: Declaration) -> bool:
+    """Whether it compares times in pairs. What a seed learns does not depend on when it ran."""
+    is_learned = re.search(r"steps_t|bytes|return|error|target", declaration.quantity.rpartition(":")[2])
+    is_paired = declaration.estimator in ("paired_ratio", "of_pairs")
+    return is_paired and ("second" in declaration.quantity or not is_learned)
 
 
 def _censoring_limit(quantity: str, values: list[float], runs: Runs) -> float:
@@ -69,11 +88,13 @@ def _censored_median(quantity: str, values: list[float], runs: Runs) -> Measured
     return Measured(**vars(bootstrap([known], median, positive=True)), limit=limit)
 
 
-def _estimate(declaration: Declaration, method: Method, quantity: Function, sides: list[Runs]) -> Estimate | None:
+def _estimate(
+    declaration: Declaration, method: Method, quantity: Function, sides: list[Runs], error: float
+) -> Estimate | None:
     estimator = declaration.estimator
     tail = _TAIL / declaration.among
     if estimator == "paired_ratio":
-        return ratio_in_pairs(method, sides[0], sides[1], quantity, declaration.among)
+        return ratio_in_pairs(method, sides[0], sides[1], quantity, declaration.among, error)
     if estimator == "of_pairs":
         values = [quantity(first, second) for first, second in pairs_of(*sides)]
         return method.estimate(values) if values else None
@@ -174,6 +195,20 @@ class Estimates:
             known[key] = self._measure(declaration, subject, baseline, after)
         return known[key]
 
+    def _paired(self, declaration: Declaration, cells: list[str], sides: list[Runs]) -> tuple[list[Runs], float]:
+        """The runs that count, and the error that their interval may have."""
+        if not _is_timing(declaration):
+            return sides, ERROR
+        return in_turns(*sides) if self.method.in_turns else sides, error_of(self._plan, cells, sides)
+
+    def head_to_head(self, declaration: Declaration, subject: str, rival: str, among: int) -> Estimate | None:
+        """The subject's gain over any other configuration, without the checks of a declared row."""
+        sides, error = self._paired(
+            declaration, [subject, rival], [self.records.runs[subject], self.records.runs[rival]]
+        )
+        above, below = sides[::-1] if declaration.inverse else sides
+        return ratio_in_pairs(self.method, above, below, quantity_of(declaration, self.method), among, error)
+
     def _measure(self, declaration: Declaration, subject: str, baseline: str, after: int) -> Measured | None:
         cells = [subject, baseline] if baseline else [subject]
         sides: list[Runs] = []
@@ -182,14 +217,18 @@ class Estimates:
             sides.append({number: run for number, run in runs.items() if not after or number > after})
         if not all(sides):
             return None
+        sides, error = self._paired(declaration, cells, sides)
         quantity = quantity_of(declaration, self.method)
         if declaration.optional and not _is_recorded(declaration, self.method, quantity, sides):
             return None
-        estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides)
+        estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides, error)
         if estimate is None:
             return None
-        if declaration.quantity in ("steps_to_target", "restricted_steps_to_target") and not baseline:
-            estimate = _from_first_evaluation(estimate, sides[0])
+        if (
+            declaration.quantity in ("steps_to_target", "restricted_steps_to_target", "seconds_to_target")
+            and not baseline
+        ):
+            estimate = _within_the_runs(declaration.quantity, estimate, sides[0])
         measured = self._traced(estimate, cells, declaration.estimator in TIMING_ESTIMATORS)
         faults = list(measured.faults)
         if bound := self._bound(declaration, sides):
@@ -197,7 +236,7 @@ class Estimates:
         if baseline:
             definitions = [self._definition(cell) for cell in cells]
             faults += checks.difference_faults(definitions, pairs_of(*sides), set(declaration.differs))
-        if declaration.optional and declaration.estimator == "paired_ratio" and "second" in declaration.quantity:
+        if self.method.in_turns and _is_timing(declaration):
             faults += checks.turn_faults(pairs_of(*sides))
         return replace(
             measured,

@@ -14,7 +14,6 @@ from itertools import permutations
 from experiments.planning.comparison import Declaration
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
-from plots.estimates.pairing import ratio_in_pairs
 from plots.estimates.quantities import quantity_of
 from prl.measuring.decisions import Side, compared
 from prl.measuring.estimates import FEWEST
@@ -38,12 +37,9 @@ class Fastest:
 
 def _victories(estimates: Estimates, declaration: Declaration, cells: list[str]) -> set[tuple[str, str]]:
     """Each pair of these configurations in which the first is shown to be faster than the second."""
-    quantity = quantity_of(declaration, estimates.method)
-    runs = estimates.records.runs
     found = set()
     for first, second in permutations(cells, 2):
-        above, below = (second, first) if declaration.inverse else (first, second)
-        ratio = ratio_in_pairs(estimates.method, runs[above], runs[below], quantity, len(cells) - 1)
+        ratio = estimates.head_to_head(declaration, first, second, among=len(cells) - 1)
         if ratio is not None and compared(ratio) is Side.ABOVE:
             found.add((first, second))
     return found

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 
 from plots.records import Record
 from plots.records.method import Method
-from prl.measuring.estimates import speedup
+from prl.measuring.estimates import ERROR, FEWEST
 from prl.statistics import Estimate
 
 Runs = Mapping[int, Record]
@@ -17,8 +17,29 @@ def pairs_of(first: Runs, second: Runs) -> list[tuple[Record, Record]]:
     return [(first[replicate], second[replicate]) for replicate in sorted(first.keys() & second.keys())]
 
 
+def split_pairs(pairs: Sequence[tuple[Record, Record]]) -> list[bool]:
+    """For each pair, whether its runs come from two calls of the suite, or a run of another pair lies between them."""
+    starts = [run.get("started_at", math.nan) for pair in pairs for run in pair]
+    split = []
+    for first, second in pairs:
+        earlier, later = sorted(run.get("started_at", math.nan) for run in (first, second))
+        split.append(first.get("sitting") != second.get("sitting") or any(earlier < start < later for start in starts))
+    return split
+
+
+def in_turns(first: Runs, second: Runs) -> list[Runs]:
+    """Both sides without their split pairs. If too few others are left, all stay, and the estimate fails a check."""
+    replicates = sorted(first.keys() & second.keys())
+    split = {
+        number for number, is_split in zip(replicates, split_pairs(pairs_of(first, second)), strict=True) if is_split
+    }
+    if len(replicates) - len(split) < FEWEST:
+        return [first, second]
+    return [{number: run for number, run in side.items() if number not in split} for side in (first, second)]
+
+
 def ratio_in_pairs(
-    method: Method, above: Runs, below: Runs, quantity: Callable[[Record], float], among: int = 1
+    method: Method, above: Runs, below: Runs, quantity: Callable[[Record], float], among: int = 1, error: float = ERROR
 ) -> Estimate | None:
     """None without a pair. A single run is compared with all runs of the other side, and gets no interval."""
     if not above or not below:
@@ -42,4 +63,4 @@ def ratio_in_pairs(
     if 2 * both_missed >= len(numerators):
         # The typical seed then says nothing about which side is sooner.
         return Estimate(math.nan, math.nan, math.nan, len(numerators))
-    return method.ratio(numerators, denominators) if among == 1 else speedup(numerators, denominators, among)
+    return method.ratio(numerators, denominators, among, error)

@@ -1,5 +1,6 @@
 """A study's open questions get further runs, with a stand-in whose speeds are known."""
 
+import json
 import tomllib
 from dataclasses import replace
 from unittest import mock
@@ -71,3 +72,11 @@ def test_thresholds_are_those_of_the_claims():
     for study in load_studies():
         thresholds = {one.threshold for group in study.questions.values() for one in group} - {None}
         assert thresholds <= {experiment.parameters.get("line") for experiment in study.experiments}
+
+
+def test_the_plan_notes_whether_the_budget_or_an_answer_ended_a_question(tmp_path):
+    for budget_factor, pairs, ended in ((0.1, 8, "budget"), (1, 16, "answered")):
+        counts(tmp_path, budget_factor=budget_factor)
+        (path,) = tmp_path.rglob("plan.json")
+        (ending,) = json.loads(path.read_text())["endings"]
+        assert (ending["cell"], ending["pairs"], ending["ended"]) == ("asked.all-four", pairs, ended)

@@ -21,7 +21,8 @@ autocorrelations of the ranks, summed while the sums of two neighbouring ones st
 chain Monte Carlo", 1992, section 3.3).
 
 A measurement may stop early only at the sample sizes in LOOKS. The 5 % of error are divided over those and the last
-look, so that all their intervals hold at once, whichever of them ends the measurement (Bonferroni).
+look, so that all their intervals hold at once, whichever of them ends the measurement (Bonferroni). A measurement of a
+planned size keeps the whole 5 %.
 """
 
 from __future__ import annotations
@@ -36,18 +37,20 @@ from scipy import special
 
 from prl.statistics import ROUGH, Estimate
 
-# Nobody plans these sizes, so the size alone tells that a sample was stopped early.
 LOOKS = (13, 26, 52, 104)
 FEWEST = 3  # replicates that decide anything
 _FEWEST_FOR_RANGE = 5  # whose range has a coverage worth naming
-_ERROR = 0.05
+ERROR = 0.05
 _ERROR_OF_A_LOOK = 0.0025
 _FEWEST_FOR_CORRELATION = 8
 Key = TypeVar("Key", bound=Hashable)
 
 
-def _error(n: int) -> float:
-    return _ERROR_OF_A_LOOK if n in LOOKS else _ERROR - _ERROR_OF_A_LOOK * sum(look < n for look in LOOKS)
+def error_after(pairs: int, is_answered: bool) -> float:
+    """The error that is left for the interval of a question which ends after so many pairs."""
+    if is_answered:
+        return _ERROR_OF_A_LOOK
+    return ERROR - _ERROR_OF_A_LOOK * sum(look <= pairs for look in LOOKS)
 
 
 def independent_values(values: Sequence[float]) -> int:
@@ -68,8 +71,11 @@ def _reach(deviation: float, n: float, kept: float, tail: float) -> NDArray[np.f
     return np.array([-reach, reach])
 
 
-def typical(values: Sequence[float], among: int = 1) -> Estimate:
-    """Of values in the order of time. The 95 % hold for `among` such intervals at once."""
+def typical(values: Sequence[float], among: int = 1, error: float | None = None) -> Estimate:
+    """The typical value of timings in the order of time. The 95 % hold for `among` such intervals at once.
+
+    Whoever knows how the measurement ended gives its `error`. Without it, the interval is one that may end a question.
+    """
     n, ordered = len(values), np.sort(np.asarray(values, dtype=float))
     with np.errstate(invalid="ignore"):
         median = float(np.median(ordered))
@@ -77,7 +83,9 @@ def typical(values: Sequence[float], among: int = 1) -> Estimate:
         return Estimate(median, math.nan, math.nan, n)
     if ordered[0] == ordered[-1] and math.isfinite(median):
         return Estimate(median, median, median, n)
-    m, tail, finite = independent_values(values), _error(n) / 2 / among, np.isfinite(ordered).all()
+    if error is None:
+        error = error_after(n, is_answered=n in LOOKS)
+    m, tail, finite = independent_values(values), error / 2 / among, np.isfinite(ordered).all()
     forth, back = (np.log, np.exp) if ordered[0] > 0 else (np.asarray, np.asarray)
     if n >= LOOKS[0] and finite:
         kept = forth(ordered[n // 10 : n - n // 10])
@@ -96,12 +104,12 @@ def typical(values: Sequence[float], among: int = 1) -> Estimate:
     return Estimate(median, float(low), float(high), n, ROUGH)
 
 
-def speedup(speeds: Sequence[float], baseline: Sequence[float], among: int = 1) -> Estimate:
+def speedup(speeds: Sequence[float], baseline: Sequence[float], among: int = 1, error: float | None = None) -> Estimate:
     """Element k of both is a pair. A single speed is compared with the whole baseline, and gets no interval."""
     pairs = min(len(speeds), len(baseline))
     below = np.median(baseline) if len(speeds) == 1 else np.asarray(baseline[:pairs], dtype=float)
     with np.errstate(divide="ignore", invalid="ignore"):
-        return typical(list(np.asarray(speeds[:pairs], dtype=float) / below), among)
+        return typical(list(np.asarray(speeds[:pairs], dtype=float) / below), among, error)
 
 
 def half_width(estimate: Estimate) -> float:

@@ -1,0 +1,38 @@
+"""How much of the 5 % of error is left for a speedup's interval, by why its measurement ended."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from experiments.planning.comparison import match
+from plots.estimates.declared import built_in_studies
+from plots.estimates.pairing import Runs, pairs_of
+from prl.measuring.decisions import may_stop
+from prl.measuring.estimates import ERROR, error_after, speedup
+
+
+def _unrecorded(cells: list[str], sides: list[Runs]) -> list[dict[str, Any]]:
+    """Plans of earlier releases note no endings, so today's questions about these cells are put to their records."""
+    groups = [group for study in built_in_studies().values() for group in study.questions.values()]
+    endings = []
+    for question in (question for group in groups for question in group if question.against == cells[1]):
+        if any(match(pattern, cells[0]) for pattern in question.cells):
+            speeds = [
+                [run.get("steps_per_second", 0.0) for run in side] for side in zip(*pairs_of(*sides), strict=True)
+            ]
+            ratio = speedup(speeds[0], speeds[1])
+            ended = "answered" if may_stop(ratio, question.threshold) else "budget"
+            endings.append({"pairs": ratio.n, "tested_pairs": ratio.n, "ended": ended})
+    return endings
+
+
+def error_of(plan: dict[str, Any], cells: list[str], sides: list[Runs]) -> float:
+    """`cells` and `sides` are the subject's and the baseline's. Pairs that no question asked for have all the error."""
+    pairs = len(pairs_of(*sides))
+    endings = [ending for ending in plan.get("endings", ()) if [ending["cell"], ending["against"]] == cells]
+    errors = [ERROR]
+    for ending in endings or (_unrecorded(cells, sides) if pairs else ()):
+        # An answer counts only if no later pairs were added, for another question or for a claim.
+        is_answered = ending["ended"] == "answered" and ending["pairs"] == pairs
+        errors.append(error_after(ending["tested_pairs"], is_answered))
+    return min(errors)

@@ -1,0 +1,85 @@
+"""An interval has the width that its measurement earned, uses pairs that took turns, and stays within the runs."""
+
+import math
+
+import numpy as np
+import pytest
+from scipy import stats
+
+from experiments.planning.comparison import declarations_of
+from plots.estimates.checks import OUT_OF_TURN
+from plots.estimates.estimates import Estimates
+from plots.records import RecordSet
+from prl.measuring.estimates import independent_values
+
+SPEEDUP = {"id": "speedup", "quantity": "steps_per_second", "subjects": "fast", "baseline": "serial"}
+
+
+def measured(entry, runs, **plan):
+    (declaration,) = declarations_of("mine", entry)
+    records = RecordSet(plan, {}, {f"mine.{cell}": dict(enumerate(own, 1)) for cell, own in runs.items()}, {}, None)
+    return Estimates(records).rows(declaration)[0]
+
+
+def timed(speeds, start=0.0):
+    return [{"steps_per_second": speed, "started_at": start + 10 * index} for index, speed in enumerate(speeds)]
+
+
+@pytest.mark.parametrize(
+    ("pairs", "ending", "error"),
+    [
+        (52, None, 0.05),
+        (52, {"pairs": 52, "tested_pairs": 52, "ended": "budget"}, 0.0425),
+        (52, {"pairs": 52, "tested_pairs": 52, "ended": "answered"}, 0.0025),
+        (16, {"pairs": 16, "tested_pairs": 13, "ended": "answered"}, 0.0025),
+        (52, {"pairs": 13, "tested_pairs": 13, "ended": "answered"}, 0.0475),
+    ],
+)
+def test_the_ending_and_not_the_size_sets_the_width(pairs, ending, error):
+    speeds = np.random.default_rng(3).lognormal(0.4, 0.2, pairs)
+    assert independent_values(speeds) == pairs
+    endings = [{"cell": "mine.fast", "against": "mine.serial", **ending}] if ending else []
+    found = measured(SPEEDUP, {"fast": timed(speeds, 1), "serial": timed([1.0] * pairs)}, endings=endings)
+    logarithms = np.log(speeds)
+    kept = pairs - 2 * (pairs // 10)
+    deviation = stats.mstats.winsorize(logarithms, (0.1, 0.1)).std(ddof=1)
+    reach = stats.t.ppf(1 - error / 2, kept - 1) * deviation * math.sqrt(pairs) / kept
+    assert math.log(found.high) == pytest.approx(stats.trim_mean(logarithms, 0.1) + reach)
+
+
+@pytest.mark.parametrize(("in_turn", "pairs", "faults"), [(6, 6, ()), (2, 14, (OUT_OF_TURN,))])
+def test_runs_that_did_not_take_turns_are_no_pair(in_turn, pairs, faults):
+    fast = timed([2.0] * in_turn, 1) + timed([1.0] * (14 - in_turn), 2000)
+    found = measured(SPEEDUP, {"fast": fast, "serial": timed([1.0] * 14)})
+    assert (found.n, found.faults, found.value == 2) == (pairs, faults, not faults)
+
+
+def learning(held_from):
+    curve = [
+        {"steps": steps, "seconds": steps / 100, "evaluation_return": float(steps >= held_from)}
+        for steps in range(128, 1281, 128)
+    ]
+    return {"curve": curve, "counts": {"environment_steps": 1280}}
+
+
+@pytest.mark.parametrize(
+    ("quantity", "estimator", "ends"),
+    [
+        ("steps_to_target", "median", (128, math.inf)),
+        ("seconds_to_target", "median", (1.28, math.inf)),
+        ("restricted_steps_to_target", "mean", (128, 1280)),
+    ],
+)
+def test_two_seeds_say_nothing_beyond_their_runs(quantity, estimator, ends):
+    entry = {"id": "held", "quantity": quantity, "estimator": estimator, "subjects": "a", "arguments": {"target": 1}}
+    found = measured(entry, {"a": [learning(128), learning(384)]})
+    assert (found.low, found.high) == ends
+
+
+def test_seconds_are_known_only_up_to_the_end_of_a_seed_that_missed():
+    entry = {"id": "held", "quantity": "seconds_to_target", "estimator": "censored_median", "subjects": "a"}
+    missed = learning(math.inf)
+    for point in missed["curve"]:
+        point["seconds"] /= 4
+    found = measured(entry | {"arguments": {"target": 1}}, {"a": [learning(128), learning(640), missed]})
+    assert (found.value, found.limit) == (math.inf, 3.2)
