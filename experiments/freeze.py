@@ -6,7 +6,8 @@
 First give profiles default and full a `seed_offset` beyond all seeds used so far, then commit frozen.json before the
 run. A claim counts as tested while its parameters, its amendments, its study's options, the comparisons that its
 study's judge reads, and the meaning of the code that judges it stay as frozen, in records with those seeds that are not
-stale. A claim whose entry in the reference run's verdicts.json stays the same can be carried over without new seeds.
+stale. A claim whose criterion, evidence and verdict in the reference run's verdicts.json stay the same can be carried
+over without new seeds.
 """
 
 from __future__ import annotations
@@ -157,17 +158,24 @@ def _verdicts_today(reference: Path) -> Any:
         return json.loads(Path(folder, "verdicts.json").read_text(encoding="utf-8"))
 
 
+def _outcome(claim: dict[str, Any]) -> list[Any]:
+    """What a claim's entry in verdicts.json says was measured and decided, without the words around it."""
+    evidence = [[row[key] for key in ("shown", "low", "high", "n", "verdict")] for row in claim["evidence"]]
+    return [claim["id"], claim["criterion"], claim["verdict"], evidence]
+
+
 def carry_over(
     experiments: dict[str, Experiment], reason: str, file: Path = FILE, reference: Path = REFERENCE
 ) -> list[str]:
-    """Freezes today's code on the same seeds, for each claim whose entry in the reference's verdicts.json is unchanged.
+    """Freezes today's code on the same seeds, for each claim whose verdict and evidence in the reference stay.
 
     Returns the other claims, which stay untested until they are frozen for new seeds.
     """
     if not reason.strip():
         raise ValueError("--carry-over needs a reason, which frozen.json keeps")
     stored = json.loads((reference / "verdicts.json").read_text(encoding="utf-8"))["claims"]
-    unchanged = {claim["id"] for claim in _verdicts_today(reference)["claims"] if claim in stored}
+    outcomes = list(map(_outcome, stored))
+    unchanged = {claim["id"] for claim in _verdicts_today(reference)["claims"] if _outcome(claim) in outcomes}
     frozen = json.loads(file.read_text(encoding="utf-8"))
     now = _frozen_now(experiments)
     lapsed = sorted(name for name in now["criteria"] if name not in unchanged or not frozen["criteria"].get(name))

@@ -32,6 +32,7 @@ _NOT_JUDGING = (
     # The freeze has the results of the functions that read study files, so a new key in those files changes nothing.
     "experiments.planning.study.load_studies.",
     "experiments.planning.study.study_named.",
+    "experiments.planning.study.stored_tables.",
 )
 _NO_MEANING = ("annotation", "returns", "type_comment", "type_params", "kind", "ctx")
 _NAMED_FUNCTION = re.compile(r"\w+(?:\.\w+)+:\w+")

@@ -12,6 +12,7 @@ import tomllib
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -328,3 +329,9 @@ def load_studies(folder: Path = FOLDER) -> tuple[Study, ...]:
     studies = [load_study(path) for path in sorted(folder.glob("[!.]*.toml"))]
     check_distinct(studies)
     return tuple(sorted(studies, key=lambda study: (study.order, study.name)))
+
+
+@cache
+def built_in_studies() -> dict[str, Study]:
+    """The studies of the tree by name, read once."""
+    return {study.name: study for study in load_studies()}

@@ -17,7 +17,7 @@ from typing import Any
 
 from experiments.criteria.quantities import QUANTITIES
 from experiments.planning.comparison import Declaration, declarations_of, match
-from experiments.planning.configuration import fill
+from experiments.planning.configuration import PLACEHOLDER, fill
 from experiments.planning.study_file import check_columns, check_names, listed
 
 Values = dict[str, Any]
@@ -173,7 +173,9 @@ def _check_table(table: DeclaredTable, cells: Collection[str], comparisons: Coll
     if len(set(ids)) < len(ids):
         raise ValueError("two columns with a quantity have the same heading")
     templates = [*table.needs, *(name for column in table.columns for name in (column.cell, column.baseline) if name)]
+    texts = " ".join([*templates, *(column.text for column in table.columns)])
     for row in () if isinstance(table.rows, str) else table.rows:
+        check_names("a row", "value", [found["name"] for found in PLACEHOLDER.finditer(texts)], [*row, "workers"])
         for name in (table.prefix + fill(template, row) for template in dict.fromkeys(templates)):
             if table.prefix == f"{table.study}." and not _is_planned(name, cells):
                 short = [cell.removeprefix(table.prefix) for cell in cells]

@@ -28,6 +28,24 @@ def calibration_records(plan: Plan) -> set[str]:
     return names
 
 
+def origin_of(plan: Plan, cells: list[str]) -> Plan:
+    """The build, machine, profile and calibrations of the first of these cells that is stale, or else the plan's."""
+    return next((origin for cell in cells for origin in plan.get("stale", ()) if cell in origin["cells"]), plan)
+
+
+def with_stale_calibrations(plan: Plan) -> Plan:
+    """The pages describe each calibration beside the serial run with blocking steps, so it must be that run's."""
+    if not plan.get("stale"):
+        return plan
+    learning = [cell for cell in plan["cells"] if cell.startswith("reinforce.learning")]
+    return {
+        **plan,
+        "calibration": origin_of(plan, ["wait.serial"])["calibration"],
+        "reinforce": origin_of(plan, ["reinforce.wait-serial"])["reinforce"],
+        "profile": {**plan["profile"], "reinforce": origin_of(plan, learning)["profile"].get("reinforce", {})},
+    }
+
+
 def _records_of(plan: Plan) -> set[str]:
     return {run["record"] for run in plan["runs"]} | calibration_records(plan)
 

@@ -6,17 +6,12 @@ studies whose files are not here.
 
 from __future__ import annotations
 
-from functools import cache
 from typing import Any
 
 from experiments.planning.comparison import Declaration, declarations_of
-from experiments.planning.study import Study, load_studies, stored_tables
+from experiments.planning.study import built_in_studies as built_in_studies
+from experiments.planning.study import stored_tables
 from experiments.planning.table import DeclaredTable
-
-
-@cache
-def built_in_studies() -> dict[str, Study]:
-    return {study.name: study for study in load_studies()}
 
 
 def _stored_declarations(plan: dict[str, Any]) -> list[Declaration]:

@@ -5,18 +5,24 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cache, cached_property
 from pathlib import Path
 from typing import Any
 
 from experiments.costs import calibration
 from experiments.machine import gpu
+from experiments.planning.study import built_in_studies
+from experiments.running.earlier_plan import origin_of, with_stale_calibrations
 from experiments.running.freshness import RecordError, read_json, read_measurement
 from plots.records.archive import records_in, unpacked
 from plots.records.method import Method
 
 Record = dict[str, Any]
-_PPO_FAMILIES = ("as_is", "busy", "wait", "bits", "learning")
+
+
+@cache
+def _studies_by_family() -> dict[str, str]:
+    return {cell.name.partition(".")[0]: study.name for study in built_in_studies().values() for cell in study.cells}
 
 
 @dataclass(frozen=True)
@@ -46,7 +52,7 @@ class RecordSet:
     def study_of(self, cell: str) -> str:
         """Plans of the first release name no studies."""
         family = cell.partition(".")[0]
-        return str((self.cell(cell) or {}).get("study", "ppo" if family in _PPO_FAMILIES else family))
+        return str((self.cell(cell) or {}).get("study") or _studies_by_family().get(family, family))
 
     def without_stale(self) -> RecordSet:
         runs = {cell: of_cell for cell, of_cell in self.runs.items() if cell not in self.stale}
@@ -54,7 +60,7 @@ class RecordSet:
 
     def as_measured(self, study: str) -> RecordSet:
         """With the machine that measured the study, if all its records are stale and come from another one."""
-        machines = [_origin(self.plan, [cell])["machine"] for cell in self.stale if self.study_of(cell) == study]
+        machines = [origin_of(self.plan, [cell])["machine"] for cell in self.stale if self.study_of(cell) == study]
         keys = ("usable_cores", "physical_cores", "real_cores", "cpu")
         if not machines or all(machines[0].get(key) == self.plan["machine"].get(key) for key in keys):
             return self
@@ -65,11 +71,6 @@ class RecordSet:
     @cached_property
     def any_record(self) -> Record | None:
         return next((record for runs in self.runs.values() for record in runs.values()), None)
-
-
-def _origin(plan: dict[str, Any], cells: list[str]) -> dict[str, Any]:
-    """The build, machine, profile and calibrations of the first of these cells that is stale, or else the plan's."""
-    return next((origin for cell in cells for origin in plan.get("stale", ()) if cell in origin["cells"]), plan)
 
 
 def _machine_text(machine: dict[str, Any]) -> str:
@@ -88,19 +89,6 @@ def _stale_reasons(plan: dict[str, Any]) -> dict[str, str]:
             reason += f" on another machine, with {_machine_text(machine)}"
         reasons |= dict.fromkeys(origin["cells"], reason)
     return reasons
-
-
-def _with_stale_calibrations(plan: dict[str, Any]) -> dict[str, Any]:
-    """The pages describe each calibration beside the serial run with blocking steps, so it must be that run's."""
-    if not plan.get("stale"):
-        return plan
-    learning = [cell for cell in plan["cells"] if cell.startswith("reinforce.learning")]
-    return {
-        **plan,
-        "calibration": _origin(plan, ["wait.serial"])["calibration"],
-        "reinforce": _origin(plan, ["reinforce.wait-serial"])["reinforce"],
-        "profile": {**plan["profile"], "reinforce": _origin(plan, learning)["profile"].get("reinforce", {})},
-    }
 
 
 def _failed_cells(plan: dict[str, Any], runs: dict[str, dict[int, Record]]) -> dict[str, str]:
@@ -141,7 +129,7 @@ def load_records(folder: Path, read: Callable[[Path, str], Record] = read_measur
 def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet:
     if not (folder / "plan.json").is_file():
         raise RecordError(f"{folder}/plan.json is missing: no records there; run `make reproduce` first")
-    plan = _with_stale_calibrations(read_json(folder / "plan.json", "plan"))
+    plan = with_stale_calibrations(read_json(folder / "plan.json", "plan"))
     runs: dict[str, dict[int, Record]] = {}
     for run in plan["runs"]:
         path = folder / run["record"]

@@ -65,14 +65,17 @@ def test_only_a_comparison_that_a_judge_reads_is_frozen(frozen, monkeypatch):
 
 
 def test_a_claim_is_carried_over_only_if_its_verdict_in_the_reference_stays(frozen, tmp_path, monkeypatch):
-    stored = {"claims": [{"id": name, "verdict": "confirmed"} for name in CLAIMS]}
-    today = {"claims": [{"id": name, "verdict": "refuted" if name == "D0.c1" else "confirmed"} for name in CLAIMS]}
+    row = {"shown": "1.5", "low": 1.4, "high": 1.6, "n": 9, "verdict": "confirmed"}
+    claim = {"criterion": "above 1", "verdict": "confirmed", "note": "", "evidence": [row]}
+    changes = {"D0.c1": {"verdict": "refuted"}, "D0.c2": {"evidence": [row | {"low": 1.3}]}, "D0.c3": {"note": "New."}}
+    stored = {"claims": [claim | {"id": name} for name in CLAIMS]}
+    today = {"claims": [claim | {"id": name} | changes.get(name, {}) for name in CLAIMS]}
     monkeypatch.setattr(freeze, "_verdicts_today", lambda _: today)
     # A second call, after the reference has been redrawn, must not accept what the first one refused.
     for verdicts in (stored, today):
         (tmp_path / "verdicts.json").write_text(json.dumps(verdicts))
-        assert freeze.carry_over(CHANGED, "a module has moved", frozen, tmp_path) == ["D0.c1"]
-        assert freeze.tested_claims(CHANGED, {"seed_offset": 500}, frozen) == CLAIMS - {"D0.c1"}
+        assert freeze.carry_over(CHANGED, "a module has moved", frozen, tmp_path) == ["D0.c1", "D0.c2"]
+        assert freeze.tested_claims(CHANGED, {"seed_offset": 500}, frozen) == CLAIMS - {"D0.c1", "D0.c2"}
     assert "a module has moved" in frozen.read_text()
 
 

@@ -1,0 +1,108 @@
+"""A declared table shows its study's estimates, and its CSV file is written from values and not from text."""
+
+import csv
+import math
+import re
+import statistics
+
+import pytest
+from program import ROOT
+
+from experiments.planning.study import load_study
+from plots.estimates.export import declared_estimates
+from plots.records import RecordSet
+from plots.render.blocks import Row, Table
+from plots.render.data import table_csv
+from plots.render.formats import censored_interval, inline, interval, number, percent, percent_interval
+from plots.render.markdown import render_markdown
+from plots.tables.declared import filled_table
+from prl.statistics import Estimate
+
+STUDY = """
+[groups.modes]
+options = { algorithm = "ppo", env = "CartPole-v1", steps = "100k" }
+cells = { serial = {}, "threads-{workers}" = { collect = "threads" } }
+"""
+(TABLE,) = re.findall(r"```toml\n(\[\[table\]\].*?)```", (ROOT / "docs/estimates.md").read_text(), re.DOTALL)
+SPEEDS = {"serial": [1000, 1100, 1200], "threads-2": [1500, 2200, 2160], "threads-4": []}
+
+
+def study_of(table):
+    return load_study(ROOT / "mine.toml", outside=True, source=STUDY + table)
+
+
+def records_of(study):
+    curve = [{"steps": step, "seconds": step, "evaluation_return": 500.0} for step in range(1, 6)]
+    runs = {}
+    for cell, speeds in SPEEDS.items():
+        records = [{"steps_per_second": speed, "curve": curve[: 5 if speed > 1000 else 0]} for speed in speeds]
+        runs |= {f"mine.modes-{cell}": dict(enumerate(records, 1))} if records else {}
+    plan = {
+        "cells": {f"mine.modes-{cell}": {} for cell in SPEEDS},
+        "studies": {"mine": {"source": study.source}},
+        "comparisons": [vars(entry) for entry in study.comparisons if entry.id == "mine.speedup"],
+    }
+    return RecordSet(plan, {}, runs, {"mine.modes-threads-4": "out of memory"}, None)
+
+
+def rows_of(table):
+    return list(csv.DictReader(table_csv(table).splitlines()))
+
+
+def test_the_table_of_the_manual_shows_exported_estimates():
+    study = study_of(TABLE)
+    records = records_of(study)
+    serial, two, four = rows_of(filled_table(study.views[0], records))
+    ratios = [fast / slow for fast, slow in zip(SPEEDS["threads-2"], SPEEDS["serial"], strict=True)]
+    assert (two["mode"], float(two["speedup"]), two["held"], two["n"]) == (
+        "2 threads",
+        statistics.median(ratios),
+        "3/3",
+        "3",
+    )
+    assert (serial["steps/s"], serial["speedup"], serial["held"]) == ("1100", "", "")
+    assert "out of memory" in four["n"]
+    exported = {estimate.id: estimate.value for estimate in declared_estimates(records, ["mine"])}
+    assert exported["mine.modes.steps_per_s:modes-threads-2"] == float(two["steps/s"]) == 2160
+
+
+def test_a_label_stays_text():
+    study = study_of(TABLE.replace('label = "serial"', 'label = "=1,000 **x** | [2, 3]"'))
+    table = filled_table(study.views[0], records_of(study))
+    assert rows_of(table)[0]["mode"] == "'=1,000 **x** | [2, 3]"
+    assert r"\*\*x\*\* \|" in render_markdown([table])
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "named"),
+    [
+        ("modes-serial", "modes-cereal", "modes-serial"),
+        ('comparison = "speedup"', 'comparison = "speed_up"', "speedup"),
+        ('"steps_per_second"', '"os:system"', "module:function"),
+        ('shows = "runs"', 'function = "os:system"', "module:function"),
+        ('"whole"', '"integer"', "whole"),
+        ('text = "{label}"', 'text = "{label}", quantity = "updates"', "exactly one"),
+        ('text = "{label}"', 'text = "{lable}"', "label"),
+        ("target = 475", "", "target"),
+        ('id = "modes"', 'id = "../modes"', "names a file"),
+        ("heading = ", "header = ", "heading"),
+    ],
+)
+def test_a_bad_table_is_refused_with_its_cause(old, new, named):
+    with pytest.raises(ValueError, match=named):
+        study_of(TABLE.replace(old, new))
+
+
+def test_a_csv_file_has_the_ends_of_each_kind_of_interval():
+    estimate = Estimate(12345.6, 0.12, math.inf, 3, confidence=0.0)
+    share = Estimate(-0.125, -0.25, 0.5, 9)
+    cells = (
+        inline(number(estimate.value), interval(estimate)),
+        percent(share.value, 3),
+        percent_interval(share, 3),
+        number(1),
+        censored_interval(estimate, 60000),
+    )
+    columns = ("a", "b", "95 % interval", "c", "95 % interval")
+    (row,) = rows_of(Table("", "", columns, (Row(cells),), with_intervals=frozenset({0})))
+    assert list(row.values()) == ["12346", "0", "∞", "-12.5 %", "-25.0 %", "50.0 %", "1.00", "0.120", "> 60000"]
