@@ -167,6 +167,8 @@ def tables_of(study: str, entry: Values, parameters: Values, cells: Collection[s
 def _check_table(table: DeclaredTable, cells: Collection[str], comparisons: Collection[str]) -> None:
     if not re.fullmatch(r"[\w.-]+", table.id):
         raise ValueError("its id names a file, so it takes only letters, digits, dots, hyphens and underscores")
+    if table.id == "commands":
+        raise ValueError("the report writes a table of this id itself: choose another")
     named = [column.comparison.removeprefix(f"{table.study}.") for column in table.columns if column.comparison]
     check_names("", "comparison", named, [name.removeprefix(f"{table.study}.") for name in comparisons])
     ids = [column.declaration.id for column in table.columns if column.declaration]

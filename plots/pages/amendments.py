@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 
-from plots.render.blocks import Block, Bullets, Details, Heading, Paragraph, Row, Table
+from plots.render.blocks import Block, Bullets, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING
 from plots.render.text import Link
 from plots.verdicts.amendments import Amendment, Amendments
@@ -32,13 +32,10 @@ def _amendment_blocks(by_experiment: dict[str, Amendment]) -> list[Block]:
             name for name, entry in by_experiment.items() if entry.changes_verdict
         ),
     }
-    blocks: list[Block] = [
+    return [
         Heading(3, "The method of all studies" if stated.general else ", ".join(by_experiment)),
         Bullets(tuple(f"**{label}:** {text}" for label, text in parts.items() if text)),
     ]
-    if outcomes := tuple(f"**{name}:** {entry.outcome}" for name, entry in by_experiment.items() if entry.outcome):
-        blocks.append(Details("These records, judged by the earlier criterion", (Bullets(outcomes),)))
-    return blocks
 
 
 def amendments_page(amendments: Amendments) -> list[Block]:
@@ -51,7 +48,8 @@ def amendments_page(amendments: Amendments) -> list[Block]:
         Bullets((Link("Back to the overview", "report"),)),
         Paragraph(
             "An amendment is a change to a criterion or a setting that was made after its data had been seen. "
-            "Each stands under the claims and tables that it affects."
+            "Each stands under the claims and tables that it affects. Where the earlier criterion can judge these "
+            "records, `verdicts.json` and `tables/STUDY/CLAIM.amendments.csv` have its outcome with the figures."
         ),
         Heading(2, "What was changed"),
         *(block for by_experiment in distinct.values() for block in _amendment_blocks(by_experiment)),

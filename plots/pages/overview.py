@@ -1,7 +1,4 @@
-"""The first page: the studies' main figures, the documents' tables, and one line for each claim.
-
-A study's module adds to it by defining `opening_sentences(records)` or `overview_section(records, figures)`.
-"""
+"""The first page: the studies' main figures, the documents' tables, and one line for each claim."""
 
 from __future__ import annotations
 

@@ -1,12 +1,16 @@
 """The Python that single studies need beside their files (experiments/planning/study.py), a module each.
 
-A module may define
+A module may define these functions. The rest of plots/ knows a study only through them.
 
-    judge(study, documents, records) -> list[Judged]              the verdicts on its claims
-    special_blocks(study, documents, records) -> Iterable[Block | None]    figures, and tables that cannot be declared
-    blocks(study, documents, records, stated) -> list[Block]      a whole section, if its file has no [page]
+    judge(study, documents, records)             the verdicts on its claims
+    special_blocks(study, documents, records)    its figures, and the tables that cannot be declared
+    derived_estimates(study, records)            estimates for estimates.json that no comparison can express
+    blocks(study, documents, records, stated)    a whole section, if its file has no [page]
 
-`stated` renders what an experiment said before its runs.
+`stated` renders what an experiment said before its runs. These add to the report's other pages:
+
+    opening_sentences(records), overview_section(records, figures), run_section(records), readme_tables(records)
+    document_tables(experiments, documents, records), document_figures(experiments, documents, records)
 """
 
 from __future__ import annotations

@@ -85,6 +85,7 @@ def test_a_label_stays_text():
         ('text = "{label}"', 'text = "{lable}"', "label"),
         ("target = 475", "", "target"),
         ('id = "modes"', 'id = "../modes"', "names a file"),
+        ('id = "modes"', 'id = "commands"', "choose another"),
         ("heading = ", "header = ", "heading"),
     ],
 )

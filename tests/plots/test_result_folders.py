@@ -12,6 +12,7 @@ import pytest
 from matplotlib.figure import Figure
 from plots.time_to_target import updates
 from program import ROOT
+from traced_intervals import formatted_intervals, untraced
 
 from experiments.check_report import missing
 from plots import difference
@@ -32,7 +33,14 @@ RELEASED = ROOT / "tests/released/f21396c9/records"
 
 
 @pytest.fixture(scope="module")
-def reference():
+def formatted():
+    """The estimates of the intervals that this module's reports format. Judges format some before any page does."""
+    with formatted_intervals() as estimates:
+        yield estimates
+
+
+@pytest.fixture(scope="module")
+def reference(formatted):
     return gather(REFERENCE / "records")
 
 
@@ -77,17 +85,42 @@ def test_the_readme_has_the_tables_of_the_reference(reference, monkeypatch):
     assert stale != readme and with_tables(stale, REFERENCE / "records") == readme
 
 
-def test_the_first_page_is_short_and_no_table_or_link_is_missing(reference, tmp_path, monkeypatch):
-    assert len((REFERENCE / "report.md").read_text().split()) <= 3800
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
-    monkeypatch.setattr("plots.report.gather", lambda _: reference)
-    monkeypatch.setattr("plots.report.amendments_of", lambda _: {})
-    write_report(REFERENCE, tmp_path)
-    unmeasured = re.findall(r"no results\W+studies/(\w+)", (tmp_path / "report.md").read_text())
+@pytest.fixture(scope="module")
+def redrawn(reference, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("redrawn")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Figure, "savefig", lambda *_, **__: None)
+        patch.setattr("plots.report.gather", lambda _: reference)
+        patch.setattr("plots.report.amendments_of", lambda _: {})
+        write_report(REFERENCE, folder)
+    return folder
+
+
+def test_every_interval_on_every_page_is_a_row_of_the_estimates(redrawn, formatted):
+    document = json.loads((redrawn / "estimates.json").read_text())
+    pages = {page.name: page.read_text() for page in redrawn.rglob("*.md")}
+    assert {name: lost for name, text in pages.items() if (lost := untraced(text, formatted, document))} == {}
+    assert untraced(pages["report.md"], formatted, {"estimates": []})
+
+
+def test_a_program_writes_at_most_three_sentences_on_a_page(redrawn):
+    for page in (redrawn / "report.md", *redrawn.glob("studies/*.md")):
+        answer = re.search(r"(^- .*\n)+", page.read_text(), re.MULTILINE)[0]
+        assert 1 <= len(re.findall(r"[.?]\*{0,2}\s", answer)) <= 3, page.name
+
+
+def test_the_stored_pages_are_short():
+    words = {page.name: len(page.read_text().split()) for page in REFERENCE.glob("studies/*.md")}
+    first_page = len((REFERENCE / "report.md").read_text().split())
+    assert first_page <= 2500 and first_page + sum(words.values()) <= 32_500
+
+
+def test_no_table_or_link_is_missing(redrawn):
+    unmeasured = re.findall(r"no results\W+studies/(\w+)", (redrawn / "report.md").read_text())
     assert "zoo" in unmeasured and "ppo" not in unmeasured
-    assert missing(tmp_path, "default") == []
-    assert any("real.prediction" in line for line in missing(tmp_path, "smoke"))
-    for page in tmp_path.rglob("*.html"):
+    assert missing(redrawn, "default") == []
+    assert any("real.prediction" in line for line in missing(redrawn, "smoke"))
+    for page in redrawn.rglob("*.html"):
         for target, anchor in re.findall(r'(?:href|src)="(?!data:)([^"#]*)#?([^"]*)"', page.read_text()):
             path = page.parent / target if target else page
             assert path.is_file() and (not anchor or f'id="{anchor}"' in path.read_text()), (page, target, anchor)

@@ -11,16 +11,13 @@ import numpy as np
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from plots.estimates.measured import faults_of as faults_of
 from plots.estimates.pairing import pairs_of
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
 from plots.records import Record, RecordSet
-from plots.render.blocks import Block, Figure as Figure, Heading as Heading, Paragraph as Paragraph, Row as Row, Table as Table
-from plots.render.formats import NOTHING, censored, censored_interval, interval as interval, number, whole
-from plots.verdicts.rules import Rules, steps_per_second as steps_per_second
-from plots.studies import Stated as Stated
+from plots.render.blocks import Block
+from plots.render.formats import NOTHING, censored, censored_interval, number, whole
+from plots.verdicts.rules import Rules
 from plots.studies.schedules.figures import phase_seconds, phases_figure, stragglers_figure
-from plots.time_to_target import passage_table as passage_table
 from plots.verdicts import (
     BEATS_BOUND,
     OVERSUBSCRIBED,

@@ -11,10 +11,8 @@ from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.verdicts.evidence import Judged, conclude, evidence_of
 from plots.records import Record, RecordSet
-from plots.render.blocks import Block, Heading as Heading, Paragraph as Paragraph, Row as Row, Table as Table
-from plots.render.formats import NOTHING as NOTHING, censored as censored, censored_interval as censored_interval, interval as interval, number as number, percent as percent
-from plots.verdicts.rules import Rules, judge_reached as judge_reached, steps_per_second as steps_per_second
-from plots.studies import Stated as Stated
+from plots.render.blocks import Block
+from plots.verdicts.rules import Rules
 from plots.studies.three_ways.figures import spread_figure, ways_figure
 from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, judge_above, not_run, resting_on
 from prl.statistics import Estimate
