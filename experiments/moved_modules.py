@@ -2,6 +2,7 @@
 
 A module that has moved is listed below. What only earlier programs call of a module plots/PATH.py lies in
 plots/released/PATH.py, which adds its names to that module, or stands in for it if nothing else is left of it.
+Every study's module also keeps `blocks` and `judge`, from plots/released/studies/__init__.py.
 """
 
 from __future__ import annotations
@@ -142,6 +143,19 @@ def _released_part(module: str) -> str:
     return counterpart if module.startswith("plots.") and has_source(counterpart) else ""
 
 
+def _is_study(module: str) -> bool:
+    return module.rpartition(".")[0] == "plots.studies" and has_source(module)
+
+
+def _released_names(module: str) -> dict[str, Any]:
+    names = {}
+    if _is_study(module):
+        names = {name: getattr(import_module("plots.released.studies"), name) for name in ("blocks", "judge")}
+    if counterpart := _released_part(module):
+        names |= vars(import_module(counterpart))
+    return names
+
+
 def _new_name(module: str) -> str:
     """The name under which the module lives today, or '' if that is its own."""
     if module in MOVED:
@@ -158,7 +172,7 @@ def _released_attribute(module: ModuleType, name: str) -> Any:
     """The `__getattr__` of a module with a released part, which is imported only when a name is missing."""
     is_submodule = has_source(f"{module.__name__}.{name}") or _new_name(f"{module.__name__}.{name}")
     if name == "__all__" or not (name.startswith("_") or is_submodule):
-        released = vars(import_module(_released_part(module.__name__)))
+        released = _released_names(module.__name__)
         if name == "__all__":
             return [key for key in vars(module) | released if not key.startswith("_")]
         if name in released:
@@ -176,7 +190,7 @@ class MovedModules(MetaPathFinder, Loader):
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         if _new_name(name):
             return ModuleSpec(name, self, origin=name)
-        if _released_part(name) and (spec := PathFinder.find_spec(name, path)):
+        if (_released_part(name) or _is_study(name)) and (spec := PathFinder.find_spec(name, path)):
             spec.loader = _WithReleasedPart(name, str(spec.origin))
             return spec
         return None

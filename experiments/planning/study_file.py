@@ -113,7 +113,7 @@ _COLUMN_SOURCES = ("text", "comparison", "quantity", "function")
 _COLUMN_VALUES = {
     "shows": ("value", "n", "bound", "runs", "oversubscribed"),
     "format": ("number", "whole", "percent", "size", "seeds"),
-    "interval": ("column", "inline"),
+    "interval": ("column", "inline", "joined"),
 }
 _COLUMN_KEYS = {
     **dict.fromkeys(

@@ -40,7 +40,7 @@ class Column:
     digits: int = 0  # 0 stands for the format's own number
     scale: float = 1.0
     interval: str = ""
-    otherwise: str = ""  # the text where there is no estimate
+    otherwise: str = ""  # the text where there is no estimate; of a comparison, only in its baseline's row
     numeric: bool = True
 
 

@@ -6,12 +6,17 @@ studies whose files are not here.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import Any
 
 from experiments.planning.comparison import Declaration, declarations_of
 from experiments.planning.study import built_in_studies as built_in_studies
 from experiments.planning.study import stored_tables
 from experiments.planning.table import DeclaredTable
+
+_read: ContextVar[set[str] | None] = ContextVar("comparisons_read", default=None)
 
 
 def _stored_declarations(plan: dict[str, Any]) -> list[Declaration]:
@@ -43,6 +48,10 @@ def comparisons_named(plan: dict[str, Any], comparison: str) -> list[Declaration
     return [declaration for declaration in candidates if declaration.id == comparison]
 
 
+def built_in_table(study: str, table: str) -> DeclaredTable:
+    return next(view for view in built_in_studies()[study].views if view.id == table)
+
+
 def declared_tables(plan: dict[str, Any]) -> list[DeclaredTable]:
     """Every [[table]] of the plan's studies."""
     stored = plan.get("studies", {})
@@ -50,3 +59,20 @@ def declared_tables(plan: dict[str, Any]) -> list[DeclaredTable]:
     for name, entry in stored.items():
         tables += stored_tables(name, entry.get("source", ""))
     return tables
+
+
+@contextmanager
+def comparisons_read() -> Iterator[set[str]]:
+    """Yields a set that gains the id of every comparison that is read inside. The freeze holds those."""
+    ids: set[str] = set()
+    token = _read.set(ids)
+    try:
+        yield ids
+    finally:
+        _read.reset(token)
+
+
+def note_read(comparison: str) -> None:
+    ids = _read.get()
+    if ids is not None:
+        ids.add(comparison)

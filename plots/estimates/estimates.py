@@ -15,12 +15,11 @@ from scipy import special
 from experiments.criteria.quantities import Function, evaluation_returns
 from experiments.planning.comparison import Declaration
 from plots.estimates import checks
-from plots.estimates.declared import comparisons_named
+from plots.estimates.declared import comparisons_named, note_read
 from plots.estimates.endings import error_of
 from plots.estimates.measured import Measured
 from plots.estimates.pairing import Runs, in_turns, pairs_of, ratio_in_pairs
 from plots.estimates.quantities import bound_of, quantity_of
-from plots.estimates.reading import note_read
 from plots.records import RecordSet
 from plots.records.method import Method
 from prl.measuring.estimates import ERROR
@@ -82,7 +81,7 @@ def _censoring_limit(quantity: str, values: list[float], runs: Runs) -> float:
     return float(min(ends, default=math.inf))
 
 
-def _censored_median(quantity: str, values: list[float], runs: Runs) -> Measured:
+def censored_median(quantity: str, values: list[float], runs: Runs) -> Measured:
     limit = _censoring_limit(quantity, values, runs)
     known = [value if value <= limit else math.inf for value in values]
     return Measured(**vars(bootstrap([known], median, positive=True)), limit=limit)
@@ -107,7 +106,7 @@ def _estimate(
         reached = sum(groups[0])
         return None if np.isnan(reached) else share_of_seeds(int(reached), len(groups[0]), tail)
     if estimator == "censored_median":
-        return _censored_median(declaration.quantity, groups[0], sides[0])
+        return censored_median(declaration.quantity, groups[0], sides[0])
     if estimator == "typical":
         estimate = method.estimate(groups[0])
         return as_share_of_time(estimate) if declaration.quantity.endswith(("_share", ":share")) else estimate

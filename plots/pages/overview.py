@@ -10,7 +10,6 @@ from plots.pages.headline import answered_tables, brief, document_blocks
 from plots.pages.verdict_table import reason_cell, verdict_cell
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
 from plots.render.text import Link, literal
-from plots.studies import own_function
 from plots.verdicts.amendments import Amendments
 from plots.verdicts.evidence import Judged
 from plots.verdicts.material import Material
@@ -55,13 +54,10 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     records = material.records
     machine = literal(f"{records.usable_cores} cores of {records.plan['machine']['cpu']}")
     measured = {records.study_of(cell) for cell in records.runs}
-    sections: list[Block] = []
     links = [Link("All figures, the machine and the files", "run")]
     for study in material.studies:
         title = literal(study.title.partition(":")[0])
         links.append(Link(title if study.name in measured else f"{title} (no results)", f"studies/{study.name}"))
-        if overview_section := own_function(study, "overview_section"):
-            sections += overview_section(records, figures)
     failed = (
         [Paragraph("**Some runs failed.** The page of all figures lists them.")] if records.plan["failures"] else []
     )
@@ -75,7 +71,7 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         *earlier_release(material),
         *failed,
         Bullets(opening(material)),
-        *sections,
+        *(block for hook in material.hooks("overview_section") for block in hook(records, figures)),
         *document_blocks(answered_tables(material), figures),
         Heading(2, "Claims"),
         tally_table(material.claims, amendments),

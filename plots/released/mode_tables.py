@@ -7,7 +7,7 @@ from typing import Any
 
 from experiments.criteria.quantities import communication_share as communication_share
 from experiments.planning.table import tables_of
-from plots.estimates.declared import built_in_studies
+from plots.estimates.declared import built_in_table
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number
@@ -67,7 +67,7 @@ def round_bytes(purpose: str, record: Record) -> float:
 
 def _figures(table: str, rules: Rules, cell: str, **keys: Any) -> list[str]:
     """The figures that a table of the study real_workloads would have for this configuration."""
-    (view,) = (view for view in built_in_studies()["real_workloads"].views if view.id == table)
+    view = built_in_table("real_workloads", table)
     columns = [column for column in view.entry["columns"] if "quantity" in column]
     entry = {"id": table, "title": "", "prefix": rules.estimates.prefix, "rows": [{"cell": cell}], "columns": columns}
     (declared,) = tables_of(view.study, entry | keys, {}, ())

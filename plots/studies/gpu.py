@@ -5,25 +5,22 @@ from __future__ import annotations
 import math
 import re
 from dataclasses import dataclass
-from functools import partial
 from typing import Any
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
-from experiments.planning.table import Values
-from plots.estimates.measured import Measured
-from plots.verdicts.evidence import Judged, conclude, evidence_of
+from plots.studies.ppo.timing import counted_seconds
+from plots.verdicts.evidence import Judged, conclude
 from plots.records import Record, RecordSet
 from plots.render.blocks import Answer, Block, Row, Table
-from plots.render.formats import NOTHING, SECONDS, number, percent, rate_text, time_text
+from plots.render.formats import NOTHING, SECONDS, percent, rate_text, time_text
 from plots.figures.interval_figure import interval_figure, labelled_estimates
 from plots.render.text import literal
 from plots.tables.declared import filled_table
-from plots.verdicts.rules import Rules
-from plots.verdicts import not_judged, not_run
+from plots.verdicts.rules import NO_CLAIM, Rules
+from plots.verdicts import not_run
 
-_MEASURED = not_judged("measured; no claim")
 _NO_FILE = "no CUDA device, and experiments/gpu.sh has left no figures of one"
 
 
@@ -33,7 +30,7 @@ def collected_per_second(record: Record) -> float:
 
 
 def share_of_round(part: float, record: Record) -> float:
-    return part / sum(float(one["total"]) for one in record["seconds"]["rounds"])
+    return part / counted_seconds(record)
 
 
 def kernel_share(record: Record) -> float:
@@ -101,28 +98,14 @@ def kernels_table(experiment: Experiment, document: dict[str, Any] | None) -> Ta
     return Table("GPU.kernels", title, columns, tuple(rows), frozenset({2, 3, 4, 5}))
 
 
-def over_threads(rules: Rules, row: Values) -> Measured | str | None:
-    return number(1.0) if row["place_name"] == "threads" else rules.estimates.of("gpu.speedup", row["cell"])
-
-
-def _to_threshold(comparison: str, rules: Rules, row: Values) -> Measured | None:
-    return rules.estimates.of(comparison, row["cell"], target=row["threshold_return"])
-
-
-held = partial(_to_threshold, "gpu.held")
-steps = partial(_to_threshold, "gpu.steps_to_target")
-seconds = partial(_to_threshold, "gpu.seconds_to_target")
-
-
 def judge_gpu(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     evidence = []
     for environment in experiment.parameters["environments"]:
         gpu, threads = (f"speed-{environment['name']}-{place}" for place in ("gpu", "threads"))
         for what, comparison in (("steps/s", "gpu.speedup"), ("steps/s of collecting", "gpu.collection_speedup")):
             where = f"{environment['label']}, GPU over 2 threads"
-            ratio = rules.estimates.of(comparison, gpu, threads)
-            evidence.append(evidence_of(where, what, ratio, rules.why_not([gpu, threads]) or _MEASURED))
-    decided = next((row.verdict for row in evidence if row.verdict is not _MEASURED), _MEASURED)
+            evidence.append(rules.evidence(where, what, comparison, [gpu, threads], NO_CLAIM, NO_CLAIM))
+    decided = next((row.verdict for row in evidence if row.verdict is not NO_CLAIM), NO_CLAIM)
     return conclude(experiment, documents, decided, evidence)
 
 

@@ -12,8 +12,8 @@ from plots.estimates.estimates import Estimates
 from plots.figures.interval_figure import interval_figure
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block
-from plots.render.formats import NOTHING, whole
-from plots.verdicts.rules import Rules, final_return
+from plots.render.formats import NOTHING
+from plots.verdicts.rules import Rules
 from prl.statistics import Estimate
 
 
@@ -21,14 +21,6 @@ def rows(rules: Rules, parameters: Values) -> Iterator[Values]:
     for cell in built_in_studies()["zoo"].cells:
         name = cell.name.removeprefix("zoo.returns-")
         yield dict(cell.options) | {"name": name, "zoo": parameters["published"].get(name, NOTHING)}
-
-
-def worst_return(rules: Rules, row: Values) -> str:
-    return whole(min(rules.values(row["cell"], final_return)))
-
-
-def best_return(rules: Rules, row: Values) -> str:
-    return whole(max(rules.values(row["cell"], final_return)))
 
 
 def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block]:

@@ -41,6 +41,13 @@ def _estimate(column: Column, rules: Rules, row: Values) -> Measured | None:
     return rules.estimates.of(column.comparison, cell, fill(column.baseline, row)) if column.comparison else None
 
 
+def _lacks_pairs(column: Column, rules: Rules, row: Values) -> bool:
+    """Whether a comparison without an estimate has a baseline that is not this row's configuration."""
+    cell = rules.estimates.prefix + fill(column.cell, row)
+    declared = rules.estimates.declared(column.comparison) if column.comparison else []
+    return any(name not in ("", cell) for entry in declared for name in entry.baselines_of(cell))
+
+
 def _cells(table: DeclaredTable, column: Column, rules: Rules, row: Values) -> tuple[str | Verdict, ...]:
     """The row's cell in this column, and a second one if the interval has a column of its own."""
     nothing = (column.otherwise or NOTHING, NOTHING)[: 2 if column.interval == "column" else 1]
@@ -56,6 +63,8 @@ def _cells(table: DeclaredTable, column: Column, rules: Rules, row: Values) -> t
         found = named_function(column.function)(rules, table.parameters | row | {"cell": fill(column.cell, row)})
     else:
         found = _estimate(column, rules, row)
+    if found is None and _lacks_pairs(column, rules, row):
+        found = NOTHING
     if not isinstance(found, Measured):
         return nothing if found is None else (found, *nothing[1:])
     estimate = found.scaled(column.scale)
@@ -66,7 +75,7 @@ def _cells(table: DeclaredTable, column: Column, rules: Rules, row: Values) -> t
     figure, bounds = _figure_and_bounds(column, estimate)
     if column.interval == "column":
         return figure, bounds
-    if column.interval == "inline":
+    if column.interval:
         return (formats.inline(figure, bounds),)
     return (figure + estimate.caveat if estimate.faults else figure,)
 

@@ -13,10 +13,10 @@ from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents, load_documents
 from experiments.freeze import tested_claims
 from experiments.planning.study import Study, load_studies
+from plots.estimates.declared import comparisons_read
 from plots.estimates.estimates import FinalRecords
 from plots.estimates.export import declared_estimates
 from plots.estimates.measured import Measured
-from plots.estimates.reading import comparisons_read
 from plots.records import RecordSet, load_records
 from plots.records.lazy_record import read_lazily
 from plots.render.text import literal

@@ -3,24 +3,29 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 import numpy as np
-from numpy.typing import NDArray
+from numpy.typing import ArrayLike, NDArray
 
-from plots.estimates.estimates import Estimates
+from experiments.criteria.quantities import QUANTITIES, evaluation_returns
+from plots.estimates.estimates import Estimates, censored_median
 from plots.estimates.pairing import ratio_in_pairs
-from plots.verdicts.evidence import Evidence, no_evidence, share_evidence
-from plots.records.method import Method
+from plots.verdicts.evidence import Evidence, evidence_of, no_evidence, share_evidence
 from plots.records import Record, RecordSet
-from plots.verdicts import Kind, Verdict, judge_above, not_judged, not_run
+from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, judge_above, not_judged, not_run
 from prl.records import held_from
 from prl.statistics import Estimate, bootstrap, interquartile_mean, mean, median
 
 Quantity = Callable[[Record], float]
+Criterion = Callable[[Estimate], Verdict] | Verdict  # a fixed verdict for a row that decides nothing
 BESIDE = not_judged("beside it")
+NO_CLAIM = not_judged("measured; no claim")
+NO_PAIRS = not_run("no launches to compare")
+UNPAIRED = not_judged(NO_PAIRS.reason)
+final_return = QUANTITIES["final_return"]
 
 
 def evaluated(record: Record) -> list[Record]:
@@ -50,13 +55,9 @@ def restricted_seconds_to_target(record: Record, target: float, in_a_row: int) -
     return min(seconds_to(record, target, in_a_row), seconds_taken(record))
 
 
-def final_return(record: Record) -> float:
-    return float(record["final_evaluation"]["mean"])
-
-
 def mean_over_run(record: Record) -> float:
     """Mean of all evaluations' returns: the area under the learning curve."""
-    return float(np.mean([point["evaluation_return"] for point in evaluated(record)]))
+    return float(np.mean(evaluation_returns(record)))
 
 
 def first_episode_steps(record: Record, above: float) -> float:
@@ -91,6 +92,11 @@ class Curve:
     value: NDArray[np.float64]
     low: NDArray[np.float64]
     high: NDArray[np.float64]
+
+
+def curve_of(steps: ArrayLike, points: Sequence[Estimate]) -> Curve:
+    value, low, high = (np.array([getattr(point, name) for point in points]) for name in ("value", "low", "high"))
+    return Curve(np.array(steps, float), value, low, high)
 
 
 @dataclass(frozen=True)
@@ -134,20 +140,14 @@ class Staleness:
         return self.lags[int(np.searchsorted(below, probability - 1e-12))]
 
 
-class Rules:
-    """The cells of the rules, or of a study, in a set of records; names without 'rules.'."""
+class Family:
+    """The configurations whose names start with `family` and a dot. The methods take their names without that."""
 
-    def __init__(self, records: RecordSet, family: str = "rules"):
+    def __init__(self, records: RecordSet, family: str = ""):
         self.records = records
         self._prefix = f"{family}." if family else ""
         self.estimates = Estimates(records, self._prefix)
-        self.method: Method = getattr(records, "method", Method())
-
-    def steps_to(self, record: Record, threshold: float) -> float:
-        return steps_to(record, threshold, self.method.in_a_row)
-
-    def seconds_to(self, record: Record, threshold: float) -> float:
-        return seconds_to(record, threshold, self.method.in_a_row)
+        self.method = self.estimates.method
 
     def runs(self, cell: str) -> dict[int, Record]:
         return self.records.runs.get(self._prefix + cell, {})
@@ -155,16 +155,22 @@ class Rules:
     def seeds(self, cell: str) -> list[Record]:
         return list(self.runs(cell).values())
 
-    def why_not(self, cells: list[str]) -> Verdict | None:
-        """Why these cells give no verdict, if they don't."""
-        for cell in cells:
-            if not self.runs(cell):
-                return not_run(self.records.missing.get(self._prefix + cell, "no such configuration in these records"))
-        return None
+    def exists(self, cell: str) -> bool:
+        return self.records.cell(self._prefix + cell) is not None
 
-    def why_not_evaluated(self, cell: str) -> Verdict | None:
-        whole = all(evaluated(run) and run.get("final_evaluation") for run in self.seeds(cell))
-        return self.why_not([cell]) or (None if whole else not_run("these records have no evaluations"))
+    def definition(self, cell: str) -> dict[str, Any]:
+        return self.records.plan["cells"][self._prefix + cell]
+
+    def why_missing(self, cell: str) -> str:
+        return self.records.missing.get(self._prefix + cell, "no such configuration in these records")
+
+    def why_not(self, cells: Sequence[str]) -> Verdict | None:
+        """Why these cells give no verdict, if they don't."""
+        return next((not_run(self.why_missing(cell)) for cell in cells if not self.runs(cell)), None)
+
+    def why_not_timed(self, cells: Sequence[str]) -> Verdict | None:
+        """Why these cells give no verdict on speed, which also needs a core for each busy worker."""
+        return Family.why_not(self, cells) or (OVERSUBSCRIBED if any(map(self.oversubscribed, cells)) else None)
 
     def oversubscribed(self, cell: str) -> bool:
         return any(record.get("oversubscribed") for record in self.seeds(cell))
@@ -176,12 +182,39 @@ class Rules:
         """Of a timing."""
         return self.method.estimate(self.values(cell, quantity))
 
-    def mean(self, cell: str, quantity: Quantity) -> Estimate:
-        return bootstrap([self.values(cell, quantity)], mean)
-
     def paired(self, numerator: str, denominator: str, quantity: Quantity) -> Estimate | None:
         """Ratio of cells whose launches ran side by side."""
         return ratio_in_pairs(self.method, self.runs(numerator), self.runs(denominator), quantity)
+
+    def evidence(
+        self, where: str, what: str, comparison: str, cells: Sequence[str], judge: Criterion, unpaired: Verdict = NO_PAIRS
+    ) -> Evidence:
+        """The comparison's estimate for `cells`, the subject and its baseline, with its verdict or why it has none."""
+        estimate = self.estimates.of(comparison, *cells)
+        if estimate is None:
+            return no_evidence(where, what, self.why_not(cells) or unpaired)
+        verdict = judge if isinstance(judge, Verdict) else judge(estimate)
+        return evidence_of(where, what, estimate, self.why_not(cells) or verdict)
+
+
+class Rules(Family):
+    """The cells of the rules, or of a study, in a set of records; names without 'rules.'."""
+
+    def __init__(self, records: RecordSet, family: str = "rules"):
+        super().__init__(records, family)
+
+    def steps_to(self, record: Record, threshold: float) -> float:
+        return steps_to(record, threshold, self.method.in_a_row)
+
+    def seconds_to(self, record: Record, threshold: float) -> float:
+        return seconds_to(record, threshold, self.method.in_a_row)
+
+    def why_not_evaluated(self, cell: str) -> Verdict | None:
+        whole = all(evaluated(run) and run.get("final_evaluation") for run in self.seeds(cell))
+        return self.why_not([cell]) or (None if whole else not_run("these records have no evaluations"))
+
+    def mean(self, cell: str, quantity: Quantity) -> Estimate:
+        return bootstrap([self.values(cell, quantity)], mean)
 
     def final(self, cell: str) -> Estimate:
         return bootstrap([self.values(cell, final_return)], interquartile_mean)
@@ -189,13 +222,12 @@ class Rules:
     def passage(self, cell: str, threshold: float) -> Passage:
         runs = self.seeds(cell)
         steps, seconds = ([to(run, threshold) for run in runs] for to in (self.steps_to, self.seconds_to))
-        known_up_to = min((seconds_taken(r) for r, at in zip(runs, seconds, strict=True) if math.isinf(at)), default=math.inf)
-        known = [at if at <= known_up_to else math.inf for at in seconds]
+        timed = censored_median("seconds", seconds, self.runs(cell))
         return Passage(
             steps=bootstrap([steps], median, positive=True),
-            seconds=bootstrap([known], median, positive=True),
+            seconds=Estimate(timed.value, timed.low, timed.high, timed.n, timed.confidence),
             steps_budget=min(steps_taken(run) for run in runs),
-            seconds_budget=known_up_to,
+            seconds_budget=timed.limit,
             reached=sum(math.isfinite(value) for value in steps),
             held=sum(final_return(run) >= threshold for run in runs),
         )
@@ -220,20 +252,11 @@ class Rules:
     def curve(self, cell: str, axis: str, points: int) -> Curve:
         """The learning curve on `points` equal parts of the shortest run; seeds evaluated elsewhere are interpolated.
         `axis`: 'steps' or 'seconds'."""
-        runs = []
-        for record in self.seeds(cell):
-            kept = evaluated(record)
-            runs.append(([float(p[axis]) for p in kept], [float(p["evaluation_return"]) for p in kept]))
+        runs = [([point[axis] for point in evaluated(run)], evaluation_returns(run)) for run in self.seeds(cell)]
         first, last = max(at[0] for at, _ in runs), min(at[-1] for at, _ in runs)
         grid = np.geomspace(first, last, points) if first < last else np.array([last])
         returns = np.array([np.interp(grid, at, values) for at, values in runs])
-        estimates = [bootstrap([column], interquartile_mean) for column in returns.T]
-        return Curve(
-            steps=grid,
-            value=np.array([estimate.value for estimate in estimates]),
-            low=np.array([estimate.low for estimate in estimates]),
-            high=np.array([estimate.high for estimate in estimates]),
-        )
+        return curve_of(grid, [bootstrap([column], interquartile_mean) for column in returns.T])
 
 
 def judge_reached(reached: int, seeds: int, seeds_at_least: int) -> Verdict:

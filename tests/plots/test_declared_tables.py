@@ -66,6 +66,22 @@ def test_the_table_of_the_manual_shows_exported_estimates():
     assert exported["mine.modes.steps_per_s:modes-threads-2"] == float(two["steps/s"]) == 2160
 
 
+def test_only_the_baseline_gets_the_text_of_a_speedup_without_an_estimate():
+    study = study_of(TABLE.replace('interval = "column"', 'otherwise = "1"'))
+    records = records_of(study)
+    records.runs["mine.modes-threads-2"] = {
+        seed + 10: run for seed, run in records.runs["mine.modes-threads-2"].items()
+    }
+    serial, without_pairs, _ = rows_of(filled_table(study.views[0], records))
+    assert (serial["speedup"], without_pairs["speedup"], without_pairs["n"]) == ("1", "", "3")
+
+
+def test_a_joined_interval_shares_its_figures_column():
+    study = study_of(TABLE.replace('interval = "column"', 'interval = "joined"'))
+    two = rows_of(filled_table(study.views[0], records_of(study)))[1]
+    assert two["speedup"].startswith("1.80 [") and "speedup low" not in two
+
+
 def test_a_label_stays_text():
     study = study_of(TABLE.replace('label = "serial"', 'label = "=1,000 **x** | [2, 3]"'))
     table = filled_table(study.views[0], records_of(study))

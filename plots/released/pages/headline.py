@@ -1,25 +1,23 @@
 """Single tables of the PPO report, each with the verdict as its last column."""
 
+from collections.abc import Callable
+from functools import partial
+
 from plots.render.blocks import Table
 from plots.studies.ppo import report_tables
+from plots.tables.document_table import Answered
 from plots.verdicts.material import Material
 
 Columns = list[tuple[str, list[str]]]
 
 
-def speedup_table(material: Material) -> Table:
-    answered = report_tables.speeds(material.experiments, material.documents, material.records, "speed")
-    return answered.table.without("reason")
+def _table(answered: Callable[..., Answered], material: Material) -> Table:
+    return answered(material.experiments, material.documents, material.records).table.without("reason")
 
 
-def convergence_table(material: Material) -> Table:
-    answered = report_tables.convergence(material.experiments, material.documents, material.records)
-    return answered.table.without("reason")
-
-
-def communication_table(material: Material) -> Table:
-    answered = report_tables.communication(material.experiments, material.documents, material.records)
-    return answered.table.without("reason")
+speedup_table = partial(_table, partial(report_tables.speeds, name="speed"))
+convergence_table = partial(_table, report_tables.convergence)
+communication_table = partial(_table, report_tables.communication)
 
 
 def headline_tables(material: Material) -> list[Table]:

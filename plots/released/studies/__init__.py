@@ -10,7 +10,7 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from experiments.planning.table import Values, tables_of
-from plots.estimates.declared import built_in_studies
+from plots.estimates.declared import built_in_studies, built_in_table
 from plots.pages.section import section_blocks
 from plots.records import RecordSet
 from plots.render.blocks import Block, FilesOnly, Table, all_blocks
@@ -35,23 +35,17 @@ def section_of(study: Study) -> Section:
     return cast(Section, SimpleNamespace(blocks=blocks, judge=judge))
 
 
-def declared_tables(
-    study: str,
-    table: str,
-    records: RecordSet,
-    experiment: Experiment | None = None,
-    rows: Iterable[Values] | None = None,
-) -> list[Table]:
-    """The study's declared tables of this id, with the caller's `rows`, or with those of the caller's `experiment`."""
-    known = built_in_studies()[study]
-    views = [view for view in known.views if view.id == table]
+def declared_table(
+    study: str, table: str, experiment: Experiment | None, records: RecordSet, rows: Iterable[Values] | None = None
+) -> Table:
+    """The study's declared table of this id, with the caller's `rows`, or with those of the caller's `experiment`."""
+    view = built_in_table(study, table)
     if experiment is not None:
-        cells = {*records.runs, *(cell.name for cell in known.cells)}
-        entries = {id(view.entry): view.entry for view in views}.values()
-        views = [view for entry in entries for view in tables_of(study, entry, experiment.parameters, cells)]
-    return [filled_table(view, records, rows) for view in views if view.id == table]
+        cells = {*records.runs, *(cell.name for cell in built_in_studies()[study].cells)}
+        view = next(made for made in tables_of(study, view.entry, experiment.parameters, cells) if made.id == table)
+    return filled_table(view, records, rows)
 
 
 def front(study: str, table: str) -> Callable[[Experiment, Any], Table]:
     """A function of an experiment and of an object with its `records`, such as Rules."""
-    return lambda experiment, runs: declared_tables(study, table, runs.records, experiment)[0]
+    return lambda experiment, runs: declared_table(study, table, experiment, runs.records)

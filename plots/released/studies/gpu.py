@@ -1,6 +1,5 @@
 """The section and the tables of the GPU as functions."""
 
-from plots.released.studies import blocks as blocks
 from plots.released.studies import front
 
 speed_table = front("gpu", "D4.gpu")

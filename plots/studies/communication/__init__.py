@@ -14,10 +14,11 @@ from plots.figures.curve_panels import curve_panels
 from plots.figures.interval_figure import labelled_estimates
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Figure
-from plots.render.formats import size, with_interval
+from plots.render.formats import size
 from plots.studies.communication.claims import judge_claim
 from plots.studies.communication.crossover import Costs as Costs, bandwidth_figure, crossover_table
 from plots.studies.communication.crossover import update_seconds as update_seconds
+from plots.studies.ppo.quantities import waiting_seconds
 from plots.studies.ppo.timing import ALL_PURPOSES, per_round, share
 from plots.verdicts.controls import control_table
 from plots.verdicts.evidence import Judged
@@ -34,10 +35,6 @@ def moving_seconds(record: Record) -> float:
 
 def moving_share(record: Record) -> float:
     return share(record, ALL_PURPOSES)
-
-
-def waiting_seconds(record: Record) -> float:
-    return sum(per_round(record, purpose, "waiting_seconds") for purpose in ALL_PURPOSES)
 
 
 def overhead_seconds(record: Record) -> float:
@@ -62,12 +59,6 @@ def bytes_to_target(rules: Rules, row: Values) -> str | None:
 def learning_rows(rules: Rules, parameters: Values) -> list[Values]:
     rows = [row for row in parameters["rows"] if not row["cell"].startswith("every-")]
     return [row | {"cell": f"learning-{row.get('learned', row['cell'])}"} for row in rows]
-
-
-def return_difference(rules: Rules, row: Values) -> str | None:
-    """The CSV file has this figure and its interval in one column."""
-    difference = rules.estimates.of("communication.return_difference", row["cell"])
-    return with_interval(difference) if difference else None
 
 
 def meetings_figure(experiment: Experiment, rules: Rules) -> Figure | None:

@@ -9,9 +9,9 @@ from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
 from plots.estimates.estimates import Estimates
 from plots.records import Record, RecordSet
-from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, by_parts, judge_below, not_run, resting_on
+from plots.verdicts import Kind, Verdict, by_parts, judge_below, not_run, resting_on
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
-from plots.verdicts.rules import Rules, beside
+from plots.verdicts.rules import NO_PAIRS, Rules, beside
 
 _AS_IS = REGIME_NAMES["as_is"]
 _WITH_WAITING = "communication.overhead_seconds_ratio"
@@ -33,10 +33,9 @@ def _evidence(experiment: Experiment, pair: Record, rules: Rules, comparison: st
     cells = [f"timing-{pair[key]}" for key in ("cell", "against")]
     ratio = rules.estimates.of(comparison, *cells)
     if ratio is None or math.isinf(ratio.value):
-        return no_evidence(_AS_IS, pair["what"], rules.why_not(cells) or not_run("no launches to compare"))
-    if any(rules.oversubscribed(cell) for cell in cells):
-        return evidence_of(_AS_IS, pair["what"], ratio, OVERSUBSCRIBED)
-    return evidence_of(_AS_IS, pair["what"], ratio, judge_below(ratio, experiment.parameters["line"]))
+        return no_evidence(_AS_IS, pair["what"], rules.why_not(cells) or NO_PAIRS)
+    verdict = rules.why_not_timed(cells) or judge_below(ratio, experiment.parameters["line"])
+    return evidence_of(_AS_IS, pair["what"], ratio, verdict)
 
 
 def _if_waiting_agrees(transfer: Verdict, with_waiting: Verdict) -> Verdict:

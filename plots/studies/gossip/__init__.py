@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
@@ -15,10 +16,10 @@ from plots.studies.gossip.figures import bytes_figure, mixing_figure, seconds_fi
 from plots.studies.gossip.mixing import mixing_table
 from plots.studies.gossip.pairs import pairs_table
 from plots.studies.gossip.traffic import includes_normaliser
-from plots.verdicts import NOT_RECORDED, Kind, Verdict, all_of, judge_below, not_judged, not_run
+from plots.verdicts import NOT_RECORDED, Kind, Verdict, all_of, judge_below, not_run
 from plots.verdicts.controls import control_table
-from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
-from plots.verdicts.rules import BESIDE, Rules, held_rows
+from plots.verdicts.evidence import Evidence, Judged, conclude, no_evidence
+from plots.verdicts.rules import BESIDE, UNPAIRED, Rules, held_rows
 from prl.statistics import Estimate
 
 
@@ -43,14 +44,12 @@ def derived_estimates(study: Study, records: RecordSet) -> list[Estimate]:
 def _together(rules: Rules, claim: Experiment) -> tuple[Verdict, Evidence]:
     parameters, what = claim.parameters, "disagreement relative to independent workers"
     cells = [parameters["gossip"], parameters["apart"]]
-    if why := rules.why_not(cells):
-        return why, no_evidence("gossip, ring", what, why)
-    if any(includes_normaliser(record) for cell in cells for record in rules.seeds(cell)):
+    if not rules.why_not(cells) and any(includes_normaliser(record) for cell in cells for record in rules.seeds(cell)):
         why = not_run("not recorded for the weights alone")
         return Verdict(Kind.INCONCLUSIVE, f"disagreement {NOT_RECORDED}"), no_evidence("gossip, ring", what, why)
-    ratio = rules.estimates.of("gossip.disagreement_ratio", *cells)
-    verdict = judge_below(ratio, parameters["ratio_line"])
-    return verdict, evidence_of("gossip, ring", what, ratio, verdict)
+    smaller = partial(judge_below, line=parameters["ratio_line"])
+    evidence = rules.evidence("gossip, ring", what, "gossip.disagreement_ratio", cells, smaller)
+    return evidence.verdict, evidence
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:
@@ -61,9 +60,7 @@ def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged
     evidence.append(disagreement)
     for row in parameters["speeds"]:
         cells = [row["cell"], row["other"]]
-        ratio = rules.estimates.of("gossip.speedup", *cells)
-        verdict = BESIDE if ratio else rules.why_not(cells) or not_judged("no launches to compare")
-        evidence.append(evidence_of(row["label"], "steps/s, ratio", ratio, verdict))
+        evidence.append(rules.evidence(row["label"], "steps/s, ratio", "gossip.speedup", cells, BESIDE, UNPAIRED))
     judged = conclude(claim, documents, all_of([*verdicts, together]), evidence)
     note = "The criterion does not ask for a gain over workers that never synchronise."
     return [replace(judged, note=note) if judged.verdict.kind is Kind.CONFIRMED else judged]

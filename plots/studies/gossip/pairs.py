@@ -10,9 +10,9 @@ from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, interval, number
-from plots.verdicts.rules import Rules
+from plots.verdicts.rules import UNPAIRED, Rules
 from plots.studies.gossip.traffic import Traffic
-from plots.verdicts import OVERSUBSCRIBED, Verdict, judge_above, not_judged
+from plots.verdicts import Verdict, judge_above
 from prl.statistics import Estimate
 
 
@@ -40,14 +40,10 @@ def judge_pairs(experiment: Experiment, rules: Rules) -> tuple[Estimate | None, 
     """Ratio of speeds and what is made of it."""
     parameters = experiment.parameters
     cells = [parameters["pairs"], parameters["mixing"]]
-    if why := rules.why_not(cells):
-        return None, why
     ratio = rules.estimates.of("gossip.asynchronous_speedup", *cells)
     if ratio is None:
-        return None, not_judged("no launches to compare")
-    if any(rules.oversubscribed(cell) for cell in cells):
-        return ratio, OVERSUBSCRIBED
-    return ratio, judge_above(ratio, parameters["line"] * parameters["ideal"])
+        return None, rules.why_not(cells) or UNPAIRED
+    return ratio, rules.why_not_timed(cells) or judge_above(ratio, parameters["line"] * parameters["ideal"])
 
 
 def pairs_table(experiment: Experiment, rules: Rules) -> Table:

@@ -1,25 +1,24 @@
-"""The report's section on two hosts: communication by bandwidth and delay, measured and modelled."""
+"""The report's section on two hosts: communication by bandwidth and delay, measured and modelled, and what workers gain."""
 
 from __future__ import annotations
 
+import math
 import statistics
+from collections.abc import Iterator
 
 from experiments.criteria.definitions import Experiment
-from experiments.criteria.documents import Documents
+from experiments.criteria.documents import Documents, load_documents
 from experiments.planning.study import Study
 from experiments.planning.table import Values
+from plots.estimates.estimates import Estimates
 from plots.figures.interval_figure import interval_figure
 from plots.records import RecordSet
-from plots.render.blocks import Block, Row, Table
-from plots.render.formats import number, with_interval
+from plots.render.blocks import Block, Figure, Row, Table
+from plots.render.formats import number
 from plots.studies.hosts.link import crossing_of
-from plots.studies.hosts.scaling import scaling_figure
 from plots.verdicts import Verdict, judge_within
 from plots.verdicts.rules import Rules
-
-
-def ratio_to_model(rules: Rules, row: Values) -> str:
-    return with_interval(rules.estimates.of("hosts.measured_over_model", row["cell"]))
+from prl.statistics import Estimate
 
 
 def model_verdict(rules: Rules, row: Values) -> Verdict | None:
@@ -41,6 +40,30 @@ def _links_table(experiment: Experiment, records: RecordSet) -> Table:
     columns = ("link", "Mb/s of a long stream", "one way, us", "n")
     title = "The links as measured before each launch: median and range over launches"
     return Table("D4.links", title, columns, tuple(rows), frozenset((1, 2, 3)))
+
+
+def _reported(documents: Documents) -> dict[int, float]:
+    return {int(row["workers"]): float(row["speedup"]) for row in documents.rows("D4.scaling")}
+
+
+def scaling_rows(rules: Rules, parameters: Values, documents: Documents | None = None) -> Iterator[Values]:
+    reported = _reported(documents or load_documents())
+    for link in parameters["links"]:
+        for workers in parameters["workers"]:
+            yield link | {"workers": workers, "reported": number(reported[workers])}
+
+
+def scaling_figure(experiment: Experiment, documents: Documents, records: RecordSet) -> Figure | None:
+    speedups: list[tuple[str, Estimate]] = []
+    for workers in experiment.parameters["workers"]:
+        for link in [{"link": "here", "label": "one machine"}, *experiment.parameters["links"]]:
+            if speedup := Estimates(records).of("hosts.speedup", f"hosts.scaling-{workers}-{link['link']}"):
+                speedups.append((f"{workers} workers, {link['label']}", speedup))
+    if not speedups:
+        return None
+    for workers in experiment.parameters["workers"]:
+        speedups.append((f"{workers} workers, reported", Estimate(_reported(documents)[workers], math.nan, math.nan, 1)))
+    return interval_figure("hosts-scaling", "speedup over the serial code, with emulated steps and links", speedups)[0]
 
 
 def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block | None]:

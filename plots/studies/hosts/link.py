@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from plots.records import Record, RecordSet
 from plots.verdicts.rules import Rules, steps_per_second
-from plots.verdicts import Verdict, not_run
+from plots.verdicts import Verdict
 from prl.statistics import Estimate
 
 _CENTRAL, _SPLIT = ("weights", "trajectories"), ("gradients", "control")
@@ -52,9 +52,7 @@ def measured_over_model(record: Record) -> float:
 
 
 def share_of_round(record: Record) -> float:
-    rounds = record["seconds"]["rounds"]
-    seconds = sum(entry["total"] for entry in rounds)
-    return communication_seconds(record) * exchanges(record) / float(seconds)
+    return communication_seconds(record) * exchanges(record) / sum(entry["total"] for entry in record["seconds"]["rounds"])
 
 
 @dataclass(frozen=True)
@@ -80,5 +78,4 @@ def crossing_of(records: RecordSet, form: str, link: str) -> Crossing | None:
     if name is None:
         return None
     rules, cell = Rules(records, family="hosts"), name.removeprefix("hosts.")
-    why = rules.why_not([cell])
-    return Crossing(rules, cell, why if why is None else not_run(why.reason))
+    return Crossing(rules, cell, rules.why_not([cell]))

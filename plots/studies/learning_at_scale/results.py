@@ -10,7 +10,7 @@ from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.estimates.pairing import Runs
 from plots.records import Record, RecordSet
-from plots.studies.whole_training.quantities import target_of
+from plots.studies.whole_training.quantities import steps_to_target, target_of
 from prl.records import held_from
 
 # The setting from which the batch and the lag grow.
@@ -19,10 +19,6 @@ BASE = "batch-16"
 
 def batch_of(record: Record) -> int:
     return int(record["configuration"]["steps_per_round"])
-
-
-def steps_to_target(record: Record, in_a_row: int) -> float:
-    return held_from(record, target_of(record), in_a_row, "steps")
 
 
 def rounds_to_target(record: Record, in_a_row: int) -> float:

@@ -12,11 +12,11 @@ from plots.verdicts.controls import control_table
 from plots.verdicts.evidence import Judged, evidence_of
 from plots.records import RecordSet
 from plots.render.blocks import Block
-from plots.verdicts.rules import Rules, judge_reached
+from plots.verdicts.rules import BESIDE, Rules, judge_reached
 from plots.studies.parameter_servers.figures import STEP_SIZES, forms_figure, sizes_figure, synchronous_forms_figure
 from plots.studies.parameter_servers.q_network import q_network_evidence
 from plots.studies.parameter_servers.tables import gain_table, server_rows
-from plots.studies.tabular.claims import BESIDE, Judge
+from plots.studies.tabular.claims import Judge
 from plots.studies.tabular.runs import Tabular
 from plots.verdicts import Kind, Verdict, all_of, any_of, by_parts, judge_above, judge_below, not_judged
 from prl.statistics import Estimate

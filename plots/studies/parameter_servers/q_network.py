@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import numpy as np
 
+from experiments.criteria.quantities import evaluation_returns
 from plots.records import Record
-from plots.verdicts import not_judged
-from plots.verdicts.evidence import Evidence, evidence_of, no_evidence
-from plots.verdicts.rules import Rules, evaluated
+from plots.verdicts.evidence import Evidence, no_evidence
+from plots.verdicts.rules import BESIDE, Rules
 
 _MERGE_RATES = {"dqn-merge": "1/2", "dqn-whole": "1"}
 _QUANTITIES = {"dqn_speedup": "steps/s", "dqn_steps_ratio": "steps to the target", "dqn_drawdown_ratio": "drawdown"}
@@ -15,7 +15,7 @@ _QUANTITIES = {"dqn_speedup": "steps/s", "dqn_steps_ratio": "steps to the target
 
 def drawdown(record: Record) -> float:
     """The mean share by which an evaluation lies below the best one so far. Returns must be positive."""
-    returns = np.array([point["evaluation_return"] for point in evaluated(record)])
+    returns = np.array(evaluation_returns(record))
     return float(np.mean(1 - returns / np.maximum.accumulate(returns)))
 
 
@@ -25,8 +25,7 @@ def q_network_evidence(rules: Rules, comparisons: list[str]) -> list[Evidence]:
     evidence = []
     for cell, rate in _MERGE_RATES.items():
         for comparison in comparisons:
-            ratio = rules.estimates.of(f"parameter_servers.{comparison}", cell)
+            where = f"Q network, merge rate {rate}"
             what = f"{_QUANTITIES[comparison]}, asynchronous / synchronous"
-            verdict = rules.why_not([cell]) or not_judged("beside it")
-            evidence.append(evidence_of(f"Q network, merge rate {rate}", what, ratio, verdict))
+            evidence.append(rules.evidence(where, what, f"parameter_servers.{comparison}", [cell], BESIDE, BESIDE))
     return evidence

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from experiments.planning.table import Values
-from plots.estimates.declared import built_in_studies
+from plots.estimates.declared import built_in_table
 from plots.records import Record
 from plots.render.blocks import Table
 from plots.render.formats import censored, number
@@ -47,7 +47,7 @@ def server_rows(tabular: Tabular) -> list[dict[str, str]]:
 
 def gain_table(rules: Rules, comparison: str, table: str) -> Table:
     """The gains over one worker, for the rows of a declared table."""
-    view = next(view for view in built_in_studies()["parameter_servers"].views if view.id == table)
+    view = built_in_table("parameter_servers", table)
     return control_table(rules, f"parameter_servers.{comparison}", view.entry["rows"], "one worker alone")
 
 

@@ -17,10 +17,9 @@ from plots.render.formats import interval, number, percent, whole
 from plots.studies.ppo.programs import mode_name
 from plots.studies.ppo.side_by_side import WITHOUT_DESIGN, has_design, out_of_reach
 from plots.studies.ppo.timing import Timing, learning_share, round_seconds
-from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, by_parts, decide, judge_above, judge_below, not_judged, not_run
+from plots.verdicts import Kind, Verdict, all_of, any_of, by_parts, decide, judge_above, judge_below, not_run
+from plots.verdicts.rules import BESIDE, NO_PAIRS
 from prl.statistics import Estimate
-
-_NO_PAIRS = not_run("no launches to compare")
 
 
 def _missing(timing: Timing, cells: list[str]) -> Verdict | None:
@@ -29,8 +28,8 @@ def _missing(timing: Timing, cells: list[str]) -> Verdict | None:
         if not timing.exists(cell):
             return not_run(f"{cell} is not run in this regime")
         if not timing.launches(cell):
-            return not_run(timing.why_missing(cell))
-    return OVERSUBSCRIBED if any(timing.oversubscribed(cell) for cell in cells) else None
+            break
+    return timing.why_not_timed(cells)
 
 
 def _timings(experiment: Experiment, records: RecordSet, cell: str) -> list[Timing]:
@@ -69,7 +68,7 @@ def _against_distributed(
                 if not all(timing.exists(cell) for cell in cells):
                     continue
                 ratio = timing.estimates.of("ppo.parallel_over_distributed", *cells)
-                parts.append(_missing(timing, cells) or (judge(ratio) if ratio else _NO_PAIRS))
+                parts.append(_missing(timing, cells) or (judge(ratio) if ratio else NO_PAIRS))
                 what = f"{' / '.join(map(mode_name, cells))}, {setting['workers']} workers"
                 evidence.append(evidence_of(where, what, ratio, parts[-1]))
             judged = [part for part in parts if part.kind not in (Kind.NOT_RUN, Kind.NOT_JUDGED)]
@@ -84,7 +83,7 @@ def judge_c1(experiment: Experiment, documents: Documents, records: RecordSet) -
     verdicts, evidence = _against_distributed(experiment, records, parameters["pairs"], faster, _by_either_form)
     counts = parameters["workers"] if isinstance(parameters["workers"], list) else [parameters["workers"]]
     where, verdict = decide(verdicts, [f"{REGIME_NAMES[r]}, {n} workers" for r in parameters["decides"] for n in counts])
-    return conclude(experiment, documents, verdict if where else _NO_PAIRS, evidence, where)
+    return conclude(experiment, documents, verdict if where else NO_PAIRS, evidence, where)
 
 
 def judge_c2(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
@@ -95,7 +94,7 @@ def judge_c2(experiment: Experiment, documents: Documents, records: RecordSet) -
         where, missing = REGIME_NAMES[timing.regime], _missing(timing, [at_8, at_16, serial])
         speedup, ratio = timing.speedup(at_8), timing.estimates.of("ppo.speedup_from_8_to_16", at_16, at_8)
         if speedup is None or ratio is None:
-            evidence.append(no_evidence(where, "speedup at 8 and 16 workers", missing or _NO_PAIRS))
+            evidence.append(no_evidence(where, "speedup at 8 and 16 workers", missing or NO_PAIRS))
             continue
         # In the efficiency at 16 workers over that at 8, the serial rate cancels.
         change = ratio.scaled(timing.workers(at_8) / timing.workers(at_16))
@@ -119,10 +118,9 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
     evidence = []
     note = ""
     for cell in parameters["parallel"]:
-        absent = [name for name in (cell, single) if not learning.seeds(name)]
         where = f"{records.plan['cells'][cell]['environments']} environments"
-        if absent:
-            verdicts[cell] = not_run(learning.why_missing(absent[0]))
+        if why := learning.why_not([cell, single]):
+            verdicts[cell] = why
             evidence.append(no_evidence(where, "steps and return against 1 environment", verdicts[cell]))
             continue
         steps = learning.estimates.of("ppo.steps_difference", cell, single, target=threshold)
@@ -131,12 +129,10 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
         parts = [judge_effect(steps.scaled(-1), parameters["reported_saving"]), judge_effect(final, parameters["reported_gain"])]
         if cell == parameters["decides"] and parts[0].kind is Kind.REFUTED:
             note = f"A mean saving of the reported {whole(parameters['reported_saving'])} steps is excluded."
-        bounds = interval(steps, 1)
         reached = " and ".join(learning.held_cell(name, threshold) for name in (cell, single))
-        evidence.append(
-            Evidence(where, f"steps to -200, difference ({reached} held it)", whole(steps.value), bounds, steps.n, parts[0])
-        )
-        evidence.append(Evidence(where, "final return, difference", number(final.value), interval(final), final.n, parts[1]))
+        what = f"steps to -200, difference ({reached} held it)"
+        evidence.append(Evidence(where, what, whole(steps.value), interval(steps, 1), steps.n, parts[0]))
+        evidence.append(evidence_of(where, "final return, difference", final, parts[1]))
         verdicts[cell] = by_parts(parts)
     decides = parameters["decides"]
     where = f"{records.plan['cells'][decides]['environments']} environments"
@@ -154,7 +150,7 @@ def judge_c4(experiment: Experiment, documents: Documents, records: RecordSet) -
             doublings = math.log2(timing.workers(many) / timing.workers(few))
             slope = timing.estimates.of("ppo.share_growth", many, few, doublings=doublings)
         if slope is None:
-            evidence.append(no_evidence(where, "slope of the share", missing or _NO_PAIRS))
+            evidence.append(no_evidence(where, "slope of the share", missing or NO_PAIRS))
             continue
         verdict = missing or judge_above(slope, 0.0)
         shares = {cell: timing.estimates.of("ppo.transfer_share", cell) for cell in cells}
@@ -177,7 +173,7 @@ def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -
         loss = timing.estimates.of("ppo.loss_seconds", cell, serial, workers=workers)
         explained = timing.estimates.of("ppo.loss_explained", cell, serial, workers=workers)
         if loss is None or explained is None:
-            evidence.append(no_evidence(where, "loss explained by communication", missing or _NO_PAIRS))
+            evidence.append(no_evidence(where, "loss explained by communication", missing or NO_PAIRS))
             continue
         verdict = missing or judge_above(explained, parameters["line"])
         learned = timing.typical(cell, lambda run: round_seconds(run) * learning_share(run)) * (1 - 1 / workers)
@@ -197,7 +193,7 @@ def judge_c7(experiment: Experiment, documents: Documents, records: RecordSet) -
         _against_distributed(experiment, records, [parameters["many"]], slower, all_of),
         _against_distributed(experiment, records, [parameters["few"], *parameters.get("fewer", ())], faster, _by_either_form),
     )
-    places, parts = zip(*(decide(verdicts, verdicts) if verdicts else ("", _NO_PAIRS) for verdicts, _ in halves), strict=True)
+    places, parts = zip(*(decide(verdicts, verdicts) if verdicts else ("", NO_PAIRS) for verdicts, _ in halves), strict=True)
     unjudged = [part for part in parts if part.kind in (Kind.NOT_RUN, Kind.NOT_JUDGED)]
     evidence = [row for _, rows in halves for row in rows]
     return conclude(experiment, documents, unjudged[0] if unjudged else by_parts(parts), evidence, "; ".join(filter(None, places)))
@@ -221,7 +217,7 @@ def _with_ours(experiment: Experiment, documents: Documents, records: RecordSet)
     ours = judge(replace(experiment, parameters=parameters | parameters["ours"]), documents, records)
     if parameters.get("ours_decides"):
         return ours
-    beside = tuple(replace(one, verdict=not_judged("beside it")) for one in ours.evidence if one.n)
+    beside = tuple(replace(one, verdict=BESIDE) for one in ours.evidence if one.n)
     if beside and not has_design(records):
         return replace(ours, verdict=WITHOUT_DESIGN, evidence=beside, note="")
     claim = judge(experiment, documents, records)

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.table import Values
-from plots.estimates.declared import built_in_studies
+from plots.estimates.declared import built_in_table
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, milliseconds, number, percent, size, whole
@@ -16,7 +16,7 @@ from plots.studies.ppo.timing import ALL_PURPOSES, POLICY_PURPOSES, Timing, per_
 from plots.tables.declared import filled_table
 from plots.tables.estimate_cells import estimate_cells, share_cells
 from plots.tables.host_column import with_hosts
-from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, decide, not_run
+from plots.verdicts import Kind, Verdict, decide, not_run
 from plots.verdicts.rules import Rules
 from prl.statistics import Estimate
 
@@ -46,12 +46,8 @@ def document_rows(documents: Documents) -> list[tuple[str, tuple[str, ...], floa
 
 
 def judge_share(experiment: Experiment, timing: Timing, purposes: tuple[str, ...], figure: float) -> Verdict:
-    cell = experiment.parameters["judged_cell"]
-    if not timing.launches(cell):
-        return not_run(timing.why_missing(cell))
-    if timing.oversubscribed(cell):
-        return OVERSUBSCRIBED
-    return Verdict(Kind.NOT_COMPARABLE, experiment.parameters["not_comparable"])
+    why = timing.why_not_timed([experiment.parameters["judged_cell"]])
+    return why or Verdict(Kind.NOT_COMPARABLE, experiment.parameters["not_comparable"])
 
 
 def judged_table(experiment: Experiment, documents: Documents, records: RecordSet) -> Table:
@@ -132,4 +128,4 @@ def transport_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
 
 
 def transports_table(records: RecordSet) -> Table:
-    return filled_table(next(view for view in built_in_studies()["ppo"].views if view.id == "transports"), records)
+    return filled_table(built_in_table("ppo", "transports"), records)

@@ -19,7 +19,7 @@ from plots.studies.ppo.settings import network_of
 from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import Timing, rate, round_seconds
 from plots.tables.estimate_cells import estimate_cells, figures_table
-from plots.verdicts import NO_FIGURE, Kind, Verdict, judge_figure, not_run
+from plots.verdicts import NO_FIGURE, Kind, Verdict, judge_figure
 
 WITHIN_SEEDS = Verdict(Kind.NOT_COMPARABLE, "within the range of our seeds")
 SMALL_SAMPLE = Verdict(Kind.NOT_COMPARABLE, "possible only as a small sample")
@@ -42,8 +42,7 @@ def _figures(documents: Documents, row: dict[str, Any]) -> tuple[float, float]:
 
 def judge_row(experiment: Experiment, documents: Documents, learning: Learning, row: dict[str, Any]) -> tuple[Verdict, Verdict]:
     """Verdicts on the steps and on the final return."""
-    if not learning.seeds(row["cell"]):
-        reason = not_run(learning.why_missing(row["cell"]))
+    if reason := learning.why_not([row["cell"]]):
         return reason, reason
     if "document" not in row:
         return NO_FIGURE, NO_FIGURE

@@ -5,14 +5,12 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-import numpy as np
-
-from plots.estimates.estimates import Estimates
-from plots.records import Record, RecordSet
+from experiments.criteria.quantities import evaluation_returns, evaluation_steps
+from plots.records import Record
 from plots.render.formats import NOTHING, censored, censored_interval
 from plots.tables.estimate_cells import NO_ESTIMATE
 from plots.verdicts import judge_effect as judge_effect
-from plots.verdicts.rules import Curve, steps_to
+from plots.verdicts.rules import Curve, Family, curve_of, final_return, steps_to
 from prl.records import held_from as held_from
 from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean
 
@@ -30,8 +28,7 @@ class Crossing:
 
 def evaluations(record: Record) -> list[tuple[int, float]]:
     """(steps, mean return) of every evaluation of the run."""
-    points = record["curve"]
-    return [(p["steps"], p["evaluation_return"]) for p in points if p.get("evaluation_return") is not None]
+    return list(zip(evaluation_steps(record), evaluation_returns(record), strict=True))
 
 
 def budget(record: Record) -> int:
@@ -41,33 +38,21 @@ def budget(record: Record) -> int:
 def curve_over_seeds(runs: list[dict[int, float]], statistic: Statistic) -> Curve:
     """At the steps for which all runs have a return."""
     steps = sorted(set.intersection(*map(set, runs)))
-    points = [bootstrap([[run[at] for run in runs]], statistic) for at in steps]
-    value, low, high = (np.array([getattr(point, name) for point in points]) for name in ("value", "low", "high"))
-    return Curve(np.array(steps, float), value, low, high)
+    return curve_of(steps, [bootstrap([[run[at] for run in runs]], statistic) for at in steps])
 
 
-class Learning:
+class Learning(Family):
     """The learning cells; named in full."""
-
-    def __init__(self, records: RecordSet):
-        self._records = self.records = records
-        self.estimates = Estimates(records)
-
-    def seeds(self, cell: str) -> list[Record]:
-        return list(self._records.runs.get(cell, {}).values())
 
     @property
     def optimum(self) -> dict[str, float] | None:
         """Pendulum-v1's best possible `mean_return`, and its `error`."""
-        return self._records.optimum["extrapolated"] if self._records.optimum else None
-
-    def why_missing(self, cell: str) -> str:
-        return self._records.missing.get(cell, "no such configuration in these records")
+        return self.records.optimum["extrapolated"] if self.records.optimum else None
 
     def crossing(self, cell: str, threshold: float, in_a_row: int = 1) -> Crossing:
         """By default the first touch; `in_a_row` HELD takes the records' method."""
         runs = self.seeds(cell)
-        steps = [steps_to(record, threshold, in_a_row or self._records.method.in_a_row) for record in runs]
+        steps = [steps_to(record, threshold, in_a_row or self.records.method.in_a_row) for record in runs]
         arguments = {"in_a_row": in_a_row} if in_a_row else {}
         median_steps = self.estimates.of("ppo.steps_to_target", cell, target=threshold, **arguments)
         if median_steps is None:
@@ -87,17 +72,17 @@ class Learning:
 
     def steps_range(self, cell: str, threshold: float) -> tuple[float, float]:
         """The steps until the threshold is held, of the quickest seed and of the slowest."""
-        steps = [steps_to(record, threshold, self._records.method.in_a_row) for record in self.seeds(cell)]
+        steps = [steps_to(record, threshold, self.records.method.in_a_row) for record in self.seeds(cell)]
         return min(steps), max(steps)
 
     def restricted_steps(self, cell: str, threshold: float, in_a_row: int = 1) -> list[float]:
         """Steps to the threshold as crossing() counts them, the whole budget for a seed that never gets there."""
-        in_a_row = in_a_row or self._records.method.in_a_row
+        in_a_row = in_a_row or self.records.method.in_a_row
         return [min(steps_to(record, threshold, in_a_row), float(budget(record))) for record in self.seeds(cell)]
 
     def final_returns(self, cell: str) -> list[float]:
         """Mean return of each seed's final evaluation."""
-        return [float(record["final_evaluation"]["mean"]) for record in self.seeds(cell)]
+        return self.values(cell, final_return)
 
     def final_return(self, cell: str) -> Estimate:
         return self.estimates.of("ppo.final_return", cell) or Estimate(math.nan, math.nan, math.nan, 0)

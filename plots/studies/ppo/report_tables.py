@@ -1,27 +1,28 @@
-"""The PPO report's four tables in their own rows and columns, for the first page."""
+"""The PPO report's four tables in their own rows and columns, each with the sentence that answers it."""
 
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import Any
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import FilesOnly, Paragraph
 from plots.render.cells import Format, number_cell
-from plots.render.formats import NOTHING, inline, milliseconds, number, whole
-from plots.studies.ppo import findings
+from plots.render.formats import NOTHING, inline, milliseconds, number, percent, whole
 from plots.studies.ppo.communication_tables import transports_table
 from plots.studies.ppo.convergence_tables import SMALL_SAMPLE, WITHIN_SEEDS, judge_row, measured_rows
 from plots.studies.ppo.learning import HELD, Learning
 from plots.studies.ppo.side_by_side import Comparison, has_design, speedups, transfers
 from plots.studies.ppo.timing import Timing, shown_regime
-from plots.tables.document_table import Answered, Cells, document_table, verdict_cells
-from plots.tables.estimate_cells import inline_cell
+from plots.tables.document_table import Answered, Cells, answer_sentence, document_table, verdict_cells
+from plots.tables.estimate_cells import inline_cell, share_cells
 from plots.tables.host_column import with_hosts
 from plots.verdicts import Kind, Verdict, not_judged
 
 Experiments = dict[str, Experiment]
+_STEPS = {"as_is": "steps at native cost", "busy": "emulated CPU-bound steps", "wait": "emulated steps"}
 _HOSTS = "hosts, prl"
 _SPEED_TABLES = {
     "speed": ("Speedup", "speedup", "Training speed of PPO on Pendulum-v1"),
@@ -45,7 +46,7 @@ def _steps_text(records: RecordSet, regime: str) -> str:
         side for side, key in costs.items() if key in records.calibration and (side == "prl" or has_design(records))
     ]
     sleeps = " and ".join(f"{milliseconds(records.calibration[costs[side]])} ms in {side}" for side in used)
-    return f"emulated steps that sleep for {sleeps}" if regime == "wait" and sleeps else findings.STEPS[regime]
+    return f"emulated steps that sleep for {sleeps}" if regime == "wait" and sleeps else _STEPS[regime]
 
 
 def _speed_verdict(figure: Comparison | None, timing: Timing) -> Cells:
@@ -57,6 +58,32 @@ def _speed_verdict(figure: Comparison | None, timing: Timing) -> Cells:
     if figure.design and figure.regime != timing.regime:
         return verdict_cells(figure.verdict, f"without emulation, PyTorch gains {number(figure.design.value)}")
     return verdict_cells(figure.verdict)
+
+
+def speedup_answer(timing: Timing, workers: int, reported: float) -> str:
+    gains = {"its design in PyTorch reaches": f"torch-ray-{workers}", "prl reaches": f"mpi-{workers}"}
+    text = (
+        f"The PPO report gives a speedup of {reported:.1f} with {workers} workers; here, with {_STEPS[timing.regime]},"
+    )
+    return answer_sentence(text, {words: timing.speedup(cell) for words, cell in gains.items()})
+
+
+def convergence_answer(experiment: Experiment, documents: Documents, learning: Learning, row: dict[str, Any]) -> str:
+    reported, target = documents.row(experiment.id, *row["document"]), experiment.parameters["threshold_return"]
+    text = f"With {reported['workers']} workers, the PPO report needs {whole(reported['steps_to_minus_200'])} steps"
+    median = inline(*learning.steps_cells(row["cell"], target, HELD)[:2])
+    here = f"the median seed of prl needs {median}" if learning.seeds(row["cell"]) else "that was not measured"
+    return f"{text} to reach a return of {target:g}; here {here}."
+
+
+def communication_answer(records: RecordSet, time: Comparison, share: Comparison) -> str:
+    """`time` and `share` are those of weights and trajectories together."""
+    text = (
+        f"In the PPO report, communication takes {whole(time.document)} ms, or {percent(share.document, 3)} of a "
+        f"round; here, with {share.workers} workers and {_STEPS[share.regime]},"
+    )
+    shares = {"Ray takes": share.design, "prl's MPI takes": share.ours}
+    return answer_sentence(text, shares, lambda part: inline(*share_cells(part)[:2]))
 
 
 def speeds(experiments: Experiments, documents: Documents, records: RecordSet, name: str) -> Answered:
@@ -84,7 +111,7 @@ def speeds(experiments: Experiments, documents: Documents, records: RecordSet, n
     heading, identity, title = _SPEED_TABLES[name]
     texts = 1 if name == "speed" else 0
     table = document_table(identity, f"{title}, with {_steps_text(records, timing.regime)}", rows, texts)
-    answer = findings.speedup_answer(timing, theirs[-1]["workers"], theirs[-1]["speedup"])
+    answer = speedup_answer(timing, theirs[-1]["workers"], theirs[-1]["speedup"])
     answered = Answered(heading, answer, with_hosts(table, hosts, texts + 1, _HOSTS), figures)
     if name == "speed":
         return replace(answered, notes=(_PROGRAMS,))
@@ -114,7 +141,7 @@ def convergence(experiments: Experiments, documents: Documents, records: RecordS
             cells["verdict"] = replace(of_steps, words=f"steps: {of_steps.kind.value}; return: {of_return.kind.value}")
         rows.append(cells)
     table = document_table("convergence", "Convergence of PPO on Pendulum-v1; the last two rows share their runs", rows)
-    answer = findings.convergence_answer(experiment, documents, learning, stated[1])
+    answer = convergence_answer(experiment, documents, learning, stated[1])
     return Answered("Convergence", answer, table, figures, drawing="learning-over-steps")
 
 
@@ -134,14 +161,12 @@ def communication(experiments: Experiments, documents: Documents, records: Recor
         }
         rows.append(cells | verdict_cells(share.verdict, _SHARES.get(share.verdict.kind, "")))
     *parts, total = shares
-    title = (
-        f"Communication in a round of distributed PPO, with {total.workers} workers and {findings.STEPS[total.regime]}"
-    )
+    title = f"Communication in a round of distributed PPO, with {total.workers} workers and {_STEPS[total.regime]}"
     hosts = [Timing(records, total.regime).hosts(f"mpi-{total.workers}")] * len(rows)
     table = with_hosts(document_table("communication", title, rows), hosts, 1, _HOSTS)
     quantity = "communication share" if total.regime == "as_is" else "emulated communication share"
     figures = {(quantity, part.label): part.verdict for part in parts}
-    answer = findings.communication_answer(records, times[-1], total)
+    answer = communication_answer(records, times[-1], total)
     return Answered("Communication", answer, table, figures)
 
 

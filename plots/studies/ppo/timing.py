@@ -8,14 +8,15 @@ from dataclasses import dataclass
 import numpy as np
 
 from experiments.planning.quick import is_quick
-from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
-from plots.estimates.pairing import pairs_of, ratio_in_pairs
+from plots.estimates.pairing import pairs_of
 from plots.records import Record, RecordSet
+from plots.verdicts.rules import Family, steps_per_second
 from prl.statistics import Estimate
 
 POLICY_PURPOSES = ("weights", "trajectories")
 ALL_PURPOSES = ("weights", "trajectories", "gradients", "control")
+rate = steps_per_second
 
 
 @dataclass(frozen=True)
@@ -37,19 +38,19 @@ def rounds_of(record: Record) -> int:
     return int(record.get("counts", {}).get("rounds", len(record["seconds"]["rounds"])))
 
 
+def counted_seconds(record: Record, phase: str = "total") -> float:
+    """The seconds of a phase in all counted rounds together."""
+    return float(np.sum([sample[phase] for sample in record["seconds"]["rounds"]]))
+
+
 def round_seconds(record: Record) -> float:
     """Mean seconds of a counted round."""
-    return float(np.sum([sample["total"] for sample in record["seconds"]["rounds"]])) / rounds_of(record)
-
-
-def rate(record: Record) -> float:
-    """Environment steps per second of the counted rounds."""
-    return float(record["steps_per_second"])
+    return counted_seconds(record) / rounds_of(record)
 
 
 def learning_share(record: Record) -> float:
     """Of the counted rounds: what rollout workers cannot divide."""
-    return float(np.sum([sample["learn"] for sample in record["seconds"]["rounds"]])) / rounds_of(record) / round_seconds(record)
+    return counted_seconds(record, "learn") / counted_seconds(record)
 
 
 def per_round(record: Record, purpose: str, key: str) -> float:
@@ -65,8 +66,7 @@ def share(record: Record, purposes: Iterable[str], key: str = "transfer_seconds"
 def phases(record: Record) -> Phases:
     """Gradients cross while learning, and with them the statistics (control) that their holders share; what a central
     learner exchanges crosses while collecting."""
-    samples = record["seconds"]["rounds"]
-    collect, learn = (float(np.sum([sample[key] for sample in samples])) / rounds_of(record) for key in ("collect", "learn"))
+    collect, learn = (counted_seconds(record, key) / rounds_of(record) for key in ("collect", "learn"))
     transfer = {purpose: per_round(record, purpose, "transfer_seconds") for purpose in ALL_PURPOSES}
     waiting = {purpose: per_round(record, purpose, "waiting_seconds") for purpose in ALL_PURPOSES}
     learning = transfer["gradients"] + waiting["gradients"]
@@ -86,43 +86,32 @@ def shown_regime(records: RecordSet, workers: int) -> str:
     return "as_is" if workers <= records.usable_cores and not is_quick(records.plan) else "wait"
 
 
-class Timing:
+class Timing(Family):
     """The timing cells of one regime; cells are named without it."""
 
+    launches = Family.runs
+
     def __init__(self, records: RecordSet, regime: str):
-        self._records, self.regime, self.method = records, regime, records.method
-        self.estimates = Estimates(records, f"{regime}.")
-
-    def launches(self, cell: str) -> dict[int, Record]:
-        return self._records.runs.get(f"{self.regime}.{cell}", {})
-
-    def exists(self, cell: str) -> bool:
-        """Whether the cell is defined in this regime."""
-        return self._records.cell(f"{self.regime}.{cell}") is not None
-
-    def why_missing(self, cell: str) -> str:
-        return self._records.missing.get(f"{self.regime}.{cell}", "no such configuration in these records")
+        super().__init__(records, regime)
+        self.regime = regime
 
     def workers(self, cell: str) -> int:
-        definition = self._records.cell(f"{self.regime}.{cell}")
-        assert definition is not None
-        return int(definition["workers"])
+        return int(self.definition(cell)["workers"])
 
     def hosts(self, cell: str) -> int:
         """How many real hosts its ranks span."""
-        return int((self._records.cell(f"{self.regime}.{cell}") or {}).get("hosts", 1))
+        return int(self.definition(cell).get("hosts", 1)) if self.exists(cell) else 1
 
     def oversubscribed(self, cell: str) -> bool:
         """More workers than usable cores, all of which want one. Workers that wait do not, unless they learn."""
-        definition = self._records.cell(f"{self.regime}.{cell}")
-        assert definition is not None
+        definition = self.definition(cell)
         wanting = self.regime != "wait" or definition["agreement"] != "none"
         processes = int(definition["workers"])
         if cell.startswith(("torch-parallel", "torch-ray-vector")):
             processes += 1  # the main process, which chooses every action
-        if self.hosts(cell) > 1 and any(run.get("oversubscribed") for run in self.launches(cell).values()):
+        if self.hosts(cell) > 1 and super().oversubscribed(cell):
             return True  # one host may be short of cores although all together are not
-        return wanting and processes > (definition.get("cores_of_hosts") or self._records.usable_cores)
+        return wanting and processes > (definition.get("cores_of_hosts") or self.records.usable_cores)
 
     def speed(self, cell: str) -> Measured | None:
         return self.estimates.of("ppo.speed", cell)
@@ -131,15 +120,11 @@ class Timing:
         """Over the single process of the same program."""
         return self.estimates.of("ppo.speedup", cell)
 
-    def estimate(self, cell: str, quantity: Callable[[Record], float]) -> Estimate:
-        """Over launches. The cell must have some."""
-        return self.method.estimate([quantity(record) for record in self.launches(cell).values()])
-
     def typical(self, cell: str, quantity: Callable[[Record], float]) -> float:
         return self.estimate(cell, quantity).value
 
     def mean(self, cell: str, quantity: Callable[[Record], float]) -> float:
-        return float(np.mean([quantity(record) for record in self.launches(cell).values()]))
+        return float(np.mean(self.values(cell, quantity)))
 
     def pairs(self, cell: str, other: str) -> list[tuple[Record, Record]]:
         """Launches of both that ran in the same launch round."""
@@ -147,4 +132,4 @@ class Timing:
 
     def rate_ratio(self, cell: str, other: str) -> Estimate | None:
         """Steps per second of `cell` over those of `other`: against the serial cell, the speedup."""
-        return ratio_in_pairs(self.method, self.launches(cell), self.launches(other), rate)
+        return self.paired(cell, other, rate)

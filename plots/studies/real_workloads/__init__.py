@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from experiments.planning.table import Values
-from plots.render.formats import number, whole, with_interval
-from plots.verdicts.rules import Rules, final_return
+from plots.render.formats import whole, with_interval
+from plots.verdicts.rules import Rules
 
 
 def speedup_cell(rules: Rules, row: Values) -> str:
@@ -13,7 +13,3 @@ def speedup_cell(rules: Rules, row: Values) -> str:
         return whole(1)
     comparison = "stand_in_speedup" if "-busy-" in row["cell"] else "speedup"
     return with_interval(rules.estimates.of(f"real_workloads.{comparison}", row["cell"]))
-
-
-def worst_return(rules: Rules, row: Values) -> str:
-    return number(min(rules.values(row["cell"], final_return)))

@@ -7,8 +7,7 @@ from functools import partial
 from experiments.criteria.quantities import LAST_EPISODES as LAST_EPISODES
 from experiments.criteria.quantities import last_training_return as last_training_return
 from plots.records import Record
-
-_MICROSECONDS = {"us": 1.0, "ms": 1e3, "s": 1e6}
+from plots.studies.reinforce.runs import step_cost_seconds
 
 
 def round_milliseconds(phase: str, record: Record) -> float:
@@ -20,9 +19,7 @@ learn_milliseconds = partial(round_milliseconds, "learn")
 
 
 def step_cost_microseconds(record: Record) -> float:
-    time = record["configuration"]["step_cost"].partition(":")[2] or "0s"
-    digits = time.rstrip("ums")
-    return float(digits) * _MICROSECONDS[time.removeprefix(digits)]
+    return 1e6 * step_cost_seconds(record)
 
 
 def predicted_speedup(record: Record) -> float:

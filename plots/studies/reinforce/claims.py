@@ -18,8 +18,8 @@ from plots.studies.reinforce.program import judge_pool
 from plots.studies.reinforce.runs import Reinforce, Trainings, time_limit, training_returns
 from plots.studies.reinforce.tables import short_of, trainings, why_not_judged
 from plots.verdicts import Kind, Verdict, by_parts, decide, judge_above, judge_below, judge_between, not_judged, not_run
+from plots.verdicts.rules import BESIDE, NO_PAIRS
 
-_BESIDE = not_judged("beside it")
 _CONTROL = not_judged("control")
 _BY_CONSTRUCTION = Verdict(Kind.NOT_COMPARABLE, "four processes with emulated steps gain nearly four by construction")
 
@@ -42,20 +42,17 @@ def bits_evidence(records: RecordSet) -> Evidence:
 
 def judge_d0_c1(experiment: Experiment, table: Experiment, documents: Documents, records: RecordSet) -> Judged:
     parameters, by_regime, evidence = experiment.parameters, {}, []
+    in_range = partial(judge_between, low=parameters["low"], high=parameters["high"])
     for regime in REGIMES:
         rows = trainings(table, records, regime)
         why = why_not_judged(table, documents, rows, [parameters["parallel"], parameters["serial"]])
         speedup = rows.speedup(parameters["parallel"], parameters["serial"])
-        verdict = why or (
-            judge_between(speedup, parameters["low"], parameters["high"]) if speedup else not_run("no launches to compare")
-        )
-        by_regime[regime] = verdict
+        by_regime[regime] = why or (in_range(speedup) if speedup else NO_PAIRS)
         what = "prl: serial / 4 processes that sample, training seconds"
-        evidence.append(evidence_of(REGIME_NAMES[regime], what, speedup, verdict))
+        evidence.append(evidence_of(REGIME_NAMES[regime], what, speedup, by_regime[regime]))
     if parameters.get("ours_decides"):
         regime, verdict = decide(by_regime, parameters["decides"])
         return conclude(experiment, documents, verdict, [*evidence, bits_evidence(records)], REGIME_NAMES[regime])
-    in_range = partial(judge_between, low=parameters["low"], high=parameters["high"])
     verdict, where, of_program = judge_pool(documents, records, in_range)
     if where == REGIME_NAMES["wait"] and verdict.kind is not Kind.NOT_RUN and not parameters.get("emulation_decides"):
         verdict = _BY_CONSTRUCTION
@@ -64,7 +61,7 @@ def judge_d0_c1(experiment: Experiment, table: Experiment, documents: Documents,
 
 
 def _beside(evidence: list[Evidence]) -> list[Evidence]:
-    return [replace(row, verdict=_BESIDE) for row in evidence if row.n]
+    return [replace(row, verdict=BESIDE) for row in evidence if row.n]
 
 
 def _half(
@@ -80,7 +77,7 @@ def _half(
         why = why_not_judged(table, documents, rows, [faster, slower])
         ratio = rows.speedup(faster, slower)
         where = f"{REGIME_NAMES[regime]}, W = {workers}"
-        verdicts[where] = why or (judge_above(ratio, line) if ratio else not_run("no launches to compare"))
+        verdicts[where] = why or (judge_above(ratio, line) if ratio else NO_PAIRS)
         evidence.append(evidence_of(where, f"{half['what']}: training seconds without / with it", ratio, verdicts[where]))
     if half["what"] in claim.parameters["in_program"]:
         verdict, where, of_program = judge_pool(documents, records, partial(judge_above, line=line))
@@ -119,8 +116,8 @@ def judge_d0_c7(experiment: Experiment, table: Experiment, documents: Documents,
     for pair in pairs:
         limit = time_limit(pair[0])
         places.append(where := f"{pair[0].rpartition('-n')[2]} environments, episodes of at most {limit} steps")
-        if missing := [name for name in pair if not reinforce.runs(name)]:
-            verdicts.append(not_run(reinforce.why_missing(missing[0])))
+        if why := reinforce.why_not(pair):
+            verdicts.append(why)
             evidence.append(no_evidence(where, "return and spread against 1 environment", verdicts[-1]))
             continue
         runs = [run for name in pair for run in reinforce.runs(name).values()]
@@ -135,7 +132,7 @@ def judge_d0_c7(experiment: Experiment, table: Experiment, documents: Documents,
         of_gain = judge_effect(gain, parameters["line"], parameters["confirms_above"])
         parts = [short or of_gain, short or judge_below(ratio, parameters["ratio_line"])]
         verdicts.append(by_parts(parts))
-        shown = parts if pair is pairs[0] else [_BESIDE, _BESIDE]
+        shown = parts if pair is pairs[0] else [BESIDE, BESIDE]
         if parameters.get("not_comparable"):
             shown = [_CONTROL, _CONTROL]
         evidence.append(evidence_of(where, f"{what}, less that of 1 environment", gain, shown[0]))

@@ -20,9 +20,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from experiments.criteria.definitions import Experiment
-from plots.estimates.estimates import Estimates
-from plots.estimates.pairing import ratio_in_pairs
 from plots.records import Record, RecordSet
+from plots.verdicts.rules import Family
 from prl.statistics import Estimate, bootstrap, mean
 
 _UNITS = {"ms": 1e-3, "us": 1e-6, "s": 1.0}
@@ -98,43 +97,26 @@ def time_limit(cell: str) -> int:
     return 200 if "capped" in cell else 500
 
 
-class Reinforce:
+class Reinforce(Family):
     """The cells of REINFORCE in a set of records; names without 'reinforce.'."""
 
+    ratio = Family.paired
+
     def __init__(self, records: RecordSet):
-        self._records = records
-        self.method = records.method
-        self.estimates = Estimates(records, "reinforce.")
+        super().__init__(records, "reinforce")
 
     @property
     def calibration(self) -> dict[str, Any]:
-        return dict(self._records.plan.get("reinforce", {}))
+        return dict(self.records.plan.get("reinforce", {}))
 
     @property
     def planned_epochs(self) -> int:
         """0 in records of profiles that knew no such runs."""
-        return int(self._records.plan.get("profile", {}).get("reinforce", {}).get("epochs", 0))
+        return int(self.records.plan.get("profile", {}).get("reinforce", {}).get("epochs", 0))
 
     @property
     def cost_seconds(self) -> float:
         return float(self.calibration["step_cost_seconds"])
-
-    def exists(self, cell: str) -> bool:
-        return self._records.cell(f"reinforce.{cell}") is not None
-
-    def definition(self, cell: str) -> dict[str, Any]:
-        found = self._records.cell(f"reinforce.{cell}")
-        assert found is not None
-        return found
-
-    def runs(self, cell: str) -> dict[int, Record]:
-        return self._records.runs.get(f"reinforce.{cell}", {})
-
-    def why_missing(self, cell: str) -> str:
-        return self._records.missing.get(f"reinforce.{cell}", "no such configuration in these records")
-
-    def oversubscribed(self, cell: str) -> bool:
-        return any(record["oversubscribed"] for record in self.runs(cell).values())
 
     def curve(self, table: Experiment) -> tuple[str, int]:
         """The cell with the shortest episodes, and its time limit. Earlier releases had only that of 500."""
@@ -144,16 +126,9 @@ class Reinforce:
     def epochs(self, cell: str) -> int:
         return min(len(record["curve"]) for record in self.runs(cell).values())
 
-    def values(self, cell: str, quantity: Callable[[Record], float]) -> list[float]:
-        return [quantity(record) for record in self.runs(cell).values()]
-
     def estimate(self, cell: str, quantity: Callable[[Record], float]) -> Estimate:
         """Mean over launches or seeds. The cell must have some."""
         return bootstrap([self.values(cell, quantity)], mean)
-
-    def ratio(self, numerator: str, denominator: str, quantity: Callable[[Record], float]) -> Estimate | None:
-        """Of launches that ran side by side; a single launch is held against all of the other row."""
-        return ratio_in_pairs(self.method, self.runs(numerator), self.runs(denominator), quantity)
 
 
 @dataclass(frozen=True)

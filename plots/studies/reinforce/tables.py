@@ -19,7 +19,7 @@ from plots.studies.ppo import amdahl
 from plots.studies.ppo.subjects import summary_row
 from plots.studies.reinforce.runs import Reinforce, Trainings, break_even_seconds, busiest_worker_steps
 from plots.tables.estimate_cells import estimate_cells, figures_table
-from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, beats_bound, decide, judge_figure, not_judged, not_run
+from plots.verdicts import NO_FIGURE, Kind, Verdict, beats_bound, decide, judge_figure, not_judged, not_run
 from prl.statistics import Estimate
 
 
@@ -70,11 +70,8 @@ def trainings(experiment: Experiment, records: RecordSet, regime: str) -> Traini
 
 def why_not_judged(experiment: Experiment, documents: Documents, rows: Trainings, cells: list[str]) -> Verdict | None:
     """Why these rows of a regime give no verdict, if they don't."""
-    for row in cells:
-        if not rows.reinforce.runs(rows.cell(row)):
-            return not_run(rows.reinforce.why_missing(rows.cell(row)))
-    if any(rows.reinforce.oversubscribed(rows.cell(row)) for row in cells):
-        return OVERSUBSCRIBED
+    if why := rows.reinforce.why_not_timed([rows.cell(row) for row in cells]):
+        return why
     for row in cells:
         if short := short_of(rows.reinforce, rows.cell(row), documents):
             return short
@@ -88,8 +85,7 @@ def why_not_judged(experiment: Experiment, documents: Documents, rows: Trainings
 def _time_row(experiment: Experiment, documents: Documents, rows: Trainings, row: dict[str, Any]) -> TimeRow:
     cell, serial = row["cell"], _serial_of(row)
     workers = int(rows.reinforce.definition(rows.cell(cell))["workers"])
-    if not rows.reinforce.runs(rows.cell(cell)):
-        verdict = not_run(rows.reinforce.why_missing(rows.cell(cell)))
+    if verdict := rows.reinforce.why_not([rows.cell(cell)]):
         return TimeRow(rows.regime, row, workers, None, None, 0.0, verdict, verdict)
     minutes, speedup = rows.total(cell).scaled(1 / 60), rows.speedup(cell, serial)
     why = why_not_judged(experiment, documents, rows, [cell, serial])

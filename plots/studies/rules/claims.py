@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 
 import numpy as np
 
@@ -10,8 +11,8 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.verdicts.evidence import Judged, conclude, evidence_of, no_evidence
 from plots.records import RecordSet
-from plots.verdicts.rules import BESIDE, Rules, beside, held_rows, judged_share, mean_over_run
-from plots.verdicts import Verdict, all_of, judge_above, not_judged, not_run
+from plots.verdicts.rules import BESIDE, UNPAIRED, Rules, beside, held_rows, judged_share, mean_over_run
+from plots.verdicts import all_of, judge_above, not_judged, not_run
 from prl.statistics import Estimate, bootstrap, mean
 
 
@@ -34,12 +35,8 @@ def judge_d3_c4(experiment: Experiment, documents: Documents, rules: Rules) -> J
     what = "return over the run, with ratios less without"
     why = rules.why_not([cell for pair in deciding for cell in pair])
     difference = None if why else _gain_over_lags(rules, deciding)
-    if difference is None:
-        verdict = why or not_judged("no seed in common")
-        evidence = [no_evidence(where, what, verdict)]
-    else:
-        verdict = judge_above(difference, parameters["line"])
-        evidence = [evidence_of(where, what, difference, verdict)]
+    verdict = judge_above(difference, parameters["line"]) if difference else why or not_judged("no seed in common")
+    evidence = [evidence_of(where, what, difference, verdict)]
     if parameters["rate_line"]:
         held = [rules.held_evidence(row["label"], row["cell"], parameters) for row in parameters["measured"]]
         verdict = all_of(one.verdict for one in held)
@@ -69,19 +66,13 @@ def judge_d3_c3(experiment: Experiment, documents: Documents, rules: Rules) -> J
 def judge_d3_c5(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     parameters = experiment.parameters
     one, *more = (f"{parameters['rates']}-{actors}" for actors in parameters["actors"])
-    ratios: list[Verdict] = []
-    evidence = []
+    faster, what = partial(judge_above, line=parameters["line"]), "speedup over one actor, blocking steps"
+    ratios = []
     for cell, actors in zip(more, parameters["actors"][1:], strict=True):
-        where, what = f"{actors} actors", "speedup over one actor, blocking steps"
-        ratio = rules.estimates.of("rules.actor_speedup", cell, one)
-        if ratio is None:
-            ratios.append(rules.why_not([cell, one]) or not_judged("no launches to compare"))
-            evidence.append(no_evidence(where, what, ratios[-1]))
-        else:
-            ratios.append(judge_above(ratio, parameters["line"]))
-            evidence.append(evidence_of(where, what, ratio, ratios[-1] if cell == more[-1] else BESIDE))
+        judge = faster if cell == more[-1] else BESIDE
+        ratios.append(rules.evidence(f"{actors} actors", what, "rules.actor_speedup", [cell, one], judge, UNPAIRED))
     learned, held = held_rows(rules, parameters, [parameters["learning"]])
-    return conclude(experiment, documents, all_of([ratios[-1], *learned]), evidence + held)
+    return conclude(experiment, documents, all_of([ratios[-1].verdict, *learned]), ratios + held)
 
 
 def judge_d1_c4(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:

@@ -7,38 +7,19 @@ from functools import partial
 import numpy as np
 
 from experiments.planning.table import Values
-from plots.estimates.measured import Measured
 from plots.records import Record
-from plots.render.formats import censored, number, percent, whole
+from plots.render.formats import censored, percent
+from plots.tables.columns import at_target as at_target
 from plots.verdicts import Verdict
-from plots.verdicts.rules import Rules, best_training_return, first_episode_steps, steps_taken
+from plots.verdicts.rules import Rules, first_episode_steps, steps_taken
 
 
 def rows_that_ran(rules: Rules, parameters: Values) -> list[Values]:
     return [row for row in parameters["rows"] if rules.seeds(row["cell"])]
 
 
-def at_target(comparison: str, rules: Rules, row: Values) -> Measured | None:
-    """The estimate for the row's own target, since the tasks have different ones."""
-    return rules.estimates.of(f"rules.{comparison}", row["cell"], target=row["threshold_return"])
-
-
-held = partial(at_target, "held")
-steps_to_target = partial(at_target, "steps_to_target")
-seconds_to_target = partial(at_target, "seconds_to_target")
-ends_at_target = partial(at_target, "ends_at_target")
-
-
 def learning_verdict(rules: Rules, row: Values) -> Verdict:
     return rules.held_evidence(row["label"], row["cell"], row).verdict
-
-
-def median_lag(rules: Rules, row: Values) -> str:
-    return whole(rules.staleness(row["cell"]).quantile(0.5))
-
-
-def high_lag(rules: Rules, row: Values) -> str:
-    return whole(rules.staleness(row["cell"]).quantile(0.95))
 
 
 def share_without_lag(rules: Rules, row: Values) -> str:
@@ -53,7 +34,3 @@ def replay_rate(record: Record, key: str) -> float:
 def steps_to_good_episode(rules: Rules, row: Values) -> str:
     steps = rules.values(row["cell"], partial(first_episode_steps, above=row["episode_return"]))
     return censored(float(np.median(steps)), min(rules.values(row["cell"], steps_taken)))
-
-
-def best_round(rules: Rules, row: Values) -> str:
-    return number(max(rules.values(row["cell"], best_training_return)))

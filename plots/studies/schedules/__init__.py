@@ -4,6 +4,7 @@ one (D4.f3)."""
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 import numpy as np
@@ -16,25 +17,10 @@ from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block
 from plots.render.formats import NOTHING, censored, censored_interval, number, whole
-from plots.verdicts.rules import Rules
+from plots.verdicts.rules import BESIDE, NO_CLAIM, NO_PAIRS, Criterion, Rules, steps_taken
 from plots.studies.schedules.figures import phase_seconds, phases_figure, stragglers_figure
-from plots.verdicts import (
-    BEATS_BOUND,
-    OVERSUBSCRIBED,
-    Kind,
-    Verdict,
-    all_of,
-    any_of,
-    beats_bound,
-    by_parts,
-    judge_above,
-    judge_below,
-    not_judged,
-    not_run,
-)
+from plots.verdicts import BEATS_BOUND, OVERSUBSCRIBED, Kind, Verdict, all_of, any_of, beats_bound, by_parts, judge_above, judge_below
 from prl.statistics import Estimate
-
-_BESIDE = not_judged("beside it")
 
 
 def longer_phase(record: Record, with_last_round: bool = False) -> float:
@@ -86,7 +72,7 @@ class Pair:
 
     def verdict(self, line: float) -> Verdict:
         if self.why or not self.lock_step:
-            return self.why or not_run("no launches to compare")
+            return self.why or NO_PAIRS
         if self.oversubscribed:
             return OVERSUBSCRIBED
         # The bound is that of the synchronous launch. A pipelined launch beats it where its learner happened to be faster.
@@ -99,7 +85,7 @@ def _pipeline_evidence(label: str, pair: Pair, parameters: dict[str, Any]) -> Ev
     """What decides a row. The earlier criteria compared the round with the longer synchronous phase."""
     what = "share of a pipelined round in which both stages run"
     if pair.why or not pair.lock_step:
-        return no_evidence(label, what, pair.why or not_run("no launches to compare"))
+        return no_evidence(label, what, pair.why or NO_PAIRS)
     if not parameters["overlap_line"] or parameters.get("with_last_round"):
         verdict = pair.verdict(parameters["line"])
         return evidence_of(label, "pipelined round over the longer phase", pair.over_longer_phase(), verdict)
@@ -124,55 +110,40 @@ def judge_pipeline(experiment: Experiment, documents: Documents, rules: Rules) -
         pair = Pair(rules, row["cells"], experiment.parameters.get("with_last_round", False))
         deciding.append(_pipeline_evidence(row["label"], pair, experiment.parameters))
         if speedup := pair.over_lock_step():
-            beside.append(evidence_of(row["label"], "speedup over the synchronous round", speedup, _BESIDE))
+            beside.append(evidence_of(row["label"], "speedup over the synchronous round", speedup, BESIDE))
     return conclude(experiment, documents, all_of(row.verdict for row in deciding), deciding + beside)
 
 
-def _slowed(rules: Rules, cells: dict[str, Any]) -> tuple[Estimate | None, Verdict]:
-    """Speed with a burden over the speed without, and why there is none."""
-    ratio = rules.estimates.of("schedules.relative_speed", cells["slow"], cells["even"])
-    return ratio, rules.why_not([cells["slow"], cells["even"]]) or not_run("no launches to compare")
+def _slowed(rules: Rules, where: str, what: str, cells: dict[str, Any], judge: Criterion) -> Evidence:
+    """Speed with a burden over the speed without."""
+    return rules.evidence(where, what, "schedules.relative_speed", [cells["slow"], cells["even"]], judge)
 
 
 def judge_held_back(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
-    parameters, evidence = experiment.parameters, []
+    parameters = experiment.parameters
     where, what = experiment.decides, "steps/s relative to no slow worker"
-    ratio, why = _slowed(rules, parameters)
-    if ratio is None:
-        return conclude(experiment, documents, why, [no_evidence(where, what, why)])
-    held_back = judge_below(ratio, parameters["line"])
-    evidence.append(evidence_of(where, what, ratio, held_back))
+    slowed = _slowed(rules, where, what, parameters, partial(judge_below, line=parameters["line"]))
+    if not slowed.n:
+        return conclude(experiment, documents, slowed.verdict, [slowed])
     lags = rules.staleness(parameters["slow"])
     newest = Verdict(Kind.CONFIRMED if lags.largest == 0 else Kind.REFUTED)
-    evidence.append(Evidence(where, "largest lag of what was learned from", whole(lags.largest), NOTHING, ratio.n, newest))
-    for entry in parameters["beside"]:
-        own, reason = _slowed(rules, entry)
-        if own is None:
-            evidence.append(no_evidence(entry["label"], what, reason))
-        else:
-            evidence.append(evidence_of(entry["label"], what, own, _BESIDE))
-    return conclude(experiment, documents, by_parts([held_back, newest]), evidence)
+    evidence = [slowed, Evidence(where, "largest lag of what was learned from", whole(lags.largest), NOTHING, slowed.n, newest)]
+    evidence += [_slowed(rules, entry["label"], what, entry, BESIDE) for entry in parameters["beside"]]
+    return conclude(experiment, documents, by_parts([slowed.verdict, newest]), evidence)
 
 
 def judge_slowest(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     parameters = experiment.parameters
-    verdicts, evidence = [], []
     share = (parameters["workers"] - 1 + 1 / parameters["slowness"]) / parameters["workers"]
     what = f"steps/s with a worker {parameters['slowness']} times slower"
-    forms = (("synchronous", 1.0, f"{what}, relative to none"), ("asynchronous", share, f"{what}, over what all can take"))
-    for form, scale, name in forms:
-        ratio, why = _slowed(rules, parameters[form])
-        if ratio is None:
-            verdicts.append(why)
-            evidence.append(no_evidence(form, name, why))
-            continue
-        ratio = ratio.scaled(1 / scale)
-        if form == "synchronous":
-            judged = judge_below(ratio, parameters["slowed_line"])
-        else:
-            judged = judge_above(ratio, parameters["kept_line"])
-        verdicts.append(judged)
-        evidence.append(evidence_of(form, name, ratio, judged))
+    is_slowed = partial(judge_below, line=parameters["slowed_line"])
+    evidence = [_slowed(rules, "synchronous", f"{what}, relative to none", parameters["synchronous"], is_slowed)]
+    cells = [parameters["asynchronous"][key] for key in ("slow", "even")]
+    ratio = rules.estimates.of("schedules.relative_speed", *cells)
+    kept = ratio.scaled(1 / share) if ratio else None
+    verdict = judge_above(kept, parameters["kept_line"]) if kept else rules.why_not(cells) or NO_PAIRS
+    evidence.append(evidence_of("asynchronous", f"{what}, over what all can take", kept, verdict))
+    verdicts = [row.verdict for row in evidence]
     settings, what, effects = parameters["convergence"], "steps to 475, asynchronous over synchronous", []
     for cells in settings:
         why = rules.why_not([cells["synchronous"], cells["asynchronous"]])
@@ -189,40 +160,27 @@ def judge_slowest(experiment: Experiment, documents: Documents, rules: Rules) ->
 
 
 def judge_asynchronous(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
-    parameters, evidence = experiment.parameters, []
-    cells = {form: parameters[form] for form in ("synchronous", "asynchronous")}
-    measured = not_judged("measured; no claim")
-    verdict = rules.why_not(list(cells.values())) or measured
-    what = "PPO, asynchronous over synchronous"
-    ratio = rules.estimates.of("schedules.speedup", cells["asynchronous"], cells["synchronous"])
-    if verdict is not measured or ratio is None:
-        return conclude(experiment, documents, verdict, [no_evidence(what, "steps/s", verdict)])
-    evidence.append(evidence_of(what, "steps/s", ratio, measured))
-    for form, cell in cells.items():
-        passage, lags = rules.passage(cell, parameters["threshold_return"]), rules.staleness(cell)
-        held = rules.estimates.of("schedules.held", cell, target=parameters["threshold_return"])
-        evidence.append(share_evidence(form, f"seeds that hold -200 ({passage.reached}/{passage.n})", held, measured))
-        needed = rules.estimates.of("schedules.steps_to_target", cell, target=parameters["threshold_return"])
-        steps = censored(needed.value, passage.steps_budget)
-        spread = censored_interval(needed, passage.steps_budget)
-        evidence.append(Evidence(form, "steps to -200", steps, spread, passage.n, measured))
-        evidence.append(Evidence(form, "mean lag, versions", number(lags.mean), NOTHING, passage.n, measured))
-    return conclude(experiment, documents, verdict, evidence)
+    parameters, target = experiment.parameters, experiment.parameters["threshold_return"]
+    cells = [parameters["asynchronous"], parameters["synchronous"]]
+    speed = rules.evidence("PPO, asynchronous over synchronous", "steps/s", "schedules.speedup", cells, NO_CLAIM, NO_CLAIM)
+    evidence = [speed]
+    for form in ("synchronous", "asynchronous") if speed.n else ():
+        cell = parameters[form]
+        held, needed = (rules.estimates.of(f"schedules.{name}", cell, target=target) for name in ("held", "steps_to_target"))
+        evidence.append(share_evidence(form, f"seeds that hold -200 ({round(held.value * held.n)}/{held.n})", held, NO_CLAIM))
+        budget = min(rules.values(cell, steps_taken))
+        steps, spread = censored(needed.value, budget), censored_interval(needed, budget)
+        evidence.append(Evidence(form, "steps to -200", steps, spread, held.n, NO_CLAIM))
+        evidence.append(Evidence(form, "mean lag, versions", number(rules.staleness(cell).mean), NOTHING, held.n, NO_CLAIM))
+    return conclude(experiment, documents, speed.verdict, evidence)
 
 
 def judge_balancing(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     evidence, what = [], "steps/s over fixed ranges, one of 4 workers 8 times slower"
     fixed = experiment.parameters["fixed"]
-    measured = not_judged("measured; no claim")
-    verdict = rules.why_not([fixed]) or measured
     for entry in experiment.parameters["adaptive"]:
-        ratio = rules.estimates.of("schedules.speedup", entry["cell"], fixed)
-        if ratio is None:
-            why = rules.why_not([entry["cell"], fixed]) or not_run("no launches to compare")
-            evidence.append(no_evidence(entry["label"], what, why))
-        else:
-            evidence.append(evidence_of(entry["label"], what, ratio, measured))
-    return conclude(experiment, documents, verdict, evidence)
+        evidence.append(rules.evidence(entry["label"], what, "schedules.speedup", [entry["cell"], fixed], NO_CLAIM))
+    return conclude(experiment, documents, rules.why_not([fixed]) or NO_CLAIM, evidence)
 
 
 _JUDGES = {

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
@@ -13,10 +14,10 @@ from plots.records import RecordSet
 from plots.render.formats import whole
 from plots.studies.tabular.runs import Tabular
 from plots.verdicts import Kind, Verdict, all_of, judge_above, judge_below, not_judged
+from plots.verdicts.rules import BESIDE, UNPAIRED, beside
 from prl.measuring.estimates import FEWEST
 from prl.statistics import Estimate
 
-BESIDE = not_judged("beside it")
 _PLACEMENTS = {"near": "cores share a cache", "apart": "cores share no cache"}
 
 
@@ -66,15 +67,14 @@ def judge_d1_c1(experiment: Experiment, documents: Documents, tabular: Tabular) 
     """Judges the deciding speedup. Every ratio to the serial code gets a row."""
     parameters = experiment.parameters
     serial, decided, evidence = parameters["serial"], not_judged("no ratio"), []
+    faster = partial(judge_above, line=parameters["line"])
     for cell in parameters["ratios"]:
         form = "synchronous sweeps" if "partition" in cell else "one lock-free table"
         what = f"updates/s over the serial code, 2 workers, {form}"
-        why = tabular.why_not([cell, serial])
-        ratio = tabular.estimates.of("tabular.speedup", cell, serial)
         decides = cell == parameters["decides"]
-        verdict = why or (judge_above(ratio, parameters["line"]) if ratio else not_judged("no launches to compare"))
-        evidence.append(evidence_of(_place(cell), what, ratio, verdict if decides or not ratio else BESIDE))
-        decided = verdict if decides else decided
+        row = tabular.evidence(_place(cell), what, "tabular.speedup", [cell, serial], faster, UNPAIRED)
+        evidence.append(row if decides else beside(row))
+        decided = row.verdict if decides else decided
     where = _place(parameters["decides"])
     placements = speedups_by_placement(experiment, tabular)
     evidence += [evidence_of(where, f"speedup where {words}", ratio, BESIDE) for words, ratio in placements.items()]
@@ -84,10 +84,8 @@ def judge_d1_c1(experiment: Experiment, documents: Documents, tabular: Tabular) 
 
 def judge_d0_c3(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
     cells = experiment.parameters["bits"]
-    missing = [cell for cell in cells if not tabular.runs(cell)]
     what = "digests of the final values that differ from the first, serial, 2 and 4 threads, 2 and 3 processes"
-    if missing:
-        same = tabular.why_not(missing) or not_judged("no records")
+    if same := tabular.why_not([cell for cell in cells if not tabular.runs(cell)]):
         bits = no_evidence("all modes", what, same)
     else:
         digests = {record["values_digest"] for cell in cells for record in tabular.runs(cell).values()}

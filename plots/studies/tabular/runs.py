@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from plots.records import Record, RecordSet
-from plots.verdicts import OVERSUBSCRIBED, Verdict
 from plots.verdicts.rules import Quantity, Rules
 from plots.verdicts.rules import steps_taken as steps_taken
 from prl.statistics import Estimate, bootstrap, mean
@@ -50,6 +49,7 @@ class Tabular(Rules):
     # Most tabular quantities are errors, which are averaged over seeds.
     estimate = Rules.mean
     timing = Rules.estimate
+    why_not = Rules.why_not_timed
 
     def __init__(self, records: RecordSet, family: str = "tabular"):
         super().__init__(records, family)
@@ -61,10 +61,6 @@ class Tabular(Rules):
     def cells(self, group: str) -> list[str]:
         """Those of a group that have runs, as they are defined: the order in which the plan runs them."""
         return [name.removeprefix(self._prefix) for name in self.records.runs if name.startswith(f"{self._prefix}{group}-")]
-
-    def why_not(self, cells: list[str]) -> Verdict | None:
-        """Why these cells give no verdict, if they don't."""
-        return super().why_not(cells) or (OVERSUBSCRIBED if any(map(self.oversubscribed, cells)) else None)
 
     def unpaired(self, numerator: str, denominator: str, quantity: Quantity, among: int = 1) -> Estimate:
         """Ratio of means over seeds, whose numbers of steps have nothing to do with each other. The intervals of `among` such

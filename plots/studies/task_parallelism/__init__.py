@@ -13,15 +13,15 @@ from experiments.planning.study import Study
 from experiments.planning.table import Values
 from plots.estimates.estimates import Estimates
 from plots.estimates.fastest import Fastest, fastest
+from plots.estimates.measured import Measured
 from plots.figures.interval_figure import interval_figure
 from plots.records import Record, RecordSet
 from plots.render.blocks import Figure
-from plots.render.formats import number, whole, with_interval
+from plots.render.formats import number, whole
 from plots.studies.task_parallelism.figures import search_figure
-from plots.verdicts import Verdict, by_parts, judge_above, not_run
+from plots.verdicts import by_parts, judge_above
 from plots.verdicts.evidence import Judged, conclude, evidence_of
-from plots.verdicts.rules import BESIDE, Rules, steps_taken
-from prl.statistics import Estimate
+from plots.verdicts.rules import BESIDE, NO_PAIRS, Rules, steps_taken
 
 _REGIMES = ("wait", "busy")
 
@@ -69,28 +69,17 @@ def way_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
     for regime in _REGIMES:
         serial, ways = f"{regime}-{parameters['baseline']}", parameters[regime]
         for cell in (serial, *ways.get("beside", []), *ways["single"], *ways["hybrid"]):
-            yield {"cell": cell, "regime": REGIME_NAMES[regime], "label": _label(parameters, cell), "serial": serial}
+            yield {"cell": cell, "regime": REGIME_NAMES[regime], "label": _label(parameters, cell)}
 
 
 def _label(parameters: Values, cell: str) -> str:
     return str(parameters["labels"][cell.split("-", 1)[1]])
 
 
-def _in_one_column(comparison: str, rules: Rules, row: Values) -> str | None:
-    """The CSV files have these figures together with their intervals."""
-    estimate = rules.estimates.of(f"task_parallelism.{comparison}", row["cell"])
-    if estimate is None:
-        return number(1.0) if row["cell"] == row["serial"] else None
-    return with_interval(estimate)
-
-
-seconds_cell = partial(_in_one_column, "seconds")
-speed_cell = partial(_in_one_column, "steps_per_second")
-speedup_cell = partial(_in_one_column, "speedup")
-
-
-def two_at_once_cell(rules: Rules, row: Values) -> str | None:
-    return None if row["cell"] == row["halving"] else _in_one_column("two_at_once", rules, row)
+def two_at_once(rules: Rules, row: Values) -> Measured | str | None:
+    if row["cell"] == row["serial"]:
+        return number(1.0)
+    return None if row["cell"] == row["halving"] else rules.estimates.of("task_parallelism.two_at_once", row["cell"])
 
 
 def task_count(rules: Rules, row: Values) -> str:
@@ -124,20 +113,14 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
     return [search_figure(study.experiment("D0.c4"), rules), ways_figure(study.experiment("D0.c6"), rules)]
 
 
-def _above(rules: Rules, cells: list[str], estimate: Estimate | None, line: float) -> Verdict:
-    if why := rules.why_not(cells):
-        return why
-    return judge_above(estimate, line) if estimate is not None else not_run("no launches to compare")
-
-
 def judge_tasks(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
     p = experiment.parameters
-    verdicts, evidence = [], []
+    evidence, faster = [], partial(judge_above, line=p["line"])
     pairs = ((p["one"], p["two"], "8 trials"), (p["evaluate_one"], p["evaluate_two"], "evaluating 4 policies"))
-    for one, two, what in pairs[: 1 if p.get("search_only") else None]:
-        speedup = rules.estimates.of("task_parallelism.two_at_once", two, one)
-        verdicts.append(_above(rules, [one, two], speedup, p["line"]))
-        evidence.append(evidence_of("native cost", f"seconds of {what}, one after another / two at once", speedup, verdicts[-1]))
+    for one, two, tasks in pairs[: 1 if p.get("search_only") else None]:
+        what = f"seconds of {tasks}, one after another / two at once"
+        evidence.append(rules.evidence("native cost", what, "task_parallelism.two_at_once", [two, one], faster))
+    verdicts = [row.verdict for row in evidence]
     sooner = rules.estimates.of("task_parallelism.speedup_to_target", p["two"], p["one"])
     if sooner is not None and math.isfinite(sooner.value):
         evidence.append(evidence_of("native cost", "seconds until a trial has reached 475, one after another / two at once", sooner, BESIDE))
@@ -163,7 +146,7 @@ def judge_hybrid(experiment: Experiment, documents: Documents, rules: Rules) -> 
             what = f"steps/s: {_label(p, ratio.subject)} / {_label(p, ratio.baseline)}"
             if tied := "; ".join(_label(p, cell).removeprefix("hybrid: ") for cell in best.tied):
                 what += f" (hybrids that were not shown to be slower: {tied})"
-        verdicts.append(_above(rules, [*single, *hybrid], ratio, p["line"]))
+        verdicts.append(judge_above(ratio, p["line"]) if ratio else rules.why_not(single + hybrid) or NO_PAIRS)
         evidence.append(evidence_of(REGIME_NAMES[regime], what, ratio, verdicts[-1]))
     return conclude(experiment, documents, by_parts(verdicts), evidence, "wait and busy")
 

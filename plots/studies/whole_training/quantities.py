@@ -17,9 +17,9 @@ def target_of(record: Record) -> float:
     return float(words[words.index("--stop-at-return") + 1])
 
 
-def steps_to_target(record: Record) -> float:
+def steps_to_target(record: Record, in_a_row: int = _IN_A_ROW) -> float:
     """The steps up to the first of the evaluations that end the run."""
-    return held_from(record, target_of(record), _IN_A_ROW, "steps")
+    return held_from(record, target_of(record), in_a_row, "steps")
 
 
 def holds_target(record: Record) -> bool:

@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 
 from experiments.planning.table import Values
-from plots.estimates.declared import built_in_studies
+from plots.estimates.declared import built_in_table
 from plots.estimates.measured import Measured
 from plots.estimates.pairing import pairs_of
 from plots.records import RecordSet
@@ -69,8 +69,7 @@ def headline_table(records: RecordSet) -> Table:
     """The fastest modes of each whole training. Records without whole trainings get the table `real`."""
     if not headline_rankings(records)[0].whole_training:
         return fastest_table(records)
-    (view,) = (view for view in built_in_studies()["whole_training"].views if view.id == "whole_training")
-    return filled_table(view, records)
+    return filled_table(built_in_table("whole_training", "whole_training"), records)
 
 
 def fastest_table(records: RecordSet) -> Table:

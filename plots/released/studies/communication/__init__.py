@@ -2,24 +2,20 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from experiments.criteria.definitions import Experiment
 from plots.records import RecordSet
-from plots.released.studies import blocks as blocks
-from plots.released.studies import declared_tables
-from plots.render.blocks import Block, Bullets, Paragraph, Table
+from plots.released.studies import declared_table
+from plots.render.blocks import Block, Bullets, Paragraph
 from plots.render.formats import milliseconds
 from plots.studies.communication.crossover import GIGABIT, Costs, update_seconds
 from plots.studies.communication.crossover import Cost as Cost
 from plots.studies.communication.crossover import crossover_bytes_per_second as crossover_bytes_per_second
 from plots.verdicts.rules import Rules, final_return
 
-
-def moved_table(experiment: Experiment, records: RecordSet) -> Table:
-    return declared_tables("communication", "communication.moved", records, experiment)[0]
-
-
-def learned_table(experiment: Experiment, records: RecordSet) -> Table:
-    return declared_tables("communication", "communication.learned", records, experiment)[0]
+moved_table = partial(declared_table, "communication", "communication.moved")
+learned_table = partial(declared_table, "communication", "communication.learned")
 
 
 def crossover_words(experiment: Experiment, records: RecordSet) -> list[Block]:

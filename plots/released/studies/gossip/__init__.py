@@ -5,8 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from experiments.criteria.definitions import Experiment
-from plots.released.studies import blocks as blocks
-from plots.released.studies import declared_tables
+from plots.released.studies import declared_table
 from plots.render.blocks import Table
 from plots.verdicts.rules import Rules
 
@@ -16,4 +15,4 @@ def mean_of(values: list[float]) -> float:
 
 
 def traffic_table(claim: Experiment, rules: Rules) -> Table:
-    return declared_tables("gossip", "D3.gossip", rules.records, claim)[0]
+    return declared_table("gossip", "D3.gossip", claim, rules.records)

@@ -1,10 +1,7 @@
 """The table of codecs over a link as a function."""
 
-from experiments.criteria.definitions import Experiment
-from plots.records import RecordSet
-from plots.released.studies import declared_tables
-from plots.render.blocks import Table
+from functools import partial
 
+from plots.released.studies import declared_table
 
-def codecs_table(experiment: Experiment, records: RecordSet) -> Table:
-    return declared_tables("hosts", "D4.hosts_codecs", records, experiment)[0]
+codecs_table = partial(declared_table, "hosts", "D4.hosts_codecs")

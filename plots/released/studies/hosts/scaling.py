@@ -3,9 +3,10 @@
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.records import Record, RecordSet
-from plots.released.studies import declared_tables
+from plots.released.studies import declared_table
 from plots.render.blocks import Table
-from plots.studies.hosts.scaling import scaling_rows
+from plots.studies.hosts import scaling_figure as scaling_figure
+from plots.studies.hosts import scaling_rows
 from plots.verdicts.rules import Rules
 from prl.statistics import Estimate
 
@@ -22,4 +23,4 @@ class Scaling:
 
 def scaling_table(experiment: Experiment, documents: Documents, records: RecordSet) -> Table:
     rows = scaling_rows(Rules(records, "hosts"), experiment.parameters, documents)
-    return declared_tables("hosts", "D4.hosts_scaling", records, rows=rows)[0]
+    return declared_table("hosts", "D4.hosts_scaling", None, records, rows)

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from experiments.planning.table import Values
-from plots.estimates.declared import built_in_studies
+from plots.estimates.declared import built_in_table
 from plots.released.studies import front
 from plots.render.blocks import Table
 from plots.studies.tabular.tables import recorded_rows
@@ -16,7 +16,7 @@ coordination_table = front("parameter_servers", "D2.coordination")
 
 def table_of(table: str, rules: Rules, rows: Iterable[Values] | None = None) -> Table:
     """The declared table of this id, filled from the caller's family of configurations."""
-    view = next(view for view in built_in_studies()["parameter_servers"].views if view.id == table)
+    view = built_in_table("parameter_servers", table)
     return filled_table(replace(view, prefix=rules.estimates.prefix), rules.records, rows)
 
 

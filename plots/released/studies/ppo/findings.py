@@ -1,4 +1,4 @@
-"""The sentences that earlier first pages had after the PPO report's tables."""
+"""The sentences that answer or follow the PPO report's tables."""
 
 from experiments.criteria.documents import Documents
 from plots.records import RecordSet
@@ -7,6 +7,9 @@ from plots.render.formats import percent, with_interval
 from plots.studies.ppo.amdahl import fit_serial_share
 from plots.studies.ppo.communication_tables import transports_table
 from plots.studies.ppo.learning import Learning
+from plots.studies.ppo.report_tables import communication_answer as communication_answer
+from plots.studies.ppo.report_tables import convergence_answer as convergence_answer
+from plots.studies.ppo.report_tables import speedup_answer as speedup_answer
 from plots.studies.ppo.settings import network_of
 from plots.studies.ppo.side_by_side import Comparison
 from plots.studies.ppo.timing import Timing

@@ -1,12 +1,9 @@
 """Quantities of REINFORCE that the report does not use."""
 
 from experiments.criteria.definitions import Experiment
-from plots.records import Record
 from plots.studies.reinforce.runs import epoch_return
 
-
-def last_return(record: Record) -> float:
-    return epoch_return(record)
+last_return = epoch_return
 
 
 def python_break_even(experiment: Experiment) -> float:

@@ -7,14 +7,10 @@ from functools import partial
 
 from experiments.criteria.definitions import Experiment
 from plots.records import RecordSet
-from plots.released.studies import declared_tables
+from plots.released.studies import declared_table
 from plots.render.blocks import Table
 
-
-def _table(table: str, experiment: Experiment, records: RecordSet) -> Table:
-    return declared_tables("rules", table, records, experiment)[0]
-
-
+_table = partial(declared_table, "rules")
 lag_table = partial(_table, "D3.vtrace_lag")
 forms_table = partial(_table, "D3.a3c")
 agents_table = partial(_table, "D1.dqn")
@@ -41,4 +37,4 @@ def narrow_learning_table(experiment: Experiment, records: RecordSet) -> Table:
 
 def staleness_table(cells: list[dict[str, str]], records: RecordSet) -> Table:
     """`cells`: of each row its cell and label."""
-    return declared_tables("rules", "D3.staleness", records, rows=cells)[0]
+    return declared_table("rules", "D3.staleness", None, records, cells)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-from plots.released.studies import blocks as blocks
 from plots.released.studies import front
 from plots.released.time_to_target import passage_table as passage_table
 

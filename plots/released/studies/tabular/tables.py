@@ -1,20 +1,14 @@
 """The tables of tabular Q-learning as functions."""
 
+from functools import partial
+
 from plots.records import RecordSet
-from plots.released.studies import declared_tables
+from plots.released.studies import declared_table
 from plots.render.blocks import Table
 
-
-def speed_table(records: RecordSet) -> Table:
-    return declared_tables("tabular", "D1.tabular_speed", records)[0]
-
-
-def error_table(records: RecordSet) -> Table:
-    return declared_tables("tabular", "D1.tabular_error", records)[0]
-
-
-def agents_table(records: RecordSet) -> Table:
-    return declared_tables("tabular", "D1.tabular_agents", records)[0]
+speed_table = partial(declared_table, "tabular", "D1.tabular_speed", None)
+error_table = partial(declared_table, "tabular", "D1.tabular_error", None)
+agents_table = partial(declared_table, "tabular", "D1.tabular_agents", None)
 
 
 def tabular_tables(records: RecordSet) -> list[Table]:

@@ -1,6 +1,5 @@
 """The tables of task and hybrid parallelism as functions."""
 
-from plots.released.studies import blocks as blocks
 from plots.released.studies import front
 from plots.verdicts.rules import steps_per_second as steps_per_second
 

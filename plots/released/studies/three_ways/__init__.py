@@ -5,8 +5,7 @@ from __future__ import annotations
 import math
 
 from experiments.criteria.definitions import Experiment
-from plots.released.studies import blocks as blocks
-from plots.released.studies import declared_tables, front
+from plots.released.studies import declared_table, front
 from plots.render.blocks import Table
 from plots.verdicts import REPLICATES_AT_LEAST, Verdict
 from plots.verdicts.rules import Rules, judge_reached
@@ -25,4 +24,4 @@ def spread_table(experiment: Experiment, rules: Rules) -> Table:
     for setting in experiment.parameters["settings"]:
         for cell in sorted([setting["winner"], *setting["others"]]):
             rows.append({"cell": cell, "setting": setting["label"], "way": experiment.parameters["labels"][cell]})
-    return declared_tables("three_ways", "D3.spread", rules.records, rows=rows)[0]
+    return declared_table("three_ways", "D3.spread", None, rules.records, rows)

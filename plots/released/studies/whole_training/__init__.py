@@ -6,10 +6,8 @@ import math
 
 from plots.estimates.estimates import Estimates
 from plots.records import RecordSet
-from plots.released.studies import blocks as blocks
-from plots.released.studies import judge as judge
-from plots.render.formats import NOTHING, with_interval
 from plots.studies.whole_training.tables import seeds_at_target
+from plots.tables.estimate_cells import inline_cell
 from plots.verdicts.rules import Rules
 
 COLUMNS_EXPLAINED = "A whole training is timed from launch to exit. The steady speedup omits start-up and evaluation."
@@ -17,8 +15,7 @@ CHOICE_EXPLAINED = "Bold rows are the modes that no other one beat, provided tha
 
 
 def figure_of(records: RecordSet, comparison: str, cell: str) -> str:
-    estimate = Estimates(records).of(f"whole_training.{comparison}", cell)
-    return with_interval(estimate) if estimate else NOTHING
+    return inline_cell(Estimates(records).of(f"whole_training.{comparison}", cell))
 
 
 def level_of(records: RecordSet, comparison: str, cell: str) -> float:

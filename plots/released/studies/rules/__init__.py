@@ -1,3 +1,0 @@
-"""The whole section on the algorithms."""
-
-from plots.released.studies import blocks as blocks
