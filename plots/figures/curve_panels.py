@@ -5,14 +5,13 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping
 
-from matplotlib import pyplot as plt
-
-from plots.figures.drawing import BLUE, GREY, style, svg_bytes
+from plots.figures.curves import Line, Panel, lines_figure
+from plots.figures.drawing import BLUE
 from plots.render.blocks import Figure
 from plots.verdicts.rules import Rules
 
 _POINTS = 40
-_PANELS_ACROSS = 4
+_PANELS_ACROSS = 3
 
 
 def curve_panels(
@@ -23,22 +22,12 @@ def curve_panels(
     if not curves:
         return None
     unit = "environment steps" if axis == "steps" else "training seconds"
-    down = math.ceil(len(curves) / _PANELS_ACROSS)
-    across = math.ceil(len(curves) / down)
-    with style(name):
-        drawing = plt.figure(figsize=(max(2.5 * across, 7), 2 * down + 0.8), layout="constrained")
-        for place, (cell, curve) in enumerate(curves.items(), 1):
-            axes = drawing.add_subplot(down, across, place, xscale="log", title=labels[cell])
-            for other in curves.values():
-                axes.plot(other.steps, other.value, color="#d5dade", linewidth=1)
-            axes.plot(curve.steps, curve.value, color=BLUE)
-            axes.fill_between(curve.steps, curve.low, curve.high, color=BLUE, alpha=0.14, linewidth=0)
-            axes.axhline(target, color=GREY, linewidth=1, linestyle="--")
-            axes.sharex(drawing.axes[0])
-            axes.sharey(drawing.axes[0])
-            axes.tick_params(which="minor", labelbottom=False)
-        drawing.suptitle(f"{subject}: interquartile means over seeds, with 95 % bands", fontsize=10.5)
-        drawing.supxlabel(f"{unit} (logarithmic)", fontsize=10)
-        drawing.supylabel("evaluation return", fontsize=10)
-        caption = "The other panels' curves are grey, and the target return is dashed."
-        return Figure(name, svg_bytes(drawing), caption, f"Learning curves over {unit}.")
+    others = [Line("the other panels", "#d5dade", curve.steps, curve.value) for curve in curves.values()]
+    settings = {"xlabel": unit, "xscale": "log", "ylabel": "evaluation return"}
+    panels = []
+    for cell, curve in curves.items():
+        line = Line("", BLUE, curve.steps, curve.value, band=(curve.low, curve.high))
+        panels.append(Panel([*others, line], target, title=labels[cell], **settings))
+    title = f"{subject}: interquartile means over seeds, with 95 % bands"
+    rows = math.ceil(len(panels) / _PANELS_ACROSS)
+    return lines_figure(name, title, panels, f"The {unit} are on a logarithmic axis.", "Learning curves.", rows)

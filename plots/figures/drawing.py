@@ -14,7 +14,6 @@ import matplotlib.style
 matplotlib.use("svg")
 
 from matplotlib import pyplot as plt
-from matplotlib.axes import Axes
 from matplotlib.figure import Figure as Drawing
 from matplotlib.ticker import LogFormatter, ScalarFormatter
 
@@ -121,34 +120,3 @@ def svg_bytes(drawing: Drawing, *, fit: bool = False) -> bytes:
         svg.pdf = _saved(drawing, "pdf", {"CreationDate": None}, margin)
     plt.close(drawing)
     return svg
-
-
-def _spread(wanted: list[float], gap: float) -> list[float]:
-    """Places at least `gap` apart for ascending `wanted` ones: what is too close is centred on its mean, as one group."""
-    groups: list[list[float]] = []  # mean of the wanted places, how many
-    for place in wanted:
-        groups.append([place, 1.0])
-        while len(groups) > 1 and groups[-1][0] - groups[-2][0] < gap * (groups[-1][1] + groups[-2][1]) / 2:
-            (low, few), (high, more) = groups[-2], groups.pop()
-            groups[-1] = [(low * few + high * more) / (few + more), few + more]
-    return [mean + gap * (i - (count - 1) / 2) for mean, count in groups for i in range(round(count))]
-
-
-def label_ends(axes: Axes, ends: list[tuple[float, float, str, str]], gap: float) -> None:
-    """Writes labels (x, y, text, colour) to the right of where their lines end, at least `gap` of the axis apart."""
-    to_axes, to_screen = axes.transAxes.inverted(), axes.transData
-    points = [(*to_axes.transform(to_screen.transform((x, y))), text, colour) for x, y, text, colour in ends]
-    points.sort(key=lambda point: float(point[1]))
-    heights = _spread([float(point[1]) for point in points], gap)
-    for (across, _, text, colour), height in zip(points, heights, strict=True):
-        axes.annotate(
-            text,
-            (across, height),
-            xycoords="axes fraction",
-            xytext=(5, 0),
-            textcoords="offset points",
-            color=colour,
-            va="center",
-            fontsize=9,
-            annotation_clip=False,
-        )

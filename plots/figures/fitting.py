@@ -37,6 +37,9 @@ def fit_to_width(drawing: Drawing) -> None:
     """Each row of panels gets the style's height, or what its bars need, and has its legend below it."""
     # The SVG renderer measures text at this resolution.
     drawing.set_dpi(_POINTS_PER_INCH)
+    drawing.set_layout_engine("none")
+    while drawing.legends:
+        drawing.axes[0].legend(fontsize=drawing.legends.pop().get_texts()[0].get_fontsize())
     width, height = drawing.bbox.size
     rows = len({axes.get_position().y0 for axes in drawing.axes})
     columns = len(drawing.axes) // rows

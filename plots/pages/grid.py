@@ -8,16 +8,13 @@ from dataclasses import dataclass
 from itertools import cycle
 from statistics import median
 
-from matplotlib import pyplot as plt
-from matplotlib.axes import Axes
-from matplotlib.figure import Figure as Drawing
-from matplotlib.lines import Line2D
-
 from experiments.criteria.quantities import SAME_WORK, updates_per_step
 from experiments.planning.quick import GRID_STUDY
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
-from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label, style, svg_bytes
+from plots.figures.canvas import open_canvas
+from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label
+from plots.figures.stacked_bars import label_rows
 from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Row, Table
@@ -100,45 +97,30 @@ def grid_table(grid: Grid, name: str, title: str) -> Table:
     return Table(name, title, columns, tuple(rows), figures, figures, data_table(data))
 
 
-def _axis_label(speedups: Sequence[Measured]) -> str:
-    text = "speedup over the serial run on the same machine, with 95 % intervals"
+def _title(speedups: Sequence[Measured]) -> str:
+    text = "Speedup over the serial run on the same machine, with 95 % intervals"
     if any(math.isnan(speedup.low) or speedup.confidence < 0.95 for speedup in speedups):
         text += ", or rough ones where the table says so"
-    return f"{text}\nHollow marks had more busy threads than cores, and grey ones failed a check."
-
-
-def _empty_panels(grids: Sequence[Grid], labels: dict[str, str], row_inches: float) -> tuple[Drawing, dict[str, Axes]]:
-    """A panel for each task, with a row for each mode in `labels`. Call it inside style()."""
-    tasks = sorted({task for grid in grids for task in grid.serial_speeds})
-    size = (2.6 + 1.9 * len(tasks), 1.3 + row_inches * len(labels))
-    drawing, panels = plt.subplots(
-        1, len(tasks), sharex=True, sharey=True, squeeze=False, figsize=size, layout="constrained"
-    )
-    for axes, task in zip(panels[0], tasks, strict=True):
-        axes.axvline(1, color=BLACK, linewidth=1, linestyle=":")
-        axes.set_title(task.replace(", ", ",\n", 1), fontsize=9.5)
-        axes.grid(axis="y", visible=False)
-        axes.tick_params(length=0)
-    # The estimates set the scale, because the interval of two or three pairs can be a hundred times as wide.
-    speedups = [speedup for grid in grids for by_task in grid.speedups.values() for speedup in by_task.values()]
-    highest = max(1.0, *(speedup.value for speedup in speedups))
-    panels[0, 0].set(xlim=(0, 1.25 * highest), ylim=(len(labels) - 0.5, -0.5))
-    panels[0, 0].set_yticks(range(len(labels)), list(labels.values()))
-    drawing.supxlabel(_axis_label(speedups), fontsize=10)
-    return drawing, dict(zip(tasks, panels[0], strict=True))
+    return f"{text}.\nHollow marks had more busy threads than cores, and grey ones failed a check."
 
 
 def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
-    """The grids of several machines, by their names, with a dot for each machine."""
+    """The grids of several machines, by their names: a panel for each task, with a dot for each mode and machine."""
     modes = [mode for mode in _MODES if any(mode in grid.speedups for grid in grids.values())]
+    tasks = sorted({task for grid in grids.values() for task in grid.serial_speeds})
+    speedups = [speedup for grid in grids.values() for row in grid.speedups.values() for speedup in row.values()]
     looks = zip(cycle(PALETTE), cycle("os^DvPX"))
-    with style(name):
-        row_inches = max(0.3, 0.11 * (len(grids) + 1))
-        drawing, panels = _empty_panels(list(grids.values()), {mode: _MODES[mode] for mode in modes}, row_inches)
-        handles = []
+    inches = (2.6 + 1.9 * len(tasks), 1.3 + max(0.3, 0.11 * (len(grids) + 1)) * len(modes))
+    with open_canvas(name, inches, _title(speedups), ncols=len(tasks), sharey=True) as canvas:
+        panels = dict(zip(tasks, canvas.panels, strict=True))
+        for task, axes in panels.items():
+            axes.axvline(1, color=BLACK, linewidth=1, linestyle=":")
+            axes.set_title(task.replace(", ", ",\n", 1), fontsize=9.5)
+            # The estimates set the scale, because the interval of two or three pairs can be a hundred times as wide.
+            axes.set(xlabel="speedup", xlim=(0, 1.25 * max(1.0, *(speedup.value for speedup in speedups))))
+            label_rows(axes, [_MODES[mode] for mode in modes])
         for index, ((machine, grid), (colour, marker)) in enumerate(zip(grids.items(), looks, strict=False)):
-            label = legend_label(f"{machine}, {grid.workers} workers")
-            handles.append(Line2D([], [], color=colour, marker=marker, linestyle="", label=label))
+            axes.plot([], [], marker, color=colour, label=legend_label(f"{machine}, {grid.workers} workers"))
             shift = 0.8 * ((index + 0.5) / len(grids) - 0.5)
             for mode, by_task in grid.speedups.items():
                 place = modes.index(mode) + shift
@@ -147,6 +129,6 @@ def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
                     fill = "white" if speedup.oversubscribed else edge
                     panels[task].plot([speedup.low, speedup.high], [place, place], color=edge, linewidth=1)
                     panels[task].plot(speedup.value, place, marker, color=edge, markerfacecolor=fill, markersize=4)
-        drawing.legend(handles=handles, loc="outside upper right", ncols=2, fontsize=9)
+        canvas.legend(columns=2)
         caption = "A mark beyond the dotted line is faster than the serial run. Intervals end at the axis."
-        return Figure(name, svg_bytes(drawing), caption, "Speedups by task, parallel mode and machine")
+        return canvas.figure(caption, "Speedups by task, parallel mode and machine")

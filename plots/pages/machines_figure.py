@@ -12,12 +12,12 @@ from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
 from matplotlib.lines import Line2D
 
-from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label, style, svg_bytes
+from plots.figures.canvas import open_canvas
+from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label
 from plots.pages.machine_curves import Workload
 from plots.pages.standard.figures import DASHES, MARKERS, draw_curve, interval_words, workers_axis
 from plots.render.blocks import Figure
 
-_NAME = "machines"
 _MOST_PANELS_ACROSS = 3
 _SPREAD = 0.14  # of the points at one number of workers, as a share of that number
 Looks = dict[str, dict[str, Any]]
@@ -58,12 +58,11 @@ def machines_figure(workloads: Sequence[Workload]) -> Figure:
         modes["oversubscribed"] = {"color": BLACK, "marker": "o", "markerfacecolor": "white", "linestyle": ""}
     across = min(len(workloads), _MOST_PANELS_ACROSS)
     down = math.ceil(len(workloads) / across)
-    with style(_NAME):
-        drawing = plt.figure(figsize=(1.2 + 3.2 * across, 3.1 * down), layout="constrained")
-        for place, workload in enumerate(workloads, start=1):
-            _draw_panel(drawing.add_subplot(down, across, place), workload, machines, modes)
+    with open_canvas("machines", (1.2 + 3.2 * across, 3.1 * down), nrows=down, ncols=across) as canvas:
+        for axes, workload in zip(canvas.panels, workloads, strict=False):
+            _draw_panel(axes, workload, machines, modes)
         layout: dict[str, Any] = {"ncols": across + 1, "fontsize": 9}
-        drawing.legend(handles=_legend_lines(machines), loc="lower center", bbox_to_anchor=(0.5, 1), **layout)
-        drawing.legend(handles=_legend_lines(modes), loc="upper center", bbox_to_anchor=(0.5, 0), **layout)
+        canvas.drawing.legend(handles=_legend_lines(machines), loc="lower center", bbox_to_anchor=(0.5, 1), **layout)
+        canvas.drawing.legend(handles=_legend_lines(modes), loc="upper center", bbox_to_anchor=(0.5, 0), **layout)
         caption = "Marks are shifted sideways to keep their intervals apart. Those that fail a check are left out."
-        return Figure(_NAME, svg_bytes(drawing), caption, "Speedup by workers, for each machine and parallel mode.")
+        return canvas.figure(caption, "Speedup by workers, for each machine and parallel mode.")

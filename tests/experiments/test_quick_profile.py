@@ -214,11 +214,11 @@ def test_a_damaged_reference_does_not_cost_the_page(measured, tmp_path, monkeypa
 
 
 def test_a_very_wide_interval_does_not_set_the_figures_scale(monkeypatch):
-    limits = []
-    monkeypatch.setattr(grid, "svg_bytes", lambda drawing: limits.append(drawing.axes[0].get_xlim()[1]))
+    drawings = []
+    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda drawing, *_, **__: drawings.append(drawing))
     wide = Measured(1.5, 0.001, 450.0, 2)
     grid.grids_figure("grid", {"this run": grid.Grid(2, {"task": wide}, {"threads": {"task": wide}})})
-    assert 1.5 < limits[0] < 3
+    assert 1.5 < drawings[0].axes[0].get_xlim()[1] < 3
 
 
 @pytest.mark.parametrize(("value", "updates", "flagged"), [(1.9, 100, False), (2.1, 100, True), (1.9, 200, True)])

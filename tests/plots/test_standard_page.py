@@ -460,5 +460,5 @@ def test_the_legend_of_communication_has_a_kind_that_takes_time_but_no_bytes():
     records.runs["mine.g-threads"][1]["communication"]["control"] = control
     with mock.patch("matplotlib.figure.Figure.savefig", autospec=True) as save:
         figures.communication_figure(groups_of(records, "mine")[0])
-    legend = save.call_args.args[0].axes[0].get_legend()
+    (legend,) = save.call_args.args[0].legends
     assert [text.get_text() for text in legend.get_texts()] == ["weights", "gradients", "control"]

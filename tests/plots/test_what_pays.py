@@ -11,7 +11,6 @@ from experiments.criteria.definitions import FOLDER
 from experiments.released.cell import load_cells
 from experiments.planning.study import load_studies
 from plots.estimates.estimates import Estimates
-from plots.figures import grouped_intervals
 from plots.records import RecordSet
 from plots.studies.workers.what_pays import situations, what_pays_blocks, what_pays_table
 
@@ -68,7 +67,7 @@ def test_every_row_is_one_that_a_study_declares() -> None:
 
 def test_the_drawing_names_emulation_and_baselines_and_an_outlier_does_not_set_its_scale(monkeypatch) -> None:
     drawings = []
-    monkeypatch.setattr(grouped_intervals, "svg_bytes", drawings.append)
+    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda drawing, *_, **__: drawings.append(drawing))
     speeds = {"workers.native-serial": 100.0, "workers.native-threads-2": 150.0}
     records = records_of(speeds | {"hosts.one-central-100m-0": 100.0, "hosts.one-split-100m-0": 1.0})
     records.plan["cells"]["hosts.one-split-100m-0"] = {"options": {"bandwidth": "100M"}}

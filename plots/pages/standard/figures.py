@@ -11,13 +11,14 @@ from itertools import compress
 from typing import Any
 
 import numpy as np
-from matplotlib import pyplot as plt
 from matplotlib import ticker
 from matplotlib.axes import Axes
 
 from experiments.criteria.quantities import TRAFFIC_KINDS
 from plots.estimates.measured import FAILED_CHECK, Measured
-from plots.figures.drawing import BLACK, GREY, PALETTE, SKY, legend_label, style, svg_bytes
+from plots.figures.canvas import open_canvas
+from plots.figures.drawing import BLACK, GREY, PALETTE, SKY, legend_label
+from plots.figures.stacked_bars import bars_figure, draw_bars, label_rows
 from plots.pages.standard.curves import Curve, curves_of
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.tables import baseline_words, communicating, level_of, marks
@@ -67,26 +68,6 @@ def interval_words(estimates: Iterable[Measured]) -> str:
     return f"{' or '.join(levels) or 'no valid'} intervals"
 
 
-def _bar_panels(titles: Sequence[str], count: int = 1) -> tuple[Any, Sequence[Axes]]:
-    size = (3.0 + 2.4 * count, 0.6 + 0.3 * len(titles))
-    drawing, (panels,) = plt.subplots(1, count, figsize=size, sharey=True, squeeze=False)
-    panels[0].set_yticks(range(len(titles)), titles)
-    panels[0].set_ylim(len(titles) - 0.5, -0.5)
-    for axes in panels:
-        axes.grid(axis="y", visible=False)
-    return drawing, panels
-
-
-def _stack(axes: Axes, parts: Mapping[str, Sequence[float]], unit: str) -> None:
-    """A part without widths is left out, and the others keep their colours."""
-    left: Any = 0.0
-    for (label, widths), colour in zip(parts.items(), _COLOURS, strict=False):
-        if widths:
-            axes.barh(range(len(widths)), widths, 0.6, left=left, color=colour, label=label)
-            left = np.add(left, widths)
-    axes.set(xlabel=unit, xlim=(0, 1.05 * np.max(left) or 1))
-
-
 def _values(cells: Sequence[Cell], comparison: str, factor: float = 1.0) -> list[float]:
     return [factor * cell.estimates[comparison].value if comparison in cell.estimates else 0.0 for cell in cells]
 
@@ -111,9 +92,7 @@ def workers_axis(axes: Axes, curves: Sequence[Curve]) -> list[int]:
     return counts
 
 
-def _scaling_drawing(group: Group, curves: Sequence[Curve], quantity: str) -> Any:
-    drawing, (speedup, efficiency) = plt.subplots(1, 2, figsize=(8.0, 3.4))
-    drawing.subplots_adjust(wspace=0.33)
+def _draw_scaling(speedup: Axes, efficiency: Axes, group: Group, curves: Sequence[Curve], quantity: str) -> None:
     for index, curve in enumerate(curves):
         cells = [group.known[point.speedup.subject] for point in curve.points]
         # Hollow marks tell which points are oversubscribed.
@@ -142,13 +121,12 @@ def _scaling_drawing(group: Group, curves: Sequence[Curve], quantity: str) -> An
     efficiency.set(ylabel="parallel efficiency", ylim=(0, 1.15 * highest))
     efficiency.yaxis.set_major_formatter(ticker.PercentFormatter(1.0))
     efficiency.legend(**_BESIDE)
-    return drawing
 
 
-def _speed_drawing(group: Group, comparison: str, quantity: str) -> Any:
+def _draw_speeds(axes: Axes, group: Group, comparison: str, quantity: str) -> None:
     cells = group.having(comparison)
     quantity += f", with {interval_words(cell.estimates[comparison] for cell in cells)}"
-    drawing, (axes,) = _bar_panels(_labels(group, "speedup", cells))
+    label_rows(axes, _labels(group, "speedup", cells))
     values = _values(cells, comparison)
     colours = ["white" if cell.oversubscribed else SKY for cell in cells]
     axes.barh(range(len(cells)), values, 0.6, color=colours, edgecolor=SKY)
@@ -158,7 +136,6 @@ def _speed_drawing(group: Group, comparison: str, quantity: str) -> Any:
     if comparison == "speedup":
         axes.axvline(1, **_REFERENCE)
     axes.set(xlabel=quantity, xlim=(0, min(axes.get_xlim()[1], 4 * max(1.0, *values))))
-    return drawing
 
 
 def _mark_cut_intervals(drawing: Any) -> None:
@@ -174,28 +151,25 @@ def speed_figure(group: Group) -> list[Figure]:
     """Curves where a mode ran with several numbers of workers, and otherwise bars."""
     if not group.having("throughput"):
         return []
-    name = _name(group, "speedup")
     curves = curves_of(group)
     quantity = f"{'scaled speedup' if group.scaling == 'weak' else 'speedup'} over {plain(baseline_words(group))}"
-    with style(name):
-        if any(len(curve.points) > 1 for curve in curves):
-            drawing = _scaling_drawing(group, curves, quantity)
+    scales = any(len(curve.points) > 1 for curve in curves)
+    inches = (10.0, 3.4) if scales else (8.2, 0.8 + 0.3 * len(group.having("throughput")))
+    with open_canvas(_name(group, "speedup"), inches, ncols=2 if scales else 1) as canvas:
+        if scales:
+            _draw_scaling(canvas.panels[0], canvas.panels[1], group, curves, quantity)
         elif curves:
-            drawing = _speed_drawing(group, "speedup", quantity)
+            _draw_speeds(canvas.panels[0], group, "speedup", quantity)
         else:
-            drawing = _speed_drawing(group, "throughput", "steps/s")
-        _mark_cut_intervals(drawing)
+            _draw_speeds(canvas.panels[0], group, "throughput", "steps/s")
+        _mark_cut_intervals(canvas.drawing)
         caption = f"{literal(group.title)}. An interval that ends in an arrowhead continues beyond the axis."
-        return [Figure(name, svg_bytes(drawing, fit=True), caption, "The speed of each configuration.")]
+        return [canvas.figure(caption, "The speed of each configuration.", fit=True)]
 
 
 def phase_bars(name: str, titles: Sequence[str], phases: Mapping[str, Sequence[float]], unit: str) -> Figure:
-    with style(name):
-        drawing, (axes,) = _bar_panels(titles)
-        _stack(axes, phases, f"{unit} (no intervals)")
-        axes.legend(ncol=2, loc="lower left", bbox_to_anchor=(0.0, 1.0))
-        caption = "Where worker 0's time goes. Each phase includes its communication, and shorter is faster."
-        return Figure(name, svg_bytes(drawing, fit=True), caption, "Bars of collection and learning time.")
+    caption = "Where worker 0's time goes. Each phase includes its communication, and shorter is faster."
+    return bars_figure(name, {"": (titles, phases)}, unit, caption, "Bars of collection and learning time.")
 
 
 def time_figure(group: Group) -> list[Figure]:
@@ -213,17 +187,18 @@ def communication_figure(group: Group) -> list[Figure]:
     cells = communicating(group)
     if not cells:
         return []
-    name = _name(group, "communication")
-    with style(name):
-        drawing, (moved, spent) = _bar_panels(_labels(group, "communication", cells), 2)
+    labels = _labels(group, "communication", cells)
+    with open_canvas(_name(group, "communication"), (9.6, 1.1 + 0.3 * len(cells)), ncols=2, sharey=True) as canvas:
+        moved, spent = canvas.panels
         # Both panels share one legend, and waking a thread takes time but no bytes.
         users = {kind: cells if group.having(f"{kind}_milliseconds") else [] for kind in TRAFFIC_KINDS}
-        _stack(moved, {kind: _values(users[kind], f"{kind}_bytes", 1e-6) for kind in users}, "MB per round")
-        milliseconds = {kind: _values(users[kind], f"{kind}_milliseconds") for kind in users}
-        _stack(spent, milliseconds, "transfer, ms per round (no intervals)")
-        moved.legend(ncol=len(users), loc="lower left", bbox_to_anchor=(0.0, 1.0))
+        draw_bars(moved, labels, {kind: _values(users[kind], f"{kind}_bytes", 1e-6) for kind in users})
+        draw_bars(spent, labels, {kind: _values(users[kind], f"{kind}_milliseconds") for kind in users})
+        moved.set_xlabel("MB per round")
+        spent.set_xlabel("transfer, ms per round (no intervals)")
+        canvas.legend(columns=len(users))
         caption = "What worker 0 sends and receives in a round, and how long that takes without waiting."
-        return [Figure(name, svg_bytes(drawing, fit=True), caption, "Bars of bytes and transfer time by kind.")]
+        return [canvas.figure(caption, "Bars of bytes and transfer time by kind.", fit=True)]
 
 
 def _points(record: Record, key: str) -> list[Record]:
@@ -258,15 +233,12 @@ def learning_curves(name: str, runs: Mapping[str, Sequence[Record]], target: flo
         rows += [(key, environment, titles[first : first + size]) for first in range(0, len(titles), size)]
     if not rows:
         return []
-    across = (
-        {"steps": "environment steps", "seconds": "seconds of training"} if timed else {"steps": "environment steps"}
-    )
-    with style(name):
-        drawing, panels = plt.subplots(
-            len(rows), len(across), figsize=(7.6, 3.2 * len(rows)), sharey="row", squeeze=False
-        )
-        drawing.subplots_adjust(hspace=0.45, wspace=0.08)
-        for row, (key, environment, titles) in zip(panels, rows, strict=True):
+    across = {"steps": "environment steps"}
+    if timed:
+        across["seconds"] = "seconds of training"
+    with open_canvas(name, (9.6, 3.2 * len(rows)), nrows=len(rows), ncols=len(across), sharey="row") as canvas:
+        for start, (key, environment, titles) in zip(range(0, len(canvas.panels), len(across)), rows, strict=True):
+            row = canvas.panels[start : start + len(across)]
             for axes, (axis, label) in zip(row, across.items(), strict=True):
                 for index, title in enumerate(titles):
                     _draw_seeds(axes, index, title, [_points(run, key) for run in runs[title]], axis, key)
@@ -278,7 +250,7 @@ def learning_curves(name: str, runs: Mapping[str, Sequence[Record]], target: flo
             row[-1].fill_between([], [], color=GREY, alpha=0.2, linewidth=0, label="middle half of the seeds")
             row[-1].legend(**_BESIDE)
         caption = "Learning curves. A line is the median over seeds, and its band holds the middle half of them."
-        return [Figure(name, svg_bytes(drawing, fit=True), caption, "A learning curve for each configuration.")]
+        return [canvas.figure(caption, "A learning curve for each configuration.", fit=True)]
 
 
 def learning_figure(group: Group) -> list[Figure]:

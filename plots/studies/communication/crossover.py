@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 import numpy as np
-from matplotlib import pyplot as plt
 
 from experiments.criteria.definitions import Experiment
-from plots.figures.drawing import BLACK, GREY, PALETTE, label_ends, style, svg_bytes
+from plots.figures.curves import Line, Panel, lines_figure
+from plots.figures.drawing import BLACK, GREY, PALETTE
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Row, Table
 from plots.render.formats import NOTHING, interval, number, size, whole
@@ -106,25 +106,17 @@ def bandwidth_figure(experiment: Experiment, records: RecordSet) -> Figure | Non
     costs, parameters = Costs(records), experiment.parameters
     if costs.why_not():
         return None
-    name, floats, workers = "communication-bandwidth", parameters["figure_floats"], parameters["workers"]
+    floats, workers = parameters["figure_floats"], parameters["workers"]
     gigabits = np.geomspace(1e-3, 100, 101)
     codecs = {"uncompressed": None} | {
         row["label"]: costs.typical(row["codec"], floats) for row in parameters["codecs"]
     }
-    with style(name):
-        drawing, axes = plt.subplots(figsize=(8.2, 4.6))
-        ends = []
-        for (label, cost), colour in zip(codecs.items(), (BLACK, *PALETTE, GREY), strict=True):
-            times = [1e3 * update_seconds(4 * floats, cost, workers, rate * GIGABIT) for rate in gigabits]
-            axes.loglog(gigabits, times, color=colour, linewidth=1.6 if cost else 2.4)
-            ends.append((gigabits[-1], times[-1], label, colour))
-        axes.set_xlim(gigabits[0], gigabits[-1])
-        # Room for the labels of lines that end close to each other.
-        axes.set_ylim(bottom=0.25 * min(end[1] for end in ends))
-        axes.xaxis.set_major_formatter("{x:g}")
-        axes.yaxis.set_major_formatter("{x:g}")
-        axes.set(xlabel="bandwidth of the link each way, Gb/s", ylabel="predicted time of an exchange, ms")
-        axes.set_title(f"Prediction for {workers} workers and {floats:,} floats, without latency or intervals")
-        label_ends(axes, ends, 0.05)
-        caption = "A codec saves time where its line lies below the black one, whether or not PPO learns with it."
-        return Figure(name, svg_bytes(drawing), caption, "Predicted time of an exchange by bandwidth and codec.")
+    lines = []
+    for (label, cost), colour in zip(codecs.items(), (BLACK, *PALETTE, GREY), strict=True):
+        times = [1e3 * update_seconds(4 * floats, cost, workers, rate * GIGABIT) for rate in gigabits]
+        lines.append(Line(label, colour, gigabits, times))
+    across, up = "bandwidth of the link each way, Gb/s", "predicted time of an exchange, ms"
+    panel = Panel(lines, xlabel=across, xscale="log", ylabel=up, yscale="log")
+    title = f"Prediction for {workers} workers and {floats:,} floats, without latency or intervals"
+    caption = "A codec saves time where its line lies below the black one, whether or not PPO learns with it."
+    return lines_figure("communication-bandwidth", title, [panel], caption, "Predicted time by bandwidth and codec.")

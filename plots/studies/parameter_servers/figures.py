@@ -5,14 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import numpy as np
-from matplotlib import pyplot as plt
-from matplotlib.axes import Axes
-from matplotlib.ticker import FuncFormatter, NullFormatter
 from numpy.typing import NDArray
 
 from plots.records import Record
 from plots.render.blocks import Figure
-from plots.figures.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
+from plots.figures.curves import Line, Panel, lines_figure
+from plots.figures.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILION
 from plots.studies.parameter_servers.quantities import changes_of
 from plots.studies.tabular.runs import Tabular, steps_taken
 
@@ -21,6 +19,7 @@ Across = Callable[[Record], NDArray[np.float64]]
 _Panel = tuple[str, str, Across, dict[str, tuple[str, str]]]
 
 _LOOKS_SHOWN = 120
+_AXES = {"xscale": "log", "yscale": "log", "ylabel": "error, % of the largest |Q*|"}
 _FORMS = {
     "servers-serial": ("single learner", BLACK),
     "servers-average-2": ("synchronous: averaged", BLUE),
@@ -63,36 +62,25 @@ def _kilobytes(record: Record) -> NDArray[np.float64]:
     return _transitions(record) * each / 1e3
 
 
-def _draw(axes: Axes, runs: list[Record], across: Across, colour: str, text: str) -> None:
+def _line(runs: list[Record], across: Across, label: str, colour: str) -> Line:
     """The median and the range of the seeds, at looks that all have and that a logarithmic axis can show."""
     count = min(len(run["curve"]) for run in runs)
     looks = np.unique(np.geomspace(1, count, _LOOKS_SHOWN).round().astype(int)) - 1
     errors = np.array([[run["curve"][i]["error"] / run["optimum"]["largest_value"] for i in looks] for run in runs])
     places = np.median([across(run)[looks] for run in runs], axis=0)
-    axes.fill_between(places, errors.min(axis=0), errors.max(axis=0), color=colour, linewidth=0, alpha=0.15)
-    axes.loglog(places, np.median(errors, axis=0), color=colour, label=text)
+    lowest, median, highest = 100 * np.quantile(errors, [0, 0.5, 1], axis=0)
+    return Line(label, colour, places, median, band=(lowest, highest))
 
 
-def _figure(name: str, tabular: Tabular, setting: str, panels: list[_Panel]) -> Figure | None:
+def _figure(name: str, tabular: Tabular, setting: str, stated: list[_Panel]) -> Figure | None:
     """The error over time. A panel without runs is omitted."""
-    panels = [panel for panel in panels if any(map(tabular.runs, panel[-1]))]
-    if not panels:
-        return None
-    with style(name):
-        size = (2.0 + 3.5 * len(panels), 3.9)
-        drawing, (row,) = plt.subplots(1, len(panels), figsize=size, sharey=True, squeeze=False, layout="constrained")
-        for axes, (title, label, across, lines) in zip(row, panels, strict=True):
-            for cell, (text, colour) in lines.items():
-                if tabular.runs(cell):
-                    _draw(axes, tabular.seeds(cell), across, colour, text)
-            axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{100 * value:g} %"))
-            axes.yaxis.set_minor_formatter(NullFormatter())
-            axes.set(title=title, xlabel=label)
-        row[0].set_ylabel("error, as a share of the largest |Q*|")
-        row[-1].legend(title="median and range\nof the seeds", loc="center left", bbox_to_anchor=(1, 0.5))
-        drawing.suptitle(setting)
-        caption = "The error of Q-learning on a random MDP with 64 state-action pairs."
-        return Figure(name, svg_bytes(drawing), caption, "Curves of the distance to Q*, on logarithmic axes.")
+    panels = []
+    for title, label, across, looks in stated:
+        if lines := [_line(tabular.seeds(cell), across, *look) for cell, look in looks.items() if tabular.runs(cell)]:
+            panels.append(Panel(lines, title=title, xlabel=label, **_AXES))
+    title = f"{setting}: median and range of the seeds"
+    caption = "The error of Q-learning on a random MDP with 64 state-action pairs."
+    return lines_figure(name, title, panels, caption, "The distance to Q*, on logarithmic axes.") if panels else None
 
 
 def forms_figure(tabular: Tabular) -> Figure | None:

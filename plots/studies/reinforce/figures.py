@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 import numpy as np
-from matplotlib import pyplot as plt
-from matplotlib.ticker import FuncFormatter
+from matplotlib.scale import SymmetricalLogScale
 from numpy.typing import NDArray
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import Figure
-from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
-from plots.render.formats import number
+from plots.figures.curves import Line, Panel, lines_figure, line_through
+from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION
 from plots.studies.ppo.learning import curve_over_seeds
-from plots.studies.ppo.learning_figures import draw_curve
 from plots.studies.reinforce.runs import Reinforce, busiest_worker_steps, training_returns, training_seconds
 from plots.studies.reinforce.tables import time_rows
 from prl.statistics import mean
@@ -31,22 +29,20 @@ _CURVES = (
 
 def curve_figure(documents: Documents, records: RecordSet) -> Figure | None:
     reinforce = Reinforce(records)
-    shown = [(cell, label, colour) for cell, label, colour in _CURVES if reinforce.runs(cell)]
-    if not shown:
-        return None
-    name = "reinforce-curves"
-    with style(name):
-        drawing, axes = plt.subplots(figsize=(8.2, 4.4))
-        for cell, label, colour in shown:
-            runs = [dict(enumerate(training_returns(record), 1)) for record in reinforce.runs(cell).values()]
+    lines = []
+    for cell, label, colour in _CURVES:
+        if runs := [dict(enumerate(training_returns(record), 1)) for record in reinforce.runs(cell).values()]:
             curve = curve_over_seeds(runs, mean)
-            draw_curve(axes, curve.steps, curve, f"{label} (n = {len(runs)})", colour)
-        reported = [row["mean_return_after_200_epochs"] for row in documents.rows("D0.reinforce")]
-        axes.plot([200] * len(reported), reported, "x", color=BLACK, markersize=8, label="reported after 200 epochs")
-        axes.set(xlabel="epochs of 128 episodes", ylabel="mean return of the epoch's episodes", ylim=(0, None))
-        axes.set_title("REINFORCE on CartPole: means over n seeds, with 95 % bands")
-        axes.legend(loc="upper center", bbox_to_anchor=(0.5, -0.15), ncols=2, fontsize=9)
-        return Figure(name, svg_bytes(drawing), "Episodes have at most 500 steps, or 200 where stated.", "Return by epoch")
+            label += f" (n = {len(runs)})"
+            lines.append(Line(label, colour, curve.steps, curve.value, band=(curve.low, curve.high)))
+    if not lines:
+        return None
+    reported = [row["mean_return_after_200_epochs"] for row in documents.rows("D0.reinforce")]
+    lines.append(Line("reported after 200 epochs", BLACK, [200] * len(reported), reported, "x"))
+    panel = Panel(lines, xlabel="epochs of 128 episodes", ylabel="mean return of the epoch's episodes", ylim=(0, None))
+    title = "REINFORCE on CartPole: means over n seeds, with 95 % bands"
+    caption = "Episodes have at most 500 steps, or 200 where stated."
+    return lines_figure("reinforce-curves", title, [panel], caption, "Return by epoch")
 
 
 def _speedups(reinforce: Reinforce, serial: str, pool: str, costs: NDArray[np.float64]) -> NDArray[np.float64]:
@@ -68,36 +64,25 @@ _POOLS = (
 )
 
 
-def _microseconds(value: float, _: int) -> str:
-    return "0" if value == 0 else number(value, 1) if value < 1000 else f"{number(value / 1000, 1)} ms"
-
-
 def pool_figure(experiment: Experiment, documents: Documents, records: RecordSet) -> Figure | None:
     reinforce = Reinforce(records)
     shown = [pool for pool in _POOLS if reinforce.runs(f"as_is-{pool[0]}") and reinforce.runs(f"as_is-{pool[1]}")]
     if not shown:
         return None
-    name = "reinforce-pool"
     costs = np.concatenate([[0.0], np.geomspace(1e-8, 2e-3, 200)])
     at = {"as_is": 0.0, "busy": 1e6 * reinforce.cost_seconds, "wait": 1e6 * reinforce.cost_seconds}
     measured = [row for row in time_rows(experiment, documents, records) if row.speedup is not None]
-    with style(name):
-        drawing, axes = plt.subplots(figsize=(8.2, 4.4))
-        for cell, serial, label, colour, marker in shown:
-            axes.plot(1e6 * costs, _speedups(reinforce, f"as_is-{serial}", f"as_is-{cell}", costs), color=colour, linewidth=1.4)
-            for row in (row for row in measured if row.definition["cell"] == cell):
-                face, layer = ("white", 3) if reinforce.oversubscribed(f"{row.regime}-{cell}") else (colour, 4)
-                axes.plot(at[row.regime], row.speedup.value, marker, color=colour, markerfacecolor=face, zorder=layer)
-                axes.vlines(at[row.regime], row.speedup.low, row.speedup.high, color=colour, zorder=3)
-            axes.plot([], [], color=colour, marker=marker, label=label)
-        axes.axhline(1.0, color=BLACK, linewidth=0.9)
-        axes.axvline(at["wait"], color=GREY, linewidth=1, linestyle="dashed", label="emulated cost of the reported minutes")
-        axes.set_xscale("symlog", linthresh=0.01, linscale=0.5)
-        axes.xaxis.set_major_formatter(FuncFormatter(_microseconds))
-        axes.set(xlim=(-2e-3, 2e3), ylim=(0, 4.2), ylabel="speedup over the serial code")
-        axes.set_xlabel("time for which a step blocks (µs, logarithmic; 0 is the native cost)")
-        axes.set_title("REINFORCE in prl: lines are projected, and points come from timed epochs")
-        caveat = "Bars are 95 % intervals. Hollow points had more busy workers than cores."
-        axes.legend(loc="upper center", bbox_to_anchor=(0.5, -0.15), ncols=2, fontsize=9, title=caveat, title_fontsize=9)
-        caption = "The lines follow from the seconds at native cost and the steps of the busiest worker."
-        return Figure(name, svg_bytes(drawing), caption, "Speedup by the cost of a step")
+    lines = [Line("", BLACK, [0, 1e6 * costs[-1]], [1, 1], ":")]
+    for cell, serial, label, colour, marker in shown:
+        lines.append(Line(label, colour, 1e6 * costs, _speedups(reinforce, f"as_is-{serial}", f"as_is-{cell}", costs)))
+        for row in (row for row in measured if row.definition["cell"] == cell):
+            hollow = reinforce.oversubscribed(f"{row.regime}-{cell}")
+            lines.append(line_through("", colour, {at[row.regime]: row.speedup}, marker, bars=True, hollow=hollow))
+    lines.append(Line("emulated cost of the reported minutes", GREY, [at["wait"]] * 2, [0, 4.2], "--"))
+    scale = SymmetricalLogScale(None, linthresh=0.01, linscale=0.5)
+    across, up = "time for which a step blocks (µs, logarithmic; 0 is the native cost)", "speedup over the serial code"
+    panel = Panel(lines, xscale=scale, xlim=(-2e-3, 2e3), ylim=(0, 4.2), xlabel=across, ylabel=up)
+    title = "REINFORCE in prl: lines are projected, and points come from timed epochs.\n"
+    title += "Bars are 95 % intervals. Hollow points had more busy workers than cores."
+    caption = "The lines follow from the seconds at native cost and the steps of the busiest worker."
+    return lines_figure("reinforce-pool", title, [panel], caption, "Speedup by the cost of a step")

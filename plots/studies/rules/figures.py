@@ -5,14 +5,15 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping
 
-from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
-from matplotlib.ticker import LogLocator, NullFormatter
 
 from experiments.criteria.definitions import Experiment
 from plots.estimates.measured import Measured
+from plots.figures.canvas import open_canvas, plain_ticks
 from plots.figures.curve_panels import curve_panels
-from plots.figures.drawing import BLUE, VERMILION, style, svg_bytes
+from plots.figures.curves import Panel, lines_figure, line_through
+from plots.figures.drawing import BLUE, VERMILION
+from plots.figures.stacked_bars import label_rows
 from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.studies.rules.tables import at_target, rows_that_ran
@@ -35,27 +36,23 @@ def passage_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
     rows = rows_that_ran(rules, experiment.parameters)
     if not rows:
         return None
-    name = "rules-passage"
-    with style(name):
-        drawing, panels = plt.subplots(1, 2, figsize=(11, 0.45 * len(rows) + 1.2), sharey=True, layout="constrained")
-        for axes, unit, to_target in zip(panels, ("steps", "seconds"), (rules.steps_to, rules.seconds_to), strict=True):
+    labels = []
+    for row in rows:
+        caveat = ", more busy workers than cores" if rules.oversubscribed(row["cell"]) else ""
+        labels.append(f"{row['label']}\n{row['task']}, target {row['threshold_return']:g}{caveat}")
+    units = {"steps": rules.steps_to, "seconds": rules.seconds_to}
+    title = "Until the target is held: medians with 95 % intervals, and single seeds (dots)"
+    with open_canvas("rules-passage", (11, 0.45 * len(rows) + 1.2), title, ncols=2, sharey=True) as canvas:
+        for axes, (unit, to_target) in zip(canvas.panels, units.items(), strict=True):
             for place, row in enumerate(rows):
                 if median := at_target(f"{unit}_to_target", rules, row):
                     seeds = [to_target(run, row["threshold_return"]) for run in rules.seeds(row["cell"])]
                     _median_and_seeds(axes, median, seeds, place)
             axes.set(xscale="log", xlabel=f"training {unit} (logarithmic)")
-            axes.xaxis.set_major_locator(LogLocator(subs=(1.0, 2.0, 5.0)))
-            axes.xaxis.set_major_formatter("{x:,g}")
-            axes.xaxis.set_minor_formatter(NullFormatter())
-        labels = []
-        for row in rows:
-            caveat = ", more busy workers than cores" if rules.oversubscribed(row["cell"]) else ""
-            labels.append(f"{row['label']}\n{row['task']}, target {row['threshold_return']:g}{caveat}")
-        panels[0].set_yticks(range(len(rows)), labels, fontsize=8.2)
-        panels[0].set_ylim(len(rows) - 0.4, -0.5)
-        drawing.suptitle("Until the target is held: medians with 95 % intervals, and single seeds (dots)")
+            plain_ticks(axes.xaxis)
+            label_rows(axes, labels)
         caption = "Each algorithm has its own preset. Seconds leave out start-up and evaluations."
-        return Figure(name, svg_bytes(drawing), caption, "Steps and seconds to the target by algorithm.")
+        return canvas.figure(caption, "Steps and seconds to the target by algorithm.")
 
 
 def curves_figure(experiment: Experiment, records: RecordSet, axis: str) -> Figure | None:
@@ -70,21 +67,18 @@ def lag_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
     lags = [lag for lag in parameters["lags"] if all(rules.seeds(f"{parameters[form]}-{lag}") for form, _, _ in forms)]
     if not lags:
         return None
-    name = "rules-lag"
     titles = {"mean_over_run": "return over the run (mean)", "final_return": "final return (interquartile mean)"}
-    with style(name):
-        drawing, panels = plt.subplots(1, 2, figsize=(8.4, 3.6), sharey=True, layout="constrained")
-        for axes, (comparison, title) in zip(panels, titles.items(), strict=True):
-            for form, label, colour in forms:
-                estimates = [rules.estimates.of(f"rules.{comparison}", f"{parameters[form]}-{lag}") for lag in lags]
-                values, low, high = zip(*((point.value, point.low, point.high) for point in estimates), strict=True)
-                axes.plot(list(map(str, lags)), values, "o-", color=colour, label=label)
-                axes.fill_between(range(len(lags)), low, high, color=colour, alpha=0.16, linewidth=0)
-            axes.set(title=title, xlabel="enforced lag (rounds)", ylim=(0, 520))
-        panels[0].legend(fontsize=8.5, loc="lower left")
-        drawing.suptitle("V-trace on CartPole-v1, with 95 % intervals over seeds")
-        caption = "The acting parameters are kept a fixed number of updates behind the learner's."
-        return Figure(name, svg_bytes(drawing), caption, "Return by policy lag, with and without V-trace's correction.")
+    across = {"xlabel": "enforced lag (rounds)", "xticks": range(len(lags)), "xticklabels": lags}
+    panels = []
+    for comparison, title in titles.items():
+        lines = []
+        for form, label, colour in forms:
+            points = [rules.estimates.of(f"rules.{comparison}", f"{parameters[form]}-{lag}") for lag in lags]
+            lines.append(line_through(label, colour, dict(enumerate(points))))
+        panels.append(Panel(lines, title=title, ylim=(0, 520), **across))
+    title = "V-trace on CartPole-v1, with 95 % intervals over seeds"
+    caption = "The acting parameters are kept a fixed number of updates behind the learner's."
+    return lines_figure("rules-lag", title, panels, caption, "Return by policy lag, with and without correction.")
 
 
 def all_figures(experiments: Mapping[str, Experiment], records: RecordSet) -> list[Figure | None]:

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from matplotlib import pyplot as plt
-from matplotlib.ticker import FuncFormatter
-
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.estimates.measured import Measured
-from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION, style, svg_bytes
+from plots.figures.curves import Line, Panel, lines_figure
+from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block, Figure, Row, Table
 from plots.render.formats import NOTHING, milliseconds, number, percent
@@ -117,23 +115,20 @@ def _figure(experiment: Experiment, records: RecordSet, labels: dict[str, str], 
     if not fixed or not any(growing.values()):
         return None
     curves = {"fixed batch, emulated blocking steps": fixed, "batch grows with the workers, native cost": growing}
-    name = "simulated-speedup"
-    with style(name):
-        drawing, panels = plt.subplots(1, 2, figsize=(9.6, 4.4), sharex=True, sharey=True, layout="constrained")
-        panels[0].plot(list(reported), list(reported.values()), "x", color=BLACK, label="reported by the document")
-        for axes, (title, by_form) in zip(panels, curves.items(), strict=True):
-            for form, speedups in by_form.items():
-                if speedups:
-                    axes.loglog(speedups.keys(), speedups.values(), "o-", color=_COLOURS[form], label=labels[form], base=2)
-            axes.axline((1, 1), (2, 2), color=GREY, linewidth=1, linestyle="--", label="linear speedup")
-            for axis in (axes.xaxis, axes.yaxis):
-                axis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}"))
-            axes.set(title=title, xlabel="workers")
-            axes.legend(fontsize=7.5, loc="upper left")
-        panels[0].set_ylabel("predicted speedup in steps/s over the serial code")
-        drawing.suptitle("Projected by a simulation, without intervals: 67,331 parameters and links of 10 Gb/s")
-        caption = "Where the batch grows with the workers, more steps/s need not mean faster learning."
-        return Figure(name, svg_bytes(drawing), caption, "Predicted speedup by workers and strategy, on logarithmic axes.")
+    linear = Line("linear speedup", GREY, _SHOWN, _SHOWN, "--")
+    settings = {"xlabel": "workers", "xscale": "log", "xticks": _SHOWN, "yscale": "log"}
+    panels = []
+    for title, by_form in curves.items():
+        lines = []
+        for form, speedups in by_form.items():
+            if speedups:
+                lines.append(Line(labels[form], _COLOURS[form], list(speedups), list(speedups.values()), "o-"))
+        if by_form is fixed:
+            lines.append(Line("reported by the document", BLACK, list(reported), list(reported.values()), "x"))
+        panels.append(Panel([*lines, linear], title=title, ylabel="predicted speedup over serial steps/s", **settings))
+    title = "Projected by a simulation, without intervals: 67,331 parameters and links of 10 Gb/s"
+    caption = "Where the batch grows with the workers, more steps/s need not mean faster learning."
+    return lines_figure("simulated-speedup", title, panels, caption, "Predicted speedup by workers and strategy.")
 
 
 def _shape_table(documents: Documents, records: RecordSet) -> Table:

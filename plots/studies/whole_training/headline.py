@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from plots.figures.drawing import ORANGE, SKY
-from plots.figures.grouped_intervals import Dot, grouped_intervals
+from plots.figures.interval_figure import Dot, dots_figure
 from plots.pages.standard.notes import listed
 from plots.records import RecordSet
 from plots.render.blocks import Figure
@@ -38,7 +38,8 @@ def opening_sentences(records: RecordSet) -> list[str]:
 def _dot(ranking: Ranking, cell: str) -> Dot:
     speedup = ranking.speedups[cell]
     label = f"{ranking.labels[cell]} (oversubscribed)" if speedup.oversubscribed else ranking.labels[cell]
-    return Dot(label, speedup, ORANGE if cell in ranking.fastest else SKY)
+    colour, meaning = (ORANGE, "fastest, or tied with the fastest") if cell in ranking.fastest else (SKY, "other modes")
+    return Dot(label, speedup, colour, meaning)
 
 
 def fastest_figure(records: RecordSet) -> Figure | None:
@@ -51,6 +52,5 @@ def fastest_figure(records: RecordSet) -> Figure | None:
         note = plain(f"baseline: serial PPO{minibatch_text(records, ranking.baseline)}")
         groups[ranking.workload, note] = [_dot(ranking, cell) for cell in ranking.selection]
     timed = "a whole training" if found[0].whole_training else "the first rounds"
-    axis = f"speedup of {timed} on {records.usable_cores} cores, at native cost"
-    svg = grouped_intervals(NAME, groups, axis, {ORANGE: "fastest, or tied with the fastest", SKY: "other modes"})
-    return Figure(NAME, svg, _CAPTION, "Speedups of PPO by environment and parallel mode")
+    axis = f"speedup of {timed} on {records.usable_cores} cores, at native cost,\nwith 95 % intervals"
+    return dots_figure(NAME, groups, axis, _CAPTION, "Speedups of PPO by environment and mode", logarithmic=True)

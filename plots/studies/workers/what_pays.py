@@ -12,7 +12,7 @@ from typing import Any
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import FAILED_CHECK, faults_of
 from plots.figures.drawing import BLUE, GREEN, GREY, VERMILION
-from plots.figures.grouped_intervals import Dot, grouped_intervals
+from plots.figures.interval_figure import Dot, dots_figure
 from plots.records import RecordSet
 from plots.render.blocks import Block, Figure, Row, Table
 from plots.render.formats import NOTHING, interval, number, with_interval
@@ -24,8 +24,11 @@ from prl.measuring.decisions import compared
 from prl.statistics import Estimate
 
 NAME = "what-pays"
-_KEY = {GREEN: "more steps/s", VERMILION: "fewer steps/s", GREY: "unclear", BLUE: "speedup in time to a target return"}
-_COLOURS = {Kind.CONFIRMED: GREEN, Kind.INCONCLUSIVE: GREY, Kind.REFUTED: VERMILION}
+_KEY = {
+    Kind.CONFIRMED: (GREEN, "more steps/s"),
+    Kind.INCONCLUSIVE: (GREY, "unclear"),
+    Kind.REFUTED: (VERMILION, "fewer steps/s"),
+}
 
 
 @dataclass(frozen=True)
@@ -105,12 +108,12 @@ def what_pays_figure(found: list[Situation]) -> Figure:
     for situation in found:
         dots = groups[situation.when, situation.note or f"baseline: {situation.against}"] = []
         for way in situation.ways:
-            dots.append(Dot(way.label, way.gain, _COLOURS[way.kind]))
+            dots.append(Dot(way.label, way.gain, *_KEY[way.kind]))
             if way.sooner:
-                dots.append(Dot(f"the same in time to target, {way.held} seeds", way.sooner, BLUE))
-    svg = grouped_intervals(NAME, groups, "speedup over each situation's baseline", _KEY)
+                dots.append(Dot(f"the same in time to target, {way.held} seeds", way.sooner, BLUE, "time to a target"))
+    axis = "speedup over each situation's baseline,\nwith 95 % intervals"
     caption = "A time to target includes the luck of the seeds, and its row counts those that got there. An arrow marks a speedup beyond the axis."
-    return Figure(NAME, svg, caption, "Speedups by situation and parallel mode")
+    return dots_figure(NAME, groups, axis, caption, "Speedups by situation and parallel mode", logarithmic=True)
 
 
 def what_pays_blocks(records: RecordSet) -> list[Block]:

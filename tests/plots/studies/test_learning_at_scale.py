@@ -108,11 +108,11 @@ def test_runs_that_all_miss_still_give_a_page() -> None:
 
 def test_the_figure_has_the_serial_run_at_each_batch_and_keeps_open_intervals(monkeypatch: pytest.MonkeyPatch) -> None:
     drawings = []
-    monkeypatch.setattr(figures, "svg_bytes", drawings.append)
+    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda drawing, *_, **__: drawings.append(drawing))
     cells = {"pendulum-round-blocking": [run(4, math.inf)], "pendulum-batch-4": [run(4, 1000)] * 8}
     cells["pendulum-batch-64"] = [run(64, 1000)] * 5 + [run(64, math.inf)] * 3
     figures.seconds_figure(results_of(cells))
     blocking = drawings[0].axes[1]
-    serial, workers = (list(line.get_ydata()) for line in blocking.lines)
+    serial, workers = (list(line.get_ydata()) for line in blocking.lines if len(line.get_ydata()))
     assert (serial, workers) == (pytest.approx([0.17, 0.17]), pytest.approx([0.17, 0.02]))
     assert all(band.get_xy()[:, 1].max() > blocking.get_ylim()[1] for band in blocking.patches) and blocking.patches

@@ -1,0 +1,46 @@
+"""Figures of horizontal bars that are stacked from parts, such as the phases of a round."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+import numpy as np
+from matplotlib.axes import Axes
+
+from plots.figures.canvas import open_canvas
+from plots.figures.drawing import BLACK, PALETTE
+from plots.render.blocks import Figure
+
+# The labels of the bars, and by the name of each part its width in every bar.
+Bars = tuple[Sequence[str], Mapping[str, Sequence[float]]]
+
+
+def label_rows(axes: Axes, labels: Sequence[str]) -> None:
+    """Gives each label a row, from the top down."""
+    axes.set_yticks(range(len(labels)), labels, fontsize=9)
+    axes.set_ylim(len(labels) - 0.5, -0.5)
+    axes.grid(axis="y", visible=False)
+
+
+def draw_bars(axes: Axes, labels: Sequence[str], parts: Mapping[str, Sequence[float]]) -> None:
+    """A part without widths is left out, and the others keep their colours."""
+    ends = np.zeros(len(labels))
+    for (part, widths), colour in zip(parts.items(), (*PALETTE, BLACK), strict=False):
+        if widths:
+            axes.barh(range(len(labels)), widths, 0.6, left=ends, color=colour, label=part)
+            ends = ends + widths
+    label_rows(axes, labels)
+    axes.set_xlim(0, 1.05 * ends.max() or 1)
+
+
+def bars_figure(name: str, panels: Mapping[str, Bars], unit: str, caption: str, description: str) -> Figure:
+    """`panels` are keyed by their titles. They have the same parts, and each has its own scale."""
+    heights = [len(labels) for labels, _ in panels.values()]
+    inches = (8.2, 0.6 + 0.25 * sum(heights) + 0.6 * len(panels))
+    with open_canvas(name, inches, nrows=len(panels), height_ratios=heights) as canvas:
+        for axes, (title, bars) in zip(canvas.panels, panels.items(), strict=True):
+            draw_bars(axes, *bars)
+            axes.set_title(title)
+        canvas.panels[-1].set_xlabel(f"{unit} (no intervals)")
+        canvas.legend(columns=4)
+        return canvas.figure(caption, description, fit=len(panels) == 1)

@@ -1,0 +1,67 @@
+"""The three kinds of figure that the studies share, and the caveats that a study's drawing carries."""
+
+import math
+
+import pytest
+from matplotlib.text import Text
+from program import ROOT
+
+from experiments.planning.study import study_named
+from plots.figures.canvas import open_canvas
+from plots.figures.curves import Line, Panel, line_through, lines_figure
+from plots.figures.drawing import BLUE
+from plots.figures.interval_figure import interval_figure
+from plots.figures.stacked_bars import bars_figure
+from plots.records import load_records
+from plots.studies import schedules, three_ways
+from prl.statistics import Estimate
+
+
+@pytest.fixture
+def drawings(monkeypatch):
+    saved = []
+    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda drawing, *_, **__: saved.append(drawing))
+    return saved
+
+
+def test_each_part_of_a_bar_starts_where_the_last_one_ends(drawings):
+    bars_figure("bars", {"": (["a", "b"], {"first": [1, 2], "absent": [], "last": [3, 5]})}, "seconds", "", "")
+    assert [(bar.get_x(), bar.get_width()) for bar in drawings[0].axes[0].patches] == [(0, 1), (0, 2), (1, 3), (2, 5)]
+    assert [text.get_text() for text in drawings[0].legends[0].get_texts()] == ["first", "last"]
+
+
+def test_one_legend_has_the_lines_of_all_panels_and_no_panel_is_left_empty(drawings):
+    panels = [Panel([Line(label, BLUE, [1, 2], [1, 2])]) for label in ("a", "b", "a")]
+    lines_figure("lines", "", panels, "", "", rows=2)
+    assert [text.get_text() for text in drawings[0].legends[0].get_texts()] == ["a", "b"]
+    assert len(drawings[0].axes) == 3
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_line_whose_medians_all_miss_is_marked_on_a_logarithmic_axis():
+    line = line_through("", BLUE, {4: Estimate(math.inf, math.inf, math.inf, 5)})
+    figure = lines_figure("lines", "", [Panel([line], xscale="log", yscale="log", xlabel="workers")], "", "")
+    assert "▲" in figure.svg.decode()
+
+
+def test_the_axis_of_dots_holds_the_mark_and_every_finite_end(drawings):
+    interval_figure("dots", "gain", [("a", Estimate(5, 4, 9, 5)), ("b", Estimate(5, 3, math.inf, 5))], mark=1)
+    left, right = drawings[0].axes[0].get_xlim()
+    assert left < 1 and 9 < right < 12
+
+
+def test_schedules_and_three_ways_say_in_the_drawing_what_is_emulated_and_whether_it_has_intervals(drawings):
+    records = load_records(ROOT / "results/reference/amd-epyc-avx2-2-cores/records")
+    schedules.special_blocks(study_named("schedules"), None, records)
+    three_ways.special_blocks(study_named("three_ways"), None, records)
+    texts = [" ".join(text.get_text() for text in drawing.findobj(Text)) for drawing in drawings]
+    assert texts and all("emulated" in text and "intervals" in text for text in texts)
+
+
+def test_the_released_labels_of_line_ends_keep_their_order_and_their_distance():
+    from plots.drawing import label_ends
+
+    with open_canvas("ends", (4, 3)) as canvas:
+        label_ends(canvas.panels[0], [(1, 0.51, "upper", BLUE), (1, 0.5, "lower", BLUE)], 0.1)
+        heights = {text.get_text(): text.get_position()[1] for text in canvas.panels[0].texts}
+    assert heights == pytest.approx({"lower": 0.5, "upper": 0.6})
