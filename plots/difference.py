@@ -57,7 +57,7 @@ def figures_differ(a: Entry, b: Entry) -> bool:
 
 
 def _moved_far(a: Entry, b: Entry) -> bool:
-    """The intervals of a few pairs are so wide that they could hide it."""
+    """Whether a timing has halved or doubled, which the wide intervals of a few pairs could hide."""
     values = [a["value"] or 0, b["value"] or 0]
     return bool(a.get("timed") and min(values) > 0 and max(values) >= _LARGE_FACTOR * min(values))
 
@@ -87,7 +87,7 @@ def _figures(data: Entry) -> dict[tuple[str, int], Entry]:
 
 
 def _entry(estimate: Measured) -> Entry:
-    """In the form of a figure of verdicts.json."""
+    """The estimate in the form of a figure of verdicts.json."""
     comparison, _, row = estimate.id.partition(":")
     return {
         "estimate": estimate.id,

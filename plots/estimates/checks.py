@@ -59,7 +59,7 @@ def window_faults(cell: str, runs: Sequence[Record]) -> list[str]:
 
 
 def staleness_faults(plan: dict[str, Any], cells: Sequence[str]) -> list[str]:
-    """Something changed between such runs, perhaps a file that no record shows."""
+    """The fault of mixing stale and current records, between which something may have changed unrecorded."""
     for origin in plan.get("stale", ()):
         if 0 < sum(cell in origin["cells"] for cell in cells) < len(cells):
             return ["some of its records were measured before a change, and others after it"]
@@ -67,7 +67,7 @@ def staleness_faults(plan: dict[str, Any], cells: Sequence[str]) -> list[str]:
 
 
 def turn_faults(pairs: Sequence[tuple[Record, Record]]) -> list[str]:
-    """A single pair decides nothing anyway."""
+    """The fault of pairs that did not take turns. A single pair has none, since it decides nothing anyway."""
     return [OUT_OF_TURN] if len(pairs) > 1 and any(split_pairs(pairs)) else []
 
 

@@ -40,7 +40,7 @@ _EMULATING_OPTIONS = ("step-cost", "reset-cost", "stand-in", "bandwidth", "delay
 
 
 def share_of_seeds(reached: int, seeds: int, tail: float = _TAIL) -> Estimate:
-    """With Clopper and Pearson's exact interval."""
+    """The share of seeds, with Clopper and Pearson's exact interval."""
     low = special.betaincinv(reached, seeds - reached + 1, tail) if reached else 0.0
     high = special.betaincinv(reached + 1, seeds - reached, 1 - tail) if reached < seeds else 1.0
     return Estimate(reached / seeds, float(low), float(high), seeds)
@@ -67,7 +67,7 @@ def _within_the_runs(quantity: str, estimate: Estimate, runs: Runs) -> Estimate:
 
 
 def _is_timing(declaration: Declaration) -> bool:
-    """Whether it compares times in pairs. What a seed learns does not depend on when it ran."""
+    """Whether the comparison is of times in pairs. What a seed learns does not depend on when it ran."""
     is_learned = re.search(r"steps_t|bytes|return|error|target", declaration.quantity.rpartition(":")[2])
     is_paired = declaration.estimator in ("paired_ratio", "of_pairs")
     return is_paired and ("second" in declaration.quantity or not is_learned)
@@ -148,7 +148,7 @@ class Estimates:
         self._plan: dict[str, Any] = getattr(records, "plan", {})
 
     def declared(self, comparison: str) -> list[Declaration]:
-        """Raises ValueError if no study declares it."""
+        """The comparison's declarations. Raises ValueError if no study declares it."""
         note_read(comparison)
         found = comparisons_named(self._plan, comparison)
         if not found:
@@ -156,7 +156,7 @@ class Estimates:
         return found
 
     def of(self, comparison: str, subject: str, baseline: str = "", **arguments: Any) -> Measured | None:
-        """None where runs are missing, or the subject is the baseline itself.
+        """The comparison's estimate, or None where runs are missing or the subject is the baseline itself.
 
         `baseline` chooses among several declared ones. An earlier criterion may also name configurations or `arguments`
         that are not declared. Such an estimate has no id, since it is not exported.
@@ -181,12 +181,12 @@ class Estimates:
         return replace(measured, id="")
 
     def rows(self, declaration: Declaration) -> list[Measured]:
-        """All of its estimates that have runs."""
+        """All of the declaration's estimates that have runs."""
         found = (self.measure(declaration, *row) for row in declaration.rows(self.records.runs))
         return [measured for measured in found if measured]
 
     def measure(self, declaration: Declaration, subject: str, baseline: str, after: int = 0) -> Measured | None:
-        """Of configurations that are named in full, from their replicates beyond `after`."""
+        """The estimate for configurations that are named in full, from their replicates beyond `after`."""
         note_read(declaration.id)
         known = self.records.estimated if isinstance(self.records, FinalRecords) else {}
         key = repr((declaration, subject, baseline, after))
@@ -252,7 +252,7 @@ class Estimates:
         )
 
     def derived(self, name: str, estimate: Estimate, cells: Sequence[str], timed: bool = False) -> Measured:
-        """For a claim's evidence that no declaration can express, such as a slope over several configurations."""
+        """Traces an estimate that no declaration can express, such as a slope over several configurations."""
         measured = self._traced(estimate, [self.prefix + cell for cell in cells], timed)
         return replace(measured, id=f"{name}:{'/'.join(cells)}", comparison=name, estimator="derived")
 

@@ -18,7 +18,7 @@ SCHEMA_VERSION = 1
 
 
 def declared_estimates(records: RecordSet, only: Collection[str] = ()) -> list[Measured]:
-    """Of all studies, or `only` of some. Raises ValueError for a comparison whose quantity the records do not have."""
+    """The estimates of all studies, or `only` of some. Raises ValueError if the records lack a quantity."""
     estimates = Estimates(records)
     found = []
     of_columns = [column.declaration for table in declared_tables(records.plan) for column in table.columns]

@@ -10,7 +10,7 @@ from prl.measuring.estimates import FEWEST
 
 
 def native_speedups(records: RecordSet) -> dict[str, Measured]:
-    """By subject, the speedups over a single worker that have no injected cost and a core for each worker."""
+    """The speedups over a single worker that have no injected cost and a core for each worker, by subject."""
     estimates = Estimates(records)
     found: dict[str, Measured] = {}
     for declaration in declarations(records.plan):

@@ -18,7 +18,7 @@ def pairs_of(first: Runs, second: Runs) -> list[tuple[Record, Record]]:
 
 
 def split_pairs(pairs: Sequence[tuple[Record, Record]]) -> list[bool]:
-    """For each pair, whether its runs come from two calls of the suite, or a run of another pair lies between them."""
+    """Which pairs have runs from two calls of the suite, or a run of another pair between their two."""
     starts = [run.get("started_at", math.nan) for pair in pairs for run in pair]
     split = []
     for first, second in pairs:
@@ -41,7 +41,7 @@ def in_turns(first: Runs, second: Runs) -> list[Runs]:
 def ratio_in_pairs(
     method: Method, above: Runs, below: Runs, quantity: Callable[[Record], float], among: int = 1, error: float = ERROR
 ) -> Estimate | None:
-    """None without a pair. A single run is compared with all runs of the other side, and gets no interval."""
+    """The ratio, or None without a pair. A single run is compared with the whole other side, without an interval."""
     if not above or not below:
         return None
     if len(above) == 1 or len(below) == 1:

@@ -23,7 +23,7 @@ def _function(what: str, name: str, known: Mapping[str, Function]) -> Function:
 
 
 def quantity_of(declaration: Declaration, method: Method) -> Function:
-    """With the declared arguments. A parameter `in_a_row` gets the method's. Raises ValueError."""
+    """The quantity's function with the declared arguments and the method's `in_a_row`. Raises ValueError."""
     function = _function("quantity", declaration.quantity, QUANTITIES)
     arguments = dict(declaration.arguments)
     if inspect.isfunction(function) and "in_a_row" in inspect.signature(function).parameters:
@@ -32,7 +32,7 @@ def quantity_of(declaration: Declaration, method: Method) -> Function:
 
 
 def bound_of(declaration: Declaration) -> Function | None:
-    """Raises ValueError."""
+    """The function of the declared bound, if there is one. Raises ValueError."""
     bound = declaration.bound
     if isinstance(bound, str):
         return _function("bound", bound, BOUNDS) if bound else None

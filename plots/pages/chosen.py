@@ -60,7 +60,7 @@ def relinked(blocks: Iterable[Block], exists: Callable[[str], bool], prefix: str
 
 
 def first_page(records: RecordSet, pages: dict[str, list[Block]]) -> list[Block]:
-    """`pages`: by study."""
+    """The chosen studies' `pages`, which are keyed by study, as one page."""
     linked = {*pages, "../amendments"}
     blocks = [block for page in pages.values() for block in relinked(page, linked.__contains__, "studies/")]
     files = (

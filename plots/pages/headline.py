@@ -1,7 +1,4 @@
-"""The first page's part on the documents' tables.
-
-A study that measures some defines document_tables(experiments, documents, records) -> list[Answered] in its module.
-"""
+"""The first page's part on the documents' tables, which the studies' `document_tables` make."""
 
 from __future__ import annotations
 
@@ -19,7 +16,7 @@ _READING = "'Reported' figures are the documents'. A round is one training itera
 
 
 def answered_tables_of(material: Material, study: str) -> list[Answered]:
-    """Empty for a study that measures no table of a document."""
+    """The documents' tables that the study measures, if any."""
     known = built_in_studies().get(study)
     document_tables = own_function(known, "document_tables") if known else None
     return list(document_tables(material.experiments, material.documents, material.records)) if document_tables else []

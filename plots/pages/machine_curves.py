@@ -75,7 +75,7 @@ def folder_names(folders: Sequence[Path]) -> list[str]:
 
 
 def workloads_of(machines: Sequence[Machine], studies: Sequence[str]) -> list[Workload]:
-    """Without `studies`, those of all studies."""
+    """The workloads of these studies, or of all if `studies` is empty."""
     workloads: dict[tuple[Any, ...], Workload] = {}
     for machine in machines:
         for curve in scaling_curves(machine.records):

@@ -95,7 +95,7 @@ def _warnings(machines: Sequence[Machine], workloads: Sequence[Workload]) -> lis
 
 
 def _grid_blocks(machines: Sequence[Machine]) -> list[Block]:
-    """Empty unless all are quick runs. Those have one worker count each, so they give a grid and no curves."""
+    """The grids of quick runs, which have one worker count and so no curves. Empty unless all runs are quick."""
     if not all(is_quick(machine.records.plan) for machine in machines):
         return []
     grids = {machine.name: grid for machine in machines if (grid := grid_of(machine.records))}

@@ -21,7 +21,7 @@ def _documents(folder: Path, pattern: str, kind: str) -> list[Record]:
 
 
 def _origin(documents: Sequence[Record]) -> Paragraph:
-    """Raises ValueError unless all are of one commit and one machine."""
+    """Says where the samples come from. Raises ValueError unless all are of one commit and one machine."""
     origins = set()
     for document in documents:
         machine = document["machine"]
@@ -53,7 +53,7 @@ def _versions(document: Record) -> str:
 
 
 def libraries(folder: Path) -> list[Block]:
-    """The group `selection`."""
+    """The table of the group `selection` of benchmarks.compare."""
     documents = _documents(folder, "selection.*.json", "comparison")
     if not documents:
         return [_NO_SAMPLES]

@@ -14,7 +14,7 @@ _TOO_FEW_CORES = re.compile(r"\d+ workers that .* on \d+ cores?")
 
 
 def _reason(row: Row) -> str | None:
-    """None for a row that ran, and empty for one that does not say why it did not."""
+    """Why the row did not run: None if it ran, and empty if it does not say why."""
     if not row.measured:
         for cell in reversed(row.cells):
             if found := _NOT_RUN.fullmatch(str(cell)):
@@ -23,13 +23,13 @@ def _reason(row: Row) -> str | None:
 
 
 def _without_empty_verdicts(table: Table) -> Table:
-    """In some tables, the last column only says why a row did not run."""
+    """The table without its verdict column, if that only served to say why a row did not run."""
     is_empty = table.columns[-1] == "verdict" and all(row.cells[-1] in ("", NOTHING) for row in table.rows)
     return table.without("verdict") if is_empty else table
 
 
 def _with_rows(blocks: Iterable[Block], is_kept: Callable[[Row], bool]) -> list[Block]:
-    """A table or a fold that has nothing left goes too."""
+    """The blocks with only the kept rows, and without a table or a fold that has nothing left."""
     kept: list[Block] = []
     for block in blocks:
         if isinstance(block, Table):

@@ -50,7 +50,7 @@ def claim_tables(material: Material, amendments: Amendments | None) -> list[Tabl
 
 
 def overview_blocks(material: Material, amendments: Amendments, figures: Mapping[str, Figure]) -> list[Block]:
-    """`figures`: those of the studies' pages, by name."""
+    """The first page. `figures` are those of the studies' pages, by name."""
     records = material.records
     machine = literal(f"{records.usable_cores} cores of {records.plan['machine']['cpu']}")
     measured = {records.study_of(cell) for cell in records.runs}

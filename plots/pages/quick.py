@@ -11,11 +11,10 @@ from experiments.planning.study import study_named
 from experiments.running.digest_check import DigestCheck
 from experiments.running.freshness import RecordError
 from plots.estimates.estimates import FinalRecords
-from plots.pages.checks import failed_check_blocks
 from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure
 from plots.pages.headline import answered_tables_of
 from plots.pages.not_run import without_empty_rows
-from plots.pages.run import failure_blocks
+from plots.pages.run import failed_check_blocks, failure_blocks
 from plots.pages.settings import machine_blocks
 from plots.pages.stale import stale_text
 from plots.pages.standard.groups import load_warning
@@ -49,7 +48,7 @@ _PPO_TABLES = {
 
 
 def quick_material(folder: Path) -> Material:
-    """The profile has too few runs to judge the documents' claims."""
+    """A quick run's material, which has no claims, since the profile has too few runs to judge them."""
     records = load_records(folder)
     missing = {cell: literal(reason) for cell, reason in records.missing.items()}
     final = FinalRecords(**vars(replace(records, missing=missing)))
@@ -79,7 +78,7 @@ def _figures_only(table: Table) -> Table:
 
 
 def _reference_for(records: RecordSet) -> Material | None:
-    """None for the reference itself. Raises RecordError."""
+    """The reference run, or None if these records are that run. Raises RecordError."""
     reference = quick_material(REFERENCE)
     starts = [
         [run.get("started_at") for runs in side.runs.values() for run in runs.values()]

@@ -48,7 +48,7 @@ def _result_folder(folder: Path) -> Path:
 
 
 def parse_options(arguments: list[str], checkout: Path) -> argparse.Namespace:
-    """In the result, `records` and `output` are always set."""
+    """The options, of which `records` and `output` are always set."""
     parser = _parser("prl report" if "--installed" in arguments else "plots.report")
     options = parser.parse_intermixed_args(arguments)
     if options.folders and options.records:

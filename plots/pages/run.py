@@ -1,15 +1,15 @@
-"""The page on the run as a whole: every figure of the documents, failures, the machine and the files.
-
-A study's module adds to it by defining `run_section(records)`.
-"""
+"""The page on the run as a whole: every figure of the documents, failures, the machine and the files."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
+from plots.estimates.measured import Measured
 from plots.pages import settings
-from plots.pages.checks import failed_check_blocks
 from plots.pages.stale import stale_blocks
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Heading, Listing, Paragraph
+from plots.render.blocks import Block, Bullets, Heading, Listing, Paragraph, Row, Table
+from plots.render.formats import number
 from plots.render.text import Link, literal
 from plots.verdicts.material import Material
 from plots.verdicts.summary import summary_table
@@ -37,6 +37,22 @@ def failure_blocks(records: RecordSet) -> list[Block]:
         text = "After a failure, a configuration's remaining runs are skipped. To repeat the failed runs:"
         blocks += [Paragraph(text), Listing(tuple(commands))]
     return blocks
+
+
+def failed_check_blocks(estimates: Iterable[Measured]) -> list[Block]:
+    """The section on the estimates that fail a check (plots/estimates/checks.py); empty if all pass."""
+    rows = tuple(
+        Row((literal(estimate.id), number(estimate.value), literal("; ".join(estimate.faults))))
+        for estimate in estimates
+        if estimate.faults
+    )
+    if not rows:
+        return []
+    return [
+        Heading(2, "Failed checks"),
+        Paragraph("These estimates decide nothing, because something is wrong with their measurement."),
+        Table("failed_checks", "Estimates that fail a check", ("estimate", "figure", "fault"), rows, frozenset({1})),
+    ]
 
 
 def closing_blocks(material: Material) -> list[Block]:

@@ -25,7 +25,7 @@ def _names_by_reason(records: RecordSet, only: str) -> dict[str, list[str]]:
 
 
 def stale_text(records: RecordSet, study: str = "") -> str:
-    """Of one study, or of all. Empty if nothing is stale."""
+    """Sentences that name the stale records of one study or of all, or '' if there are none."""
     sentences = []
     for reason, names in _names_by_reason(records, study).items():
         listed = f"{', '.join(names[:-1])} and {names[-1]}" if len(names) > 1 else names[0]
@@ -36,7 +36,7 @@ def stale_text(records: RecordSet, study: str = "") -> str:
 
 
 def _missing_text(records: RecordSet, study: str) -> str:
-    """Of configurations that are shown with fewer runs than were planned."""
+    """Sentences on the configurations that are shown with fewer runs than were planned."""
     missing = []
     for run in records.plan.get("runs", ()):
         present = records.runs.get(run["cell"])

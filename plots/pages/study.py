@@ -12,10 +12,10 @@ from experiments.planning.page import Outline
 from experiments.planning.study import Study
 from plots.pages.amendments import amendment_table
 from plots.pages.answers import stated_claims
-from plots.pages.checks import failed_check_blocks
 from plots.pages.not_run import not_run_blocks, without_rows_not_run
 from plots.pages.outline import findings
 from plots.pages.overview import earlier_release
+from plots.pages.run import failed_check_blocks
 from plots.pages.section import section_blocks
 from plots.pages.shape import shaped
 from plots.pages.stale import stale_blocks
@@ -99,7 +99,7 @@ def commands_table(material: Material, study: Study) -> Table:
 
 
 def _profile_for(material: Material, study: Study) -> str:
-    """That of the records, unless it asks for no run of the study."""
+    """The records' profile, or `full` if theirs asks for no run of the study."""
     profile = str(material.records.profile["name"])
     amounts = study.amounts.get(profile)
     if amounts is None or any(cell.count(amounts, material.records.usable_cores) for cell in study.cells):

@@ -34,7 +34,7 @@ class Method:
     def ratio(
         self, numerators: Sequence[float], denominators: Sequence[float], among: int = 1, error: float = ERROR
     ) -> Estimate:
-        """Of launches that ran in turns. A single numerator is compared with all denominators, without an interval."""
+        """The ratio of launches in turns. A single numerator is compared with all denominators, without an interval."""
         if among == 1 and not self.medians:
             return paired_ratio(numerators, denominators)
         return speedup(numerators, denominators, among, error if self.knows_endings else None)

@@ -50,14 +50,14 @@ def with_interval(estimate: Estimate | None) -> tuple[str, str]:
 
 
 def declared_speedup(rules: Rules, cell: str, serial: str) -> tuple[str, str]:
-    """From the study's comparison `speedup`."""
+    """The figure and the interval of the study's comparison `speedup`."""
     if cell == serial:
         return "1", NOTHING
     return with_interval(rules.estimates.of(f"{rules.estimates.prefix}speedup", cell, serial))
 
 
 def speedup(rules: Rules, cell: str, serial: str) -> tuple[str, str]:
-    """For a study that declares no comparisons. Its figure is neither checked nor exported."""
+    """The speedup in a study that declares no comparisons. It is neither checked nor exported."""
     return ("1", NOTHING) if cell == serial else with_interval(rules.paired(cell, serial, steps_per_second))
 
 

@@ -5,7 +5,7 @@ Text may hold `code` and **bold**, nothing else (plots/render/text.py).
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from plots.verdicts import Verdict
@@ -76,6 +76,12 @@ class Table:
             numeric=frozenset(map(kept.index, self.numeric.intersection(kept))),
             with_intervals=frozenset(map(kept.index, self.with_intervals.intersection(kept))),
         )
+
+
+def figures_table(name: str, title: str, columns: Sequence[str], rows: Iterable[Row], texts: int = 1) -> Table:
+    """All columns hold figures, apart from the first `texts` and the verdict."""
+    numeric = (index for index in range(texts, len(columns)) if columns[index] != "verdict")
+    return Table(name, title, tuple(columns), tuple(rows), frozenset(numeric))
 
 
 @dataclass(frozen=True)

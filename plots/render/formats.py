@@ -11,6 +11,7 @@ from plots.render.cells import inline as inline
 from prl.statistics import Estimate
 
 SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}
+NO_ESTIMATE = (NOTHING, NOTHING, "0")
 _PREFIXES = ((1e9, "G"), (1e6, "M"), (1e3, "k"))
 
 
@@ -52,6 +53,24 @@ def percent(value: float, digits: int = 2) -> str:
 
 def percent_interval(estimate: Estimate, digits: int = 2) -> str:
     return _interval(estimate, digits, 100, " %")
+
+
+def estimate_cells(estimate: Estimate | None, digits: int = 3) -> tuple[str, str, str]:
+    """The figure, its interval and its number of replicates."""
+    return (number(estimate.value, digits), interval(estimate, digits), str(estimate.n)) if estimate else NO_ESTIMATE
+
+
+def share_cells(share: Estimate | None) -> tuple[str, str, str]:
+    """The share in per cent, its interval and its number of replicates."""
+    return (percent(share.value), percent_interval(share), str(share.n)) if share else NO_ESTIMATE
+
+
+def inline_cell(estimate: Estimate | None, digits: int = 3, scale: float = 1.0) -> str:
+    return with_interval(estimate.scaled(scale), digits) if estimate else NOTHING
+
+
+def tenths(value: float) -> str:
+    return number_cell(value, Format(decimals=1))
 
 
 def milliseconds(seconds: float, digits: int = 3) -> str:

@@ -47,7 +47,7 @@ def _character(character: str) -> str:
 
 
 def escaped(text: str) -> str:
-    """For text without inline markup."""
+    """LaTeX for text that has no inline markup."""
     text = _MINUS.sub("\N{MINUS SIGN}", unicodedata.normalize("NFC", text))
     latex = _LIGATURE.sub(r"\1{}", "".join(map(_character, text)))
     # After the end of a row or a rule, LaTeX would read these as an argument.

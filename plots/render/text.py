@@ -22,7 +22,7 @@ class Link(str):
 
 
 def literal(text: object) -> str:
-    """For text from records, in which nothing is markup."""
+    """The text with its marks escaped, since nothing that comes from a record is markup."""
     return re.sub(r"([\\`*])", r"\\\1", str(text))
 
 

@@ -17,7 +17,7 @@ from plots.verdicts.rules import Rules, final_return
 
 
 def ranked(experiment: Experiment, rules: Rules, names: list[str]) -> list[str]:
-    """By seeds that hold the target, then by final return. A setting that collapses late loses by its mean."""
+    """The settings in order of the seeds that hold the target, then of the mean final return."""
     target = experiment.parameters["threshold_return"]
     return sorted(names, key=lambda name: (-rules.passage(name, target).reached, -rules.mean(name, final_return).value))
 

@@ -43,6 +43,8 @@ def _estimate(column: Column, rules: Rules, row: Values) -> Measured | None:
 
 def _lacks_pairs(column: Column, rules: Rules, row: Values) -> bool:
     """Whether a comparison without an estimate has a baseline that is not this row's configuration."""
+    if column.baseline:
+        return fill(column.baseline, row) != fill(column.cell, row)
     cell = rules.estimates.prefix + fill(column.cell, row)
     declared = rules.estimates.declared(column.comparison) if column.comparison else []
     return any(name not in ("", cell) for entry in declared for name in entry.baselines_of(cell))

@@ -9,7 +9,7 @@ from plots.render.blocks import Table
 
 
 def hosts_suffix(hosts: Iterable[int]) -> str:
-    """For the label of a curve whose points have these numbers of hosts."""
+    """The end of the label of a curve whose points have these numbers of hosts."""
     counts = sorted(set(hosts) - {1})
     if not counts:
         return ""
@@ -17,7 +17,7 @@ def hosts_suffix(hosts: Iterable[int]) -> str:
 
 
 def with_hosts(table: Table, hosts: Sequence[int], position: int, heading: str = "hosts") -> Table:
-    """`hosts` has a count for each row. The new column gets the index `position`."""
+    """The table with each row's count of `hosts` in a new column at `position`, unless all counts are 1."""
     if max(hosts, default=1) == 1:
         return table
 

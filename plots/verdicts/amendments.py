@@ -71,7 +71,7 @@ def _by_parameters(material: Material, names: list[str], changes: dict[str, Any]
 
 
 def amendments_of(material: Material) -> Amendments:
-    """By experiment."""
+    """Each experiment's amendments."""
     found: Amendments = {}
     for entry in amendment_entries():
         if general := "method" in entry:

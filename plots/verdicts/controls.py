@@ -12,7 +12,7 @@ from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.estimates.quantities import quantity_of
 from plots.records import Record
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, interval, number, whole
+from plots.render.formats import NOTHING, estimate_cells, whole
 from plots.verdicts import REPLICATES_AT_LEAST, Kind, judge_above
 from plots.verdicts.rules import Rules, steps_taken, steps_to
 
@@ -23,7 +23,7 @@ _COLUMNS = ("parallel mode", "steps per worker", "steps per worker of the contro
 
 
 def per_worker(record: Record, steps: float) -> float:
-    """At most the planned steps. Asynchronous runs take a few more, and two misses have to be a tie."""
+    """A worker's part of the steps, capped at the planned ones, so that two runs that miss the target tie."""
     configuration = record["configuration"]
     planned = configuration.get("steps") or steps_taken(record)
     return float(min(steps, planned) / configuration["workers"])
@@ -56,7 +56,6 @@ def control_table(rules: Rules, comparison: str, entries: Iterable[Mapping[str, 
                 rows.append(Row((labels[subject], *blanks, rules.why_not(cells) or NOTHING), measured=False))
                 continue
             steps = [whole(fmean(rules.values(cell, quantity))) for cell in cells]
-            figures = (*steps, number(gain.value), interval(gain), str(gain.n))
-            rows.append(Row((labels[subject], *figures, outcome_of(gain))))
+            rows.append(Row((labels[subject], *steps, *estimate_cells(gain), outcome_of(gain))))
     title = f"Mean steps to the target, compared with {control}"
     return Table(comparison, title, (*_COLUMNS, "result"), tuple(rows), frozenset(range(1, len(_COLUMNS))))

@@ -109,7 +109,7 @@ def not_measured(experiments: dict[str, Experiment], documents: Documents, judge
 
 
 def _studies(records: RecordSet) -> list[Study]:
-    """Those of the tree, and then those that the plan brings along."""
+    """The studies of the tree, and then those that the plan brings along."""
     stored = records.plan.get("studies", {})
     studies = [study for study in load_studies() if study.name not in stored]
     for name, entry in stored.items():
@@ -121,7 +121,7 @@ def _studies(records: RecordSet) -> list[Study]:
 
 
 def gather(folder: Path, only: Sequence[str] = ()) -> Material:
-    """Raises RecordError for missing, torn or foreign records.
+    """The material of a folder. Raises RecordError for missing, torn or foreign records.
 
     With `only`, it has only the studies of these names. Records are then read on first use, from an unpacked folder.
     """
@@ -129,7 +129,7 @@ def gather(folder: Path, only: Sequence[str] = ()) -> Material:
     only = only or records.plan.get("only_studies", ())
     documents = load_documents()
     studies = tuple(study for study in _studies(records) if not only or study.name in only)
-    # These reasons are programs' error messages, and end up in many tables.
+    # The reasons for missing runs are programs' error messages, and end up in many tables.
     records = replace(records, missing={cell: literal(why) for cell, why in records.missing.items()})
     records = FinalRecords(**vars(records))
     experiments = {name: experiment for study in studies for name, experiment in study.by_id.items()}

@@ -1,7 +1,4 @@
-"""Every figure of the documents' tables in one table: measured here, and the verdict that counts.
-
-A study that measures some defines document_figures(experiments, documents, records) -> Iterable[Row] in its module.
-"""
+"""Every figure of the documents' tables beside its measurement and verdict, from the studies' `document_figures`."""
 
 from __future__ import annotations
 

@@ -29,7 +29,7 @@ def bounds_of(text: str) -> tuple[str, str]:
 
 
 def figure_and_interval(text: str) -> tuple[str, str]:
-    """Of '1.5 [1, 2]'. The interval is empty where there is none."""
+    """The two parts of '1.5 [1, 2]'. The interval is empty where there is none."""
     figure, bracket, rest = text.partition(" [")
     return figure, bracket.strip() + rest
 

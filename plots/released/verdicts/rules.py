@@ -13,7 +13,7 @@ from plots.verdicts.rules import judged_share
 
 
 def seeds_evidence(where: str, what: str, reached: int, seeds: int, parameters: dict[str, Any]) -> Evidence:
-    """As judged_share(), from counts."""
+    """The evidence of judged_share(), made from counts."""
     return judged_share(where, what, share_of_seeds(reached, seeds), parameters)
 
 

@@ -9,7 +9,7 @@ import numpy as np
 from experiments.criteria.definitions import Experiment
 from plots.records import Record
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, interval, number
+from plots.render.formats import NOTHING, estimate_cells, number
 from plots.verdicts.rules import UNPAIRED, Rules
 from plots.studies.gossip.traffic import Traffic
 from plots.verdicts import Verdict, judge_above
@@ -53,10 +53,10 @@ def pairs_table(experiment: Experiment, rules: Rules) -> Table:
     if ratio is None:
         rows.append(Row((what, *[NOTHING] * 4, verdict), measured=False))
     else:
-        rows.append(Row((what, NOTHING, number(ratio.value), interval(ratio), str(ratio.n), verdict)))
+        rows.append(Row((what, NOTHING, *estimate_cells(ratio), verdict)))
         for name, comparison in _COMPARISONS.items():
             mixing, pairs = (rules.estimates.of(f"gossip.{comparison}", parameters[key]) for key in ("mixing", "pairs"))
-            figures = (number(pairs.value), interval(pairs), str(pairs.n)) if pairs else (NOTHING,) * 3
+            figures = estimate_cells(pairs) if pairs else (NOTHING,) * 3
             rows.append(Row((name, number(mixing.value) if mixing else NOTHING, *figures, "")))
     columns = ("quantity", "in rounds", "asynchronous", "95 % interval", "launches", "verdict")
     title = "Gossip with emulated steps, where one of four workers is four times slower"

@@ -23,7 +23,7 @@ _REACH = 16
 
 
 def fit_critical_batch(steps_by_batch: Mapping[int, Sequence[float]]) -> Estimate | None:
-    """By least squares on the logarithms of the seeds' medians. A batch whose median seed misses has no weight."""
+    """Fits C by least squares to the logarithms of the seeds' medians, without batches whose median seed misses."""
     if sum(np.isfinite(np.median(steps)) for steps in steps_by_batch.values()) < _FEWEST_BATCHES:
         return None
     batches = np.array(list(steps_by_batch))
@@ -56,7 +56,7 @@ def largest_misfit(results: Results, task: str, critical: float) -> float:
 
 
 def critical_batches(results: Results) -> dict[str, Estimate]:
-    """By task, in steps per round."""
+    """Each task's critical batch size, in steps per round."""
     found: dict[str, Estimate] = {}
     for task in results.tasks_with("batch"):
         settings = results.sweep(task, "batch").values()

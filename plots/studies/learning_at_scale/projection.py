@@ -34,7 +34,7 @@ class Check:
 
 
 def projected_seconds(results: Results, task: str, regime: str, serial: bool = False) -> dict[int, Measured]:
-    """By workers, with the intervals of the steps alone. With `serial`, one thread steps all their environments."""
+    """The seconds by workers, with the steps' intervals. With `serial`, one thread steps all their environments."""
     collecting = results.of("collecting", task, f"round-{regime}")
     learning = results.of("learning", task, f"round-{regime}")
     if not collecting or not learning:

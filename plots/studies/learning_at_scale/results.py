@@ -43,7 +43,7 @@ class Results:
         return next(iter(self.runs(task, setting).values()))
 
     def settings(self, task: str) -> list[str]:
-        """Those that have runs, in the order of the study's file."""
+        """The task's settings that have runs, in the order of the study's file."""
         names = (cell.name.removeprefix(f"{self.study.name}.{task}-") for cell in self.study.cells)
         return [name for name in names if self.runs(task, name)]
 
@@ -65,7 +65,7 @@ class Results:
         return {size: estimate for size, estimate in found.items() if estimate}
 
     def ratios(self, setting: str, baseline: str) -> dict[str, Measured]:
-        """Of the steps to the target, by task."""
+        """The ratios of the steps to the target, by task."""
         found = {task: self.of("steps_ratio", task, setting, baseline) for task in self.labels}
         return {task: ratio for task, ratio in found.items() if ratio}
 

@@ -22,7 +22,7 @@ _GOAL = {True: "met", False: "missed", None: "undecided"}
 
 
 def is_below(ratio: Measured, limit: float) -> bool | None:
-    """None unless a sound 95 % interval lies on one side."""
+    """Whether the ratio is below the limit, or None unless a sound 95 % interval lies on one side."""
     if ratio.caveat:
         return None
     if ratio.high < limit:
@@ -102,7 +102,7 @@ def fit_table(results: Results, critical: dict[str, Estimate]) -> Block:
 
 
 def ratio_table(results: Results, name: str, title: str, labels: dict[str, str], baseline: str) -> Block:
-    """It has a row for each setting in `labels`, and a column for each task."""
+    """The table has a row for each setting in `labels`, and a column for each task."""
     by_label = {label: results.ratios(setting, baseline) for setting, label in labels.items()}
     tasks = [task for task in results.labels if any(task in ratios for ratios in by_label.values())]
     rows = [

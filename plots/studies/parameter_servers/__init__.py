@@ -9,12 +9,11 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.verdicts.controls import control_table
-from plots.verdicts.evidence import Judged, evidence_of
+from plots.verdicts.evidence import Evidence, Judged, evidence_of, no_evidence
 from plots.records import RecordSet
 from plots.render.blocks import Block
 from plots.verdicts.rules import BESIDE, Rules, judge_reached
 from plots.studies.parameter_servers.figures import STEP_SIZES, forms_figure, sizes_figure, synchronous_forms_figure
-from plots.studies.parameter_servers.q_network import q_network_evidence
 from plots.studies.parameter_servers.tables import gain_table, server_rows
 from plots.studies.tabular.claims import Judge
 from plots.studies.tabular.runs import Tabular
@@ -25,6 +24,8 @@ _SEEDS_AT_LEAST = 3
 _TABLES = {"limits": "random table", "lake": "FrozenLake-v1"}
 _UNITS = {"changes": "changes of the table", "transitions": "transitions"}
 _FORMS = {"shared": "one shared table", "merge": "merged"}
+_MERGE_RATES = {"dqn-merge": "1/2", "dqn-whole": "1"}
+_QUANTITIES = {"dqn_speedup": "steps/s", "dqn_steps_ratio": "steps to the target", "dqn_drawdown_ratio": "drawdown"}
 
 
 def _above(estimate: Estimate, line: float) -> Verdict:
@@ -144,6 +145,18 @@ def judge_forms(experiment: Experiment, documents: Documents, tabular: Tabular) 
         judge.add(where, f"seeds that get to 5 % ({reached}/{share.n})", share, verdict, share=True)
         judge.add(where, "M updates/s", judge.of("updates_per_second", cell).scaled(1e-6), BESIDE)
     return judge.judged(documents)
+
+
+def q_network_evidence(rules: Rules, comparisons: list[str]) -> list[Evidence]:
+    if why := rules.why_not(["dqn-merge", "dqn-average"]):
+        return [no_evidence("Q network", "asynchronous / synchronous", why)]
+    evidence = []
+    for cell, rate in _MERGE_RATES.items():
+        for comparison in comparisons:
+            where = f"Q network, merge rate {rate}"
+            what = f"{_QUANTITIES[comparison]}, asynchronous / synchronous"
+            evidence.append(rules.evidence(where, what, f"parameter_servers.{comparison}", [cell], BESIDE, BESIDE))
+    return evidence
 
 
 def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

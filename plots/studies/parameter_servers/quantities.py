@@ -1,4 +1,4 @@
-"""What a record says of how a server's table approaches Q*: passages, slopes, oscillation."""
+"""What a record says of how a server's table approaches Q*: passages, slopes, oscillation; and a Q network's drawdown."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import math
 import numpy as np
 from numpy.typing import NDArray
 
+from experiments.criteria.quantities import evaluation_returns
 from plots.verdicts.controls import per_worker
 from plots.records import Record
 from prl.statistics import median
@@ -62,3 +63,9 @@ def oscillation(record: Record) -> float:
 def ratio_of_medians(numerators: NDArray[np.float64], denominators: NDArray[np.float64]) -> NDArray[np.float64]:
     with np.errstate(invalid="ignore"):
         return np.asarray(median(numerators) / median(denominators))
+
+
+def drawdown(record: Record) -> float:
+    """The mean share by which an evaluation lies below the best one so far. Returns must be positive."""
+    returns = np.array(evaluation_returns(record))
+    return float(np.mean(1 - returns / np.maximum.accumulate(returns)))

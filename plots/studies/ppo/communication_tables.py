@@ -10,11 +10,10 @@ from experiments.planning.table import Values
 from plots.estimates.declared import built_in_table
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, milliseconds, number, percent, size, whole
+from plots.render.formats import NOTHING, estimate_cells, milliseconds, number, percent, share_cells, size, whole
 from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import ALL_PURPOSES, POLICY_PURPOSES, Timing, per_round, shown_regime
 from plots.tables.declared import filled_table
-from plots.tables.estimate_cells import estimate_cells, share_cells
 from plots.tables.host_column import with_hosts
 from plots.verdicts import Kind, Verdict, decide, not_run
 from plots.verdicts.rules import Rules

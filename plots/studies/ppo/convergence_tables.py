@@ -13,12 +13,11 @@ from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
 from plots.studies.ppo.learning import HELD, Crossing, Learning, evaluations
 from plots.records import Record, RecordSet
-from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, number, seconds, whole
+from plots.render.blocks import Row, Table, figures_table
+from plots.render.formats import NOTHING, estimate_cells, number, seconds, whole
 from plots.studies.ppo.settings import network_of
 from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import Timing, rate, round_seconds
-from plots.tables.estimate_cells import estimate_cells, figures_table
 from plots.verdicts import NO_FIGURE, Kind, Verdict, judge_figure
 
 WITHIN_SEEDS = Verdict(Kind.NOT_COMPARABLE, "within the range of our seeds")

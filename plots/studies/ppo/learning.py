@@ -7,8 +7,7 @@ from dataclasses import dataclass
 
 from experiments.criteria.quantities import evaluation_returns, evaluation_steps
 from plots.records import Record
-from plots.render.formats import NOTHING, censored, censored_interval
-from plots.tables.estimate_cells import NO_ESTIMATE
+from plots.render.formats import NOTHING, NO_ESTIMATE, censored, censored_interval
 from plots.verdicts import judge_effect as judge_effect
 from plots.verdicts.rules import Curve, Family, curve_of, final_return, steps_to
 from prl.records import held_from as held_from

@@ -19,7 +19,7 @@ _MODES |= {"torch-ray-vector": "RayVecEnv", "torch-ray-put": "Ray actors, `ray.p
 
 
 def mode_name(cell: str) -> str:
-    """Of a timing cell without its regime, as in 'mpi-4'."""
+    """The parallel mode's name for a configuration such as 'mpi-4'."""
     mode = cell.rstrip("0123456789").removesuffix("-")
     return {**_MODES, "mpi": "MPI ranks"}.get(mode, mode)
 
@@ -48,7 +48,7 @@ def programs_table(experiment: Experiment, records: RecordSet, documents: Docume
 
 
 def curves_table(experiment: Experiment, records: RecordSet) -> Table | None:
-    """None in profiles that do not run it."""
+    """The table of both programs' learning, or None in profiles that do not run them."""
     learning, cells = Learning(records), experiment.parameters["curves"]
     if not all(learning.seeds(cell) for cell in cells.values()):
         return None

@@ -10,7 +10,7 @@ from plots.studies.ppo.timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, r
 
 
 def transfer_seconds(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) -> float:
-    """Of a round.
+    """The seconds that these transfers take in a round.
 
     TCP takes a message over before it has crossed a link, so only the total can be measured there. A part is projected
     from the bytes of the ranks on the other host.
@@ -29,7 +29,7 @@ def transfer_share(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) ->
 
 
 def waiting_seconds(record: Record) -> float:
-    """For how long rank 0 waits for other ranks in a round."""
+    """The seconds that rank 0 waits for other ranks in a round."""
     return sum(per_round(record, purpose, "waiting_seconds") for purpose in ALL_PURPOSES)
 
 
@@ -38,12 +38,12 @@ def waiting_share(record: Record) -> float:
 
 
 def exchange_share(record: Record) -> float:
-    """Of a round, for all that learning moves, wherever it is done."""
+    """The share of a round that goes into moving weights, trajectories and gradients."""
     return share(record, (*POLICY_PURPOSES, "gradients"))
 
 
 def share_growth(many: Record, few: Record, doublings: int) -> float:
-    """Of the transfers' share of a round, for each doubling of the workers."""
+    """The growth of the transfers' share of a round for each doubling of the workers."""
     return (share(many, POLICY_PURPOSES) - share(few, POLICY_PURPOSES)) / doublings
 
 

@@ -9,15 +9,13 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import FilesOnly, Paragraph
-from plots.render.cells import Format, number_cell
-from plots.render.formats import NOTHING, inline, milliseconds, number, percent, whole
+from plots.render.formats import NOTHING, inline, inline_cell, milliseconds, number, percent, share_cells, tenths, whole
 from plots.studies.ppo.communication_tables import transports_table
 from plots.studies.ppo.convergence_tables import SMALL_SAMPLE, WITHIN_SEEDS, judge_row, measured_rows
 from plots.studies.ppo.learning import HELD, Learning
 from plots.studies.ppo.side_by_side import Comparison, has_design, speedups, transfers
 from plots.studies.ppo.timing import Timing, shown_regime
 from plots.tables.document_table import Answered, Cells, answer_sentence, document_table, verdict_cells
-from plots.tables.estimate_cells import inline_cell, share_cells
 from plots.tables.host_column import with_hosts
 from plots.verdicts import Kind, Verdict, not_judged
 
@@ -34,10 +32,6 @@ _PROGRAMS = Paragraph(
 )
 _CLAUSES = {WITHIN_SEEDS: "one seed could give these steps", SMALL_SAMPLE: "no policy averages this return"}
 _SHARES = {Kind.EXCEEDED: "Ray's share is smaller than reported", Kind.NOT_REACHED: "Ray's share is larger"}
-
-
-def _tenths(value: float) -> str:
-    return number_cell(value, Format(decimals=1))
 
 
 def _steps_text(records: RecordSet, regime: str) -> str:
@@ -104,7 +98,7 @@ def speeds(experiments: Experiments, documents: Documents, records: RecordSet, n
         cells["steps/s, reported"] = whole(row["fps"])
         for side, cell in sides.items():
             cells[f"steps/s, {side}"] = whole(speed.value) if (speed := timing.speed(cell)) else NOTHING
-        cells["speedup, reported"] = _tenths(row["speedup"])
+        cells["speedup, reported"] = tenths(row["speedup"])
         cells |= {f"speedup, {side}": inline_cell(timing.speedup(cell)) for side, cell in sides.items()}
         rows.append(cells | _speed_verdict(figure, timing))
         hosts.append(timing.hosts(sides["prl"]))
@@ -133,7 +127,7 @@ def convergence(experiments: Experiments, documents: Documents, records: RecordS
             f"steps to {target:g}, reported": whole(theirs["steps_to_minus_200"]),
             f"steps to {target:g}, prl": inline(*learning.steps_cells(cell, target, HELD)[:2]),
             "seeds of prl that got there": learning.held_cell(cell, target).replace("/", " of "),
-            "final return, reported": _tenths(theirs["final_mean_reward"]),
+            "final return, reported": tenths(theirs["final_mean_reward"]),
             "final return, prl": inline_cell(learning.estimates.of("ppo.final_return", cell)),
             **verdict_cells(of_steps, ", and ".join(filter(None, map(_CLAUSES.get, verdicts)))),
         }
@@ -151,11 +145,11 @@ def communication(experiments: Experiments, documents: Documents, records: Recor
     for time, share in zip(times, shares, strict=True):
         cells: Cells = {
             "communication": time.label,
-            "ms, reported": _tenths(time.document),
+            "ms, reported": tenths(time.document),
             "ms, Ray": inline_cell(time.design, 2),
             "ms, Ray with `ray.put`": inline_cell(time.put, 2),
             "ms, prl": inline_cell(time.ours, 2),
-            "% of a round, reported": _tenths(100 * share.document),
+            "% of a round, reported": tenths(100 * share.document),
             "% of a round, Ray": inline_cell(share.design, 2, 100),
             "% of a round, prl": inline_cell(share.ours, 2, 100),
         }

@@ -6,11 +6,10 @@ from typing import Any
 
 from plots.pages.settings import setting_text
 from plots.records import RecordSet
-from plots.render.blocks import Block, Row, Table
+from plots.render.blocks import Block, Row, Table, figures_table
 from plots.render.formats import milliseconds, number, whole
 from plots.render.text import literal
 from plots.studies.ppo.timing import Timing
-from plots.tables.estimate_cells import figures_table
 
 # What the document gives (D4.speed's setting); everything else in a record's hyper-parameters was left open.
 _GIVEN = {"learning_rate": "given", "gamma": "given", "gae_lambda": "given", "clip": "given", "hidden": "width given"}

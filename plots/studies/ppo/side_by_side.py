@@ -12,13 +12,11 @@ from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.cells import Format, number_cell
-from plots.render.formats import number, percent
+from plots.render.formats import estimate_cells, inline_cell, number, percent, share_cells, tenths
 from plots.studies.ppo.communication_tables import TOTAL, document_rows, judged_workers, transfer
 from plots.studies.ppo.speed_tables import amdahl_limit, amdahl_remark
 from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import Timing, shown_regime
-from plots.tables.estimate_cells import estimate_cells, inline_cell, share_cells
 from plots.verdicts import Kind, Verdict, emulated, judge_figure, not_run
 from prl.statistics import Estimate
 
@@ -40,7 +38,7 @@ class Comparison:
     cell: str = ""  # of the design, without its regime
 
 
-# Of the records of the first two releases.
+# The records of the first two releases have no runs of the document's design.
 WITHOUT_DESIGN = Verdict(Kind.NOT_COMPARABLE, "MPI replaces Ray")
 OTHER_ROUND = Verdict(Kind.NOT_COMPARABLE, "Ray's round has another length")
 
@@ -117,7 +115,7 @@ def transfers(experiment: Experiment, documents: Documents, records: RecordSet, 
 
 
 def is_projected(comparison: Comparison) -> bool:
-    """Whether its figure for the link is."""
+    """Whether the comparison's figure for the link is projected."""
     return comparison.table == "D4.communication" and comparison.label != TOTAL
 
 
@@ -134,7 +132,7 @@ def bounds_table(experiment: Experiment, documents: Documents, records: RecordSe
     for time in transfers(experiment, documents, records, as_share=False):
         label = f"milliseconds, {time.label.replace(TOTAL, 'all communication')}, {time.workers} workers"
         label += ", projected for the link" if is_projected(time) else ""
-        rows.append(_bounds_row(label, number_cell(time.document, Format(decimals=1)), time))
+        rows.append(_bounds_row(label, tenths(time.document), time))
     sides = ("PyTorch and Ray", "prl", "prl over 1 Gb/s")
     columns = ("figure", "steps", "reported", *sides, "verdict, or Amdahl bounds of both")
     title = "The document's figures with bounds and a slow link"

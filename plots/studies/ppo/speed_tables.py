@@ -12,11 +12,10 @@ from experiments.criteria.documents import Documents
 from plots.tables.host_column import with_hosts
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, number, whole
+from plots.render.formats import NOTHING, estimate_cells, number, whole
 from plots.studies.ppo import amdahl
 from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import Timing
-from plots.tables.estimate_cells import estimate_cells
 from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Kind, Verdict, beats_bound, decide, not_judged, not_run
 from prl.statistics import Estimate
 

@@ -8,9 +8,8 @@ from dataclasses import dataclass
 from plots.estimates.estimates import Estimates
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, milliseconds, whole, with_interval
+from plots.render.formats import NO_ESTIMATE, NOTHING, inline_cell, milliseconds, whole, with_interval
 from plots.studies.ppo.timing import POLICY_PURPOSES, rounds_of
-from plots.tables.estimate_cells import NO_ESTIMATE, inline_cell
 from plots.verdicts import Verdict, not_run
 from prl.statistics import Estimate
 
@@ -66,6 +65,6 @@ def subject_table(identity: str, title: str, records: RecordSet, subjects: Itera
 def summary_row(
     table: str, what: str, theirs: str, measured: tuple[str, str, int | str] | None, verdict: Verdict, where: str
 ) -> Row:
-    """In the form of plots/verdicts/summary.py. `measured`: the figure, its interval and its replicates."""
+    """A row of plots/verdicts/summary.py. `measured` has the figure, its interval and its replicates."""
     figure, bounds, n = measured or NO_ESTIMATE
     return Row((table, what, theirs, figure, bounds, str(n), verdict, where), measured=int(n) > 0)

@@ -23,5 +23,5 @@ def step_cost_microseconds(record: Record) -> float:
 
 
 def predicted_speedup(record: Record) -> float:
-    """Of a record of experiments/programs/stand_in.py."""
+    """The speedup in a record of experiments/programs/stand_in.py."""
     return float(record["steps_per_second"] / record["serial_steps_per_second"])

@@ -17,7 +17,7 @@ from plots.verdicts.evidence import Judged
 
 
 def result_blocks(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Block]:
-    """Empty where no such run was made."""
+    """The study's answer, tables and figures; empty without its runs."""
     if not records.plan.get("reinforce") or not any(name.startswith("reinforce.") for name in records.runs):
         return []
     (survey,) = document_tables({experiment.id: experiment}, documents, records)

@@ -9,11 +9,10 @@ from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import number
+from plots.render.formats import estimate_cells, number
 from plots.studies.ppo.subjects import Subject, subject_table, summary_row
 from plots.studies.reinforce.runs import Reinforce
 from plots.studies.reinforce.tables import short_of
-from plots.tables.estimate_cells import estimate_cells
 from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, Verdict, decide, judge_figure, not_judged, not_run
 from plots.verdicts.evidence import Evidence, evidence_of
 from prl.statistics import Estimate

@@ -5,11 +5,10 @@ from __future__ import annotations
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.records import RecordSet
-from plots.render.formats import NOTHING, number, whole
+from plots.render.formats import NOTHING, inline_cell, number, whole
 from plots.studies.reinforce.runs import Reinforce
 from plots.studies.reinforce.tables import return_rows, trainings
 from plots.tables.document_table import Answered, Cells, answer_sentence, document_table, verdict_cells
-from plots.tables.estimate_cells import inline_cell
 from plots.verdicts import Kind
 
 _TITLE = "REINFORCE on CartPole-v1; prl's times are projected with emulated steps, and the verdict is on the return"

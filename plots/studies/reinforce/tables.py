@@ -13,12 +13,11 @@ from experiments.criteria.documents import Documents
 from experiments.costs.reinforce_cost import epoch_at
 from plots.estimates.pairing import pairs_of
 from plots.records import RecordSet
-from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, interval, number, percent, seconds, whole
+from plots.render.blocks import Row, Table, figures_table
+from plots.render.formats import NOTHING, estimate_cells, interval, number, percent, seconds, whole
 from plots.studies.ppo import amdahl
 from plots.studies.ppo.subjects import summary_row
 from plots.studies.reinforce.runs import Reinforce, Trainings, break_even_seconds, busiest_worker_steps
-from plots.tables.estimate_cells import estimate_cells, figures_table
 from plots.verdicts import NO_FIGURE, Kind, Verdict, beats_bound, decide, judge_figure, not_judged, not_run
 from prl.statistics import Estimate
 
@@ -37,13 +36,9 @@ class TimeRow:
     speedup_verdict: Verdict
 
 
-def _is_baseline(row: dict[str, Any]) -> bool:
-    return bool(row.get("baseline", False))
-
-
 def _serial_of(row: dict[str, Any]) -> str:
     """The row that it is held against: of equal shards, so that both compute the same bits."""
-    return str(row["cell"] if _is_baseline(row) else row.get("serial", "serial"))
+    return str(row["cell"] if row.get("baseline") else row.get("serial", "serial"))
 
 
 def _document_epochs(documents: Documents) -> int:
@@ -89,7 +84,7 @@ def _time_row(experiment: Experiment, documents: Documents, rows: Trainings, row
         return TimeRow(rows.regime, row, workers, None, None, 0.0, verdict, verdict)
     minutes, speedup = rows.total(cell).scaled(1 / 60), rows.speedup(cell, serial)
     why = why_not_judged(experiment, documents, rows, [cell, serial])
-    if _is_baseline(row):
+    if row.get("baseline"):
         verdicts = (not_judged("base" if rows.regime == "as_is" else "calibrated"),) * 2
     elif why is not None or speedup is None:
         verdicts = (why or not_run("no serial launch to hold it against"),) * 2
@@ -124,7 +119,7 @@ def _time_cells(documents: Documents, row: TimeRow, what: str) -> Row:
     cells = list(estimate_cells(getattr(row, what)))
     if what == "minutes":
         cells.append(percent(row.held_out_error) if row.minutes and row.regime != "as_is" else NOTHING)
-    elif _is_baseline(row.definition):
+    elif row.definition.get("baseline"):
         cells[1] = NOTHING
     known = (regime, row.definition["label"], str(row.workers), reported)
     return Row((*known, *cells, getattr(row, f"{what}_verdict")), measured=bool(getattr(row, what)))
@@ -225,7 +220,7 @@ def reinforce_summary_rows(experiment: Experiment, documents: Documents, records
         name = f"mean return after {_document_epochs(documents)} epochs, {row.label}"
         found.append(summary_row(experiment.id, name, whole(row.figure), estimate_cells(row.value, 4), row.verdict, "seeds"))
     rows = time_rows(experiment, documents, records)
-    by_regime = {row.regime: row for row in rows if "document" in row.definition and not _is_baseline(row.definition)}
+    by_regime = {row.regime: row for row in rows if "document" in row.definition and not row.definition.get("baseline")}
     for what in ("minutes", "speedup"):
         verdicts = {regime: getattr(row, f"{what}_verdict") for regime, row in by_regime.items()}
         regime, verdict = decide(verdicts, experiment.parameters["decides"])

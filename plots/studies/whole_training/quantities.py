@@ -12,7 +12,7 @@ _IN_A_ROW = 5
 
 
 def target_of(record: Record) -> float:
-    """A record has it only in its command."""
+    """The target return, which a record has only in its command."""
     words = record["command"].split()
     return float(words[words.index("--stop-at-return") + 1])
 
@@ -27,12 +27,12 @@ def holds_target(record: Record) -> bool:
 
 
 def wall_seconds_to_target(record: Record) -> float:
-    """From launch to exit; infinite for a run that never held its target."""
+    """The seconds from launch to exit; infinite for a run that never held its target."""
     return float(record["wall_seconds"]) if holds_target(record) else math.inf
 
 
 def steps_taken(record: Record) -> float:
-    """With those of the warm-up, which trains like any other round."""
+    """All steps, with those of the warm-up, which trains like any other round."""
     return float(record["curve"][-1]["steps"])
 
 

@@ -85,7 +85,7 @@ def _ranked(records: RecordSet, ranking: Ranking) -> Ranking:
 
 
 def short_timing(records: RecordSet, stated: dict[str, Any]) -> Ranking:
-    """Of a workload of experiments/what_pays.toml."""
+    """The ranking of a workload of experiments/what_pays.toml."""
     description = stated["when"]
     if stated["against"] == "serial":
         description += f", first rounds{minibatch_text(records, stated['base'])}"

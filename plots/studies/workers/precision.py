@@ -29,7 +29,7 @@ def control_sentence(records: RecordSet) -> str:
 
 
 def by_placements(records: RecordSet, measured: Measured) -> dict[str, tuple[float, Estimate]]:
-    """By the placement of the subject's cores, its share of the pairs and their ratio. Empty if they did not move."""
+    """The share of the pairs and their ratio for each placement of the subject's cores. Empty if there is one."""
     looks = {
         (cell, replicate): record["cores"]
         for cell, runs in records.runs.items()

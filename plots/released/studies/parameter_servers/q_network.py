@@ -2,7 +2,8 @@
 
 from plots.released.studies.parameter_servers.tables import table_of
 from plots.render.blocks import Block, Heading
-from plots.studies.parameter_servers.q_network import q_network_evidence
+from plots.studies.parameter_servers import q_network_evidence
+from plots.studies.parameter_servers.quantities import drawdown as drawdown
 from plots.studies.parameter_servers.tables import gain_table
 from plots.verdicts.rules import Rules
 

@@ -12,5 +12,5 @@ stragglers_table = front("schedules", "D3.stragglers")
 
 
 def burdens_of(schedule: dict[str, Any], burdens: list[dict[str, str]]) -> list[dict[str, str]]:
-    """Those that the schedule is measured with: all, or the ones that it names."""
+    """The burdens that the schedule is measured with: all, or the ones that it names."""
     return [burden for burden in burdens if burden["name"] in schedule.get("burdens", [burden["name"]])]

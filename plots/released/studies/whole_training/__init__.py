@@ -6,8 +6,8 @@ import math
 
 from plots.estimates.estimates import Estimates
 from plots.records import RecordSet
+from plots.render.formats import inline_cell
 from plots.studies.whole_training.tables import seeds_at_target
-from plots.tables.estimate_cells import inline_cell
 from plots.verdicts.rules import Rules
 
 COLUMNS_EXPLAINED = "A whole training is timed from launch to exit. The steady speedup omits start-up and evaluation."
