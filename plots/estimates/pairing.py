@@ -45,8 +45,8 @@ def ratio_in_pairs(
     if not above or not below:
         return None
     if len(above) == 1 or len(below) == 1:
-        sides = (method.estimate([quantity(run) for run in runs.values()]).value for runs in (above, below))
-        return method.ratio(*([value] for value in sides))
+        first, second = (method.estimate([quantity(run) for run in runs.values()]).value for runs in (above, below))
+        return method.ratio([first], [second])
     numerators = []
     denominators = []
     both_missed = 0

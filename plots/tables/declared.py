@@ -120,7 +120,7 @@ def filled_table(table: DeclaredTable, records: RecordSet, rows: Iterable[Values
     if rows is None:
         rows = named_function(table.rows)(rules, table.parameters) if isinstance(table.rows, str) else table.rows
     headings: list[str] = []
-    numeric = set()
+    numeric: set[int] = set()
     with_intervals = set()
     for column in table.columns:
         first = len(headings)
