@@ -23,11 +23,11 @@ def curve_panels(
         return None
     unit = "environment steps" if axis == "steps" else "training seconds"
     others = [Line("the other panels", "#d5dade", curve.steps, curve.value) for curve in curves.values()]
-    settings = {"xlabel": unit, "xscale": "log", "ylabel": "evaluation return"}
+    settings = {"xlabel": f"{unit} (logarithmic)", "xscale": "log", "ylabel": "evaluation return"}
     panels = []
     for cell, curve in curves.items():
         line = Line("", BLUE, curve.steps, curve.value, band=(curve.low, curve.high))
         panels.append(Panel([*others, line], target, title=labels[cell], **settings))
     title = f"{subject}: interquartile means over seeds, with 95 % bands"
     rows = math.ceil(len(panels) / _PANELS_ACROSS)
-    return lines_figure(name, title, panels, f"The {unit} are on a logarithmic axis.", "Learning curves.", rows)
+    return lines_figure(name, title, panels, "Each panel has one configuration.", f"Return over {unit}.", rows)

@@ -110,7 +110,7 @@ def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
     tasks = sorted({task for grid in grids.values() for task in grid.serial_speeds})
     speedups = [speedup for grid in grids.values() for row in grid.speedups.values() for speedup in row.values()]
     looks = zip(cycle(PALETTE), cycle("os^DvPX"))
-    inches = (2.6 + 1.9 * len(tasks), 1.3 + max(0.3, 0.11 * (len(grids) + 1)) * len(modes))
+    inches = (2.6 + 1.9 * len(tasks), 1.9 + max(0.3, 0.11 * (len(grids) + 1)) * len(modes))
     with open_canvas(name, inches, _title(speedups), ncols=len(tasks), sharey=True) as canvas:
         panels = dict(zip(tasks, canvas.panels, strict=True))
         for task, axes in panels.items():
