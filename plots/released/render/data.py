@@ -35,7 +35,7 @@ def figure_and_interval(text: str) -> tuple[str, str]:
 
 
 def _ungrouped(text: str) -> str:
-    return text.replace(",", "") if _NUMBER.fullmatch(text.removeprefix("+")) else text
+    return plain(text).replace(",", "") if _NUMBER.fullmatch(plain(text).removeprefix("+")) else text
 
 
 def _bounds(text: str) -> Bounds:

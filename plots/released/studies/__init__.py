@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from inspect import Parameter, Signature
 from types import SimpleNamespace
 from typing import Any, Protocol, cast
 
@@ -46,6 +47,13 @@ def declared_table(
     return filled_table(view, records, rows)
 
 
-def front(study: str, table: str) -> Callable[[Experiment, Any], Table]:
-    """A function of an experiment and of an object with its `records`, such as Rules."""
-    return lambda experiment, runs: declared_table(study, table, experiment, runs.records)
+def front(study: str, table: str, runs: str = "rules") -> Callable[..., Table]:
+    """A function of an `experiment` and of a parameter named `runs`, which takes an object with its `records`."""
+    signature = Signature([Parameter(name, Parameter.POSITIONAL_OR_KEYWORD) for name in ("experiment", runs)])
+
+    def function(*arguments: Any, **keywords: Any) -> Table:
+        experiment, given = signature.bind(*arguments, **keywords).args
+        return declared_table(study, table, experiment, given.records)
+
+    vars(function)["__signature__"] = signature
+    return function

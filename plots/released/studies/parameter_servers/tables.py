@@ -11,7 +11,7 @@ from plots.studies.tabular.tables import recorded_rows
 from plots.tables.declared import filled_table
 from plots.verdicts.rules import Rules
 
-coordination_table = front("parameter_servers", "D2.coordination")
+coordination_table = front("parameter_servers", "D2.coordination", runs="tabular")
 
 
 def table_of(table: str, rules: Rules, rows: Iterable[Values] | None = None) -> Table:
