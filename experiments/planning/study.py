@@ -31,7 +31,8 @@ from experiments.planning.page import Outline, outline_of
 from experiments.planning.profile import Profile, load_profile, profile_names
 from experiments.planning.standard_comparisons import standard_comparisons
 from experiments.planning.study_file import check_form, left_out_of, listed
-from experiments.planning.table import DeclaredTable, load_tables
+from experiments.planning.table import DeclaredTable
+from experiments.planning.table_check import load_tables
 from experiments.planning.worker_counts import sweep_sizes, worker_counts
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -182,7 +183,7 @@ def _comparisons(prefix: str, content: dict[str, Any]) -> tuple[Comparison, ...]
     for question in content.get("questions", ()):
         sets = [[name] for name in listed(question["each"])] if "each" in question else [listed(question["fastest"])]
         if unknown := {question["against"]}.union(*sets) - content["cells"].keys():
-            raise ValueError(f"a question names '{min(unknown)}', which is no cell of its group")
+            raise ValueError(f"a question names '{min(unknown)}', which is none of its group's cells: {', '.join(content['cells'])}")
         if not content.get("timed") or content.get("shared_launch"):
             raise ValueError("questions need a timed group without shared_launch")
         against, threshold = prefix + question["against"], question.get("threshold")
@@ -229,7 +230,7 @@ def _declared(
                 raise ValueError(f"comparison {declared.id}: only a study in the tree can name a module:function")
     if standard:
         comparisons += standard_comparisons(name, cells, comparisons)
-    views = load_tables(name, data, names, {declared.id for declared in comparisons})
+    views = load_tables(name, data, names, comparisons)
     for view in views if outside else ():
         quantities = [column.declaration.quantity for column in view.columns if column.declaration]
         if isinstance(view.rows, str) or ":" in "".join(quantities) or any(column.function for column in view.columns):

@@ -223,6 +223,10 @@ def check_columns(columns: list[dict[str, Any]]) -> None:
             raise ValueError(f"{place}: '{min(unused)}' needs a quantity")
         if "baseline" in column and "comparison" not in column:
             raise ValueError(f"{place}: 'baseline' needs a comparison")
+        if "interval" in column and ("text" in column or column.get("shows", "value") != "value"):
+            raise ValueError(f"{place}: only an estimate's value has an 'interval'")
+        if "interval" in column and column.get("format") == "size":
+            raise ValueError(f"{place}: the format size has no 'interval'; give the format number and a 'scale'")
 
 
 def check_form(study: Table) -> None:

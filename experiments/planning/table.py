@@ -1,6 +1,6 @@
 """A study's tables, as its file declares them: rows that name configurations, and columns that name estimates.
 
-docs/writing-a-study.md describes the keys of a [[table]], and plots/tables/declared.py fills it in.
+docs/estimates.md describes the keys of a [[table]], and plots/tables/declared.py fills it in.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ import inspect
 import itertools
 import re
 import tomllib
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
@@ -17,7 +17,7 @@ from typing import Any
 
 from experiments.criteria.quantities import QUANTITIES
 from experiments.planning.comparison import Declaration, declarations_of, match
-from experiments.planning.configuration import PLACEHOLDER, fill
+from experiments.planning.configuration import fill
 from experiments.planning.study_file import check_columns, check_names, listed
 
 Values = dict[str, Any]
@@ -96,6 +96,8 @@ def _rows(source: Any, parameters: Values) -> list[Values]:
 def _declaration(study: str, table: Values, column: Values, subjects: list[str], parameters: Values) -> Declaration:
     """The estimate's id names its table and its column, so that a reader of the page can find it."""
     entry = {key: column[key] for key in _OF_AN_ESTIMATE if key in column}
+    if column.get("format") == "seeds":
+        entry.setdefault("estimator", "share")
     arguments = dict(entry.get("arguments", {}))
     standard = QUANTITIES.get(column["quantity"])
     if "target" in table and inspect.isfunction(standard) and "target" in inspect.signature(standard).parameters:
@@ -133,8 +135,15 @@ def _columns(study: str, table: Values, rows: list[Values], values: Values, para
     return columns
 
 
-def _is_planned(name: str, cells: Collection[str]) -> bool:
-    return name in cells or any(match(cell, name) or match(name, cell) for cell in cells)
+def _filled(row: Values, values: Values) -> Values:
+    only = row.get("only", [])
+    if not isinstance(only, list) or not all(isinstance(heading, str) for heading in only):
+        raise ValueError(f"a row's 'only' cannot be {only!r}: give a list of headings")
+    return {key: fill(value, values) if isinstance(value, str) else value for key, value in row.items()}
+
+
+def is_planned(name: str, cells: Collection[str]) -> bool:
+    return "*" not in name and any(cell == name or match(cell, name) or match(name, cell) for cell in cells)
 
 
 def tables_of(study: str, entry: Values, parameters: Values, cells: Collection[str]) -> list[DeclaredTable]:
@@ -145,9 +154,10 @@ def tables_of(study: str, entry: Values, parameters: Values, cells: Collection[s
         table |= {key: fill(table[key], values) for key in ("id", "title", "prefix")}
         cell = table.get("cell", "{cell}")
         is_function = isinstance(table["rows"], str) and ":" in table["rows"]
-        rows = [] if is_function else [values | row for row in _rows(table["rows"], parameters)]
-        if "for_each" in entry or isinstance(table["rows"], dict):
-            rows = [row for row in rows if _is_planned(table["prefix"] + fill(cell, row), cells)]
+        rows = [] if is_function else [values | _filled(row, values) for row in _rows(table["rows"], parameters)]
+        # Combinations of lists, and a list that serves several tables, may name more than the study runs.
+        if isinstance(table["rows"], dict) or len(entry.get("for_each", ())) > 1:
+            rows = [row for row in rows if is_planned(table["prefix"] + fill(cell, row), cells)]
         declared = DeclaredTable(
             id=table["id"],
             title=table["title"],
@@ -162,40 +172,3 @@ def tables_of(study: str, entry: Values, parameters: Values, cells: Collection[s
         )
         tables.append(declared)
     return tables
-
-
-def _check_table(table: DeclaredTable, cells: Collection[str], comparisons: Collection[str]) -> None:
-    if not re.fullmatch(r"[\w.-]+", table.id):
-        raise ValueError("its id names a file, so it takes only letters, digits, dots, hyphens and underscores")
-    if table.id == "commands":
-        raise ValueError("the report writes a table of this id itself: choose another")
-    named = [column.comparison.removeprefix(f"{table.study}.") for column in table.columns if column.comparison]
-    check_names("", "comparison", named, [name.removeprefix(f"{table.study}.") for name in comparisons])
-    ids = [column.declaration.id for column in table.columns if column.declaration]
-    if len(set(ids)) < len(ids):
-        raise ValueError("two columns with a quantity have the same heading")
-    templates = [*table.needs, *(name for column in table.columns for name in (column.cell, column.baseline) if name)]
-    texts = " ".join([*templates, *(column.text for column in table.columns)])
-    for row in () if isinstance(table.rows, str) else table.rows:
-        check_names("a row", "value", [found["name"] for found in PLACEHOLDER.finditer(texts)], [*row, "workers"])
-        for name in (table.prefix + fill(template, row) for template in dict.fromkeys(templates)):
-            if table.prefix == f"{table.study}." and not _is_planned(name, cells):
-                short = [cell.removeprefix(table.prefix) for cell in cells]
-                check_names("", "configuration", [name.removeprefix(table.prefix)], short)
-
-
-def load_tables(
-    study: str, data: Mapping[str, Any], cells: Collection[str], comparisons: Collection[str]
-) -> tuple[DeclaredTable, ...]:
-    """The tables of a study's parsed file. Raises ValueError, which names the table."""
-    experiments = {entry["id"]: entry.get("parameters", {}) for entry in data.get("experiment", ())}
-    tables = []
-    for entry in data.get("table", ()):
-        try:
-            check_names("", "experiment", listed(entry.get("experiment", ())), experiments)
-            for table in tables_of(study, entry, experiments.get(entry.get("experiment"), {}), cells):
-                _check_table(table, cells, comparisons)
-                tables.append(table)
-        except ValueError as error:
-            raise ValueError(f"table {entry['id']}: {error}") from error
-    return tuple(tables)

@@ -38,7 +38,7 @@ def _ending(question: Comparison, speeds: dict[str, list[float]], planned: int) 
             break
         is_answered = may_stop(ratio, question.threshold)
         ending = {"cell": cell, "against": question.against, "pairs": passes, "tested_pairs": ratio.n}
-        ending["ended"] = "answered" if is_answered else "budget"
+        ending["ended"] = "answered" if is_answered else "unanswered"
         if is_answered:
             break
     return ending

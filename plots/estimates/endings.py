@@ -21,7 +21,7 @@ def _unrecorded(cells: list[str], sides: list[Runs]) -> list[dict[str, Any]]:
                 [run.get("steps_per_second", 0.0) for run in side] for side in zip(*pairs_of(*sides), strict=True)
             ]
             ratio = speedup(speeds[0], speeds[1])
-            ended = "answered" if may_stop(ratio, question.threshold) else "budget"
+            ended = "answered" if may_stop(ratio, question.threshold) else "unanswered"
             endings.append({"pairs": ratio.n, "tested_pairs": ratio.n, "ended": ended})
     return endings
 

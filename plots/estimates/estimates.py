@@ -248,6 +248,7 @@ class Estimates:
             basis=declaration.basis or measured.basis,
             bound=bound.value if bound else None,
             faults=tuple(faults),
+            among=declaration.among,
             limit=getattr(estimate, "limit", None),
         )
 

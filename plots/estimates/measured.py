@@ -25,6 +25,7 @@ class Measured(Estimate):
     bound: float | None = None
     faults: tuple[str, ...] = ()  # the checks that it fails; with any, it decides nothing
     factor: float = 1.0  # by which it was scaled from the row that its id names
+    among: int = 1  # the interval is widened, so that its confidence holds for so many intervals at once
     limit: float | None = None  # of a censored median: the steps or seconds up to which the runs tell it
 
     def scaled(self, factor: float) -> Measured:
@@ -36,7 +37,9 @@ class Measured(Estimate):
 
     @property
     def caveat(self) -> str:
-        return f" ({FAILED_CHECK})" if self.faults else super().caveat
+        if self.faults:
+            return f" ({FAILED_CHECK})"
+        return super().caveat or (f" ({100 - 5 / self.among:.4g} %)" if self.among > 1 else "")
 
 
 def faults_of(estimate: Estimate) -> tuple[str, ...]:

@@ -74,7 +74,9 @@ def inline(figure: str, bounds: str) -> str:
     """A figure and its interval in one cell, for a table's `with_intervals`."""
     if bounds == NOTHING:
         return figure
-    cell = WithBounds(f"{figure} {bounds}")
+    # The interval ends with the unit of both.
+    unit = figure.form.unit if isinstance(figure, Number) and f"]{figure.form.unit}" in bounds else ""
+    cell = WithBounds(f"{figure.removesuffix(unit)} {bounds}")
     cell.figure = figure
     cell.bounds = bounds
     return cell

@@ -43,6 +43,10 @@ def interval(estimate: Estimate, digits: int = 3) -> str:
     return _interval(estimate, digits, 1, "")
 
 
+def whole_interval(estimate: Estimate) -> str:
+    return bounds_cell(estimate, Format(), Format(), is_known=not math.isnan(estimate.low))
+
+
 def with_interval(estimate: Estimate | None, digits: int = 3) -> str:
     return "not run" if estimate is None else inline(number(estimate.value, digits), interval(estimate, digits))
 

@@ -28,10 +28,10 @@ def _figure_and_bounds(column: Column, estimate: Measured) -> tuple[str, str]:
     if estimate.limit is not None:
         limit = column.scale * estimate.limit
         return formats.censored(estimate.value, limit), formats.censored_interval(estimate, limit)
-    bounds = formats.interval(estimate, column.digits or 3)
     if column.format == "number":
-        return formats.number(estimate.value, column.digits or 3), bounds
-    return (formats.size if column.format == "size" else formats.whole)(estimate.value), bounds
+        return formats.number(estimate.value, column.digits or 3), formats.interval(estimate, column.digits or 3)
+    figure = formats.size(estimate.value) if column.format == "size" else formats.whole(estimate.value)
+    return figure, formats.whole_interval(estimate)
 
 
 def _estimate(column: Column, rules: Rules, row: Values) -> Measured | None:

@@ -75,7 +75,7 @@ def test_thresholds_are_those_of_the_claims():
 
 
 def test_the_plan_notes_whether_the_budget_or_an_answer_ended_a_question(tmp_path):
-    for budget_factor, pairs, ended in ((0.1, 8, "budget"), (1, 16, "answered")):
+    for budget_factor, pairs, ended in ((0.1, 8, "unanswered"), (1, 16, "answered")):
         counts(tmp_path, budget_factor=budget_factor)
         (path,) = tmp_path.rglob("plan.json")
         (ending,) = json.loads(path.read_text())["endings"]

@@ -10,6 +10,7 @@ from program import ROOT
 
 from experiments.planning.study import load_study
 from plots.estimates.export import declared_estimates
+from plots.estimates.measured import Measured
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.data import table_csv
@@ -82,6 +83,21 @@ def test_a_joined_interval_shares_its_figures_column():
     assert two["speedup"].startswith("1.80 [") and "speedup low" not in two
 
 
+def test_the_format_seeds_counts_seeds_without_being_told_the_estimator():
+    (table,) = study_of(TABLE.replace('estimator = "share", ', "")).views
+    assert [column.declaration.estimator for column in table.columns if column.format == "seeds"] == ["share"]
+
+
+def test_a_repeated_table_fills_its_values_into_its_rows():
+    source = TABLE.replace('id = "modes"', 'id = "of-{group}"\nfor_each = [{ group = "modes" }]')
+    study = study_of(source.replace('"modes-', '"{group}-'))
+    assert [row["n"] for row in rows_of(filled_table(study.views[0], records_of(study)))][:2] == ["3", "3"]
+
+
+def test_a_widened_interval_names_its_level():
+    assert interval(Measured(1.5, 1.0, 2.0, 20, among=4)).endswith("(98.75 %)")
+
+
 def test_a_label_stays_text():
     study = study_of(TABLE.replace('label = "serial"', 'label = "=1,000 **x** | [2, 3]"'))
     table = filled_table(study.views[0], records_of(study))
@@ -102,6 +118,15 @@ def test_a_label_stays_text():
         ("target = 475", "", "target"),
         ('id = "modes"', 'id = "../modes"', "names a file"),
         ('id = "modes"', 'id = "commands"', "choose another"),
+        ('estimator = "share", format', 'estimator = "median", format', "share"),
+        ('"whole"', '"seeds"', "0 or 1"),
+        ('shows = "runs"', 'shows = "runs", interval = "column"', "interval"),
+        ('comparison = "speedup"', 'comparison = "speedup", baseline = "modes-threads-4"', "does not compare"),
+        ('label = "serial"', 'label = "serial", onyl = ["n"]', "only"),
+        ('label = "serial"', 'label = "serial", only = ["typo"]', "typo"),
+        ('label = "serial"', 'label = "serial", only = 3', "list of headings"),
+        ("modes-serial", "modes-*", "configuration"),
+        ("[[table]]", f"{TABLE}[[table]]", "two columns"),
         ("heading = ", "header = ", "heading"),
     ],
 )

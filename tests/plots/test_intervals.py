@@ -29,7 +29,7 @@ def timed(speeds, start=0.0):
     ("pairs", "ending", "error"),
     [
         (52, None, 0.05),
-        (52, {"pairs": 52, "tested_pairs": 52, "ended": "budget"}, 0.0425),
+        (52, {"pairs": 52, "tested_pairs": 52, "ended": "unanswered"}, 0.0425),
         (52, {"pairs": 52, "tested_pairs": 52, "ended": "answered"}, 0.0025),
         (16, {"pairs": 16, "tested_pairs": 13, "ended": "answered"}, 0.0025),
         (52, {"pairs": 13, "tested_pairs": 13, "ended": "answered"}, 0.0475),

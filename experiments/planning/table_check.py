@@ -1,0 +1,91 @@
+"""Reads a study's [[table]]s, and refuses one that would show something else than it seems to, before anything runs."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any
+
+from experiments.planning.comparison import Declaration
+from experiments.planning.configuration import PLACEHOLDER, fill
+from experiments.planning.study_file import check_names, listed
+from experiments.planning.table import Column, DeclaredTable, Values, is_planned, tables_of
+
+
+def _check_row(table: DeclaredTable, row: Values, cells: Collection[str]) -> None:
+    templates = [*table.needs, *(name for column in table.columns for name in (column.cell, column.baseline) if name)]
+    texts = " ".join([*templates, *(column.text for column in table.columns)])
+    used = [found["name"] for found in PLACEHOLDER.finditer(texts)]
+    check_names("a row", "value", used, [*row, "workers"])
+    check_names("a row's 'only'", "heading", row.get("only", ()), [column.heading for column in table.columns])
+    # An experiment's rows also serve its judge, and a function may read any key.
+    if "experiment" not in table.entry and not any(column.function for column in table.columns):
+        check_names("a row", "key", row, [*used, *table.parameters, "only", "strong"])
+    short = [cell.removeprefix(table.prefix) for cell in cells]
+    for name in (fill(template, row) for template in templates):
+        if table.prefix == f"{table.study}." and not is_planned(table.prefix + name, cells):
+            check_names("", "configuration", [name], short)
+
+
+def _check_baseline(table: DeclaredTable, column: Column, row: Values, declared: Sequence[Declaration]) -> None:
+    """An estimate against a baseline that nobody declared would be neither checked nor exported."""
+    subject = table.prefix + fill(column.cell, row)
+    baselines = [name.removeprefix(table.prefix) for entry in declared for name in entry.baselines_of(subject)]
+    wanted = fill(column.baseline, row)
+    if wanted and wanted not in baselines and wanted != fill(column.cell, row):
+        raise ValueError(f"the comparison {column.comparison} does not compare {subject} with '{wanted}'")
+    if not wanted and len(baselines) > 1:
+        raise ValueError(f"the comparison {column.comparison} has several baselines for {subject}: give 'baseline'")
+    is_baseline = wanted or any(subject in entry.baseline for entry in declared)
+    if not baselines and not is_baseline:
+        raise ValueError(f"the comparison {column.comparison} does not have {subject} among its subjects")
+
+
+def _check_column(table: DeclaredTable, column: Column, comparisons: Sequence[Declaration]) -> None:
+    declared = [column.declaration] if column.declaration else []
+    if column.comparison:
+        names = [entry.id.removeprefix(f"{table.study}.") for entry in comparisons]
+        check_names("", "comparison", [column.comparison.removeprefix(f"{table.study}.")], names)
+        declared = [entry for entry in comparisons if entry.id == column.comparison]
+        for row in () if isinstance(table.rows, str) else table.rows:
+            if column.heading in row.get("only", [column.heading]):
+                _check_baseline(table, column, row, declared)
+    if column.format == "seeds" and any(entry.estimator != "share" for entry in declared):
+        raise ValueError(f"the column '{column.heading}' has the format seeds, which needs the estimator share")
+
+
+def _check_ids(table: DeclaredTable, earlier: Sequence[DeclaredTable], comparisons: Sequence[Declaration]) -> None:
+    if not re.fullmatch(r"[\w.-]+", table.id):
+        raise ValueError("its id names a file, so it takes only letters, digits, dots, hyphens and underscores")
+    if table.id == "commands":
+        raise ValueError("the report writes a table of this id itself: choose another")
+    taken = [*comparisons, *(column.declaration for other in earlier for column in other.columns if column.declaration)]
+    for declaration in (column.declaration for column in table.columns if column.declaration):
+        if any(other.id == declaration.id and set(other.subjects) & set(declaration.subjects) for other in taken):
+            raise ValueError(f"two columns give their estimates the id {declaration.id}: change a heading or an id")
+        taken.append(declaration)
+
+
+def load_tables(
+    study: str, data: Mapping[str, Any], cells: Collection[str], comparisons: Sequence[Declaration]
+) -> tuple[DeclaredTable, ...]:
+    """The tables of a study's parsed file. Raises ValueError, which names the table."""
+    experiments = {entry["id"]: entry.get("parameters", {}) for entry in data.get("experiment", ())}
+    tables: list[DeclaredTable] = []
+    for entry in data.get("table", ()):
+        try:
+            check_names("", "experiment", listed(entry.get("experiment", ())), experiments)
+            made = tables_of(study, entry, experiments.get(entry.get("experiment"), {}), cells)
+            written = sum(isinstance(row, dict) for row in entry["rows"])
+            if not all(table.rows for table in made) or max((len(table.rows) for table in made), default=0) < written:
+                raise ValueError("it has no rows, or one that names none of the study's configurations")
+            for table in made:
+                _check_ids(table, tables, comparisons)
+                for row in () if isinstance(table.rows, str) else table.rows:
+                    _check_row(table, row, cells)
+                for column in table.columns:
+                    _check_column(table, column, comparisons)
+                tables.append(table)
+        except ValueError as error:
+            raise ValueError(f"table {entry['id']}: {error}") from error
+    return tuple(tables)
