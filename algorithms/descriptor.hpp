@@ -1,6 +1,7 @@
-// All that the runner knows of an algorithm. Each has a function `Descriptor describe(const ItsSetting&)` in its folder.
+// A Descriptor holds all that the runner knows of an algorithm. Each algorithm has a function
+// `Descriptor describe(const ItsSetting&)` in its folder.
 //
-// A descriptor is of one setting, because needs and capabilities may depend on it. Making one allocates nothing.
+// A descriptor describes one setting, because needs and capabilities may depend on it. Making one allocates nothing.
 #pragma once
 
 #include <memory>
@@ -13,7 +14,8 @@
 
 namespace prl {
 
-// Each reason is empty where the algorithm can. Otherwise it says why not, and the runner adds the options to change.
+// What an algorithm supports. A `why_not` member is empty if the feature is supported. Otherwise it gives the reason,
+// and the runner adds the options to change.
 struct Capabilities {
   std::string_view why_not_discrete = {};
   std::string_view why_not_multi_discrete = {};
@@ -27,12 +29,12 @@ struct Capabilities {
   // Rounds that --cut-stragglers has shortened.
   std::string_view why_not_partial_rounds = {};
   std::string_view why_not_gpu_rollouts = {};
-  // The setting needs learners that synchronise their parameters, for this reason.
+  // Why the setting needs learners that synchronise their parameters; empty if it does not.
   std::string_view needs_synchronisation = {};
   std::string_view why_not_on_tensors = "only ppo, a2c and vtrace have a learner on GPU tensors";
   std::string_view why_not_sde = "its loss has no state-dependent deviations";
   bool multi_agent = false;
-  bool images = false;           // it learns through convolutions
+  bool images = false;           // the algorithm can train a CNN
   bool splits_networks = false;  // threads can compute the gradients of separate networks at the same time
   int minibatch = 0;             // samples; 0 if an update does not depend on the length of a round
   bool recurrent = false;
@@ -44,7 +46,7 @@ struct Capabilities {
 
 // What one learner gets in a round.
 struct RoundShape {
-  int steps = 0;  // of all its environments together
+  int steps = 0;  // summed over all of the learner's environments
   int environments = 0;
   int shards = 0;
 };
@@ -52,17 +54,17 @@ struct RoundShape {
 // The functions get the RuleSetting that the descriptor was made from.
 struct Descriptor {
   std::string_view name;
-  // The default first.
+  // Returns the algorithm's presets, with the default first.
   std::vector<RulePreset> (*presets)(std::string_view environment, ActionKind actions) = nullptr;
   std::unique_ptr<Learner> (*make_learner)(const RuleSetting&, const NetworkLayout&, const LearnerPlan&,
                                            LearnerStorage) = nullptr;
-  // Throws std::invalid_argument for rounds that it cannot learn from. Optional.
+  // Throws std::invalid_argument for rounds that the algorithm cannot learn from. Optional.
   void (*check_round)(const RuleSetting&, const RoundShape&) = nullptr;
-  // Divides what counts the steps or episodes of all workers, for one of several independent learners. Optional.
+  // Scales the settings that count all workers' steps or episodes down to one independent learner's share. Optional.
   void (*divide)(RuleSetting&, int workers) = nullptr;
-  // Makes the network the kind that the algorithm has. Throws std::invalid_argument where it cannot be. Optional.
+  // Adapts the network to the algorithm's architecture. Throws std::invalid_argument if that is impossible. Optional.
   void (*fit_network)(const RuleSetting&, NetworkSpec&) = nullptr;
-  bool normalises = false;  // its learner keeps the normalisation statistics itself
+  bool normalises = false;  // the learner keeps the normalisation statistics itself
   CollectionNeeds needs = {};
   ExplorationSetting exploration = {};
   Capabilities capabilities = {};
@@ -77,7 +79,7 @@ std::unique_ptr<Learner> construct_learner(const RuleSetting& setting, const Net
   return std::make_unique<ItsLearner>(layout, std::get<Setting>(setting), plan, std::move(storage));
 }
 
-// For Capabilities::why_not_sde, of algorithms that have gSDE.
+// The value of Capabilities::why_not_sde for an algorithm that supports gSDE.
 inline std::string_view why_not_sde(Backpropagation backpropagation) {
   return backpropagation == Backpropagation::kFlat ? "" : "it needs --backpropagation flat";
 }

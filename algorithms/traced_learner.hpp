@@ -1,4 +1,4 @@
-// Notes a learner's work in the trace. Runs without one have no such wrapper.
+// Records a learner's work in the trace of --trace. A run without a trace does not use this wrapper.
 #pragma once
 
 #include "algorithms/forwarding_learner.hpp"

@@ -16,17 +16,17 @@ namespace prl {
 
 struct ObservationBatch {
   const float* observations = nullptr;          // [rows][step_observation_size]
-  std::span<const std::uint32_t> environments;  // the number of each row's environment in the run
-  std::uint64_t step = 0;                       // with that number, it selects the random numbers
+  std::span<const std::uint32_t> environments;  // each row's environment index in the run
+  std::uint64_t step = 0;                       // with that index, the step selects the random numbers
   int step_of_segment = 0;
 
   int rows() const { return static_cast<int>(environments.size()); }
 };
 
-// One row an environment.
+// Where a policy writes its outputs, one row per environment.
 struct Decisions {
   float* actions = nullptr;
-  float* log_probs = nullptr;      // one an agent
+  float* log_probs = nullptr;      // one per agent
   float* values = nullptr;         // V(s), or max_a Q(s, a) if chosen_values are wanted
   float* chosen_values = nullptr;  // Q(s, a) of the action taken; null if not wanted
 };
@@ -36,22 +36,22 @@ class ActingPolicy {
  public:
   virtual ~ActingPolicy() = default;
 
-  // Of a recurrent policy, as PolicyKernel::use_states().
+  // Sets where a recurrent policy reads and writes its states; see PolicyKernel::use_states().
   virtual void use_states(const float* /*before*/, float* /*after*/) {}
 
-  // Actions for training, with exploration.
+  // Chooses actions for training, with exploration.
   virtual void act(const float* parameters, const ObservationBatch& batch, const Decisions& out) = 0;
 
-  // What act() would write as values, for bootstrapping.
+  // Writes only the values that act() would write, for bootstrapping.
   virtual void values(const float* parameters, const float* observations, int rows, bool action_values,
                       float* values) = 0;
 
-  // Actions for evaluation, which has random numbers of its own.
+  // Chooses actions for evaluation, which has random numbers of its own.
   virtual void evaluate(const float* parameters, const ObservationBatch& batch, EvaluationAction mode,
                         float* actions) = 0;
 };
 
-// The policy of that kind of network, for batches of up to `max_rows`.
+// Makes the policy that fits the layout's kind of network, for batches of up to `max_rows`.
 std::unique_ptr<ActingPolicy> make_policy(const NetworkLayout& layout, std::uint64_t seed, int max_rows,
                                           const ExplorationSetting& exploration = {});
 

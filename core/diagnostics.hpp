@@ -8,7 +8,7 @@ namespace prl {
 // An algorithm leaves out what it does not have. Losses are without their coefficients.
 struct Diagnostics {
   std::optional<double> policy_loss = std::nullopt;
-  std::optional<double> value_loss = std::nullopt;  // of DQN: the temporal-difference loss
+  std::optional<double> value_loss = std::nullopt;  // for DQN, the temporal-difference loss
   std::optional<double> entropy = std::nullopt;
   std::optional<double> approximate_kl = std::nullopt;
   std::optional<double> clip_fraction = std::nullopt;

@@ -30,8 +30,8 @@ inline SimulatorCommand step_command(std::int64_t elapsed, int time_limit) {
   return elapsed + 1 == time_limit ? SimulatorCommand::kLastStep : SimulatorCommand::kStep;
 }
 
-// What `elapsed` starts from in an environment's first episode, when those are staggered over `staggered_limit` steps, or 0.
-// Without a time limit it is negative, so that step_command() truncates this episode and no later one.
+// The initial step count of an environment's first episode. `staggered_limit` is the time limit that resets are
+// staggered over, or 0. Without an imposed time limit the count is negative, so step_command() truncates only this one.
 inline std::int64_t first_elapsed(int environment, int time_limit, int staggered_limit) {
   if (staggered_limit == 0) return 0;
   const int length = staggered_limit - stagger_offset(static_cast<std::uint32_t>(environment), staggered_limit);
@@ -45,12 +45,12 @@ struct SimulatorArrays {
   std::uint64_t* seeds = nullptr;  // read by kReset
   float* actions = nullptr;        // [count][action_size]; discrete ones count from 0, continuous ones are unclipped
   // Written by the simulator. Rows of idle environments stay as they are.
-  float* observations = nullptr;        // [count][observation_size]; after an episode's end, of the next episode
+  float* observations = nullptr;        // [count][observation_size]; after an episode's end, the next one's first
   float* final_observations = nullptr;  // [count][observation_size]; valid where an episode ended
   float* rewards = nullptr;
   std::uint8_t* ends = nullptr;  // core/rollouts/episode_end.hpp
   double* infos =
-      nullptr;  // [count][EnvironmentInfo::info_keys] of the last episode's last step; NaN where it had none
+      nullptr;  // [count][EnvironmentInfo::info_keys] from the last episode's last step; NaN for a missing key
 };
 
 // An environment raised an error, broke its contract or hung. what() names the cause and may have several lines.
@@ -76,9 +76,9 @@ struct InsideActing {
   const NetworkLayout* layout = nullptr;
   const ExplorationSetting* exploration = nullptr;
   std::uint64_t seed = 0;
-  int first = 0;       // the number of its first environment in the run
-  int steps = 0;       // of every rollout
-  int time_limit = 0;  // that the caller imposes, or 0
+  int first = 0;       // the run's index of the simulator's first environment
+  int steps = 0;       // steps per rollout
+  int time_limit = 0;  // the limit that the caller imposes, or 0
   const std::atomic<bool>* const* stop = nullptr;
   int staggered_limit = 0;  // see first_elapsed()
 };
@@ -98,7 +98,7 @@ class Simulator {
   // environments, with that policy's actions. Call it once, before the first step. Throws as run() does.
   virtual void act_inside(std::unique_ptr<ActingPolicy>& /*policy*/, const InsideActing& /*how*/) {}
 
-  // The state of environment i, random numbers included, for simulators that declare its size.
+  // Saves the state of environment i, random numbers included. Only simulators that declare a state size support it.
   virtual void save(int /*i*/, std::byte* /*to*/) const {
     throw std::logic_error("this simulator cannot save its state");
   }

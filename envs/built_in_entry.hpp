@@ -1,5 +1,5 @@
-// An environment type (core/environment.hpp) as the runner sees every environment. One with continuous actions also has
-// kActionBound.
+// Adapts an environment type (core/environment.hpp) to the runner's EnvironmentEntry. A type with continuous actions
+// must also have kActionBound.
 #pragma once
 
 #include <memory>
@@ -11,8 +11,8 @@
 
 namespace prl {
 
-// Policies with gSDE act in `WithSde`. Their noise is many times the action range, and the published settings rely on
-// Stable-Baselines3 clipping it.
+// Policies with gSDE act in the environment type `WithSde`. Their noise is many times the action range, and the
+// published settings rely on Stable-Baselines3 clipping it.
 template <Environment E, Environment WithSde = E>
 class BuiltInEntry final : public EnvironmentEntry {
  public:

@@ -38,8 +38,8 @@ std::vector<SettingField> fields_of(A2cSetting& s) {
 std::vector<SettingField> fields_of(VtraceSetting& s) {
   std::vector<SettingField> fields = common_fields(s.learner);
   fields.push_back(number_field("vtrace_lambda", s.targets.lambda, 0.0, 1.0, "lambda of V-trace's traces"));
-  fields.push_back(number_field("rho_bar", s.targets.rho_bar, 0.0, 1e30, "clip of V-trace's ratios of the errors"));
-  fields.push_back(number_field("c_bar", s.targets.c_bar, 0.0, 1e30, "clip of V-trace's ratios of the traces"));
+  fields.push_back(number_field("rho_bar", s.targets.rho_bar, 0.0, 1e30, "V-trace's clip on the importance ratio rho"));
+  fields.push_back(number_field("c_bar", s.targets.c_bar, 0.0, 1e30, "V-trace's clip on the trace coefficient c"));
   fields.push_back(
       truth_field("correct_off_policy", s.targets.correct, "weigh by importance ratios; false takes all of them as 1"));
   return fields;

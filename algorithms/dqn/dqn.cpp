@@ -118,7 +118,7 @@ DqnLearner::~DqnLearner() = default;
 
 void DqnLearner::ingest(const SegmentView& segment) {
   if (wants_action_values(setting_) && !segment.layout().action_values) {
-    throw std::invalid_argument("first priorities by the actors need segments with their action values");
+    throw std::invalid_argument("--first-priority actor needs rollouts that hold the actors' action values");
   }
   if (steps_taken_ == 0) refresh_target();
   joint_ = {};

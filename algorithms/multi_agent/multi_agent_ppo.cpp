@@ -10,7 +10,7 @@
 namespace prl {
 namespace {
 
-// Gives the learner inside a segment with one trajectory an agent.
+// Splits a segment of multi-agent worlds into one trajectory per agent, and passes that to the wrapped learner.
 class AgentTrajectories final : public ForwardingLearner {
  public:
   AgentTrajectories(std::unique_ptr<Learner> learner, const NetworkLayout& layout, const LearnerPlan& plan)

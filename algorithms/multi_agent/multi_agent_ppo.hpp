@@ -20,7 +20,7 @@
 
 namespace prl {
 
-// With the layout's normalisation. For an environment without agents it is PPO.
+// Makes the learner, with normalisation if the layout asks for it. For a single-agent environment it is plain PPO.
 std::unique_ptr<Learner> make_multi_agent_ppo(const NetworkLayout& layout, const PpoSetting& setting,
                                               const LearnerPlan& plan, LearnerStorage storage);
 

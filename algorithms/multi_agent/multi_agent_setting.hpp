@@ -1,4 +1,4 @@
-// What can be set of independent PPO and of PPO with a centralised critic: what can be set of PPO.
+// The settings of independent PPO (IPPO) and of PPO with a centralised critic (MAPPO). Both have PPO's hyperparameters.
 #pragma once
 
 #include <vector>

@@ -1,4 +1,4 @@
-// A differentiable network behind rows of an agent's samples (NetworkSpec::sample_size()).
+// Wraps a network so that its input rows are one agent's samples (NetworkSpec::sample_size()).
 //
 // The policy sees the agent's own observation and has its logits masked. A centralised critic sees all observations, each
 // normalised by the same statistics.
@@ -53,7 +53,7 @@ class AgentNetwork final : public DifferentiableNetwork {
   std::unique_ptr<DifferentiableNetwork> network_;
   NetworkSpec spec_;
   TypedField<float> mask_;
-  std::vector<Inputs> inputs_;  // one a part
+  std::vector<Inputs> inputs_;  // one for each part of the network
 };
 
 }  // namespace prl

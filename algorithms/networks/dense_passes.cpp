@@ -25,7 +25,7 @@ void dense_gradient(const DenseLayer& layer, const float* inputs, const float* d
 }
 
 void bias_gradient(const DenseLayer& layer, const float* d_outputs, int rows, std::span<float> gradient, bool adds) {
-  // A product with a row of ones, whose sums stay in registers.
+  // The sum over rows is computed as a product with a row of ones, whose sums stay in registers.
   constexpr float kOne = 1.0F;
   multiply({.rows = 1,
             .columns = layer.outputs,
@@ -96,7 +96,7 @@ void Delta::pass_back(const DenseLayer& layer, const float* parameters, int rows
   const float* weights = parameters + layer.weight_offset;
   float* transposed = transposed_.data();
   float* below = below_.data();
-  // dx = dy W^T, or (W dy^T)^T where the weights are more than both small matrices: whatever is less to transpose.
+  // dx = dy W^T is computed as (W dy^T)^T if the layer has more outputs than rows, so that less has to be transposed.
   if (layer.outputs <= rows) {
     transpose(weights, layer.inputs, layer.outputs, transposed);
     pass_back_product(rows, layer.outputs, layer.inputs, values_.data(), transposed, x, below);

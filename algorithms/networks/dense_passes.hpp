@@ -8,12 +8,12 @@
 
 namespace prl {
 
-// Writes dW and db to their places in `gradient`. With `adds` it goes on from the sums of earlier rows.
+// Writes dW and db to their places in `gradient`. With `adds` it adds them to the sums of earlier rows.
 void dense_gradient(const DenseLayer& layer, const float* inputs, const float* d_outputs, int rows,
                     std::span<float> gradient, bool adds = false);
 void bias_gradient(const DenseLayer& layer, const float* d_outputs, int rows, std::span<float> gradient, bool adds);
 
-// The same for a layer with few outputs. `scratch` has room for its weights, and holds those sums.
+// dense_gradient() for a layer with few outputs. `scratch` has the size of W and keeps the sums of dW between calls.
 void head_gradient(const DenseLayer& head, const float* inputs, const float* d_outputs, int rows, float* scratch,
                    std::span<float> gradient, bool adds = false);
 
@@ -38,9 +38,9 @@ class Delta {
       : values_(area(max_rows, width)), below_(values_.size()), transposed_(values_.size()) {}
 
   float* data() { return values_.data(); }
-  // dy becomes dx.
+  // Replaces dy by dx.
   void pass_back(const DenseLayer& layer, const float* parameters, int rows);
-  // dy becomes dx * act'(x).
+  // Replaces dy by dx * act'(x).
   void pass_back(const DenseLayer& layer, const float* parameters, int rows, Activated x);
 
  private:

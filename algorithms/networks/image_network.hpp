@@ -1,9 +1,10 @@
-// A network with images, with the backward pass of core/policies/image_encoder.hpp written out.
+// A CNN followed by dense layers, with a hand-written backward pass for core/policies/image_encoder.hpp.
 //
 //   dW = patches^T dy,   db = sum over positions of dy,   dx = the rows of dy W^T, each added to where its patch came from
 //
 // Source: Chellapilla, Puri, Simard, "High performance convolutional neural networks for document processing" (2006).
-// Patches are unrolled again and not kept. Policy and value share the encoders, so the network is one part.
+// The backward pass unrolls the patches again instead of storing them. Policy and value share the encoders, so the
+// network is one part.
 #pragma once
 
 #include <vector>
@@ -15,7 +16,7 @@ namespace prl {
 
 class ImageNetwork final : public DifferentiableNetwork {
  public:
-  // Buffers for up to `max_rows` rows; nothing is allocated later.
+  // Allocates buffers for up to `max_rows` rows; nothing is allocated later.
   ImageNetwork(const NetworkLayout& layout, int max_rows);
 
   int parts() const override { return 1; }
@@ -27,7 +28,7 @@ class ImageNetwork final : public DifferentiableNetwork {
                      std::span<float> gradient) override;
 
  private:
-  // The derivatives of so many images stay in the cache, and their patches fill the product's tiles.
+  // The derivatives of this many images stay in the cache, and their patches fill the product's tiles.
   static constexpr int kImagesAtOnce = 6;
 
   struct Filters {
@@ -35,7 +36,7 @@ class ImageNetwork final : public DifferentiableNetwork {
     AlignedBuffer<float> gradient;    // [depth][outputs]
   };
 
-  // Takes the derivative by the layer's activations in delta_, and leaves that by its input there.
+  // Backpropagates through layer l: delta_ goes from the derivative by its activations to the derivative by its input.
   void pass_back(std::size_t l, int first_image, int images, std::span<float> gradient);
 
   ImageEncoder encoder_;

@@ -22,10 +22,10 @@ class LstmPasses {
   // `state_offset`: where this layer's h and c begin in a state. Nothing is allocated after construction.
   LstmPasses(const LstmLayer& layer, int state_offset, int max_rows);
 
-  // `inputs` and the result, h, are [rows][width] in the order of the sequences.
+  // Returns the hidden states h. They and `inputs` are [rows][width], in the order of the sequences.
   const float* forward(const float* parameters, const float* inputs, const Sequences& sequences);
   const float* outputs() const { return outputs_.data(); }
-  // This layer's part of the state after that row.
+  // Writes this layer's h and c after `row` to their place in `state`.
   void copy_state_after(int row, float* state) const;
 
   // `delta` is the derivative by the outputs, and becomes that by the inputs. Writes the layer's part of `gradient`.
@@ -43,9 +43,9 @@ class LstmPasses {
   LstmLayer layer_;
   int state_offset_;
   std::vector<int> step_begins_;  // the first packed row of each step, and the end of the last
-  std::vector<int> packed_;       // of each row
-  std::vector<int> before_;       // of each packed row, the one whose state it starts from, or kNone
-  // Packed:
+  std::vector<int> packed_;       // the packed index of each row
+  std::vector<int> before_;       // the packed row whose state each packed row starts from, or kNone
+  // These buffers are in packed order.
   AlignedBuffer<float> inputs_, gates_, h_before_, c_before_, h_, c_, d_h_, d_c_;
   AlignedBuffer<float> outputs_;
   AlignedBuffer<float> scratch_;

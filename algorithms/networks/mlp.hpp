@@ -4,8 +4,8 @@
 //   backward  dense_passes.hpp
 //   tangent   dh_l = act'(h_l) (dh_{l-1} W_l + h_{l-1} dW_l + db_l)
 //
-// The tangent is forward-mode differentiation: Pearlmutter, "Fast exact multiplication by the Hessian" (1994). Forward bits
-// are those of PolicyKernel. Nothing is allocated after construction.
+// The tangent is forward-mode differentiation: Pearlmutter, "Fast exact multiplication by the Hessian" (1994). The
+// forward pass is bitwise identical to PolicyKernel's. Nothing is allocated after construction.
 #pragma once
 
 #include <span>
@@ -26,9 +26,9 @@ class Mlp {
   // Writes this network's part of `gradient`, unless that is empty. `d_features` is a further derivative by h_L, or null.
   void backward(const float* parameters, const float* d_outputs, std::span<float> gradient,
                 const float* d_features = nullptr);
-  // Leaves only these rows, in ascending order, for a backward pass that writes no gradient.
+  // Keeps only these rows, given in ascending order, for a backward pass that writes no gradient.
   void keep_rows(std::span<const int> rows);
-  // After backward(): the derivative by the last `count` inputs, [rows][count].
+  // Writes the derivative by the last `count` inputs, [rows][count]. Call it after backward().
   void last_inputs_gradient(const float* parameters, int count, float* d_inputs);
 
   // Writes the change of y along `direction`, a vector like the parameters.
@@ -45,7 +45,7 @@ class Mlp {
   AlignedBuffer<float> outputs_;
   Delta delta_;
   AlignedBuffer<float> spare_;         // [rows][widest layer or head]
-  AlignedBuffer<float> head_weights_;  // [outputs][inputs], of the last forward pass
+  AlignedBuffer<float> head_weights_;  // [outputs][inputs], as the last forward pass used them
   AlignedBuffer<float> head_scratch_;
   AlignedBuffer<float> zeros_;  // biases for products that have none
 };

@@ -12,7 +12,7 @@ std::vector<SettingField> fields_of(NetworkSpec& network) {
   return {widths_field("hidden", network.hidden, "widths of the hidden layers, like 256,256"),
           widths_field("policy_hidden", network.policy_hidden, "further layers that only the policy has, or none"),
           widths_field("value_hidden", network.value_hidden, "further layers that only the value has, or none"),
-          choice_field("activation", network.activation, kActivations, "of hidden layers"),
+          choice_field("activation", network.activation, kActivations, "activation function of the hidden layers"),
           choice_field("trunk", network.shared_trunk, kTrunks, "whether policy and value share their hidden layers"),
           number_field("initial_log_std", network.initial_log_std, -20.0, 20.0,
                        "log standard deviation of a Gaussian policy at the start"),

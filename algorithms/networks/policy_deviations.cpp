@@ -35,7 +35,7 @@ void PolicyDeviations::backward(std::span<float> gradient, float* d_features) {
     return;
   }
   for (std::size_t i = 0; i < area(rows_, actions_); ++i) derivatives_[i] /= deviations_.variances()[i];
-  // Transposed, because there are more features than actions to fill the lanes with.
+  // The product is transposed, because there are more features than actions to fill the SIMD lanes with.
   multiply({.rows = actions_,
             .columns = features_,
             .depth = rows_,

@@ -1,6 +1,6 @@
 // A Gaussian policy's log standard deviations s as a differentiable function of the parameters.
 //
-// They are parameters themselves, or with gSDE (core/policies/state_dependent_noise.hpp), for v = exp(2 s):
+// Without gSDE, s is a parameter itself. With gSDE (core/policies/state_dependent_noise.hpp) and v = exp(2 s):
 //
 //   d s_j / d log sigma_lj = f_l^2 sigma_lj^2 / v_j,     d s_j / d f_l = f_l sigma_lj^2 / v_j
 //
@@ -17,11 +17,11 @@ class PolicyDeviations {
  public:
   PolicyDeviations(const NetworkLayout& layout, int max_rows);
 
-  // Returns s. `features` are read with gSDE alone, and must then stay valid for the calls below.
+  // Returns s. Only gSDE reads `features`, which must then stay valid for the calls below.
   const float* forward(const float* parameters, const float* features, int rows);
-  // Zeros, to which a loss adds its derivatives by s.
+  // Returns a buffer of zeros, to which a loss adds its derivatives by s.
   float* cleared_derivatives();
-  // Writes their part of `gradient`. On-policy algorithms treat the features as constants and give no `d_features`.
+  // Writes the deviations' part of `gradient`. On-policy algorithms hold the features constant and omit `d_features`.
   void backward(std::span<float> gradient, float* d_features = nullptr);
   // The change of s along `direction`, a vector like the parameters, at constant features.
   const float* tangent(const float* direction);
@@ -36,7 +36,7 @@ class PolicyDeviations {
   StateDependentDeviations deviations_;
   AlignedBuffer<float> derivatives_;
   AlignedBuffer<float> tangents_;
-  AlignedBuffer<float> scratch_;  // like the parameters that it has
+  AlignedBuffer<float> scratch_;  // one float for each gSDE parameter
 };
 
 }  // namespace prl

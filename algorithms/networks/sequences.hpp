@@ -12,7 +12,7 @@ namespace prl {
 // Nothing is allocated after construction.
 class Sequences {
  public:
-  // With room for `most` sequences of `steps` steps, and for none if the network is not recurrent.
+  // Reserves room for `most` sequences of `steps` steps if the network is recurrent.
   Sequences(const NetworkSpec& spec, int most, int steps) : state_size_(spec.state_size()) {
     if (!spec.recurrent) return;
     begins_.reserve(area(most + 1, 1));
@@ -25,7 +25,7 @@ class Sequences {
     ends_.clear();
     states_.clear();
   }
-  // The next rows are its first `steps` steps.
+  // Appends the trajectory's first `steps` steps as a new sequence.
   void add(const TrajectoryView& trajectory, int steps) { add(trajectory.first_state, trajectory.ends, steps); }
   void add(const Sequences& other, int sequence) {
     add(other.first_state(sequence), other.ends_.data() + other.begin(sequence), other.length(sequence));
@@ -37,10 +37,10 @@ class Sequences {
   }
 
   int count() const { return static_cast<int>(begins_.size()) - 1; }
-  // Its first row.
+  // The index of the sequence's first row.
   int begin(int sequence) const { return begins_[area(sequence, 1)]; }
   int length(int sequence) const { return begin(sequence + 1) - begin(sequence); }
-  // What the actor had before that row, [state_size].
+  // The actor's recurrent state before the sequence's first row, [state_size].
   const float* first_state(int sequence) const { return states_.data() + area(sequence, state_size_); }
   // Whether an episode ends with that row, so that the next one starts from a state of zeros.
   bool ends_episode(int row) const { return ends_[area(row, 1)] != 0; }

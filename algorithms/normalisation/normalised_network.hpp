@@ -1,5 +1,5 @@
-// A differentiable network behind an input layer that normalises observations (core/policies/observation_normaliser.hpp). The
-// statistics have no gradient. Where observations end with a mask, it takes that off them and masks the heads.
+// Wraps a network with an input layer that normalises observations (core/policies/observation_normaliser.hpp). The
+// statistics have no gradient. If observations end with an action mask, the wrapper strips it and masks the logits.
 #pragma once
 
 #include <memory>
@@ -41,7 +41,7 @@ class NormalisedNetwork final : public DifferentiableNetwork {
  private:
   std::unique_ptr<DifferentiableNetwork> network_;
   TypedField<float> mask_;
-  std::vector<ObservationNormaliser> inputs_;  // one a part, since parts run at the same time
+  std::vector<ObservationNormaliser> inputs_;  // one for each part, since parts run concurrently
 };
 
 }  // namespace prl

@@ -25,7 +25,7 @@ class NormalisingLearner final : public ForwardingLearner {
         raw_rewards_(layout.spec.normalise_rewards ? area(plan.environments, plan.steps) : 0) {}
 
   std::span<double> measure(const SegmentView& segment) override {
-    // The parameters are what learners synchronise, and what checkpoints and policies restore.
+    // The statistics are read from the parameters, which learners synchronise and checkpoints and policies restore.
     if (!ahead_of_parameters_) {
       std::copy_n(parameters().data() + buffers_.offset, buffers_.size(), moments_.values().data());
     }
@@ -54,7 +54,7 @@ class NormalisingLearner final : public ForwardingLearner {
     inner().lose_steps(first, count);
   }
 
-  // Buffers are written by whoever steps their range, when nobody reads the parameters.
+  // The statistics are written by whoever updates their range of the parameters, since nobody reads them then.
   void apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) override {
     const std::size_t border = std::clamp(buffers_.offset, range.begin, range.end);
     if (range.begin < border) inner().apply_gradient({range.begin, border}, gradient, gradient_square_sum);
@@ -102,7 +102,7 @@ class NormalisingLearner final : public ForwardingLearner {
  private:
   bool is_last_update() const { return updates_ + 1 == updates_due(); }
 
-  // A parameter server's learner sees gradients and no segments.
+  // A parameter server's learner sees no segments, so it takes the statistics that workers attach to gradients.
   void take_attached(ParameterRange range, std::span<const float> gradient) {
     for (std::size_t i = range.begin; i < range.end; ++i) {
       if (gradient[i] != 0.0F) parameters()[i] = gradient[i];
@@ -114,7 +114,7 @@ class NormalisingLearner final : public ForwardingLearner {
   const SharedParameters* shared_;
   RunningMoments moments_;
   std::vector<float> raw_rewards_;  // empty if rewards are not normalised
-  long updates_ = 0;                // since the last segment
+  long updates_ = 0;                // updates since the last segment
   bool measured_ = false;
   bool attached_ = false;
   // Whether moments_ has samples that the parameters lack. It stays set over rounds without an update.

@@ -3,9 +3,9 @@
 //   r' = clip(r / sqrt(Var[G] + 1e-8), -10, 10)
 //
 // Source: Huang et al., "The 37 implementation details of proximal policy optimization" (2022), on continuous control.
-// Deviation: statistics change once a round, not once a step, so rollout workers need not talk to each other. Rewards are
-// scaled with statistics that include their own round. Those of observations reach the parameters with the round's last
-// update, so a batch is learned from with the statistics that it was collected with.
+// Deviation: statistics change once a round, not once a step, so rollout workers need not talk to each other. Rewards
+// are scaled with statistics that include their own round. Observation statistics reach the parameters with the round's
+// last update, so the learner normalises a batch with the statistics that it was collected with.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,8 @@
 
 namespace prl {
 
-// `learner` was made with `layout`, which has buffers, with `plan`, and with `shared` as LearnerStorage::shared.
+// Wraps `learner`, which must have been made with the same `layout` and `plan`, and with `shared` as
+// LearnerStorage::shared. The layout must have buffers for the statistics.
 std::unique_ptr<Learner> with_normalisation(std::unique_ptr<Learner> learner, const NetworkLayout& layout,
                                             const LearnerPlan& plan, float gamma, const SharedParameters* shared);
 

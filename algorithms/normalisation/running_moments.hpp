@@ -21,18 +21,18 @@ namespace prl {
 
 class RunningMoments {
  public:
-  // For segments of environments numbered below `environments`.
+  // `environments` is one more than the highest environment index that a segment may hold.
   RunningMoments(const NetworkLayout& layout, float gamma, int environments);
 
   // Count, means and variances, in the order of BufferLayout.
   std::span<float> values() { return values_; }
-  // G of every environment.
+  // The running discounted return G of every environment.
   std::span<double> discounted_returns() { return discounted_returns_; }
   float return_variance() const { return values_.back(); }
 
-  // The sums of a segment that is divided into `shards`. Sums of other learners' shards may be added in place.
+  // Returns the sums of a segment that is divided into `shards`. Sums of other learners' shards may be added in place.
   std::span<double> measure(const SegmentView& segment, int shards);
-  // Folds those sums into values().
+  // Folds the sums of the last measure() into values().
   void merge();
 
  private:

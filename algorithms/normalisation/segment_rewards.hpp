@@ -1,11 +1,11 @@
-// For learners that change a segment's rewards while they learn from it.
+// A loop over a segment's rewards, for learners that change them while they learn.
 #pragma once
 
 #include "core/rollouts/segment.hpp"
 
 namespace prl {
 
-// Calls visit(reward, raw) for every step that was taken, with a place of its own in `raw`.
+// Calls visit(reward, raw) for every step that was taken. Each step gets its own element of `raw`.
 template <typename Visit>
 void for_each_reward(const SegmentView& segment, float* raw, const Visit& visit) {
   for (int i = 0; i < segment.count(); ++i) {

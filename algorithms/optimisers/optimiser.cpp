@@ -16,9 +16,9 @@ std::variant<RmsProp, Adam> make_rule(std::size_t parameter_count, const Optimis
 }  // namespace
 
 std::vector<SettingField> fields_of(OptimiserSetting& s) {
-  return {choice_field("optimiser", s.kind, {"rmsprop", "adam"}, "what turns gradients into steps"),
+  return {choice_field("optimiser", s.kind, {"rmsprop", "adam"}, "optimiser that applies the gradients"),
           number_field("learning_rate", s.learning_rate, 0.0, 10.0, "learning rate"),
-          truth_field("anneal_learning_rate", s.anneal_learning_rate, "decrease it linearly to 0 over the run"),
+          truth_field("anneal_learning_rate", s.anneal_learning_rate, "decay the learning rate linearly to 0"),
           number_field("max_gradient_norm", s.max_gradient_norm, 0.0, 1e30,
                        "clip gradients to this global norm; 0 for no clipping"),
           number_field("rmsprop_decay", s.rmsprop.decay, 0.0, 1.0, "decay of RMSProp's mean square"),

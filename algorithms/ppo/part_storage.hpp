@@ -1,5 +1,5 @@
-// Parameters, gradients and Adam's moments for the second of a learner's two parts, while a core of its own learns it
-// (Learner::separate_parts()).
+// A separate copy of the parameters, gradients and Adam moments of the value network (part 1), used while another core
+// trains it (Learner::separate_parts()). The copy keeps the two cores from writing to the same cache lines.
 //
 // The policy's and the value function's layers alternate in the flat buffers. Padding between them would change the
 // format of saved policies, and would have to be wider than a core prefetches.
@@ -19,7 +19,7 @@ namespace prl {
 
 class PartStorage {
  public:
-  // `joint` and `adam` are the learner's in all calls. Only the first call allocates.
+  // `joint` and `adam` must be the learner's own in every call. Only the first call allocates.
   void separate(const Learner& learner, const LearnerStorage& joint, Adam& adam, const AdamSetting& setting) {
     if (joint.shared != nullptr) return;
     if (!adam_) {
@@ -29,7 +29,7 @@ class PartStorage {
     copy_part(adam.first_moment(), adam_->first_moment());
     copy_part(adam.second_moment(), adam_->second_moment());
     follow(adam);
-    // All are copied, since both parts read the normalisation statistics.
+    // All parameters are copied, since both parts read the normalisation statistics.
     std::ranges::copy(joint.parameters, second_.parameters.begin());
     separate_ = true;
   }
@@ -71,7 +71,7 @@ class PartStorage {
 
   std::vector<AlignedBuffer<float>> buffers_;
   LearnerStorage second_;
-  std::vector<ParameterRange> ranges_;  // of the second part
+  std::vector<ParameterRange> ranges_;  // the parameters of the second part
   bool separate_ = false;
   std::optional<Adam> adam_;
 };

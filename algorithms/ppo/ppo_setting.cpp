@@ -15,7 +15,7 @@ constexpr long kMostSamplesOfRound = 1'000'000'000;
 
 std::vector<SettingField> fields_of(PpoSetting& s) {
   return {number_field("learning_rate", s.learning_rate, 0.0, 10.0, "learning rate"),
-          truth_field("anneal_learning_rate", s.anneal_learning_rate, "decrease it linearly to 0 over the run"),
+          truth_field("anneal_learning_rate", s.anneal_learning_rate, "decay the learning rate linearly to 0"),
           number_field("gamma", s.gamma, 0.0, 1.0, "discount"),
           number_field("gae_lambda", s.gae_lambda, 0.0, 1.0, "lambda of generalised advantage estimation"),
           number_field("clip", s.loss.clip, 0.0, 10.0, "PPO's clip range"),
@@ -28,7 +28,7 @@ std::vector<SettingField> fields_of(PpoSetting& s) {
           number_field("max_gradient_norm", s.max_gradient_norm, 0.0, 1e30,
                        "clip gradients to this global norm; 0 for no clipping"),
           number_field("adam_epsilon", s.adam.epsilon, 1e-12, 1.0, "Adam's epsilon"),
-          truth_field("normalise_advantages", s.normalise_advantages, "to mean 0 and deviation 1 in each minibatch"),
+          truth_field("normalise_advantages", s.normalise_advantages, "standardise the advantages in each minibatch"),
           backpropagation_field(s.backpropagation)};
 }
 
@@ -36,7 +36,7 @@ void check_round(const PpoSetting& setting, int steps_per_round, int shards) {
   if (static_cast<long>(steps_per_round) * setting.epochs > kMostSamplesOfRound) {
     throw std::invalid_argument(std::to_string(setting.epochs) + " epochs over " + std::to_string(steps_per_round) +
                                 " steps a round are more than " + std::to_string(kMostSamplesOfRound) +
-                                " samples a round: give fewer");
+                                " samples a round: give fewer epochs or steps");
   }
   MinibatchPlan{steps_per_round, setting.minibatch, setting.epochs, shards};
 }

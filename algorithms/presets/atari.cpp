@@ -24,7 +24,7 @@ std::vector<RulePreset> presets_for(const PpoSetting& /*defaults*/) {
   return {preset_of("for images: 8 environments of 128 steps, 4 epochs, clip 0.1", setting, 8, 128)};
 }
 
-// RL Baselines3 Zoo, hyperparams/a2c.yml. Deviation: RMSProp's mean square starts at 0, and there at 1.
+// RL Baselines3 Zoo, hyperparams/a2c.yml. Deviation: RMSProp's mean square starts at 0, not at 1.
 std::vector<RulePreset> presets_for(const A2cSetting& /*defaults*/) {
   A2cSetting setting;
   setting.learner.loss.entropy_coefficient = 0.01F;
@@ -32,8 +32,8 @@ std::vector<RulePreset> presets_for(const A2cSetting& /*defaults*/) {
   return {preset_of("for images: 16 environments of 5 steps, RMSProp", setting, 16, 5)};
 }
 
-// The unroll length, learning rate and entropy bonus of Espeholt et al., "IMPALA" (ICML 2018), appendix G. Its epsilon and
-// gradient norm are for a loss that is summed over the batch, so these are A2C's.
+// The unroll length, learning rate and entropy bonus of Espeholt et al., "IMPALA" (ICML 2018), appendix G. The paper's
+// epsilon and gradient norm are for a loss that is summed over the batch, so A2C's are used instead.
 std::vector<RulePreset> presets_for(const VtraceSetting& /*defaults*/) {
   VtraceSetting setting;
   setting.learner.optimiser.learning_rate = 6e-4F;

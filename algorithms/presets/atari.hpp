@@ -7,7 +7,7 @@
 
 namespace prl {
 
-// Of the algorithm that `defaults` belongs to; none if it does not learn from images.
+// The Atari presets of the algorithm that `defaults` belongs to; none if it cannot learn from images.
 std::vector<RulePreset> atari_presets(const RuleSetting& defaults);
 
 }  // namespace prl

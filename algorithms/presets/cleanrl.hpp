@@ -11,7 +11,7 @@
 
 namespace prl {
 
-// Empty for algorithms that CleanRL does not have.
+// The algorithm's CleanRL preset, or nothing if the algorithm is neither PPO nor DQN.
 std::optional<RulePreset> cleanrl_preset(const RuleSetting& algorithm, ActionKind actions);
 
 }  // namespace prl

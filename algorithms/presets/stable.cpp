@@ -13,7 +13,7 @@ void stabilise(ActorCriticSetting& setting, RulePreset& preset) {
   setting.loss.entropy_coefficient = 0.0F;
 }
 
-// Long returns rest less on the network's own estimates.
+// Long n-step returns depend less on the network's own value estimates.
 void stabilise(DqnSetting& setting, RulePreset& preset) {
   const bool prioritised = setting.replay == ReplayKind::kPrioritised;
   preset.description = prioritised ? "stays solved on CartPole-v1: apex with 64x64 tanh and 30-step returns"

@@ -12,7 +12,7 @@
 
 namespace prl {
 
-// Derived from `tuned` and `apex` among an algorithm's `presets`. Empty where it has neither.
+// Derives the stable presets from `tuned` and `apex` among an algorithm's `presets`; none if it has neither.
 std::vector<RulePreset> stable_presets(std::span<const RulePreset> presets, std::string_view environment);
 
 }  // namespace prl

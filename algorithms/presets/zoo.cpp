@@ -5,7 +5,7 @@
 namespace prl {
 namespace {
 
-// Defaults are Stable-Baselines3's. `steps` are those of one environment in a round, its n_steps or train_freq.
+// A row of the zoo's table. Defaults are Stable-Baselines3's. `steps` is its n_steps or train_freq: per environment.
 struct PpoEntry {
   std::string_view name = {};
   bool normalise = false;
@@ -21,11 +21,11 @@ struct PpoEntry {
   float value = 0.5F;
   float norm = 0.5F;
   float log_std = 0.0F;
-  bool anneal = false;  // learning rate and clip range
+  bool anneal = false;  // anneals both the learning rate and the clip range
   bool wide = false;    // 256x256 ReLU
   bool gsde = false;
   int gsde_interval = 0;
-  bool uniform = false;  // initialisation
+  bool uniform = false;  // uniform instead of orthogonal initialisation
 };
 
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): in the order of the table below
@@ -42,14 +42,14 @@ struct A2cEntry {
   float log_std = 0.0F;
   bool anneal = false;
   bool gsde = false;
-  bool uniform = false;  // initialisation
+  bool uniform = false;  // uniform instead of orthogonal initialisation
   int gsde_interval = 0;
 };
 
 struct DqnEntry {
   std::string_view name = {};
   int steps = 4;
-  int updates = 1;  // of a round
+  int updates = 1;  // gradient steps per round
   int width = 64;
   int batch = 32;
   int capacity = 1'000'000;
@@ -156,7 +156,7 @@ void apply(const A2cEntry& entry, RulePreset& preset) {
   A2cSetting& setting = preset.setting.emplace<A2cSetting>();
   setting.learner.optimiser.learning_rate = entry.rate;
   setting.learner.optimiser.anneal_learning_rate = entry.anneal;
-  // PyTorch adds its 1e-5 to the root, and ours stands inside it.
+  // PyTorch adds its epsilon of 1e-5 to the square root, and ours is inside the root.
   setting.learner.optimiser.rmsprop.epsilon = 1e-10F;
   setting.learner.gamma = entry.gamma;
   setting.learner.loss = {.value_coefficient = entry.value, .entropy_coefficient = entry.entropy};

@@ -29,7 +29,7 @@ RulePreset zoo_preset_from(std::span<const Entry> entries, std::string_view envi
   return preset;
 }
 
-// Of PPO, A2C and DQN; otherwise empty.
+// The zoo preset of PPO, A2C or DQN, and nothing for other algorithms.
 std::optional<RulePreset> zoo_preset(const RuleSetting& algorithm, std::string_view environment);
 
 }  // namespace prl

@@ -17,7 +17,7 @@ RulePreset document_preset() {
 RulePreset baseline_preset() {
   RulePreset preset;
   preset.name = "baseline";
-  preset.description = "rewards to go less a learned value: two separate 64x64 networks, 16 episodes";
+  preset.description = "reward-to-go with a learned baseline: two separate 64x64 networks, 16 episodes";
   preset.network.hidden = {64, 64};
   preset.network.shared_trunk = false;
   ReinforceSetting setting;

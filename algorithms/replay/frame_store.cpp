@@ -18,7 +18,7 @@ std::size_t recent_planes(const ImageShape& image, int capacity) {
   return std::min(kMostRecent, 2 * area(capacity, image.channels()));
 }
 
-// With the recent planes and one transition's on top, storing a transition never overwrites a plane of its own.
+// The ring has extra room for the recent planes and one transition's, so a transition never overwrites its own planes.
 std::size_t ring_planes(const ImageShape& image, int capacity) {
   const std::size_t fresh = area(capacity, image.channels() / image.stack);
   return fresh + fresh / 16 + recent_planes(image, capacity) + area(2, image.channels());

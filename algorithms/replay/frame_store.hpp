@@ -23,14 +23,14 @@ namespace prl {
 
 class FrameStore {
  public:
-  // The system gives the ring its memory as it fills. Throws std::bad_alloc.
+  // The ring takes physical memory only as it fills. Throws std::bad_alloc.
   FrameStore(const ImageShape& image, int capacity);
 
   static double bytes_for(const ImageShape& image, int capacity);
 
   // Stores both observations for `slot`. Returns how many of the newest transitions are whole, this one included.
   std::uint64_t add(int slot, const Transition& transition);
-  // A next observation that was null is zeros.
+  // Copies both observations of `slot` out. A next observation that was null is filled with zeros.
   void gather(int slot, float* observation, float* next_observation) const;
 
   std::uint64_t planes_written() const { return counts_.planes; }
@@ -46,7 +46,7 @@ class FrameStore {
     void operator()(std::uint8_t* memory) const { std::free(memory); }
   };
 
-  // Its place in the ring.
+  // Stores the plane unless a recent one is equal, and returns its index in the ring.
   std::uint32_t find_or_store(const std::uint8_t* plane);
   std::uint8_t* plane_at(std::size_t place) const { return ring_.get() + place * plane_bytes_; }
 
@@ -56,9 +56,10 @@ class FrameStore {
   std::size_t recent_;  // how many of the newest planes may be shared
   std::size_t ring_planes_;
   std::unique_ptr<std::uint8_t, Free> ring_;
-  std::vector<std::uint64_t> last_users_;  // of each place, the last transition that has its plane, counted from 1
-  std::vector<std::uint64_t> by_hash_;     // the last plane with that hash, counted from 1
-  std::vector<std::uint32_t> places_;      // [capacity][2][channels]
+  // For each index of the ring, the last transition that uses its plane, counted from 1.
+  std::vector<std::uint64_t> last_users_;
+  std::vector<std::uint64_t> by_hash_;  // the last plane with that hash, counted from 1
+  std::vector<std::uint32_t> places_;   // [capacity][2][channels]
   Counts counts_;
 };
 

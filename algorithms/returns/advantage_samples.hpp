@@ -6,7 +6,7 @@
 
 namespace prl {
 
-// Samples as columns: what a minibatch gathers rows from, and what it gathers them into.
+// Samples stored as one array per field. A minibatch is gathered from one of these into another.
 struct SampleColumns {
   SampleColumns(const NetworkSpec& spec, int samples)
       : observations(static_cast<std::size_t>(samples) * static_cast<std::size_t>(spec.sample_size())),
@@ -28,14 +28,14 @@ class AdvantageSampler {
  public:
   AdvantageSampler(NetworkSpec spec, int steps, float gamma, float lambda);
 
-  // Writes those of the round's samples [begin, end), in environment order, that were taken. Returns how many.
+  // Writes the round's samples [begin, end) in environment order, skipping absent steps. Returns how many it wrote.
   int take(const SegmentView& segment, int begin, int end, SampleColumns& samples);
 
  private:
   NetworkSpec spec_;
   float gamma_;
   float lambda_;
-  AlignedBuffer<float> advantages_;  // of one trajectory
+  AlignedBuffer<float> advantages_;  // scratch for one trajectory
   AlignedBuffer<float> returns_;
 };
 

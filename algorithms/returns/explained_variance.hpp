@@ -21,7 +21,7 @@ class ExplainedVariance {
     for (int row = 0; row < rows; ++row) add(returns[row], values[row]);
   }
 
-  // Empty if the returns are all the same, within rounding.
+  // The explained variance, or nothing if the returns are all the same within rounding.
   std::optional<double> value() const {
     if (count_ == 0.0 || returns_.spread(count_) <= 1e-12 * returns_.squares) return std::nullopt;
     return 1.0 - errors_.spread(count_) / returns_.spread(count_);

@@ -45,7 +45,7 @@ void fit_network(const RuleSetting& /*setting*/, NetworkSpec& network) {
 std::vector<SettingField> fields_of(SacSetting& setting) {
   SacSetting& s = setting;
   return {number_field("learning_rate", s.learning_rate, 0.0, 10.0, "learning rate"),
-          truth_field("anneal_learning_rate", s.anneal_learning_rate, "decrease it linearly to 0 over the run"),
+          truth_field("anneal_learning_rate", s.anneal_learning_rate, "decay the learning rate linearly to 0"),
           number_field("gamma", s.gamma, 0.0, 1.0, "discount"),
           number_field("tau", s.tau, 0.0, 1.0, "Polyak coefficient of the target critics"),
           count_field("batch", s.batch, "transitions per update, all shards together"),

@@ -13,7 +13,8 @@
 
 namespace prl {
 
-// Workers are the parallelism. LibTorch keeps the number for each thread, and setting it touches what threads share.
+// Turns LibTorch's intra-op threads off, since the workers already use the cores. The setting is per thread, but
+// changing it touches shared state, which the mutex guards.
 inline void use_this_thread_alone() {
   static std::mutex mutex;
   thread_local bool done = false;
@@ -26,13 +27,13 @@ class NetworkDevice {
  public:
   explicit NetworkDevice(const NetworkLayout& layout)
       : kind_(layout.spec.device), count_(static_cast<std::int64_t>(layout.parameter_count)) {
-    // Where workers are forked, another process has looked for the GPU, and this one lacks LibTorch's kernels for it.
+    // With forked workers another process has probed the GPU, so this one has not loaded LibTorch's CUDA kernels yet.
     if (kind_ == Device::kCuda) dlopen("libtorch_cuda.so", RTLD_NOW | RTLD_GLOBAL);
   }
 
   torch::Device device() const { return kind_ == Device::kCuda ? torch::kCUDA : torch::kCPU; }
 
-  // Where the device reads `parameters`. With `unchanged`, it keeps the copy that it has.
+  // Returns the device's copy of `parameters`. With `unchanged`, an existing copy is reused.
   const float* load(const float* parameters, bool unchanged = false) {
     if (kind_ == Device::kCpu) return parameters;
     if (!unchanged || !copy_.defined())

@@ -1,4 +1,4 @@
-// core/policies/image_kernel.hpp on LibTorch.
+// The ImageKernel of core/policies/image_kernel.hpp, implemented with LibTorch.
 #include <torch/torch.h>
 
 #include <utility>

@@ -35,7 +35,7 @@ auto in_one_line(const Work& work) {
         "--gpu-learner processor");
   } catch (const c10::Error& error) {
     const std::string text = error.what_without_backtrace();
-    throw std::runtime_error("LibTorch: " + text.substr(0, text.find('\n')) + "; --gpu-learner processor does without");
+    throw std::runtime_error("LibTorch: " + text.substr(0, text.find('\n')) + "; --gpu-learner processor uses the CPU");
   }
 }
 

@@ -26,7 +26,7 @@ bool find_gpu() {
   const std::string reason = dlerror();
   const bool absent = reason.rfind(std::string(kLibrary) + ": cannot open", 0) == 0;
   if (!absent)
-    std::fprintf(stderr, "LibTorch does without the GPU, as a library of its own is missing: %s\n", reason.c_str());
+    std::fprintf(stderr, "LibTorch cannot use the GPU, because one of its libraries is missing: %s\n", reason.c_str());
   return false;
 }
 

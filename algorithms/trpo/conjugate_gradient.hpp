@@ -25,11 +25,11 @@ class ConjugateGradient {
     residual_ = dot(r_, r_);
   }
 
-  // p, which F is to be multiplied with next.
+  // The search direction p, which the caller multiplies by F next.
   const float* direction() const { return p_.data(); }
   bool converged() const { return !(residual_ > 1e-10); }
 
-  // Takes F p.
+  // Does one iteration, given the product F p.
   void step(const float* product) {
     for (std::size_t i = 0; i < p_.size(); ++i)
       product_[i] = static_cast<double>(product[i]) + damping_ * static_cast<double>(p_[i]);
@@ -50,7 +50,7 @@ class ConjugateGradient {
   }
 
   std::span<const double> solution() const { return x_; }
-  // x.Ax, without a further product: Ax = b - r.
+  // Returns x.Ax for A = F + damping I. It needs no further product, since Ax = b - r.
   double curvature() const { return dot(x_, b_) - dot(x_, r_); }
 
  private:

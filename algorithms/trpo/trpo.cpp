@@ -22,11 +22,11 @@ struct TrpoLearner::Shard {
         inputs(area(plan.most_rows(), layout.spec.observation_size)),
         d_values(area(plan.most_rows(), 1)) {}
 
-  int index;  // of all shards
+  int index;  // the shard's index among all learners' shards
   int rows;
   SampleColumns samples;
   ObservationNormaliser normaliser;
-  const float* all_inputs = nullptr;  // of the samples
+  const float* all_inputs = nullptr;  // the normalised observations of all samples
   TrustRegion region;
   Mlp values;
   std::vector<int> order;
@@ -92,7 +92,7 @@ void TrpoLearner::normalise_advantages(Shard& shard) const {
 void TrpoLearner::compute_gradient(int /*update*/, int shard) {
   Shard& own = *shards_[static_cast<std::size_t>(shard)];
   const std::span<float> result = gradient(shard);
-  // Each phase writes its own part of the vector alone.
+  // A phase writes only its own part of the vector, so the rest is cleared when the phase begins.
   if (done_in_phase_ == 0) std::fill(result.begin(), result.end(), 0.0F);
   if (phase_ == Phase::kGradient) {
     normalise_advantages(own);

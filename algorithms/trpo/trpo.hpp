@@ -7,9 +7,10 @@
 // Source: Schulman et al., "Trust region policy optimization" (ICML 2015), section 6 and appendix C; the value network and
 // the damping are as in sb3-contrib.
 //
-// Every sum over the samples is one of the Learner's updates: g, each Fisher product, each trial of the line search, and
-// each minibatch of the value network. So any all-reduce serves. An all-reduce gathers nothing but the parameters, which
-// therefore carry those sums while a private copy holds theta. They are theta again after the first value update.
+// Every sum over the samples is one of the Learner's updates: g, each Fisher product, each trial of the line search,
+// and each minibatch of the value network. TRPO therefore works with any all-reduce. An all-reduce distributes only the
+// parameter vector, so that vector carries the sums while a private copy holds theta. It holds theta again after the
+// first value update.
 #pragma once
 
 #include <memory>
@@ -31,9 +32,9 @@ class TrpoLearner final : public Learner {
 
   std::span<float> parameters() override { return storage_.parameters; }
   void ingest(const SegmentView& segment) override;
-  // The sum and the square sum of the advantages.
+  // The sum of the advantages and the sum of their squares.
   std::span<double> joint_statistics() override { return statistics_; }
-  // An upper bound until the line search has ended.
+  // The count is an upper bound until the line search has ended.
   int updates_due() const override { return policy_updates_ + minibatches_.updates(); }
   void compute_gradient(int update, int shard) override;
   std::span<float> gradient(int shard) override { return storage_.gradients[static_cast<std::size_t>(shard)]; }
@@ -57,7 +58,7 @@ class TrpoLearner final : public Learner {
   NetworkLayout layout_;
   TrpoSetting setting_;
   std::uint64_t seed_;
-  int samples_;  // of all shards
+  int samples_;  // samples in a round, over all shards
   LearnerStorage storage_;
   AdvantageSampler sampler_;
   MinibatchPlan minibatches_;
@@ -66,7 +67,7 @@ class TrpoLearner final : public Learner {
   std::vector<std::unique_ptr<Shard>> shards_;
   std::array<double, 2> statistics_{};
   AlignedBuffer<float> start_;  // theta_0
-  AlignedBuffer<float> theta_;  // of the trial
+  AlignedBuffer<float> theta_;  // the line search's current candidate
   Phase phase_ = Phase::kGradient;
   int done_ = 0;  // updates of this round
   int done_in_phase_ = 0;

@@ -14,7 +14,7 @@ struct TrpoEntry {
   TrpoSetting setting = {};
   bool normalise = false;
   int environments = 2;
-  int steps = 1024;       // of one environment in a round
+  int steps = 1024;       // steps per environment in a round
   int gsde_interval = 0;  // 0: no gSDE
 };
 
@@ -72,7 +72,7 @@ std::vector<SettingField> fields_of(TrpoSetting& setting) {
   TrpoSetting& s = setting;
   return {
       number_field("learning_rate", s.learning_rate, 0.0, 10.0, "learning rate"),
-      truth_field("anneal_learning_rate", s.anneal_learning_rate, "decrease it linearly to 0 over the run"),
+      truth_field("anneal_learning_rate", s.anneal_learning_rate, "decay the learning rate linearly to 0"),
       number_field("gamma", s.gamma, 0.0, 1.0, "discount"),
       number_field("gae_lambda", s.gae_lambda, 0.0, 1.0, "lambda of generalised advantage estimation"),
       number_field("target_kl", s.target_kl, 1e-8, 100.0, "bound on the mean KL divergence of a policy step"),
@@ -82,7 +82,7 @@ std::vector<SettingField> fields_of(TrpoSetting& setting) {
       number_field("line_search_shrink", s.line_search_shrink, 0.0, 1.0, "factor from one trial's step to the next"),
       count_field("epochs", s.epochs, "passes over a round's samples"),
       count_field("minibatch", s.minibatch, "samples per gradient step, all shards together"),
-      truth_field("normalise_advantages", s.normalise_advantages, "to mean 0 and deviation 1")};
+      truth_field("normalise_advantages", s.normalise_advantages, "standardise the advantages over the round")};
 }
 
 Descriptor describe(const TrpoSetting& /*setting*/) {

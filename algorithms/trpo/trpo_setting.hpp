@@ -1,4 +1,4 @@
-// What can be set of TRPO. Defaults are sb3-contrib's.
+// TRPO's hyperparameters. Defaults are sb3-contrib's.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,7 @@
 namespace prl {
 
 struct TrpoSetting {
-  float learning_rate = 1e-3F;  // of the value network
+  float learning_rate = 1e-3F;  // only the value network has one
   float gamma = 0.99F;
   float gae_lambda = 0.95F;
   float target_kl = 0.01F;
@@ -16,7 +16,7 @@ struct TrpoSetting {
   float cg_damping = 0.1F;
   int line_search_steps = 10;
   float line_search_shrink = 0.8F;
-  int epochs = 10;  // of the value network
+  int epochs = 10;  // epochs of the value network
   int minibatch = 128;
   bool normalise_advantages = true;
   bool anneal_learning_rate = false;  // linearly to 0 over total_rounds

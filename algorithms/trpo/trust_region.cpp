@@ -92,7 +92,7 @@ void TrustRegion::fisher_product(const float* parameters, const float* v, std::s
   network_.backward(parameters, d_heads_.data(), result);
 }
 
-// In double precision: it is a small difference of large terms.
+// The KL divergence is summed in double precision, because it is a small difference of large terms.
 double TrustRegion::divergence_of(int row) const {
   const float* before = first_heads_.data() + area(row, spec_.head_size);
   const float* now = heads_ + area(row, spec_.head_size);

@@ -1,4 +1,4 @@
-// What TRPO needs of its policy around the parameters theta_0, for a shard's samples:
+// TRPO's objective, constraint and Fisher product around the parameters theta_0, on one shard's samples:
 //
 //   surrogate   L(theta) = mean A pi_theta(a | s) / pi_behaviour(a | s)
 //   divergence  D(theta) = mean KL(pi_0(s) || pi_theta(s))
@@ -18,7 +18,7 @@
 
 namespace prl {
 
-// Means are over `total_rows`, of which this has `rows`, so shards' results add up.
+// Sums over the shard's `rows` are divided by `total_rows`, so the shards' results add up to the batch's means.
 class TrustRegion {
  public:
   struct Trial {
@@ -32,7 +32,7 @@ class TrustRegion {
 
   // Makes `parameters` theta_0 and writes the policy's part of grad L. Returns the mean entropy.
   double gradient(const float* parameters, std::span<float> result);
-  // Writes the policy's part of F v. Only between gradient() and the first trial().
+  // Writes the policy's part of F v. Call it only between gradient() and the first trial().
   void fisher_product(const float* parameters, const float* v, std::span<float> result);
   Trial trial(const float* parameters);
 
@@ -41,7 +41,7 @@ class TrustRegion {
   double divergence_of(int row) const;
 
   NetworkSpec spec_;
-  std::vector<int> counts_;  // of each categorical distribution; none for a Gaussian
+  std::vector<int> counts_;  // the size of each categorical distribution; empty for a Gaussian
   const SampleColumns& samples_;
   const float* inputs_;
   TypedField<float> mask_;
@@ -52,7 +52,7 @@ class TrustRegion {
   PolicyDeviations deviations_;
   const float* heads_ = nullptr;
   const float* log_stds_ = nullptr;
-  AlignedBuffer<float> first_heads_;  // at theta_0
+  AlignedBuffer<float> first_heads_;  // the policy's outputs at theta_0
   AlignedBuffer<float> first_log_stds_;
   AlignedBuffer<float> first_ratios_;
   AlignedBuffer<float> metric_;  // 1 / sigma^2, or p

@@ -1,7 +1,7 @@
-// The launches of experiments/gpu/timed_rows.hpp:
+// Benchmarks of the GPU kernel launches that experiments/gpu/timed_rows.hpp lists:
 //
 //   gpu/ROW                on the device, timed by its events; not run where there is none
-//   gpu/ROW/kernels:host   the same kernels on the CPU, at a small size. That tries them, and is no speed of a GPU.
+//   gpu/ROW/kernels:host   the same kernels on the CPU, at a small size. This tests them and says nothing of a GPU.
 #include <exception>
 
 #include "benchmarks/micro/support/harness.hpp"

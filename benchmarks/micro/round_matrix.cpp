@@ -1,11 +1,11 @@
-// A whole round of every algorithm in every mode that `prl list` has, from the same tables. Part of training_round.
+// Times a whole round of every algorithm in every mode that `prl list` shows. These rows are part of training_round.
 //
 //   ALGORITHM/round/MODE/workers:W                  preset fast, or else the default one; replays learn from the first step
 //   ALGORITHM/round/gpu.../workers:1[/kernels:host]   with 64x64 networks; gpu_kernels is --gpu-learner kernels
 //   q-learning|sarsa/round/COLLECT_EXPERIENCE[_AGREEMENT]/workers:W   16,384 updates of FrozenLake-v1's table
 //
-// Each takes CartPole-v1 where it can, else Pendulum-v1 or simple_spread_v4. W goes up to the machine's cores. REINFORCE has
-// a learning rate of 0, because its rounds are whole episodes, which would grow as it learns.
+// A row uses CartPole-v1 if it can, else Pendulum-v1 or simple_spread_v4. W goes up to the machine's cores. REINFORCE
+// has a learning rate of 0, because its rounds are whole episodes, which would grow as it learns.
 #include <algorithm>
 
 #include "algorithms/descriptor.hpp"
@@ -56,7 +56,7 @@ void register_gpu(const std::string& stem, TrainOptions options) {
     options.base.gpu_kernels = kernels;
     register_workers(
         stem, 1, 0, kernels == GpuKernels::kHost ? "/kernels:host" : "", [options](benchmark::State& state) {
-          // Asked in a child, since the driver starts threads, after which nothing may be forked.
+          // A child process probes the GPU, since the driver starts threads, after which forking is unsafe.
           try {
             measure_in_child(
                 1,
@@ -117,7 +117,7 @@ void register_cell(const TabularCell& cell, int workers) {
     c = configure(options);
   } catch (const UsageError&) {
     if (workers <= 2) throw;
-    return;  // the table cannot be divided among so many
+    return;  // the Q-table cannot be divided among this many workers
   }
   std::string mode = name_of(cell.collect) + "_" + name_of(cell.experience);
   if (cell.agreement != TableAgreement::kNone) mode.append("_").append(name_of(cell.agreement));

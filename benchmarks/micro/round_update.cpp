@@ -17,7 +17,7 @@
 namespace prl {
 namespace {
 
-// Of one row.
+// The floating-point operations of an MLP's passes for one sample.
 struct PassFlops {
   PassFlops(const std::vector<DenseLayer>& hidden, const DenseLayer& head)
       : forward(2.0 * static_cast<double>(head.weight_count())) {

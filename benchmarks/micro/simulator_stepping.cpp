@@ -1,7 +1,7 @@
 // Steps/s of the MuJoCo, Python and Atari back ends under random actions, observations and resets included.
 //
-// Eight environments are divided among the workers, who synchronise after every `sync` steps: after each one, as a vector
-// environment does, or after a rollout. The limit for MuJoCo is a bare loop of mj_step under the same actions.
+// Eight environments are divided among the workers, which synchronise after every `sync` steps: after each one, as a
+// vector environment does, or after a rollout. The limit for MuJoCo is a bare loop of mj_step under the same actions.
 #include <benchmark/benchmark.h>
 #include <fmt/format.h>
 
@@ -26,7 +26,7 @@ constexpr int kEnvironments = 8;
 constexpr int kRolloutSteps = 256;
 // A short cycle of actions would settle into a gait, whose contacts decide what a step costs.
 constexpr int kActionSets = 1024;
-constexpr std::string_view kVector = "vector:";  // of Gymnasium's own vector environment
+constexpr std::string_view kVector = "vector:";  // the prefix that selects Gymnasium's own vector environment
 const std::atomic<bool> kNever{false};
 
 class RandomActions {

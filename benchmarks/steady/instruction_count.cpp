@@ -32,7 +32,7 @@ InstructionCounter::InstructionCounter() {
   if (read() == 0) {
     ::close(descriptor_);
     descriptor_ = -1;
-    reason_ = "the processor's counter stands still here";
+    reason_ = "the processor's counter does not advance on this machine";
   }
 }
 

@@ -122,7 +122,7 @@ int parse_iterations(std::span<char* const> words) {
 void run(int iterations) {
   std::optional<MpiSession> session;
   if (launched_by_mpi()) session.emplace();
-  if (session && session->size() != 2) throw std::invalid_argument("the loops of MPI are of two ranks: mpirun -n 2");
+  if (session && session->size() != 2) throw std::invalid_argument("the MPI loops need two ranks: use mpirun -n 2");
   const InstructionCounter counter;
   std::string why_no_instructions = counter.reason();
   nlohmann::json loops = nlohmann::json::array();

@@ -1,4 +1,4 @@
-// The default floating-point mode for as long as the object lives. In another program's process, a library that was built
+// Sets the default floating-point mode for as long as the object lives. In another program's process, a library built
 // with -ffast-math may have switched to flushing subnormal numbers, which would change our results.
 #pragma once
 

@@ -8,7 +8,7 @@
 
 namespace prl {
 
-// The register of C at `offset`, of which `count` lanes are used. Only the derivatives read `activations`.
+// Applies the epilogue to `count` lanes of C at `offset`. Only the derivatives read `activations`.
 template <Epilogue Kind>
 inline Lanes apply_epilogue(Lanes sums, const float* activations, std::ptrdiff_t offset, int count = kLaneCount) {
   const Lanes zero = Lanes::broadcast(0.0F);

@@ -17,9 +17,9 @@ namespace {
 // A row of C fills eight registers, which are just enough independent chains to keep both multiply-add units busy.
 constexpr int kRegisters = 8;
 constexpr int kColumns = kRegisters * kLaneCount;
-// Terms that are taken at once. So many rows of B fit the first-level cache.
+// The number of terms that are taken at once. This many rows of B fit the first-level cache.
 constexpr int kBlock = 64;
-constexpr int kMostNonzero = 46;  // of 64 terms; with more, the dense product is faster
+constexpr int kMostNonzero = 46;  // with more nonzero terms among 64, the dense product is faster
 
 // Bit k says whether a row's term k is not zero.
 using Terms = std::uint64_t;
@@ -39,7 +39,7 @@ Terms terms_of_half_row(const float* values) {
 
 Terms terms_of_row(const float* values) { return terms_of_half_row(values) | terms_of_half_row(values + 32) << 32U; }
 
-// Of a transposed A, whose rows lie side by side.
+// Finds the nonzero terms of each row of an A that is stored transposed.
 void terms_of_columns(const float* values, std::ptrdiff_t stride, int depth, std::array<Terms, kBlock>& terms) {
   constexpr int kHalf = 32;
   terms.fill(0);
@@ -76,7 +76,7 @@ inline void multiply_row(Terms terms, const float* a, std::ptrdiff_t a_stride, c
   }
 }
 
-// `p` is a copy, which the compiler knows that no store changes.
+// `p` is passed by value so that the compiler knows that no store changes it.
 template <Epilogue Kind>
 void multiply_by_rows(const MatrixProduct p) {
   Terms next = terms_of_row(p.a);
@@ -105,7 +105,7 @@ void multiply_by_columns(const MatrixProduct p) {
   }
 }
 
-// Judged by a few lines of 64 values, since those of one batch differ widely.
+// Judges sparsity from up to four lines of 64 values, since the lines of one batch differ widely.
 bool is_sparse(const float* values, std::ptrdiff_t stride, int lines) {
   const int sampled = std::min(lines, 4);
   int nonzero = 0;

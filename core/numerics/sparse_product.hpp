@@ -1,7 +1,7 @@
 // The product of matrix_product.hpp without the terms in which A is zero, as about half of them are behind a ReLU.
 //
-// Such a term leaves its sum as it is, so the bits are those of the dense product. The exceptions are the sign of a sum
-// that is zero, and a B that is not finite.
+// Such a term does not change its sum, so the result is bitwise identical to the dense product. The exceptions are the
+// sign of a sum that is zero, and a B that is not finite.
 #pragma once
 
 #include "core/numerics/matrix_product.hpp"

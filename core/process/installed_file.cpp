@@ -10,7 +10,7 @@ std::filesystem::path installed_file(const std::filesystem::path& name) {
     std::filesystem::path file = folder / "lib" / name;
     if (std::filesystem::exists(file)) return file;
     if (folder == folder.parent_path()) {
-      throw std::runtime_error(name.string() + " is in no folder lib beside " + program.string() +
+      throw std::runtime_error(name.string() + " was not found in a lib folder beside " + program.string() +
                                " or above it: run make build, or install the suite again");
     }
   }

@@ -5,7 +5,7 @@
 
 namespace prl {
 
-// `name` in the folder lib beside the program or beside a folder above it, which holds in a build tree and in an
+// The path of `name` in the nearest folder lib beside or above the program. That finds it in a build tree and in an
 // installation. Throws std::runtime_error if there is none.
 std::filesystem::path installed_file(const std::filesystem::path& name);
 

@@ -13,7 +13,7 @@ namespace prl {
 void* torch_symbol(const char* name) {
   const std::string path = installed_file("libprl_torch.so").string();
   void* library = dlopen(path.c_str(), RTLD_NOW | RTLD_LOCAL);
-  // The package sets this to where its Python finds torch, which need not be beside it.
+  // The Python package sets this variable to torch's library folder, which need not lie beside the package.
   if (const char* folder = std::getenv("PRL_TORCH_LIBRARIES"); library == nullptr && folder != nullptr) {
     dlopen((std::string(folder) + "/libtorch_cpu.so").c_str(), RTLD_NOW | RTLD_LOCAL);
     library = dlopen(path.c_str(), RTLD_NOW | RTLD_LOCAL);

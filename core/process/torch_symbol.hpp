@@ -4,7 +4,7 @@
 
 namespace prl {
 
-// A function of that library. Throws std::runtime_error, one line, where it cannot be loaded.
+// Looks up a function of that library. Throws std::runtime_error with a one-line message if it cannot be loaded.
 void* torch_symbol(const char* name);
 
 }  // namespace prl

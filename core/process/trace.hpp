@@ -18,15 +18,15 @@ struct TraceEvent {
   Activity activity = Activity::kCollect;
 };
 
-// Set once, before any worker starts.
+// Whether a trace is being recorded. It is set once, before any worker starts.
 inline bool tracing = false;
 
-// Later events than the first `capacity` are counted and dropped. Throws std::system_error.
+// Starts recording. Events beyond the first `capacity` are counted and dropped. Throws std::system_error.
 void start_trace(std::size_t capacity);
 double trace_seconds();
-// The calling thread has done this from `begin` until now. Time that it has already accounted for is left out.
+// Records that the calling thread did `activity` from `begin` until now, leaving out time that is already recorded.
 void trace_since(Activity activity, double begin);
-// Once the workers have ended.
+// The recorded events. Call this only after the workers have ended.
 std::span<const TraceEvent> traced_events();
 std::size_t dropped_trace_events();
 

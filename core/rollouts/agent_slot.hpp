@@ -1,4 +1,5 @@
-// One agent's fields (core/rollouts/observation_fields.hpp) as the second release offered them. The suite does not use it.
+// One agent's fields (core/rollouts/observation_fields.hpp). It remains for programs written against the second
+// release; the suite does not use it.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +11,7 @@ namespace prl {
 
 class AgentSlot {
  public:
-  // `agent` may count on into the worlds that follow `world`.
+  // An `agent` beyond the world's last one indexes into the worlds that follow `world`.
   AgentSlot(const NetworkSpec& spec, const float* world, int agent)
       : observation_(world + area(agent, spec.step_observation_size() / spec.agents)),
         mask_(observation_ + spec.observation_size),

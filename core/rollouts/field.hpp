@@ -1,7 +1,7 @@
 // A named, typed part of a block of bytes. A rollout is a list of fields (core/rollouts/segment.hpp), and so is one
 // observation (core/rollouts/observation_fields.hpp).
 //
-// Offsets are computed from the list. Collectors and transports copy whole blocks and need to know none of it.
+// Offsets are computed from the list. Collectors and transports copy whole blocks and need not know the fields.
 #pragma once
 
 #include <array>
@@ -21,9 +21,9 @@ enum class Rows : std::uint8_t { kEveryStep, kEveryCut, kOnce };
 struct Field {
   std::string_view name;
   Dtype dtype = Dtype::kFloat32;
-  std::array<int, 3> shape = {0, 1, 1};  // of one row; a field that is not there has no elements
+  std::array<int, 3> shape = {0, 1, 1};  // one row's shape; an absent field has no elements
   Rows rows = Rows::kEveryStep;
-  std::size_t offset = 0;  // bytes to its first row
+  std::size_t offset = 0;  // bytes from the start of the block to the first row
   std::size_t stride = 0;  // bytes from one row to the next
 
   constexpr int size() const { return shape[0] * shape[1] * shape[2]; }

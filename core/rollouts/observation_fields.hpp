@@ -1,15 +1,15 @@
-// The fields of one observation, in this order. python/prl/env_host/ writes the same.
+// The fields of one observation, in this order. python/prl/env_host/ writes the same layout.
 //
 //   image     uint8 [channels][height][width]   none or several, each filled up to a word
 //   vector    float32 [size]                    all else that the network sees, flattened
 //   mask      float32 [head_size]               0 for an illegal action
 //   reward, end, active   float32               of an agent in a world
 //
-// A multi-agent world is one environment, which no parallel mode can therefore split. Its observation is one such row an
-// agent, and a field's rows count on through the agents of the worlds that follow. reward and end
-// (core/rollouts/episode_end.hpp) are of the step that led here, and active says whether the agent takes the next one. An
-// agent that has just left keeps its final observation. A world's episode always ends as truncated, so that rollouts keep
-// its final rows.
+// A multi-agent world is one environment, so no parallel mode can split it. Its observation has one such row per agent,
+// and a field's row index continues through the agents of the following worlds. reward and end
+// (core/rollouts/episode_end.hpp) belong to the step that led here, and active says whether the agent takes the next
+// one. An agent that has just left keeps its final observation. A world's episode always ends as truncated, so that
+// rollouts keep its final rows.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ struct ObservationFields {
   TypedField<float> reward;
   TypedField<float> end;
   TypedField<float> active;
-  // In the rows that a learner passes to its network (NetworkSpec::sample_size()). Of a single agent it is `mask`.
+  // The mask in the rows that a learner passes to its network (NetworkSpec::sample_size()); `mask` for a single agent.
   TypedField<float> sample_mask;
 };
 
@@ -38,7 +38,7 @@ inline void mask_logits(const float* mask, int count, float* logits) {
   for (int k = 0; k < count; ++k) logits[k] = mask[k] != 0.0F ? logits[k] : kMaskedLogit;
 }
 
-// The same for `rows` rows of `heads`, each by the mask of its row of `observations`.
+// Applies mask_logits() to each row of `heads`, with the mask in the same row of `observations`.
 inline void mask_heads(const TypedField<float>& mask, const float* observations, int rows, float* heads) {
   for (int row = 0; mask.size() > 0 && row < rows; ++row, heads += mask.size()) {
     mask_logits(mask.of(observations, row), mask.size(), heads);

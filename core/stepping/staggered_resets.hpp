@@ -3,8 +3,8 @@
 //
 //   length of environment i's first episode = L - floor(L v(i))
 //
-// L is the time limit, and v is van der Corput's sequence 0, 1/2, 1/4, 3/4, 1/8, ... It spreads any range of environments
-// evenly, so each worker's own are staggered too, and it does not depend on how many there are.
+// L is the time limit, and v is van der Corput's sequence 0, 1/2, 1/4, 3/4, 1/8, ... It spreads any range of
+// environments evenly, so each worker's environments are staggered too, whatever their total number.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ constexpr std::int32_t stagger_offset(std::uint32_t environment, int time_limit)
   return static_cast<std::int32_t>(reversed * static_cast<std::uint64_t>(time_limit) >> kBits);
 }
 
-// Those of all environments of a run.
+// stagger_offset() for each environment of a run.
 inline std::vector<std::int32_t> stagger_offsets(int environments, int time_limit) {
   std::vector<std::int32_t> offsets(static_cast<std::size_t>(environments));
   for (std::uint32_t i = 0; i < offsets.size(); ++i) offsets[i] = stagger_offset(i, time_limit);

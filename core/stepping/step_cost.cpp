@@ -40,7 +40,7 @@ constexpr std::array<Unit, 3> kUnits{{{"ms", -3}, {"us", -6}, {"s", 0}}};
   throw std::invalid_argument(
       "step cost '" + std::string(text) + "': " + std::string(reason) +
       "; expected none, busy:T or wait:T with T like 4.1ms, 250us or 0.004s, and :pareto:A or :lognormal:S after it "
-      "where it is spread; give, for example, wait:4.1ms, or none for no cost");
+      "for a random duration; give, for example, wait:4.1ms, or none for no cost");
 }
 
 // The number is read together with its unit as one decimal, so that 4.1ms is the double nearest to 0.0041.

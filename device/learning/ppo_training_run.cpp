@@ -10,7 +10,7 @@ namespace prl {
 
 void check_training(const PpoTrainingSetting& setting, const NetworkLayout& layout) {
   if (rollout_network(layout).width != kRolloutWidth) {
-    throw std::invalid_argument("GPU training knows hidden layers of 64 units: give two of them, or learn on the CPU");
+    throw std::invalid_argument("GPU training needs two hidden layers of 64 units: give those, or learn on the CPU");
   }
   if (layout.buffers.size() > 0) throw std::invalid_argument("GPU training does not normalise: learn on the CPU");
   if (setting.environments < 1 || setting.steps < 1 || setting.epochs < 1 || setting.minibatch < 1) {

@@ -1,4 +1,5 @@
-// What every supported GPU allows a kernel. The host forms enforce it, so that tests find what would fail on a device.
+// The limits that every supported GPU sets a kernel. The kernels' CPU versions enforce them, so that tests find what
+// would fail on a device.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +23,7 @@ inline constexpr std::size_t kResidentBlockBytes = std::size_t{40} << 10U;
                           " bytes of shared memory for a block, which is more than this GPU has: train on the CPU");
 }
 
-// A device faults on a 16-byte access at another address.
+// A GPU faults on a 16-byte access at an address that is not a multiple of 16.
 inline void require_quad_alignment(const void* address) {
   if (reinterpret_cast<std::uintptr_t>(address) % 16 != 0) throw DeviceError("GPU: misaligned address");
 }

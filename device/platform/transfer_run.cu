@@ -18,7 +18,7 @@ class PinnedBytes {
     if (cudaMallocHost(&data_, bytes) == cudaSuccess) return;
     (void)cudaGetLastError();
     throw DeviceError("GPU: " + std::to_string(bytes >> 20) +
-                      " MiB of pinned host memory could not be had: take less, or raise the limit of locked memory");
+                      " MiB of pinned host memory could not be allocated: use less, or raise the locked-memory limit");
   }
   ~PinnedBytes() { (void)cudaFreeHost(data_); }
   PinnedBytes(const PinnedBytes&) = delete;

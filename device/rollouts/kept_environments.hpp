@@ -1,5 +1,5 @@
-// Environments' states between a kernel's arrays (device/stepping/environment_arrays.hpp) and a checkpoint's bytes, which
-// are those of VectorEnv::keep. A run may therefore go on in any mode.
+// Converts environment states between a kernel's arrays (device/stepping/environment_arrays.hpp) and a checkpoint's
+// bytes. The bytes are those of VectorEnv::keep, so a run can resume in any mode.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ struct KeptEnvironments {
   std::vector<float> states;          // [state size][count]
   std::vector<std::int32_t> elapsed;  // [count]
 
-  // Empty where the run goes on with new episodes.
+  // Unpacks saved states. The result is empty if none were saved, and the run then resumes with new episodes.
   static KeptEnvironments from(const EnvironmentStates& kept) {
     if (kept.bytes_each == 0) return {};
     const std::size_t count = kept.bytes.size() / kept.bytes_each;

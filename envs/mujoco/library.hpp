@@ -29,7 +29,7 @@ struct MujocoLibrary {
 
 using MujocoData = std::unique_ptr<mjData, decltype(&mj_deleteData)>;
 
-// These throw EnvironmentError, which says what to install.
+// Both functions throw EnvironmentError, which says what to install.
 const MujocoLibrary& mujoco_library();
 std::shared_ptr<const mjModel> load_mujoco_model(std::string_view file);
 

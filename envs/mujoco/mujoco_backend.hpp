@@ -8,7 +8,7 @@
 
 namespace prl {
 
-// An environment's saved state is this, followed by MuJoCo's mjSTATE_INTEGRATION.
+// An environment's saved state is this struct, followed by MuJoCo's mjSTATE_INTEGRATION.
 struct MujocoEpisode {
   std::uint64_t seed = 0;
   std::uint64_t resets = 0;  // since it was seeded

@@ -25,7 +25,7 @@ struct MujocoTask {
   int hidden_positions = 0;
   double velocity_bound = std::numeric_limits<double>::infinity();
   double reset_noise = 0.0;
-  bool normal_velocity_noise = false;  // otherwise uniform, as that of positions is
+  bool normal_velocity_noise = false;  // otherwise the noise is uniform, as for positions
   bool tracks_torso = false;           // x is the torso's position; otherwise the first joint's
   double forward_weight = 1.0;
   double healthy_reward = 1.0;
@@ -36,7 +36,7 @@ struct MujocoTask {
 
 std::span<const MujocoTask> mujoco_tasks();
 
-// Null if there is none of that name.
+// The task of that name, or null if there is none.
 const MujocoTask* find_mujoco_task(std::string_view name);
 
 }  // namespace prl

@@ -29,7 +29,7 @@ struct SimpleSpread {
   Points landmarks{};
 
   void reset(Rng& rng);
-  // Takes one action an agent and returns their rewards.
+  // Takes one action per agent and returns their rewards.
   std::array<double, kAgents> step(const float* actions);
   void observe(std::size_t agent, float* observation) const;
 };

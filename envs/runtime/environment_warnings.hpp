@@ -1,4 +1,4 @@
-// What the workers have noticed about an environment that keeps it from being learned. Each kind is told once.
+// Warnings about what may keep an environment from being learned. Each kind is reported once.
 //
 // The texts lie in memory that forked workers share. MPI ranks hand theirs to rank 0 at the end of the run.
 #pragma once
@@ -14,7 +14,7 @@
 
 namespace prl {
 
-// python/prl/env_host/warn.py has the first six and those from kUnknownAutoreset on.
+// The kinds of warning. python/prl/env_host/warn.py mirrors the first six and those from kUnknownAutoreset on.
 enum class WarningKind : std::uint8_t {
   kLostPrecision,
   kGlobalRandom,
@@ -48,13 +48,13 @@ class EnvironmentWarnings {
   EnvironmentWarnings(const EnvironmentWarnings&) = delete;
   EnvironmentWarnings& operator=(const EnvironmentWarnings&) = delete;
 
-  // Any thread of any forked worker. The first of its kind is kept, and printed unless this process is quiet.
+  // Keeps the first warning of each kind, and prints it unless quiet. Any thread of any forked worker may call this.
   void raise(WarningKind kind, const std::string& text);
   void set_quiet(bool quiet) { quiet_.store(quiet); }
   // Later warnings go to `forward` and are not printed. Call it before any worker starts.
   void forward_to(std::function<void(WarningKind, const std::string&)> forward) { forward_ = std::move(forward); }
 
-  // Empty if there was none.
+  // The warning of that kind, or "" if none was raised.
   std::string text_of(WarningKind kind) const;
   std::vector<std::string> all() const;
 

@@ -10,16 +10,16 @@ namespace prl {
 
 class ScaleWatch {
  public:
-  // `untrained`: the policy is still that of the seed. A trained one may have learned to push against the bounds.
+  // `untrained` says that the policy is freshly initialised. A trained one may have learned to push against the bounds.
   ScaleWatch(EnvironmentWarnings& warnings, const NetworkSpec& network, bool untrained);
 
-  // Values above these in magnitude are to be reported.
+  // The caller reports values whose magnitude exceeds these limits.
   float reward_limit() const { return reward_limit_; }
   float observation_limit() const { return observation_limit_; }
   void report_reward(float reward);
   void report_observation(float value, int index);
 
-  // [count][action size], before they are clipped.
+  // Counts the actions outside the bounds, and warns if there are many. `actions` is [count][action size], unclipped.
   void see_actions(const float* actions, int count);
 
  private:
@@ -30,7 +30,7 @@ class ScaleWatch {
   NetworkSpec network_;
   float reward_limit_;
   float observation_limit_;
-  std::vector<int> clipped_;  // of each action dimension; empty once they have been judged
+  std::vector<int> clipped_;  // how often each action dimension was clipped; empty once that has been judged
   int actions_seen_ = 0;
 };
 

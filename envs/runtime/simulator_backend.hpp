@@ -13,13 +13,13 @@ namespace prl {
 
 struct SimulatorBackend {
   std::string name;
-  // Its state_bytes are those of Simulator::save(), or 0. Name and autoreset are filled in by make_simulator_entry().
+  // info.state_bytes is the size that Simulator::save() writes, or 0. make_simulator_entry() sets name and autoreset.
   EnvironmentInfo info;
   // Whether the suite truncates episodes at info.time_limit. If not, the environment says that it does so itself.
   bool impose_time_limit = false;
   // Makes `count` environments, in any thread. Throws as Simulator::run() does.
   std::function<std::unique_ptr<Simulator>(int count, const std::atomic<bool>& stop)> make;
-  // In its place, for environments that want to know their numbers, from `first`. No two of a run have the same.
+  // Replaces `make` for environments that need their index in the run. Indices count from `first` and are unique.
   std::function<std::unique_ptr<Simulator>(int first, int count, const std::atomic<bool>& stop)> make_numbered = {};
   std::shared_ptr<EnvironmentWarnings> warnings = std::make_shared<EnvironmentWarnings>();
 

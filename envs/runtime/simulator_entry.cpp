@@ -106,7 +106,7 @@ class SimulatorEntry final : public EnvironmentEntry {
     return played;
   }
 
-  // One after another: on a single core, simultaneous imports would use up each other's time-out.
+  // Simulators start one after another: on a single core, simultaneous imports would use up each other's time-out.
   EvaluationSimulators start_simulators(int instances, const std::atomic<bool>& stop) const {
     const int first = next_number_.fetch_add(instances);
     const int most = evaluation_batch_.load();
@@ -140,9 +140,9 @@ class SimulatorEntry final : public EnvironmentEntry {
 
   SimulatorContext context_;
   mutable std::mutex mutex_;
-  mutable std::vector<EvaluationSimulators> idle_;  // between evaluations
+  mutable std::vector<EvaluationSimulators> idle_;  // simulators that wait for the next evaluation
   mutable std::string failure_;
-  mutable std::atomic<int> next_number_{0};  // of an environment that evaluates
+  mutable std::atomic<int> next_number_{0};  // the index of the next evaluation environment
   mutable std::atomic<int> evaluation_batch_{kEvaluationBatch};
 };
 

@@ -1,4 +1,4 @@
-// A back end's environment as the runner sees every environment.
+// Adapts a simulator back end to the runner's EnvironmentEntry.
 #pragma once
 
 #include <memory>
@@ -7,7 +7,7 @@
 
 namespace prl {
 
-// An evaluation would never end if the policy keeps an episode without a time limit going. It cuts such episodes here.
+// Evaluation episodes are cut after this many steps, since one without a time limit might never end.
 inline constexpr int kLongestEvaluationEpisode = 100'000;
 // Evaluations reuse a few environments, seeded for each episode, since a user's may be large or slow to construct.
 inline constexpr int kEvaluationBatch = 8;

@@ -20,27 +20,27 @@ struct SimulatorEnvSetting {
   int action_size = 0;
   bool images = false;  // observations are bytes alone, which need no check
   int time_limit = 0;   // 0: none is imposed
-  int episodes = 0;     // after so many an environment idles until restart(); 0: never
+  int episodes = 0;     // after this many an environment idles until restart(); 0: never
   std::uint64_t seed = 0;
   RandomPurpose purpose = RandomPurpose::kReset;
   // Points to the flag that ends waits. The owner may exchange the flag between calls.
   const std::atomic<bool>* const* stop = nullptr;
   std::shared_ptr<ScaleWatch> watch = {};  // null: any finite value passes in silence
-  int image_words = 0;                     // at the start of an observation, which need no check
+  int image_words = 0;                     // words of pixels at the start of an observation, which need no check
   int declared_limit = 0;                  // the time limit, whoever imposes it
 };
 
-// Whatever resets or steps throws as Simulator::run() does.
+// Every method that resets or steps throws as Simulator::run() does.
 class SimulatorVectorEnv {
  public:
-  // Resets the first `count` environments of `simulator`, which are [first, first + count) of the run. Its others idle.
+  // Resets the first `count` environments of `simulator`, which are [first, first + count) of the run. The rest idle.
   SimulatorVectorEnv(std::shared_ptr<Simulator> simulator, const SimulatorEnvSetting& setting, int first, int count);
 
   int count() const { return static_cast<int>(episodes_.size()); }
   void restart(std::uint64_t steps);
   // Shortens the episodes that have just begun, and those that a later restart() begins.
   void stagger_resets();
-  // Only seeds depend on the run's step count, and restart() is given it.
+  // Does nothing: only seeds depend on the run's step count, and restart() is given that.
   void continue_at(std::uint64_t /*steps*/) {}
 
   void observe(float* rows) const;
@@ -52,7 +52,7 @@ class SimulatorVectorEnv {
   // Whether the imposed time limit has ended an episode.
   bool reached_time_limit() const { return reached_time_limit_; }
 
-  // Simulator::act_inside(), for rollouts of that many steps.
+  // Calls Simulator::act_inside() for rollouts of `steps` steps.
   void act_inside(std::unique_ptr<ActingPolicy>& policy, const ActorSetting& actor, int steps);
 
   // keep() writes this many bytes, the episode's length and the observation, and then the simulator's own state.
@@ -62,7 +62,7 @@ class SimulatorVectorEnv {
 
  private:
   struct Episodes {
-    std::int64_t elapsed = 0;  // steps of the current one
+    std::int64_t elapsed = 0;  // steps of the current episode
     std::int64_t finished = 0;
   };
 

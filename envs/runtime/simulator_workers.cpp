@@ -15,7 +15,8 @@ namespace {
 
 // A simulator that crashes this often within one segment would go on crashing.
 constexpr int kMostCrashes = 3;
-// Each replacement draws other random numbers. The step count's low bits, which exploration schedules read, stay.
+// A replacement simulator skips this many steps to get other random numbers. The step count's low bits, which
+// exploration schedules read, do not change.
 constexpr std::uint64_t kStepsBetweenReplacements = std::uint64_t{1} << 52U;
 
 // The counterpart of BuiltIn<E> (core/stepping/vector_env.hpp).
@@ -153,7 +154,7 @@ class SimulatorActor final : public Actor {
   std::unique_ptr<Actor> actor_;
 };
 
-// After a failure its steps are absent, which is how a learner in another process hears of it.
+// A batch whose steps are marked kAbsent after a failure, which is how a learner in another process learns of it.
 class SimulatorBatch final : public EnvironmentBatch {
  public:
   SimulatorBatch(const SimulatorContext& context, const ActorSetting& setting, int first, int count)

@@ -1,8 +1,8 @@
 // The actors and environment batches of a simulator, which, unlike a built-in environment, can fail.
 //
-// No error of an environment leaves these as an exception, which would take a thread, a process or a whole MPI job with it.
-// The worker reports the cause and gives its round up. Every parallel mode passes that on as it does an interrupted round,
-// so the run shuts down in order and saves what it has.
+// These workers let no environment error escape as an exception, which would end a thread, a process or a whole MPI
+// job. The worker reports the cause and abandons its round. Every parallel mode treats that as an interrupted round, so
+// the run shuts down in order and saves what it has.
 #pragma once
 
 #include <functional>
@@ -22,7 +22,7 @@ struct SimulatorContext {
   std::function<void(const std::string& cause)> fail;  // may be called from any thread
 };
 
-// In segments that note restarts (core/rollouts/segment.hpp), a crashed simulator is replaced and the segment collected again.
+// If the segment notes restarts (core/rollouts/segment.hpp), the actor replaces a crashed simulator and collects again.
 std::unique_ptr<Actor> make_simulator_actor(const SimulatorContext& context, const ActorSetting& setting, int first,
                                             int count);
 

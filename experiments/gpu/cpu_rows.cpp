@@ -11,7 +11,7 @@
 namespace prl::gpu {
 namespace {
 
-// Enough for full SIMD tiles, and few enough to stay in the caches.
+// This many environments fill the SIMD tiles and still stay in the caches.
 constexpr int kEnvironments = 256;
 
 void time_rollout(const char* name, int width, int steps, Report& report) {

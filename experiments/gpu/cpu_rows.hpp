@@ -1,4 +1,4 @@
-// The rollouts of timed_rows.hpp by the CPU's own collector, on one core of the same machine: what a GPU has to beat.
+// Times the rollouts of timed_rows.hpp with the CPU collector on one core, as the baseline for the GPU.
 #pragma once
 
 #include "experiments/gpu/place.hpp"

@@ -13,7 +13,7 @@ namespace {
 
 using Rows = std::vector<TimedRow>;
 
-// The host gets one small size, which tries the code.
+// The problem sizes to time. The CPU version of a kernel gets one small size, which only tests the code.
 std::vector<int> sizes(const Place& place, int on_host, std::vector<int> on_device) {
   return place.host ? std::vector{on_host} : std::move(on_device);
 }

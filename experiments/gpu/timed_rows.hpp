@@ -1,5 +1,5 @@
-// Every timed launch of the GPU kernels, once. Google Benchmark runs them (benchmarks/micro/gpu_launches.cpp), and so does
-// gpu_kernels, which needs no package.
+// The one list of timed GPU kernel launches. Google Benchmark runs them (benchmarks/micro/gpu_launches.cpp), and so
+// does gpu_kernels, which needs no package.
 //
 //   random_steps|rollout_64x64|rollout_256x256|generalised_advantage|copy_to_host|ppo_64x64/ENV/environments:N
 //   policy_inside|policy_outside/64x64|256x256/ENV/environments:N   a segment as one launch, or with three a step
@@ -16,18 +16,18 @@
 namespace prl::gpu {
 
 struct Launch {
-  std::function<double()> seconds;  // launches once: by the device's events, or of copies by the host's clock
+  std::function<double()> seconds;  // launches once, timed by device events, or by the host's clock for copies
   std::string label = {};
 };
 
 struct TimedRow {
   std::string name;
-  std::string rate;  // the unit of `amount` a second
+  std::string rate;  // the unit of `amount` per second, such as steps/s
   double amount = 0.0;
   std::function<Launch()> prepare;  // throws DeviceError
 };
 
-// Touches no device.
+// Lists the rows without touching a device.
 std::vector<TimedRow> timed_rows(const Place& place);
 
 }  // namespace prl::gpu

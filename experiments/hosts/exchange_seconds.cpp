@@ -167,7 +167,7 @@ int run(int argc, char* argv[]) {
   Options options;
   CLI::App app("Measures exchanges between the ranks of an MPI job.");
   app.add_option("--forms", options.forms, "agreements and codecs, with commas between")->required()->delimiter(',');
-  app.add_option("--exchanges", options.exchanges, "that are counted, of each [10]")->check(CLI::Range(1, 100000));
+  app.add_option("--exchanges", options.exchanges, "timed exchanges of each form [10]")->check(CLI::Range(1, 100000));
   app.add_option("--parameters", options.parameters, "floats [67331]")->check(CLI::PositiveNumber);
   app.add_option("--output", options.output, "JSON file, written by rank 0")->required();
   CLI11_PARSE(app, argc, argv);

@@ -117,7 +117,7 @@ int run(int argc, char* argv[]) {
   app.add_option("--parameters", options.parameters, "parameters of each member")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
-  app.add_option("--seed", options.seed, "of the parameters and of drawn graphs")->capture_default_str();
+  app.add_option("--seed", options.seed, "seed of the parameters and random graphs")->capture_default_str();
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp& help) {

@@ -180,7 +180,7 @@ int make_document(const Place& place, const std::string& context) {
 int main(int argc, char** argv) {
   const Place place{argc == 2 && std::string(argv[1]) == "host"};
   if (argc > 1 && !place.host) {
-    std::fprintf(stderr, "gpu_kernels: '%s' is no argument: give none, or host\n", argv[1]);
+    std::fprintf(stderr, "gpu_kernels: '%s' is not a valid argument: give none, or host\n", argv[1]);
     return 2;
   }
   const prl::CudaDeviceAnswer answer = prl::find_cuda_device();

@@ -113,7 +113,7 @@ int check_and_time(const Place& place) {
 int main(int argc, char** argv) {
   const Place place{argc == 2 && std::string(argv[1]) == "host"};
   if (argc > 1 && !place.host) {
-    std::fprintf(stderr, "gpu_learning: '%s' is no argument: give none, or host\n", argv[1]);
+    std::fprintf(stderr, "gpu_learning: '%s' is not a valid argument: give none, or host\n", argv[1]);
     return 2;
   }
   try {

@@ -130,7 +130,7 @@ int run(int argc, char* argv[]) {
   app.add_option("--episodes", options.episodes, "episodes of the greedy policy")
       ->check(CLI::Range(1000, 100'000'000))
       ->capture_default_str();
-  app.add_option("--threshold", options.threshold, "mean return to hold against")->capture_default_str();
+  app.add_option("--threshold", options.threshold, "mean return to compare with")->capture_default_str();
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp& help) {

@@ -19,7 +19,7 @@ void check_plan(const CollectionPlan& plan) {
   }
   if (plan.by_speed && (plan.grain > 0 || plan.layout.state_bytes == 0)) {
     throw std::invalid_argument(
-        "environments that move by speed need blocks that keep their states, and workers with a range of their own");
+        "load balancing needs environments that keep their states in rollouts, and a range of them for each worker");
   }
 }
 

@@ -16,7 +16,7 @@ inline int watch_process(pid_t pid) {
   return static_cast<int>(syscall(kPidfdOpen, pid, 0));
 }
 
-// poll() on such descriptors. Returns early if one of them is -1, so that the caller can ask waitpid().
+// Calls poll() on descriptors of watch_process(). Returns early if one is -1, so that the caller can ask waitpid().
 inline int poll_processes(std::span<pollfd> processes, int milliseconds) {
   constexpr int kInterval = 5;
   const bool blind = std::any_of(processes.begin(), processes.end(), [](const pollfd& one) { return one.fd < 0; });

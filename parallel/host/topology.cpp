@@ -14,7 +14,7 @@ Topology::Topology(const char* synthetic) {
   hwloc_topology_t topology = nullptr;
   if (hwloc_topology_init(&topology) == 0) {
     const std::unique_ptr<hwloc_topology, void (*)(hwloc_topology_t)> owner(topology, hwloc_topology_destroy);
-    // That backend would move this thread to every CPU in turn.
+    // hwloc's x86 backend would move this thread to every CPU in turn.
     hwloc_topology_set_components(topology, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86");
     hwloc_topology_set_flags(topology, HWLOC_TOPOLOGY_FLAG_INCLUDE_DISALLOWED);
     if (synthetic != nullptr) hwloc_topology_set_synthetic(topology, synthetic);
@@ -56,7 +56,7 @@ cpu_set_t Topology::share(const cpu_set_t& cpus, int worker, int workers) const 
 }
 
 const Topology& host_topology() {
-  // hwloc does not read that variable by itself once a backend is excluded.
+  // hwloc does not read HWLOC_SYNTHETIC by itself once a backend is excluded.
   static const Topology topology(std::getenv("HWLOC_SYNTHETIC"));
   return topology;
 }

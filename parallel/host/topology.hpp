@@ -9,8 +9,8 @@ namespace prl {
 
 class Topology {
  public:
-  // Of this machine, or of an hwloc description like "package:2 core:4 pu:2". A CPU that hwloc does not know counts as a
-  // core of its own.
+  // Reads this machine's topology, or an hwloc description like "package:2 core:4 pu:2". A CPU that hwloc does not know
+  // counts as a core of its own.
   explicit Topology(const char* synthetic = nullptr);
 
   int physical_cores(const cpu_set_t& cpus) const;
@@ -23,7 +23,7 @@ class Topology {
     int number;
     int core;
   };
-  std::vector<Cpu> cpus_;  // those of a core, a cache and a package are adjacent
+  std::vector<Cpu> cpus_;  // CPUs that share a core, a cache or a package are adjacent
 };
 
 const Topology& host_topology();

@@ -46,7 +46,7 @@ class TeamThreads {
       home_.store(true);
       join();
       throw std::runtime_error("no more than " + std::to_string(threads_.size() + 1) +
-                               " threads can be had: " + error.what() + "; use fewer workers");
+                               " threads can be started: " + error.what() + "; use fewer workers");
     }
   }
   ~TeamThreads() { join(); }

@@ -1,5 +1,5 @@
-// Floats for long MPI messages. Within a host the kernel copies such a message, and first pins each of the sender's
-// pages. With ordinary pages that can take as long as the copy.
+// A float buffer in huge pages, for long MPI messages. Within a host the kernel copies such a message, and first pins
+// each of the sender's pages. With ordinary pages that can take as long as the copy.
 #pragma once
 
 #include <sys/mman.h>
@@ -17,7 +17,7 @@ class HugePageFloats {
  public:
   HugePageFloats() = default;
 
-  // Zeros, in ordinary pages where the kernel grants no huge ones. Throws std::bad_alloc.
+  // Allocates zeros, in ordinary pages if the kernel grants no huge ones. Throws std::bad_alloc.
   explicit HugePageFloats(std::size_t count) : count_(count) {
     constexpr std::size_t kPageBytes = std::size_t{1} << 21U;
     const std::size_t bytes = (count * sizeof(float) / kPageBytes + 1) * kPageBytes;

@@ -34,7 +34,7 @@ struct Greeting {
 };
 
 [[noreturn]] void fail(const char* action) {
-  throw std::runtime_error(std::string("a connection that tells of a worker's death could not ") + action + ": " +
+  throw std::runtime_error(std::string("the connection that detects dead workers could not ") + action + ": " +
                            std::strerror(errno) + "; run again, or omit --spawn-actors");
 }
 
@@ -168,7 +168,7 @@ LifelineCall::LifelineCall(std::string_view address, const LifelineCaller& calle
   const auto [end, error] = std::from_chars(address.data(), address.data() + address.size(), port);
   const auto digits = static_cast<std::size_t>(end - address.data());
   if (error != std::errc{} || hosts != digits + 1 + kTokenBytes || address[digits] != '-') {
-    throw std::invalid_argument("'" + std::string(address) + "' is no address of a learner: only a run gives one");
+    throw std::invalid_argument("'" + std::string(address) + "' is no address of a learner: only prl train sets it");
   }
   Greeting greeting{{}, caller};
   address.copy(greeting.token.data(), kTokenBytes, digits + 1);

@@ -13,7 +13,8 @@ inline void ignore_stop_signals() {
   for (const int signal : kStopSignals) std::signal(signal, SIG_IGN);
 }
 
-// What the starter has set to be ignored stays so, as nohup expects. A shell ignores SIGINT for every background job.
+// Whether prl handles the signal. One that the parent set to be ignored stays ignored, as nohup expects. SIGINT and
+// SIGTERM are always handled; a shell ignores SIGINT for every background job.
 inline bool stops_the_run(int signal) {
   struct sigaction now {};
   ::sigaction(signal, nullptr, &now);

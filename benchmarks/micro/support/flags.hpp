@@ -1,4 +1,4 @@
-// How the program was started: the values of Google Benchmark's flags, which the library does not tell, and its MPI rank.
+// Reads how the program was started: Google Benchmark's flags, which the library does not expose, and the MPI rank.
 #pragma once
 
 #include <benchmark/benchmark.h>
@@ -23,8 +23,8 @@ inline std::string benchmark_flag(const std::vector<std::string>& arguments, con
   return value;
 }
 
-// The minimum time as this version of the library spells it. Before 1.8 it refuses the unit of seconds. Later versions warn
-// without it, and Open MPI 5 mixes that warning into the results on standard output.
+// The minimum-time flag as this version of the library spells it. Versions before 1.8 refuse the suffix 's'. Later ones
+// warn without it, and Open MPI 5 mixes that warning into the results on standard output.
 template <typename State = benchmark::State>
 std::string min_time_flag(const std::vector<std::string>& arguments) {
   constexpr bool kWantsUnit = requires(State & state) { state.skipped(); };
@@ -35,7 +35,7 @@ std::string min_time_flag(const std::vector<std::string>& arguments) {
   return "--benchmark_min_time=" + value;
 }
 
-// From the environment, because most programs do not link MPI. True without a launcher.
+// Whether this is MPI rank 0, or runs without a launcher. It reads variables, since most programs do not link MPI.
 inline bool is_first_rank() {
   for (const char* name : {"OMPI_COMM_WORLD_RANK", "PMI_RANK", "MV2_COMM_WORLD_RANK", "PMIX_RANK"}) {
     if (const char* rank = std::getenv(name)) return std::string(rank) == "0";

@@ -1,4 +1,4 @@
-// A learner with one round of its preset's first policy, from which it learns again and again.
+// A learner and one round collected with the preset's initial policy, from which it learns repeatedly.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +22,7 @@ struct LearnedRound {
         learner(make_learner(network.preset.setting, network.layout, round.plan({1, 0, 1}, kSeed),
                              {parameters.span(), {gradient.span()}})) {}
 
-  // The round's updates as a central learner makes them, from the parameters that it was collected with.
+  // Resets the parameters to those that collected the round, and makes the round's updates as a central learner does.
   void once() {
     std::copy(network.parameters.span().begin(), network.parameters.span().end(), parameters.data());
     learner->ingest(round.segment());

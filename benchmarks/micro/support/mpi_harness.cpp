@@ -145,7 +145,7 @@ bool can_start_mpi(benchmark::State& state) {
   int finalised = 0;
   MPI_Finalized(&finalised);
   if (finalised != 0) {
-    state.SkipWithError("a cell starts and ends MPI, which can be done once: choose one with --benchmark_filter");
+    state.SkipWithError("MPI can start only once in a process: choose one such row with --benchmark_filter");
   }
   return finalised == 0;
 }

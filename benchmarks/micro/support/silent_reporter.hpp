@@ -1,4 +1,4 @@
-// For a process that only takes part in another's measurement.
+// A reporter that prints nothing, for a process that only takes part in another's measurement.
 #pragma once
 
 #include <benchmark/benchmark.h>
@@ -14,7 +14,7 @@ class SilentReporter final : public benchmark::BenchmarkReporter {
     SetOutputStream(&nowhere_);
     SetErrorStream(&nowhere_);
   }
-  // False would end the run.
+  // Returning false would end the run.
   bool ReportContext(const Context& /*context*/) override { return true; }
   void ReportRuns(const std::vector<Run>& /*runs*/) override {}
 

@@ -16,7 +16,7 @@ using Run = benchmark::BenchmarkReporter::Run;
 constexpr const char* kCpuCounter = "cpu_seconds";
 constexpr std::string_view kNotRun = "not run: ";  // see skip_as_not_run()
 
-// A template, because Google Benchmark 1.8 renamed these members.
+// The error of a failed run. This is a template because Google Benchmark 1.8 renamed these members.
 std::optional<std::string> error_of(const auto& run) {
   if constexpr (requires { run.error_occurred; }) {
     if (run.error_occurred) return run.error_message;
@@ -38,7 +38,7 @@ void take_cpu_time(Run& run) {
   run.counters.erase(counter);
 }
 
-// JSON has neither NaN nor infinity. What is zero in every repetition does not vary, and other such counters are left out.
+// JSON has neither NaN nor infinity. A coefficient of variation of 0/0 becomes 0; other such counters are dropped.
 void make_finite(Run& run) {
   if (is_percentage(run)) {
     if (std::isnan(run.real_accumulated_time)) run.real_accumulated_time = 0.0;
@@ -50,7 +50,7 @@ void make_finite(Run& run) {
   std::erase_if(run.counters, [](const auto& counter) { return !std::isfinite(counter.second.value); });
 }
 
-// The library ends the line of a skipped row before the counters' columns.
+// Pads short CSV lines with commas, since the library ends the line of a skipped row before the counters' columns.
 void write_with_full_lines(const std::string& csv, std::ostream& out) {
   std::size_t header_commas = 0;
   std::size_t commas = 0;

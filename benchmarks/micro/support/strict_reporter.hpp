@@ -13,7 +13,7 @@ namespace prl {
 // The CPU time of all threads of this process so far.
 double process_cpu_seconds();
 
-// For rows that work outside the state's loop: the CPU time of all iterations, which replaces the library's reading.
+// Replaces the library's CPU time by `seconds` for all iterations. Rows that work outside the state's loop need this.
 void set_cpu_seconds(benchmark::State& state, double seconds);
 
 class StrictReporter final : public benchmark::BenchmarkReporter {

@@ -13,7 +13,7 @@ namespace {
 
 using Reporter = benchmark::BenchmarkReporter;
 
-// Found by thread_timing_probe.cpp.
+// CMake sets these macros from the output of thread_timing_probe.cpp.
 constexpr bool kTimesSumThreads = PRL_TIMES_SUM_THREADS != 0;
 constexpr bool kRatesSumThreads = PRL_RATES_SUM_THREADS != 0;
 
@@ -33,7 +33,7 @@ class WallClockReporter final : public Reporter {
       if (run.run_type == Run::RT_Aggregate && run.aggregate_unit == benchmark::kPercentage) continue;
       [[maybe_unused]] const auto threads = static_cast<double>(run.threads);
       if (kTimesSumThreads) run.real_accumulated_time /= threads;
-      // Rates over CPU time have always used the sum.
+      // Rates over CPU time use the sum over threads in every version.
       if (!kRatesSumThreads || run.run_name.time_type.empty()) continue;
       for (auto& [name, counter] : run.counters) {
         if ((static_cast<unsigned>(counter.flags) & unsigned{benchmark::Counter::kIsRate}) != 0)

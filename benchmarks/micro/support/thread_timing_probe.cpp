@@ -1,5 +1,5 @@
-// Run by CMake. Two threads report one second and one item each, and this prints whether the installed Google Benchmark adds
-// their seconds up for the time, and for a rate.
+// A probe that CMake runs. Two threads report one second and one item each, and the probe prints whether the installed
+// Google Benchmark adds their seconds up for the time, and for a rate.
 #include <benchmark/benchmark.h>
 
 #include <iostream>

@@ -31,7 +31,7 @@ RoundOutcome run_round(RoundRunner& rounds) {
   return outcome;
 }
 
-// Warms up, times as many rounds as there is room for, and finishes the run.
+// Warms up, times one round for each element of measurements.seconds, and finishes the run.
 void run_rounds(const RunConfiguration& configuration, RoundRunner& rounds, RoundMeasurements& measurements) {
   rounds.charge_step_cost(false);
   for (int round = 0; round < configuration.warmup_rounds; ++round) run_round(rounds);
@@ -52,7 +52,7 @@ void run_rounds(const RunConfiguration& configuration, RoundRunner& rounds, Roun
   if (configuration.rounds > std::ssize(measurements.seconds)) run_round(rounds);
 }
 
-// Each environment keeps its steps, or episodes, a round.
+// Changes the number of environments, keeping the steps or episodes per environment in a round.
 void set_environments(int environments, RunConfiguration& c) {
   for (const SettingField& field : fields_of(c.rule)) {
     if (field.name == "episodes") *std::get<int*>(field.value) = c.episodes_per_round() / c.environments * environments;
@@ -118,7 +118,7 @@ bool time_iterations(benchmark::State& state, bool mpi, const std::function<void
 
 bool time_rounds(benchmark::State& state, RunConfiguration configuration) {
   configuration.rounds = static_cast<long>(state.max_iterations);
-  // The last round of these runs differs from the others: nobody collects beside it, or all models are averaged after it.
+  // These modes get an extra, untimed last round: nothing is collected during it, or all models are averaged after it.
   if (configuration.schedule != Schedule::kLockStep || configuration.gossips()) ++configuration.rounds;
   configuration.checkpoint.stop_after_all = 0;
   const NetworkLayout layout(configuration.network);

@@ -11,34 +11,34 @@
 
 namespace prl {
 
-// The collection mode, and behind it what benchmarks/micro/training_round.cpp lists.
+// The mode's name in a row: the collection mode, then the suffixes that benchmarks/micro/training_round.cpp lists.
 std::string mode_name(const ParallelMode& mode);
 
-// Gives it that mode and as many workers.
+// Sets the configuration's parallel mode and number of workers.
 void set_mode(const ParallelMode& mode, int workers, RunConfiguration& configuration);
 
-// Has `run` fill in the seconds of the state's iterations, on this MPI rank or else in a child, and reports them. False if the
-// row was skipped.
+// Calls `run` to measure the seconds of each iteration, on this MPI rank or else in a child process, and reports them.
+// Returns false if the row was skipped.
 bool time_iterations(benchmark::State& state, bool mpi, const std::function<void(RoundMeasurements&)>& run);
 
-// Times its rounds, after one that warms up. False if the row was skipped.
+// Times the configuration's rounds after its warm-up rounds. Returns false if the row was skipped.
 bool time_rounds(benchmark::State& state, RunConfiguration configuration);
 
-// STEM/workers:W[/ranks:N]SUFFIX. `ranks` is 0 without MPI.
+// Registers the row STEM/workers:W[/ranks:N]SUFFIX. `ranks` is 0 without MPI.
 void register_workers(const std::string& stem, int workers, int ranks, const std::string& suffix,
                       const BenchmarkFunction& function);
 
-// 2, 4, 8 and so on, and the machine's physical cores. Under mpirun, whatever fits the job's ranks.
+// The worker counts to time: 2, 4, 8 and so on up to the physical cores, or under mpirun those that fit the ranks.
 std::set<int> worker_counts();
 
-// Registers the rows of `mode` with more than two workers, except those in `present`. `configure` gives the run with up to
-// two workers, which has so many `environments`. Where the workers cannot share these evenly, the row has more of them and
-// ends in /environments:N. The serial mode gets a row for each such N.
+// Registers the rows of `mode` with more than two workers, except the counts in `present`. `configure` gives the run
+// with up to two workers, which has `environments` environments. If the workers cannot share these evenly, the row gets
+// more of them and ends in /environments:N. The serial mode gets a row for each such N.
 void register_sweep(const std::string& stem, const ParallelMode& mode, int environments, const std::set<int>& present,
                     const std::function<RunConfiguration()>& configure,
                     const std::function<void(benchmark::State&, const RunConfiguration&)>& measure);
 
-// The rows of every algorithm and mode of `prl list`, but for PPO's on the CPU (benchmarks/micro/round_matrix.cpp).
+// Registers a row for every algorithm and mode of `prl list`, except PPO on the CPU (see round_matrix.cpp).
 void register_round_matrix();
 
 }  // namespace prl

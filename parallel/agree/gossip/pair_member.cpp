@@ -11,7 +11,7 @@ namespace {
 constexpr std::uint32_t kPairStreams = 0x80000000;
 
 std::vector<int> neighbours_of(int member, int members, GossipTopology topology, std::uint64_t seed) {
-  if (!is_symmetric(topology)) throw std::invalid_argument("pairs average both copies: their graph has no direction");
+  if (!is_symmetric(topology)) throw std::invalid_argument("pairwise averaging needs an undirected graph");
   std::vector<int> neighbours;
   if (topology == GossipTopology::kRandomPairs) {
     for (int other = 0; other < members; ++other) {

@@ -93,7 +93,7 @@ void MpiParameterServer<Scalar>::merge(std::span<Scalar> theta, std::span<const 
 
 template <typename Scalar>
 void MpiParameterServer<Scalar>::take_push(int /*worker*/, const ServerCall& /*call*/) {
-  throw std::logic_error("a server that merges parameters was sent something to step by");
+  throw std::logic_error("a server that averages parameters was sent a gradient");
 }
 
 template <typename Scalar>

@@ -41,7 +41,7 @@ void ServerAverage<Scalar>::for_others(const Visit& visit) const {
 
 template <typename Scalar>
 Meeting ServerAverage<Scalar>::meet(std::span<Scalar> parameters) {
-  if (parameters.size() != count_) throw std::invalid_argument("members meet on parameters of the same length");
+  if (parameters.size() != count_) throw std::invalid_argument("all workers must have equally many parameters");
   if (transport_.size() == 1) return {};
   push(parameters);
   if (serves()) merge(parameters.subspan(range_of_shard(transport_.rank()).begin));

@@ -101,7 +101,7 @@ void MpiActorPlaces::fill_again(int actor, const std::string& what) {
                                              : ", and MPI starts no other");
   int left = 0;
   for (const Place& other : places_) left += other.given_up ? 0 : 1;
-  if (left == 0) throw WorkerDied(given_up + "; no other worker is left: see what they said, and run again");
+  if (left == 0) throw WorkerDied(given_up + "; no other worker is left: see their errors above, and run again");
   write_line("prl: " + given_up + "; the run continues with " + std::to_string(left) + " of " +
              std::to_string(plan_.workers) + " workers");
 }

@@ -231,7 +231,7 @@ void serve_starting_learner(const CollectionPlan& plan, const ActorFactory& make
   MPI_Comm learner = MPI_COMM_NULL;
   check_mpi(MPI_Comm_get_parent(&learner), "find the learner");
   if (learner == MPI_COMM_NULL || actor >= plan.workers) {
-    throw std::runtime_error("this process was started as an actor, and not by a learner: only a run starts one");
+    throw std::runtime_error("this actor has no learner: only a run with --spawn-actors can start an actor");
   }
   check_mpi(MPI_Comm_set_errhandler(learner, MPI_ERRORS_RETURN), "set an error handler");
   act_at({actor, {learner, 0}, caller.start}, plan, make_actor, session, line.told_to_stop());

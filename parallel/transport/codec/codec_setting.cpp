@@ -90,7 +90,7 @@ std::unique_ptr<Codec> make_codec(const CodecSetting& setting, std::size_t count
     case CodecKind::kPowerSgd:
       break;
   }
-  throw std::invalid_argument(to_string(setting) + " is no codec of single messages");
+  throw std::invalid_argument(to_string(setting) + " cannot compress single messages");
 }
 
 }  // namespace prl

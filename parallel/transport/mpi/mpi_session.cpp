@@ -86,7 +86,7 @@ MpiSession::MpiSession(std::optional<JobBeside> beside, RankThreads threads)
     check_mpi(MPI_Query_thread(&level), "tell its thread support");
   }
   if (level < MPI_THREAD_SERIALIZED) {
-    throw std::runtime_error("this MPI library allows no threads beside it: use one built with MPI_THREAD_SERIALIZED");
+    throw std::runtime_error("this MPI library does not support threads: use one built with MPI_THREAD_SERIALIZED");
   }
   if (together && level < MPI_THREAD_MULTIPLE) {
     throw std::runtime_error(

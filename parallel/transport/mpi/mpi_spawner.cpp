@@ -57,7 +57,7 @@ SpawnedPlace parse_spawned_place(const std::string& text) {
   };
   if (first == std::string::npos || second == std::string::npos || !number(first + 1, second, place.caller.place) ||
       !number(second + 1, text.size(), place.caller.start)) {
-    throw std::invalid_argument("'" + text + "' is no place of a started rank: only a run gives one");
+    throw std::invalid_argument("'" + text + "' does not identify a spawned rank: only prl train sets it");
   }
   place.address = text.substr(0, first);
   return place;
@@ -69,7 +69,7 @@ MpiSpawner::MpiSpawner(std::vector<std::string> command, std::string place_word)
   check_mpi(MPI_Query_thread(&level), "tell what threads may do");
   if (level < MPI_THREAD_MULTIPLE) {
     throw std::runtime_error(
-        "this MPI library lets no two threads call it at once, which starting actors beside their learner takes: use "
+        "spawning actors needs an MPI library that two threads can call at once: use "
         "one built with MPI_THREAD_MULTIPLE, or omit --spawn-actors");
   }
   check_mpi(MPI_Comm_set_errhandler(MPI_COMM_SELF, MPI_ERRORS_RETURN), "set an error handler");
@@ -123,7 +123,7 @@ std::optional<MpiSpawner::Outcome> MpiSpawner::look() {
   if (line_ && line_->broken()) return end("it died before it had joined");
   if (!attempt_->error.empty()) return end(attempt_->error);
   if (line_) return end("");
-  if (silent) return end("it does not call its learner");
+  if (silent) return end("it did not connect to its learner");
   return std::nullopt;
 }
 
