@@ -1,4 +1,4 @@
-"""The findings in words, for one screen."""
+"""Words the findings of `prl advise` as an answer that fits one screen."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from prl.records import Record
 
 
 def _spread(times: Record | None) -> str:
-    """A reset's time is what a step with it takes beyond a usual one, which may be nothing."""
+    """A median time with its 99th percentile. A reset is timed as the excess over a usual step, so it can be 0."""
     if not times:
         return "not seen"
     if not times["median"]:
@@ -43,7 +43,7 @@ def _bottleneck(found: Record) -> Section:
 
 
 def _sameness(found: Record) -> list[str]:
-    """What the digests of the launches say."""
+    """A sentence on whether the advised mode's parameters equal the serial run's, judged by their digests."""
     checked, shards = found.get("reproducibility") or {}, found["advised"].get("shards", 1)
     serial = "the serial run" + f" with --shards {shards}" * (shards > 1)
     if checked.get("deterministic") is False:
@@ -67,7 +67,7 @@ def _notes(found: Record, mode: Record) -> list[str]:
 
 
 def _rival(row: Record, best: Record) -> str:
-    """Over the passes that both were in. Speedups over the serial run are of fewer, and may rank them otherwise."""
+    """Compares a mode with the advised one over their shared passes, which are more than those with the serial run."""
     own = row.get("speed_over_leader")
     ratio = own["value"] if own else row["speedup"]["value"] / best["speedup"]["value"]
     tie = ", a tie" if round(ratio, 2) >= 1 else ""
@@ -201,7 +201,7 @@ def sections(found: Record) -> list[Section]:
 
 
 def _wrapped(line: str, indent: str) -> str:
-    """Commands stay whole and Python is not indented, for pasting."""
+    """Wraps a line to the terminal's width. Code is left unwrapped so that it can be pasted."""
     if is_code(line):
         return f"\n{line}" if "\n" in line else indent + line
     width = shutil.get_terminal_size((120, 24)).columns

@@ -14,14 +14,14 @@ from prl.measuring.race import handicap_of_workers
 from prl.modes import PIPELINED
 from prl.records import Record
 
-# Factors of environments, round and minibatch, the most promising first.
+# Factors to apply to (environments, round size, minibatch), the most promising first.
 _WHEN_STEPS_BLOCK = [(4, 1, 1), (1, 1 / 4, 1), (1, 1, 1 / 4), (2, 1, 1), (1, 1, 4), (4, 4, 4), (1, 1 / 4, 1 / 4)]
 _OTHERWISE = [(1, 1 / 4, 1), (1, 1, 4), (1, 1, 1 / 4), (4, 1, 1), (1, 1 / 4, 1 / 4), (4, 4, 4), (1 / 4, 1 / 4, 1)]
 _FINER = [(1, 1 / 2, 1), (1, 1, 2), (1, 1, 1 / 2), (1, 4, 1), (1 / 4, 1, 1)]
 _SHORTEST_ROLLOUT = 8
 _LONG_ROLLOUT = 128  # a longer one is divided among more environments before the round grows
-_FEWEST_ROUNDS = 20  # that a grown round must leave of the user's --steps
-_WORTH_MORE_ENVIRONMENTS = 1.1  # times the predicted speed
+_FEWEST_ROUNDS = 20  # a larger round must leave this many rounds in the user's --steps
+_WORTH_MORE_ENVIRONMENTS = 1.1  # the predicted speedup that justifies more environments
 _SMALLEST_MINIBATCH = 16
 _FIRST_ENVIRONMENTS = 16
 _FIRST_PYTHON_ENVIRONMENTS = 8  # starting their interpreters takes a large part of a short run
@@ -48,7 +48,7 @@ class Space:
         }
 
     def scaled(self, start: Batches, factors: tuple[float, float, float]) -> Batches | None:
-        """The round grows where more environments would leave each too few steps."""
+        """The batches multiplied by `factors`, or None if unusable. The round grows if rollouts would get too short."""
         own, count = self.own, int(start.environments * factors[0])
         shortest = max(1, min(_SHORTEST_ROLLOUT, own.steps // own.environments))
         steps, minibatch = int(start.steps * factors[1]), int(start.minibatch * factors[2])
@@ -72,7 +72,7 @@ class Space:
         return Batches(count, steps, minibatch, " ".join(words))
 
     def by_rule(self, factor: int) -> Batches | None:
-        """So many times the user's environments. The round grows by the scaling rule, as far as that makes sense."""
+        """Batches with `factor` times the user's environments, and a round that grows by the scaling rule."""
         configuration = self._workload.profile["configuration"]
         growth = 1
         # Without minibatches, a larger round would mean fewer updates.
@@ -85,7 +85,7 @@ class Space:
         return self.scaled(self.own, (factor, growth, 1))
 
     def predicted_steps(self, one: Candidate) -> Record | None:
-        """To a target, over those with the user's batches."""
+        """The predicted steps to a target, as a multiple of those that the user's batches need."""
         algorithm = self._workload.profile["configuration"].get("algorithm", "")
         batches = one.batches or self.own
         steps = scaling_rule.predicted_steps(algorithm, self.own.steps, batches.steps)
@@ -95,7 +95,7 @@ class Space:
         return steps
 
     def workload(self, batches: Batches) -> Workload:
-        """Predicted: a step and a sample cost what they did."""
+        """The predicted workload with these batches, if each step and each sample costs what it did before."""
         work, growth = self._workload, batches.steps / self.own.steps
         size = batches.minibatch / self.own.minibatch if self._minibatch else 1.0
         learning, updates = {"minibatch": (growth, growth / size), "batch": (growth * size, growth)}.get(
@@ -118,25 +118,25 @@ class Space:
         )
 
     def gain(self, one: Candidate) -> float:
-        """As in the race, twice the workers must gain 2 %."""
+        """The predicted speedup over the serial run. As in the race, each doubling of the workers must gain 2 %."""
         work = self.workload(one.batches or self.own)
         return speedup(work, one, Machine(work.cores)) / handicap_of_workers(one.workers)
 
     def modes(self, batches: Batches) -> list[Candidate]:
-        """The most promising first."""
+        """The candidate modes for these batches, the most promising first."""
         work = self.workload(batches)
         counts = [count for count in self._counts if count <= batches.environments]
         made = candidates(work, work.cores, counts, "--shards" in self._fixed)
         return sorted((replace(one, batches=batches if batches.options else None) for one in made), key=self.gain)[::-1]
 
     def fastest(self, batches: Batches) -> Candidate:
-        """Ranks are left out: on one host they only add start-up."""
+        """The exact mode that is predicted to be fastest. MPI is left out: on one host it only adds start-up."""
         if batches not in self._fastest:
             self._fastest[batches] = next(one for one in self.modes(batches) if one.exact and one.place != "mpi")
         return self._fastest[batches]
 
     def first_guess(self, own: Candidate) -> Candidate:
-        """Where the user's environments leave cores idle, more of them, if that is predicted to save time."""
+        """A candidate with more environments if the user's leave cores idle and that should save time, else `own`."""
         work = self._workload
         wanted = _FIRST_PYTHON_ENVIRONMENTS if work.in_python else _FIRST_ENVIRONMENTS
         if not work.blocks:
@@ -152,7 +152,7 @@ class Space:
         return guess if gain > _WORTH_MORE_ENVIRONMENTS else own
 
     def steps_per_second(self, one: Candidate) -> float:
-        """Predicted."""
+        """The candidate's predicted steps/s."""
         return self.gain(one) * self._workload.steps / self._workload.seconds
 
     def neighbours(self, one: Candidate) -> Iterator[Candidate]:

@@ -13,10 +13,10 @@ _MOST_WORKERS = 256
 
 @dataclass(frozen=True)
 class Batches:
-    """`options` set what differs from the user's."""
+    """A choice of batch sizes. `options` are the flags that set what differs from the user's choice."""
 
     environments: int
-    steps: int  # of a round
+    steps: int  # steps per round
     minibatch: int  # 0 where the algorithm has none
     options: str = ""
 
@@ -28,7 +28,7 @@ class Batches:
 
 @dataclass(frozen=True)
 class Candidate:
-    """Each of a central learner's threads takes a shard of a batch, or with `by_network` one of two networks."""
+    """A mode to try. Each learner thread takes a shard of a batch, or with `by_network` one of two networks."""
 
     place: str = "serial"
     workers: int = 1
@@ -39,7 +39,7 @@ class Candidate:
 
     @property
     def exact(self) -> bool:
-        """Whether it learns the bits of the serial run with the same batches and as many shards."""
+        """Whether the result is bitwise identical to a serial run with the same batches and as many shards."""
         return self.form in (SYNCHRONOUS, ALL_REDUCE)
 
     @property
@@ -58,7 +58,7 @@ SERIAL = Candidate()
 
 
 def candidates(workload: Workload, cores: int, counts: Sequence[int] = (), own_shards: bool = False) -> list[Candidate]:
-    """Without `counts`: powers of two, the cores, and one worker for each environment."""
+    """All modes to consider. Worker counts default to powers of two, the cores, and one for each environment."""
     most = min(workload.environments, _MOST_WORKERS)
     counts = counts or sorted({*(2**power for power in range(1, most.bit_length())), min(cores, most), most} - {1})
     learners = [(1, False), *((2**power, False) for power in range(1, cores.bit_length()))]

@@ -13,7 +13,7 @@ from prl.machine_load import LoadWatch
 from prl.records import Record
 
 _LOOK_SECONDS = 0.25
-_BUSY_SHARE = 0.2  # of all cores
+_BUSY_SHARE = 0.2  # other processes may take this share of all cores
 _NOISE = 1.05
 
 
@@ -29,12 +29,12 @@ def machine_load(looks: list[float]) -> Record:
 
 
 def is_impossible(workload: Workload, one: Candidate, speedup: float) -> bool:
-    """No mode beats the cores, unless its workers overlap steps that block."""
+    """Whether a speedup exceeds its bound: the cores, or the workers if these overlap steps that block."""
     return speedup > _NOISE * max(workload.cores, one.workers if workload.blocks else 1)
 
 
 def reproducibility(race: Race) -> Record:
-    """All launches have one seed. A value is None where there was nothing to compare."""
+    """Whether launches repeat bitwise and equal the serial run. A value is None if there was nothing to compare."""
     leader, digests = race.leader(), race.digests
     shards = race.configurations[leader]["shards"]
     serial = digests[SERIAL] if shards == race.configurations[SERIAL]["shards"] else []

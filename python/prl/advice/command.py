@@ -54,11 +54,11 @@ def _parser() -> argparse.ArgumentParser:
     add = parser.add_argument
     add("--budget", default="2m", metavar="TIME", help="the longest it may take, like 90s or 5m [2m]")
     add("--target-return", type=float, metavar="X", help="search batches and modes by seconds to this return")
-    add("--for", dest="trainer", type=str.lower, choices=["prl", "sb3", "gymnasium"], help="who trains [prl]")
+    add("--for", dest="trainer", type=str.lower, choices=["prl", "sb3", "gymnasium"], help="the trainer [prl]")
     add("--workers", metavar="N,...", help="worker counts to consider [powers of two up to --envs]")
     add("--cores", type=int, metavar="N", help="also predict a machine with N cores in each host")
     add("--hosts", type=int, metavar="N", help="also predict N hosts")
-    add("--bandwidth", metavar="RATE", help="between those hosts, like 1gbit [10gbit]")
+    add("--bandwidth", metavar="RATE", help="bandwidth between those hosts, like 1gbit [10gbit]")
     add("--json", action="store_true", help="print the findings as JSON")
     add("--html", type=Path, metavar="FILE", help="write a page with the scaling curve")
     return parser
@@ -75,7 +75,7 @@ def main(words: list[str]) -> int:
     if options.target_return is not None and not math.isfinite(options.target_return):
         raise Error("--target-return must be a finite number")
     if options.bandwidth is not None and (options.hosts or 1) < 2:
-        raise Error("--bandwidth is that between hosts: give --hosts 2 or more")
+        raise Error("--bandwidth is the bandwidth between hosts: give --hosts 2 or more")
     try:
         workers = [] if options.workers is None else worker_counts(options.workers)
     except ValueError as error:

@@ -17,23 +17,24 @@ from prl.measuring.estimates import FEWEST, LOOKS, speedup
 from prl.measuring.series import Series, spread
 from prl.statistics import Estimate
 
-FIRST_SEED = 101  # beyond the search's
-_TOO_SLOW = 3.0  # times the winner's run in the search
-_USUAL_DEVIATION = 0.4  # of the logarithm of a ratio of two seeds' times, where too few were seen
-_SMALLEST_GAIN = 1.25  # that a larger budget is predicted for
+FIRST_SEED = 101  # higher than any seed of the search
+_TOO_SLOW = 3.0  # a run is cut at this multiple of the winner's time in the search
+# The standard deviation of the log ratio of two seeds' times, assumed while too few seeds have run.
+_USUAL_DEVIATION = 0.4
+_SMALLEST_GAIN = 1.25  # the smallest gain that a predicted budget is meant to detect
 
 
 @dataclass(frozen=True)
 class Confirmation:
-    """Element k of both lists has one seed."""
+    """The runs of the winner and its rival on fresh seeds. Element k of both lists has the same seed."""
 
     level: float
     winner: list[Curve]
-    own: list[Curve]  # of the setting to beat
+    own: list[Curve]  # the runs of the setting to beat
     failures: Mapping[Candidate, str] = field(default_factory=dict)
 
     def _seconds(self) -> tuple[list[float], list[float]]:
-        """A seed that misses costs its run and another. An own run that was cut counts only as far as it got."""
+        """Seconds per seed of the rival and of the winner. A miss counts twice, unless it is a rival's cut run."""
         return (
             [curve.spent(self.level) * (1 + (curve.level < self.level and not curve.cut)) for curve in self.own],
             [curve.spent(self.level) * (1 + (curve.level < self.level)) for curve in self.winner],
@@ -41,19 +42,19 @@ class Confirmation:
 
     @property
     def sooner(self) -> Estimate:
-        """How many times as soon the winner holds the level."""
+        """The winner's speedup in time to hold the target return."""
         return speedup(*self._seconds()) if self.winner else Estimate(math.nan, math.nan, math.nan, 0)
 
     @property
     def side(self) -> Side:
-        """The median hides a few very slow seeds, so the expected time must be shorter too."""
+        """Whether the winner is faster. The median hides a few very slow seeds, so its mean must be shorter too."""
         side, (own, _) = compared(self.sooner), self._seconds()
         if side is Side.ABOVE and expected_seconds(self.winner, self.level) >= statistics.fmean(own):
             return Side.UNDECIDED
         return side
 
     def seconds_to_tell(self, pair_seconds: float) -> float:
-        """A prediction for the fresh seeds alone, from the gain and the scatter so far."""
+        """The predicted seconds of fresh seeds that would decide the test, from the gain and the scatter so far."""
         ratios = [math.log(own / winner) for own, winner in zip(*self._seconds(), strict=True)]
         deviation = statistics.stdev(ratios) if len(ratios) >= FEWEST else _USUAL_DEVIATION
         gain = max(abs(statistics.median(ratios or [0.0])), math.log(_SMALLEST_GAIN))
@@ -61,7 +62,7 @@ class Confirmation:
 
 
 def confirm(trainer: Trainer, winner: Candidate, own: Candidate, run_seconds: float, budget: Budget) -> Confirmation:
-    """Until the seeds decide or the budget ends. `run_seconds`: of one of the winner's runs in the search."""
+    """Runs pairs of seeds until they decide or the budget ends. `run_seconds` is the winner's time in the search."""
     limit = _TOO_SLOW * run_seconds
     failures: dict[Candidate, str] = {}
 

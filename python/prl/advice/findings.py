@@ -58,7 +58,7 @@ def _measured(question: Question, workload: Workload, race: Race) -> list[Record
 
 
 def exact_race(question: Question, budget: Budget, share: float) -> tuple[Workload, list[Candidate], Race]:
-    """The serial profile, all modes, and the race of the exact ones where rounds are short enough. Raises Error."""
+    """Profiles the serial run, lists all modes, and races the exact ones if rounds are short enough. Raises Error."""
     # Timing the serial run and racing it once take four of its rounds, and a search needs the rest of the budget.
     most_seconds = math.inf if question.target is None else share * budget.seconds / 5
     try:
@@ -73,7 +73,7 @@ def exact_race(question: Question, budget: Budget, share: float) -> tuple[Worklo
 
 
 def advise(question: Question) -> Record:
-    """Raises Error."""
+    """Runs every stage of advice and returns the findings. Raises Error."""
     question.problem.check()
     budget = Budget(question.seconds)
     loads = [checks.other_load()]

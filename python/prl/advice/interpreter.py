@@ -1,4 +1,4 @@
-"""The user's Python, running prl.trainers.subject."""
+"""Runs prl.trainers.subject in the user's Python interpreter."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Interpreter(WarmProgram):
         self._command = [python, "-c", _BOOTSTRAP, str(Path(prl.__file__).parents[1])]
 
     def run(self, job: Record, seconds_left: float) -> Record:
-        """Raises OutOfTime."""
+        """Runs a job and returns its result, or a `failure`. Raises OutOfTime."""
         try:
             return dict(self.turn(self._command, job, seconds_left, job["code"]))
         except TurnTimedOut:

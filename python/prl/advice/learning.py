@@ -1,4 +1,4 @@
-"""Modes that change what is learned, beside the advised one: their speed, and their time to a held target."""
+"""Measures the modes that change what is learned against the advised one: steps/s, and time to a held target."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ from prl.records import Record, held_from
 IN_A_ROW = 5
 _SEEDS = 5
 _EVALUATIONS = 40
-_EPISODES = 10  # of an evaluation
+_EPISODES = 10  # episodes per evaluation
 _PYTHON_EPISODES = 4  # more would take longer than the training between two evaluations
 
 
 @dataclass
 class Learned:
-    """For each seed, the training seconds until the target is held; infinity where it never is."""
+    """Each seed's training seconds until the target is held, or infinity if it never is."""
 
     seconds: list[float] = field(default_factory=list)
     cut: int = 0  # seeds that the budget ended before they held it or reached --steps
@@ -41,11 +41,11 @@ class Learned:
 
 @dataclass(frozen=True)
 class Curve:
-    """One seed's run. Without a record, it ended before its first round."""
+    """One seed's training run. `record` is None if the run ended before its first round."""
 
     wall_seconds: float
     record: Record | None = None
-    cut: bool = False  # by the budget
+    cut: bool = False  # the run was stopped by its time limit
 
     @property
     def returns(self) -> list[float]:
@@ -54,7 +54,7 @@ class Curve:
 
     @property
     def level(self) -> float:
-        """The highest return that was held."""
+        """The highest return that IN_A_ROW consecutive evaluations all reached."""
         returns = self.returns
         windows = (returns[first : first + IN_A_ROW] for first in range(len(returns) - IN_A_ROW + 1))
         return max(map(min, windows), default=-math.inf)
@@ -74,14 +74,14 @@ class Curve:
 
 
 def expected_seconds(curves: Sequence[Curve], level: float) -> float:
-    """Until the level is held, if a run that misses it is followed by another seed."""
+    """The expected seconds until the return is held, if each run that misses it is followed by another seed."""
     held = sum(curve.level >= level for curve in curves)
     return sum(curve.spent(level) for curve in curves) / held if held else math.inf
 
 
 @dataclass(frozen=True)
 class Trainer:
-    """Evaluates every setting at the same steps, as far as its rounds allow."""
+    """Trains settings towards a target, evaluating all at the same steps as far as their rounds allow."""
 
     problem: Problem
     workload: Workload
@@ -89,7 +89,7 @@ class Trainer:
     reachable_steps: float = math.inf
 
     def curve(self, one: Candidate, seed: int, seconds: float) -> Curve:
-        """Raises Error."""
+        """Trains one seed until it holds the target or `seconds` pass. Raises Error."""
         configuration = self.workload.profile["configuration"]
         steps = one.batches.steps if one.batches else configuration["steps_per_round"]
         every = max(1, round(min(configuration["steps"], self.reachable_steps) / _EVALUATIONS / steps))
@@ -122,7 +122,7 @@ def race_inexact(exact: Race, modes: Sequence[Candidate], share: float) -> Race:
 def times_to_target(
     problem: Problem, workload: Workload, modes: Sequence[Candidate], target: float, budget: Budget
 ) -> dict[Candidate, Learned]:
-    """Every mode gets the same seeds, and the same time for each."""
+    """Trains each mode to the target. Every mode gets the same seeds and the same time limit."""
     trainer, learned = Trainer(problem, workload, target), {}
     seconds = budget.left() / (_SEEDS * len(modes))
     for one in modes:

@@ -37,7 +37,7 @@ def _step_cost(row: Record) -> str:
 
 
 def _basis_of_step_cost(row: Record) -> list[str]:
-    """Advice that an earlier release stored has no such prediction."""
+    """A sentence on what the prediction of steps rests on. Advice from an earlier release has no such prediction."""
     if "predicted_steps" not in row:
         return []
     if not row["predicted_steps"]:

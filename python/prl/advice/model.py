@@ -1,4 +1,4 @@
-"""The seconds of a round in any mode, from the serial profile.
+"""Predicts the seconds of a round in any mode from the serial profile.
 
     collect = max(one worker's time, all workers' CPU time / cores) + hand-overs + bytes / bandwidth
     learn   = L (f + (1 - f) / K) + updates * synchronisation
@@ -21,18 +21,18 @@ from prl.modes import ALL_REDUCE, ASYNCHRONOUS
 from prl.records import Record, read_json
 
 ERRORS = Path(__file__).with_name("prediction_errors.json")
-_SERIAL_SHARE = 0.1  # f
-_LINES_OF_A_HAND_OVER = 4  # that cross one after the other
+_SERIAL_SHARE = 0.1  # f, the share of learning that threads cannot divide
+_LINES_OF_A_HAND_OVER = 4  # cache lines that cross between cores in sequence
 _BYTES_AT_ONCE = 8 * 64  # a core fetches about eight lines at a time
 _SOFTWARE_SECONDS = {"serial": 0.6e-6, "threads": 0.6e-6, "processes": 1.1e-6, "mpi": 3.6e-6}
 _WAKING_SECONDS = 20e-6
 _NETWORK_SECONDS = 50e-6
-_SWITCHING_SHARE = 0.05  # of the CPU time of workers that share cores
+_SWITCHING_SHARE = 0.05  # the share of CPU time lost when workers share cores
 
 
 @dataclass(frozen=True)
 class Machine:
-    cores: int  # of each host
+    cores: int  # cores per host
     hosts: int = 1
     bytes_per_second: float = 1.25e9  # between hosts
 
@@ -45,7 +45,7 @@ def _hand_over(workload: Workload, place: str, participants: int, machine: Machi
 
 
 def _collect(workload: Workload, one: Candidate, machine: Machine) -> tuple[float, float]:
-    """Wall time, and CPU time of all workers."""
+    """The predicted wall time of a round's collection, and the CPU time of all workers together."""
     profile, count, whole = workload.profile, workload.environments, workload.collect_seconds
     steps_each, step = workload.steps / count, profile["step_seconds"]
     alone = steps_each * (step["mean"] + profile["inference_seconds"]["median"])
@@ -96,5 +96,5 @@ def speedup(workload: Workload, one: Candidate, machine: Machine) -> float:
 
 
 def published_errors() -> Record:
-    """Of predicted against measured speedups, by kind. `benchmarks.advice_quality --part predictions` writes them."""
+    """The model's known errors by kind, as `benchmarks.advice_quality --part predictions` measured them."""
     return read_json(ERRORS)

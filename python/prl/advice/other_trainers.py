@@ -30,7 +30,7 @@ from prl.trainers.snippets import Setup
 TRAINERS = {"sb3": ("ppo", "a2c", "dqn", "sac"), "gymnasium": ("ppo",)}
 _PRESETS = {"sb3": "sb3-defaults", "gymnasium": "cleanrl"}
 _MOST_ENVIRONMENTS = 32
-_SHARE = 0.88  # of the budget; the rest is for prl
+_SHARE = 0.88  # the other trainer's share of the budget; the rest is for prl
 _KEPT_AFTER_PASS = (3, 4, 3, 3, 2, 2)
 _MOST_FRESH_PAIRS = 6
 
@@ -50,10 +50,10 @@ class Subject(Trials):
     trials: dict[Setup, dict[int, Record]] = field(default_factory=dict)
     failures: dict[Setup, str] = field(default_factory=dict)
     passes: int = 0
-    first_fresh_pass: int = 0  # of those that followed the choice
+    first_fresh_pass: int = 0  # the first pass after the winner was chosen
 
     def __post_init__(self) -> None:
-        """Raises Error and OutOfTime."""
+        """Probes the environment in the user's interpreter. Raises Error and OutOfTime."""
         self.configuration = self.workload.profile["configuration"]
         # The other trainer cannot stagger its resets, so prl beside it does not either.
         self.space = Space(self.workload, self.problem.names() | {"--stagger-resets"})
@@ -74,7 +74,7 @@ class Subject(Trials):
         return snippets.sb3_snippet(self.configuration, keywords, self.description["observations"], setup)
 
     def batches(self) -> list[Batches]:
-        """The user's first."""
+        """The batches to try: the user's first, then those with more environments."""
         most = _MOST_ENVIRONMENTS if self.space.free["environments"] else 0
         factors = [2**power for power in range(5, 0, -1) if self.space.own.environments * 2**power <= most]
         return [self.space.own, *filter(None, (self.space.scaled(self.space.own, (each, 1, 1)) for each in factors))]
@@ -88,7 +88,7 @@ class Subject(Trials):
         ]
 
     def _shortened(self, setup: Setup) -> Setup:
-        """PPO's work is the same for every minibatch, so a few of them show a whole round's steps/s."""
+        """The set-up with a shorter round. PPO's work is the same for every minibatch, so a few show its steps/s."""
         if self.configuration["algorithm"] != "ppo":
             return setup
         wanted = max(2 * setup.environments, min(256, 0.25 / self.workload.profile["step_seconds"]["mean"]))
@@ -96,14 +96,14 @@ class Subject(Trials):
         return replace(setup, steps=min(setup.steps, math.ceil(wanted / unit) * unit))
 
     def _run(self, code: str, seconds: float) -> Record:
-        """Raises OutOfTime."""
+        """Runs `code` in the user's interpreter and times it for `seconds`. Raises OutOfTime."""
         place, _, name = self.configuration["environment"].removeprefix("py:").rpartition(":")
         prelude = f"from {place} import {name}\n" if place == pickled.SOURCE else ""
         job = {"trainer": self.trainer, "code": prelude + code, "seconds": seconds}
         return self.python.run({**job, "settings": self.configuration["hyperparameters"]}, self.budget.left(_SHARE))
 
     def run_pass(self, setups: Sequence[Setup], seconds: float, shorten: bool = True) -> bool:
-        """False if the budget ended it."""
+        """Times each set-up once. Returns False if the budget ended the pass."""
         steady = {"learning_starts": "0"} if "learning_starts" in self.configuration["hyperparameters"] else {}
 
         def trial(one: Setup) -> Record:
@@ -117,7 +117,7 @@ class Subject(Trials):
 
 
 def _race(subject: Subject, usual: Setup) -> list[Setup]:
-    """The fastest set-up, and then the fastest with the user's batches, as far as there are any."""
+    """Races the set-ups. Returns the fastest, then the fastest with the user's batches, as far as those ran."""
     seconds = min(0.5, max(0.05, subject.budget.seconds / 240))
     threads = sorted({1, min(4, usual.threads), usual.threads})
 
@@ -166,7 +166,7 @@ def _row(subject: Subject, one: Setup, usual: Setup) -> Record:
 
 
 def _beside(question: Question, subject: Subject, best: Setup) -> Record | None:
-    """prl with the same batches, in the mode that the model expects to be fastest."""
+    """Times prl with the same batches, in the mode that the model expects to be fastest."""
     batches = next(one for one in subject.batches() if one.environments == best.environments)
     mode, workload = subject.space.fastest(batches), subject.workload
     steps = workloads.launch_seconds(subject.budget) * subject.space.steps_per_second(mode)
@@ -183,7 +183,7 @@ def _beside(question: Question, subject: Subject, best: Setup) -> Record | None:
 
 @contextmanager
 def subject_of(problem: Problem, trainer: str, budget: Budget) -> Iterator[Subject]:
-    """Raises Error and OutOfTime."""
+    """Profiles the problem and yields the other trainer, ready to be timed on it. Raises Error and OutOfTime."""
     problem.check()
     own = given(problem.words)
     for name in sorted(own.keys() & {"--step-cost", "--reset-cost", "--initial-policy"}):
@@ -201,7 +201,7 @@ def subject_of(problem: Problem, trainer: str, budget: Budget) -> Iterator[Subje
 
 
 def advise_for(question: Question, trainer: str) -> Record:
-    """Raises Error."""
+    """Races another trainer's set-ups and returns the findings. Raises Error."""
     budget, loads = Budget(question.seconds), [checks.other_load()]
     too_short = Error(f"{budget.seconds:g} s were too few to time {trainer}: give a larger --budget", 1)
     try:

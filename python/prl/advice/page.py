@@ -49,7 +49,7 @@ def _scaling_curve(found: Record) -> str:
 
 
 def page_of(title: str, own: list[Section], figures: dict[str, str]) -> str:
-    """`figures` are SVG, by their headings."""
+    """An HTML page of sections and figures. `figures` maps each heading to its SVG."""
     title = escape(title)
     parts = [
         '<!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">',

@@ -14,7 +14,7 @@ from prl.modes import MODE_OPTIONS, TABULAR
 from prl.options import given, without
 from prl.records import Record, load_record
 
-# Dozens of short trial runs would write over these.
+# These options are refused, since dozens of short trial runs would overwrite their files.
 _FILES = ("--save-policy", "--save-best-policy", "--checkpoint", "--resume", "--trace", "--tensorboard", "--stop-after")
 
 
@@ -24,20 +24,20 @@ class Problem:
     words: tuple[str, ...]
 
     def names(self) -> set[str]:
-        """Of the options that are typed or stand in the --config file. The program reports a bad file."""
+        """The names of the options on the command line or in the --config file. The program reports a bad file."""
         return set(given(self.words))
 
     def check(self) -> None:
         for name in sorted(self.names() & {*MODE_OPTIONS, "--learner-threads", *_FILES}):
             raise Error(f"advise makes its own short runs and chooses their modes: leave {name} out")
         if given(self.words).get("--algorithm", "").lower() in TABULAR:
-            raise Error("a table has other modes than advise knows: give an algorithm with a network")
+            raise Error("advise does not support tabular algorithms: give an algorithm with a network")
 
     def without_length(self) -> Problem:
         return Problem(self.program, tuple(without(self.words, "--steps", "--rounds")))
 
     def launch(self, options: str, seconds: float, command: str = "train") -> Record:
-        """`options` override the user's. Raises Error and OutOfTime."""
+        """Runs prl with the user's options, overridden by `options`, for its record. Raises Error and OutOfTime."""
         if seconds <= 0:
             raise OutOfTime
         with tempfile.TemporaryDirectory() as folder:

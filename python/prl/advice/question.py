@@ -1,4 +1,4 @@
-"""What the user asks, and how a mode and a figure stand in the findings."""
+"""The user's question, and the JSON form of a mode and of an estimate in the findings."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def estimate(ratio: Estimate) -> Record:
 
 
 def named(question: Question, one: Candidate) -> Record:
-    """`keywords` are the options for prl.train."""
+    """A mode's entry in the findings. Its `keywords` are the options in the form that prl.train takes."""
     words = one.mode.options.split()
     return {
         "mode": one.mode.label,

@@ -22,8 +22,8 @@ _MOST_CONTENDERS = 6
 _MOST_PASSES = 15
 _MOST_FRESH_PAIRS = 200
 _KEPT_AFTER_PASS = {3: 4, 5: 3, 8: 2}
-_CHOOSING = 0.6  # of the race's time, once every mode has had three launches
-_BEHIND = 0.8  # of the leader's speed
+_CHOOSING = 0.6  # the share of the race's time for choosing, once every mode has had three launches
+_BEHIND = 0.8  # a mode drops out below this share of the leader's speed
 
 
 class _RaceOfModes(measuring.Race[Candidate]):
@@ -36,7 +36,7 @@ class Race:
     """Launches of `prl train` as the trials of a race."""
 
     problem: Problem
-    options: str  # the length of a launch
+    options: str  # the options that set the length of a launch
     budget: Budget
     speeds: dict[Candidate, list[float]] = field(default_factory=dict)
     configurations: dict[Candidate, Record] = field(default_factory=dict)
@@ -48,7 +48,7 @@ class Race:
 
     @property
     def _standings(self) -> _RaceOfModes:
-        """With the speeds and failures that a caller has filled in."""
+        """The underlying race, updated with any speeds and failures that a caller has filled in."""
         self._race.failures = self.failures
         for mode, speeds in self.speeds.items():
             for index in range(len(self._race.trials.get(mode, ())), len(speeds)):
@@ -71,20 +71,20 @@ class Race:
         return {"steps_per_second": record["steps_per_second"]}
 
     def run_pass(self, modes: Sequence[Candidate], share: float) -> bool:
-        """False if it does not fit into that share of the budget."""
+        """Launches each mode once. Returns False if the pass does not fit into that share of the budget."""
         modes = [one for one in modes if one not in self.failures]
         if not modes or sum(self._seconds.get(one, 0.0) for one in modes) > self.budget.left(share):
             return False
         return self._standings.take_pass(modes, self._launch)
 
     def time_all(self, modes: Sequence[Candidate], share: float) -> None:
-        """Just often enough for an interval. Nobody drops out."""
+        """Launches every mode just often enough for an interval. No mode drops out."""
         for _ in range(FEWEST_LAUNCHES):
             if not self.run_pass(modes, share):
                 break
 
     def narrow(self, modes: Sequence[Candidate], reserves: Sequence[Candidate], share: float) -> None:
-        """Reserves take the places of modes that fail at their first launch."""
+        """Races the modes down to a few finalists. Reserves replace modes that fail at their first launch."""
         race = self._standings
 
         def run_pass(running: list[Candidate]) -> bool:
@@ -102,12 +102,12 @@ class Race:
         self._finalists = race.narrow(modes, run_pass, keep, _MOST_PASSES)
 
     def time_the_winner(self, share: float) -> None:
-        """Ends the choice."""
+        """Fixes the leader as the winner, and times it against the serial run in fresh pairs."""
         run_pass = partial(self.run_pass, share=share)
         self._finalists = self._standings.confirm([self.leader()], SERIAL, run_pass, _MOST_FRESH_PAIRS)
 
     def ratio(self, one: Candidate, other: Candidate) -> Estimate:
-        """The winner's speedup is that of its fresh pairs. Two modes that shared no pass get no interval."""
+        """The speedup of one mode over another, from fresh pairs if any. Without a shared pass it has no interval."""
         paired = self._standings.speedup(one, other)
         return paired or times_as_fast([statistics.median(self.speeds[one])], self.speeds[other], 1)
 
@@ -115,7 +115,7 @@ class Race:
         return self._standings.scores()[one]
 
     def leader(self) -> Candidate:
-        """Of the modes that were never dropped, unless those have all failed."""
+        """The fastest of the modes that were never dropped, or of all modes if those have failed."""
         passes = max(map(len, self.speeds.values()))
         finalists = self._finalists or [mode for mode, speeds in self.speeds.items() if len(speeds) == passes]
         return (self._standings.ranked(finalists) or self._standings.ranked(self.speeds))[0]
@@ -126,7 +126,7 @@ def by_promise(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate
 
 
 def length_of_launch(workload: Workload, best: Candidate, budget: Budget) -> str:
-    """Long enough to time the fastest mode, unless the serial run would then take too long."""
+    """The options that make a launch long enough to time the fastest mode, but not too long for the serial run."""
     rounds = launch_seconds(budget) / workload.seconds * min(3.0, speedup(workload, best, Machine(workload.cores)))
     return f"{workload.steady} --rounds {min(4000, max(1, round(rounds)))}"
 
@@ -139,7 +139,7 @@ def _first_of_each(modes: Sequence[Candidate], key: Callable[[Candidate], object
 
 
 def contenders(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate]:
-    """The model errs in the kind of learner, the worker count and the place, so the first few differ in each."""
+    """The modes in racing order. The model can misjudge the learner, workers or place, so the first differ in each."""
     ranked, machine = by_promise(workload, [one for one in modes if one != SERIAL]), Machine(workload.cores)
     near = [one for one in ranked if speedup(workload, one, machine) > 0.6 * speedup(workload, ranked[0], machine)]
     kinds = _first_of_each(near, lambda one: (one.form, one.learners, one.by_network))
@@ -160,17 +160,17 @@ def survivors(race: Race, running: Sequence[Candidate], passes: int) -> list[Can
 
 
 def _least_launch_seconds(workload: Workload, one: Candidate, counted: float = 0.0) -> float:
-    """Every worker starts up, and they share the cores. A launch has at least one counted round."""
+    """The predicted seconds of a launch: its workers' start-up on shared cores, and at least one counted round."""
     start_up = workload.start_up_seconds * max(1, one.workers / workload.cores)
     return start_up + max(counted, round_seconds(workload, one, Machine(workload.cores)))
 
 
 def confirming_seconds(workload: Workload, modes: Sequence[Candidate], share: float) -> float:
-    """A predicted budget for three passes, with a quarter to spare. The race has that share of it."""
+    """The predicted budget for three passes, with a quarter to spare, if the race gets `share` of it."""
     raced = [SERIAL, *contenders(workload, modes)[:_MOST_CONTENDERS]]
     launches = [_least_launch_seconds(workload, one, 1.0) for one in raced]
     if workload.shortened_to is not None:
-        # Its start-up has no warm-up round in it.
+        # A shortened workload's start-up time does not include the warm-up round.
         warm_ups = (round_seconds(workload, one, Machine(workload.cores)) for one in raced)
         launches = [seconds + warm_up for seconds, warm_up in zip(launches, warm_ups, strict=True)]
     return 1.25 * max((launches[0] + FEWEST_LAUNCHES * sum(launches)) / share, 2 * workload.seconds / SERIAL_SHARE)

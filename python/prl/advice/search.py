@@ -19,13 +19,13 @@ from prl.advice.learning import Curve, Trainer, expected_seconds
 from prl.advice.problem import Budget
 from prl.errors import Error
 
-_FIRST_RUNG = 0.5  # of the search's time
-_PATIENCE = 0.38  # likewise, for one run of that rung
+_FIRST_RUNG = 0.5  # the first rung's share of the search's time
+_PATIENCE = 0.38  # the largest share of the search's time for one run of that rung
 _MOST_SETTINGS = 24
 _MOST_SURVIVORS = 8
 _SEEDS_A_RUNG = 3
 _MOST_SEEDS = 14
-_TOO_SLOW = 2.5  # times the leader's run
+_TOO_SLOW = 2.5  # a run is cut at this multiple of the leader's time
 _WORTH_A_CHANGE = 0.9
 _CLEARLY_SOONER = 1.5  # a few seeds of one setting differ by less
 
@@ -41,7 +41,7 @@ class Search:
     failures: dict[Candidate, str] = field(default_factory=dict)
 
     def compared_return(self, settings: Sequence[Candidate]) -> float | None:
-        """The target, or else most of the best progress that was held in most seeds. None if there was none."""
+        """The return to compare settings at: the target if held, else 80 % of the best progress, else None."""
         best = max((statistics.median_low(c.level for c in self.curves[one]) for one in settings), default=-math.inf)
         if best >= self.trainer.target:
             return self.trainer.target
@@ -49,7 +49,7 @@ class Search:
         return first + 0.8 * (best - first) if best > first else None
 
     def default(self, level: float | None) -> Candidate:
-        """What is advised unless fresh seeds show better: the first guess, if the search did not speak against it.
+        """The setting advised unless fresh seeds show a better one: the first guess, if the search allows it.
 
         The user's batches would be a poor default, since the slower they are, the fewer seeds fit that could show it.
         """
@@ -84,7 +84,7 @@ class Search:
         return statistics.fmean(curve.wall_seconds for curve in self.curves[one])
 
     def _limit(self, settings: Sequence[Candidate], patience: float) -> float:
-        """Once the leader holds the target, a run that takes much longer cannot win."""
+        """The time limit of a run. Once the leader holds the target, a run that takes much longer cannot win."""
         if self.compared_return(settings) != self.trainer.target:
             return patience
         return max(_TOO_SLOW * self._wall_seconds(self.ranked(settings)[0]), 0.02 * self.budget.seconds)
@@ -108,7 +108,7 @@ class Search:
             yield one
 
     def explore(self, others: Sequence[Candidate]) -> None:
-        """`others` are modes that change learning, with the user's batches."""
+        """Trains the first rung. `others` are modes that change learning but keep the user's batches."""
         whole = self.budget.left(self.share)
         untried, seeds, first = self._untried(), 1, self.space.first_guess(self.own)
         for one in islice(chain(dict.fromkeys([first, self.own]), islice(untried, 3), others, untried), _MOST_SETTINGS):
@@ -125,12 +125,12 @@ class Search:
                 continue
             if one == first:
                 seeds = min(_SEEDS_A_RUNG, int(_FIRST_RUNG * whole / 16 / self._wall_seconds(one)))
-            # A first seed that was far too slow is enough.
+            # A setting whose first seed was cut gets no more seeds.
             while len(self.curves[one]) < seeds and not self.curves[one][0].cut:
                 self._train(one, limit)
 
     def halve(self) -> list[Candidate]:
-        """The last survivors, the best first."""
+        """Runs successive halving and returns the last survivors, the best first."""
         running = self.ranked(list(self.curves))
         while len(running) > 1:
             count = min(_MOST_SURVIVORS, max(2, math.ceil(len(running) / 2)))

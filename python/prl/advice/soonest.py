@@ -19,17 +19,17 @@ from prl.measuring.decisions import Side
 from prl.modes import ASYNCHRONOUS, FEWEST_LAUNCHES, PIPELINED
 from prl.records import Record
 
-# Parts of the budget by which each stage ends, when there is a target. Fresh seeds get the rest.
+# The shares of the budget at which each stage ends, when there is a target. Fresh seeds get the rest.
 EXACT_SHARE, _INEXACT_SHARE, _SEARCH_SHARE = 0.17, 0.21, 0.6
-_WITHOUT_WINNER_SHARE = 0.94  # of a search that has nothing to confirm yet
+_WITHOUT_WINNER_SHARE = 0.94  # the share of a search that has nothing to confirm yet
 _PAIRS_TO_TELL = 6
 
 
 def _race_at_equal_steps(exact: Race, workload: Workload, space: Space, modes: Sequence[Candidate]) -> Race:
-    """Rounds differ in size here, so a launch's length is given in steps."""
+    """Races modes whose rounds differ in size, by giving every launch the same number of steps."""
     steps = math.ceil(launch_seconds(exact.budget) * space.steps_per_second(modes[0]))
     race = Race(exact.problem.without_length(), f"{workload.steady} --steps {steps}", exact.budget)
-    # A launch has at least two rounds, and one that the budget ends would take the time of all the others.
+    # Modes whose two rounds would not fit are left out, since such a launch would use up the other modes' time.
     seconds = exact.budget.left() / len(modes)
     fitting = [mode for mode in modes if 2 * (mode.batches or space.own).steps < seconds * space.steps_per_second(mode)]
     if modes[0] in fitting:
@@ -88,7 +88,7 @@ def _setting(
 
 
 def _on_fresh_seeds(question: Question, search: Search, winner: Candidate, default: Candidate, level: float) -> Record:
-    """The winner has to beat the default. Where it is the default, the user's batches get their chance against it."""
+    """Tests the winner against the default on fresh seeds, or against the user's batches if it is the default."""
     rival = search.own if winner == default else default
     run_seconds = statistics.fmean(curve.wall_seconds for curve in search.curves[winner])
     fresh = confirm(replace(search.trainer, target=level), winner, rival, run_seconds, search.budget)
@@ -153,7 +153,7 @@ def _soonest(question: Question, search: Search) -> Record:
 def changing_learning(
     question: Question, workload: Workload, modes: Sequence[Candidate], exact: Race, decided: bool
 ) -> Record:
-    """Where the race has not `decided`, the model's choice takes the winner's place."""
+    """The findings on settings that change learning. Unless the race has `decided`, the model picks the leader."""
     space, ranked = Space(workload, question.problem.names(), tuple(question.workers)), by_promise(workload, modes)
     leader, others, race = space.fastest(space.own), [], exact
     if decided:

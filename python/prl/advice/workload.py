@@ -12,7 +12,7 @@ from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.errors import Error
 from prl.records import Record, void_timings
 
-# Two whole serial rounds may take this part of the budget. Slower steps are timed in shortened rounds.
+# Two whole serial rounds may take this share of the budget. Slower steps are timed in shortened rounds.
 SERIAL_SHARE = 0.3
 _SHORT_ROUND_SECONDS = 5.0
 _STEADY = "--evaluate-every 0 --final-episodes 0 --warmup-rounds 1"
@@ -20,7 +20,7 @@ _STEADY = "--evaluate-every 0 --final-episodes 0 --warmup-rounds 1"
 
 @dataclass(frozen=True)
 class Workload:
-    """Seconds, updates and bytes are of one round."""
+    """The measured cost of a serial run. Seconds, updates and bytes are per round."""
 
     title: str
     environments: int
@@ -30,12 +30,12 @@ class Workload:
     updates: float
     cores: int
     profile: Record
-    start_up_seconds: float = 0.0  # of a launch, warm-up included
+    start_up_seconds: float = 0.0  # per launch, warm-up included
     steady: str = ""  # options with which the first counted round is like any later one
     shortened_to: int | None = None  # steps of the round that the seconds are scaled from; 0: only single steps
     cache_line_seconds: float = 100e-9  # from one core to another; the default is of cores that share a cache
-    void_timings: str = ""  # why they are, if they are
-    commit: str = "unknown"  # of the program that was timed
+    void_timings: str = ""  # why the timings are void; empty if they are valid
+    commit: str = "unknown"  # the commit of the program that was timed
 
     @property
     def seconds(self) -> float:
@@ -47,7 +47,7 @@ class Workload:
 
     @property
     def blocks(self) -> bool:
-        """A single Python environment is off the CPU for a part of every step, while its interpreter wakes up."""
+        """Whether steps mostly block. The threshold is low, as a Python step also waits for its interpreter to wake."""
         return bool(self.profile["cpu_share"] < 0.7)
 
 
@@ -102,7 +102,7 @@ def _from_single_steps(profile: Record) -> Workload:
 
 
 def _from_a_short_round(problem: Problem, budget: Budget, profile: Record, seconds: float) -> Workload:
-    """Fewer steps, and if need be fewer environments. Where the options forbid that, single steps have to do."""
+    """Scales the workload up from a round with fewer steps, or from single steps if the options forbid such a round."""
     whole = _from_single_steps(profile)
     steps = max(2, int(min(seconds, budget.left() / 6) / _step_seconds(profile)))
     environments = min(whole.environments, steps)
@@ -125,7 +125,10 @@ def _from_a_short_round(problem: Problem, budget: Budget, profile: Record, secon
 
 
 def measure_or_shorten(problem: Problem, budget: Budget, most_seconds: float = math.inf) -> Workload:
-    """Raises Error, and OutOfTime where not even single steps were timed or where the steps are not to blame."""
+    """Measures the workload, from a shortened round if a whole one is too slow.
+
+    Raises Error, and OutOfTime if not even single steps were timed or if something other than the steps was slow.
+    """
     profile = _profile(problem, budget)
     configuration = profile["configuration"]
     if configuration["steps_per_round"] * _step_seconds(profile) <= min(
@@ -135,14 +138,14 @@ def measure_or_shorten(problem: Problem, budget: Budget, most_seconds: float = m
     if "episodes" not in configuration["hyperparameters"]:
         return _from_a_short_round(problem, budget, profile, min(most_seconds, _SHORT_ROUND_SECONDS))
     try:
-        # A round of whole episodes cannot be shortened, and is often far below its most steps.
+        # A round of whole episodes cannot be shortened, and often has far fewer steps than its maximum.
         return measure(problem, budget, profile)
     except OutOfTime:
         return _from_single_steps(profile)
 
 
 def measure(problem: Problem, budget: Budget, profile: Record | None = None) -> Workload:
-    """From whole rounds. Raises Error and OutOfTime."""
+    """Measures the workload from whole serial rounds. Raises Error and OutOfTime."""
     profile = profile or _profile(problem, budget)
     problem, steady = problem.without_length(), _STEADY
     before = budget.used()

@@ -9,18 +9,18 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any, ClassVar, TypeVar
 
-STEPS_PER_ROUND = 2048  # of document D4's settings
+STEPS_PER_ROUND = 2048  # as in document D4's settings
 _Result = TypeVar("_Result")
 
 
 def seconds_since_start() -> float:
-    """Of this process, imports included."""
+    """The seconds since this process started, imports included."""
     started_ticks = int(Path("/proc/self/stat").read_text(encoding="utf-8").rpartition(")")[2].split()[19])
     return time.clock_gettime(time.CLOCK_BOOTTIME) - started_ticks / os.sysconf("SC_CLK_TCK")
 
 
 class TrainingClock:
-    """Starts when it is made, at the beginning of the first round."""
+    """A clock of training time that starts when it is made, at the beginning of the first round."""
 
     def __init__(self) -> None:
         self.start_up_seconds = seconds_since_start()
@@ -38,9 +38,9 @@ class TrainingClock:
 
 
 class CountedRounds:
-    """Seconds of each round but the first."""
+    """Times every round except the first."""
 
-    # A warm peer waits here for its next turn, while the clock stands still. It gets the seconds of a counted round.
+    # A warm peer waits in this callback for its next turn, with the clock stopped. It is passed the round's seconds.
     after_round: ClassVar[Callable[[float | None], None] | None] = None
 
     def __init__(self) -> None:

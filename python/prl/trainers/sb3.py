@@ -34,11 +34,11 @@ class RoundCallback(BaseCallback):  # type: ignore[misc]
 
 
 def run(names: dict[str, Any], job: dict[str, Any]) -> CountedRounds:
-    """`names` are those that the snippet defines."""
+    """Times the model that the snippet made. `names` are the snippet's variables."""
     callback = RoundCallback(job["seconds"])
     model = names["model"]
     if hasattr(model, "exploration_schedule"):
-        # A trial is the start of its run, where DQN's network hardly acts. The printed run has this mean epsilon.
+        # A trial covers only a run's start, where DQN acts mostly at random, so it uses the whole run's mean epsilon.
         mean = statistics.fmean(model.exploration_schedule((step + 0.5) / 1000) for step in range(1000))
         model.exploration_schedule = lambda _: mean
     model.learn(10**9, callback=callback)

@@ -15,7 +15,7 @@ from prl.sb3_keywords import KEYWORDS
 from prl.sb3_keywords import keywords_of as sb3_keywords_of
 
 _OF_THE_POLICY = tuple(dict.fromkeys(one.name for one in KEYWORDS if one.part == "policy"))
-# From prl's settings to the source of a keyword that the table says `sets` one of them. Sizes come from the set-up.
+# For each of prl's settings that a keyword `sets`, a function that gives the keyword's source code.
 _SOURCES: dict[str, Callable[[Record], str]] = {
     "hidden": lambda s: repr(_net_arch(s)),
     "activation": lambda s: {"relu": "torch.nn.ReLU", "tanh": "torch.nn.Tanh"}[s["activation"]],
@@ -35,7 +35,7 @@ class Setup:
     """One way to run the other trainer."""
 
     environments: int
-    steps: int  # of a round
+    steps: int  # steps per round
     minibatch: int
     subprocesses: bool
     threads: int
@@ -110,7 +110,7 @@ def _net_arch(settings: Record) -> Any:
 
 
 def sb3_keywords(configuration: Record, defaults: Record) -> tuple[dict[str, str], list[str]]:
-    """As source, where they differ from the library's defaults; and the settings that it does not have."""
+    """The source code of the keywords that differ from the library's defaults, and the settings that it lacks."""
     settings = configuration["hyperparameters"]
     left = [name for name, value in settings.items() if value != defaults["hyperparameters"][name]]
     # These keywords count in other units, so they change with further settings and with the length of the run.
@@ -134,7 +134,7 @@ def sb3_keywords(configuration: Record, defaults: Record) -> tuple[dict[str, str
 
 
 def sb3_snippet(configuration: Record, keywords: dict[str, str], observations: str, setup: Setup) -> str:
-    """Up to the model. Its `learn` is left to the caller."""
+    """The source code that builds the model. Calling its `learn` is left to the caller."""
     algorithm, settings = configuration["algorithm"].upper(), configuration["hyperparameters"]
     imports, made = factory(configuration, observations == "Tuple")
     each = setup.steps // setup.environments

@@ -59,7 +59,7 @@ class _Agent:
 
 
 def run(names: dict[str, Any], job: dict[str, Any]) -> CountedRounds:
-    """`names` are those that the snippet defines."""
+    """Times PPO on the vector environment that the snippet made. `names` are the snippet's variables."""
     envs = names["envs"]
     agent, rounds = _Agent(envs, job["settings"]["hidden"]), CountedRounds()
     seen, _ = envs.reset(seed=1)
