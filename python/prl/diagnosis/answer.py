@@ -46,7 +46,7 @@ def _busiest(found: Record) -> Record:
     if has_loop(found):
         return found["run"].get("profile") or {"lines": []}
     groups: list[Record] = [group for group in found["groups"] if group["lines"]]
-    # To a stack, a parent that only sleeps seems to work on one line.
+    # In stack samples, a parent that only sleeps seems to work on one line.
     working = [group for group in groups if group["steps"] or group["learns"] or group["cores_used"] > _IDLE_CORES]
     return max(working or groups, key=_samples_of_heaviest_work, default={"lines": []})
 

@@ -32,7 +32,7 @@ class Cause:
     share: float
     verdict: str
     next_step: str
-    at_most: float | None = None  # the speedup if it were gone, where the phases tell it
+    at_most: float | None = None  # the speedup if the cause were gone, where the phases tell it
 
 
 def percent(share: float) -> str:
@@ -49,12 +49,12 @@ def source_line(place: str) -> str:
 
 
 def step_seconds(run: Record) -> float:
-    """Of one environment, with its resets."""
+    """The mean seconds of one environment's step, resets included."""
     return float((run["in_workers"] or sum(run["phases"][name] for name in _ENVIRONMENT)) / max(1, run["steps"]))
 
 
 def parallel_bound(run: Record, cores: float, environments: int) -> float:
-    """By the model of `prl advise`: the speedup with a process for each of so many environments, and free messages."""
+    """The speedup that the model of `prl advise` predicts with a process per environment and free messages."""
     phases, step = run["phases"], step_seconds(run)
     if not step:
         return 1.0
@@ -109,7 +109,7 @@ def _of_the_trend(run: Record) -> Iterator[Cause]:
         # A machine that slows down slows all phases alike. That cannot be told where one phase has nearly all the time.
         others_shrink = midway[phase] > before[phase] and 1 - after[phase] < _SLOWER * (1 - before[phase])
         stands_out = others_shrink or after[phase] > _NEARLY_ALL
-        # Seconds for a step, without those that other programs took away.
+        # These are the seconds per step in each third, less the time that other programs took away.
         early, middle, late = ((1 - third.get("waiting_for_a_core", 0)) / third["steps_per_second"] for third in trend)
         stays_slow = early < middle and early < _SLOWER * late and late > _SLOWER * middle
         slower = _SLOWER if run["seconds"] > _SETTLED_SECONDS else 1 / 2
@@ -205,7 +205,7 @@ def _of_the_lines(run: Record) -> Iterator[Cause]:
     functions: dict[str, float] = defaultdict(float)
     for phase in profile["phases"].keys() & {"vector", "inference", "learning", "rest"}:
         for line in profile["phases"][phase]["lines"]:
-            # A line that only calls a framework is not to blame for the many helpers of that.
+            # A line that only calls a framework is not blamed for the time in the framework's helpers.
             if phase != "vector" and line["outside_frameworks"] > line["share"] / 2:
                 lines[line["place"]] += line["share"]
         for function in profile["phases"][phase]["functions"]:
@@ -231,7 +231,7 @@ def _of_the_lines(run: Record) -> Iterator[Cause]:
 
 
 def _with_line(cause: Cause, run: Record) -> Cause:
-    """Where one line is most of a slow phase, mending it may gain far more than running it in parallel."""
+    """Names the line that takes most of a slow phase, if any. Mending it may gain more than parallelism does."""
     phase = loop_profile(run)["phases"].get(_PHASE_OF_CAUSE.get(cause.name))
     if not phase or not phase["lines"] or phase["lines"][0]["outside_frameworks"] < phase["share"] / 2:
         return cause
@@ -270,7 +270,7 @@ def _of_the_memory(system: Record) -> Iterator[Cause]:
 
 
 def causes(run: Record, system: Record) -> list[Cause]:
-    """The machine's come first, since they inflate the phases by which the others are judged."""
+    """The causes found, with the machine's first, since those inflate the phases by which the others are judged."""
     cores = min(system["cores"], system["quota_cores"] or math.inf)
     others = [*_of_the_phases(run), *_of_the_lines(run), *_of_the_network(run)]
     if run["steps"]:

@@ -43,7 +43,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--race", action="store_true", help="also time other vector classes, threads and devices in the script")
     add("--race-budget", default="3m", metavar="TIME", help="the longest that the race may take [3m]")
     add("--json", action="store_true", help="print the findings as JSON")
-    add("--html", type=Path, metavar="FILE", help="write them as a page")
+    add("--html", type=Path, metavar="FILE", help="write the findings as a page")
     add("--trace", type=Path, metavar="FILE", help="write a timeline for Perfetto or prl plot")
     add("--no-overlay", action="store_true", help="let the script write to your files")
     add("--yes", action="store_true", help="do not ask before a run without an overlay")
@@ -60,7 +60,7 @@ def _script_words(options: argparse.Namespace) -> list[str]:
         raise Error("name the training script, as in prl diagnose train.py")
     if not Path(words[0]).is_file():
         hint = ": name the script alone, and its interpreter with --python" * Path(words[0]).name.startswith("python")
-        raise Error(f"{words[0]} is no file{hint}")
+        raise Error(f"{words[0]} is not a file{hint}")
     if (path := Path(words[0])).suffix.lower() == ".ipynb":
         convert = shlex.join(["jupyter", "nbconvert", "--to", "python", words[0]])
         raise Error(

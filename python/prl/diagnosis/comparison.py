@@ -15,7 +15,7 @@ def _first_difference(first: Transitions, second: Transitions) -> int | None:
 
 
 def compare(original: Callable[[], Transitions], changed: Callable[[], Transitions]) -> Record:
-    """`result` is equal, different or unknown. `steps` is the number that were equal."""
+    """Compares transitions. `result` is equal, different or unknown, and `steps` counts the equal ones."""
     try:
         before, after = original(), changed()
         step = _first_difference(before, after)

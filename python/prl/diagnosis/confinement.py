@@ -45,7 +45,7 @@ def _set_read_only(path: str, read_only: bool, flags: int = 0) -> None:
 
 
 def _enter_namespace() -> bool:
-    """Whether it took a user namespace."""
+    """Enters a private mount namespace, and returns whether that needed a user namespace."""
     user, group = os.getuid(), os.getgid()
     if unprivileged := _LIBC.unshare(_NEW_MOUNTS) != 0:
         _check(_LIBC.unshare(_NEW_MOUNTS | _NEW_USER), "entering a user namespace")
@@ -62,7 +62,7 @@ def _mount_points() -> set[Path]:
 
 
 def _writable_folders(wanted: set[Path]) -> list[Path]:
-    """None lies in another. An overlay would hide mounts below it, so such a folder gives way to those in it."""
+    """The outermost writable folders. One with mounts below it, which an overlay would hide, is split up further."""
     mounts, found = _mount_points(), []
     waiting = [Path("/"), Path("/dev/shm")]
     for folder in waiting:
@@ -78,7 +78,7 @@ def _writable_folders(wanted: set[Path]) -> list[Path]:
 
 
 def lay_overlay(folder: str) -> None:
-    """Raises OSError."""
+    """Makes all files read-only and covers the writable folders with overlays in memory. Raises OSError."""
     working = Path.cwd()
     writable = os.access(working, os.W_OK)
     covered = _writable_folders({working, Path.home().resolve(), Path(tempfile.gettempdir()).resolve(), _VAR_TMP})
@@ -113,7 +113,7 @@ def lay_overlay(folder: str) -> None:
 
 
 def _die_with_prl(folder: str) -> None:
-    """The pipe becomes readable when prl is gone, however it died, and the signal for that kills this process group."""
+    """Has the kernel kill this process group when prl's end of the pipe closes, however prl died."""
     pipe = os.open(os.path.join(folder, LIFELINE), os.O_RDONLY | os.O_NONBLOCK)
     os.set_inheritable(pipe, True)
     fcntl.fcntl(pipe, fcntl.F_SETOWN, -os.getpgrp())

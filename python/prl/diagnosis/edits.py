@@ -1,4 +1,4 @@
-"""A remedy as the lines to change in the user's own source."""
+"""Expresses a remedy as the lines to change in the user's own source."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from prl.watching.remedies import VECTORS
 _FOR_SUBPROCESSES = ("start_method", "context", "shared_memory", "daemon", "worker", "max_concurrency")
 Change = Callable[
     [ast.Call, str], str | None
-]  # changes a call of that name, and gives an import; None for another call
+]  # edits a matching call and returns the import it needs; None for any other call
 
 
 def _name(call: ast.Call) -> str:
@@ -43,7 +43,7 @@ def _options(call: ast.Call, keyword: str, added: dict[str, str]) -> dict[str, s
 
 
 def _edit(place: str, change: Change, in_words: str) -> Record:
-    """`old` and `new` are None where the line has no call that we can rewrite."""
+    """The edit of the call at `place`. `old` and `new` are None if the line has no call that can be rewritten."""
     file, _, number = place.rpartition(":")
     edit: Record = {"place": place, "in_words": in_words, "old": None, "new": None, "import": ""}
     source = "".join(linecache.getlines(file))
@@ -110,7 +110,7 @@ def _apply(source: str, edit: Record) -> str:
 
 
 def edited_texts(edits: Sequence[Record]) -> dict[str, str]:
-    """By file. Every line keeps its number, by which the hooks know the training steps."""
+    """The edited source of each file. Lines keep their numbers, by which the hooks recognise the training steps."""
     texts: dict[str, str] = {}
     for edit in edits:
         if edit["new"]:

@@ -47,7 +47,7 @@ def _row(depth: int, share: float, text: str) -> Code:
 
 
 def _place(line: Record) -> str:
-    """A long path keeps its last folder."""
+    """A line's place and its caller's, with each path cut down to its last folder and file."""
     place, caller = ("/".join(short(line[key]).split("/")[-2:]) for key in ("place", "caller"))
     return f"{place} (from {caller})" if caller else place
 

@@ -1,4 +1,4 @@
-"""From a journal (prl/watching/journal.py) to the seconds of each phase, over whole iterations where there are some."""
+"""Turns a journal (prl/watching/journal.py) into the seconds of each phase, over whole iterations if there are any."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ NAMES = {
     "logging": "logging and saving",
     "rest": "the rest",
 }
-_FEWEST_FOR_A_TREND = 6  # stretches
+_FEWEST_FOR_A_TREND = 6  # stretches between journal entries
 _RATES = 6
 _SHORTEST_WINDOW = 0.2  # seconds; the journal notes the end of an iteration no more often
 
 
 def _window(journal: Sequence[Record]) -> list[Record]:
-    """The first iteration warms up, and counts only where the later ones cover less than half as much time."""
+    """The entries to measure. The first iteration warms up, and counts only if the rest is less than half as long."""
     ends = [entry for entry in journal if entry["ends_iteration"]]
     if not ends:
         return list(journal)
@@ -45,7 +45,7 @@ def _steps(window: Sequence[Record]) -> dict[str, int]:
 
 
 def _evaluators(window: Sequence[Record]) -> set[str]:
-    """A function that all steps pass through is the training, even if it is called test_dqn() or evaluate()."""
+    """The names of evaluation functions. One that all steps pass through is the training, even if named evaluate()."""
     steppers = window[-1]["steppers"]
     names = {place: set(stepper.get("evaluators", ())) for place, stepper in steppers.items()}
     active = [names[place] for place, steps in _steps(window).items() if steps]
@@ -58,7 +58,7 @@ def _training(window: Sequence[Record]) -> set[str]:
 
 
 def _unclear(window: Sequence[Record], training: set[str]) -> list[Record]:
-    """Steps that an update rarely follows. They may be evaluation, or fill a buffer."""
+    """The places whose steps are rarely followed by an update. They may be evaluation, or fill a buffer."""
     steppers = window[-1]["steppers"]
     most = max(stepper["fed"] for stepper in steppers.values())
     return [
@@ -69,7 +69,7 @@ def _unclear(window: Sequence[Record], training: set[str]) -> list[Record]:
 
 
 def _rates(progress: Sequence[tuple[float, float]]) -> list[Record]:
-    """From times with the steps until then, the speed in a few stretches of about equal length."""
+    """The steps/s in a few stretches of about equal length, from pairs of a time and the steps until then."""
     begin, end = progress[0][0], progress[-1][0]
     times = [begin + (end - begin) * part / _RATES for part in range(_RATES + 1)]
     cuts = sorted({min(progress, key=lambda point: abs(point[0] - when)) for when in times})
@@ -80,7 +80,7 @@ def _rates(progress: Sequence[tuple[float, float]]) -> list[Record]:
 
 
 def _between(first: Record, last: Record, training: set[str]) -> dict[str, float]:
-    """Seconds by NAMES and SUMS, and `steps`."""
+    """The seconds between two journal entries for each name in NAMES and SUMS, and the training `steps`."""
     total, steps = dict.fromkeys([*ACCOUNTS, "evaluation"], 0.0), 0
     for place, now in last["steppers"].items():
         then = first["steppers"].get(place, {"steps": 0, "seconds": dict.fromkeys(ACCOUNTS, 0.0)})
@@ -110,12 +110,12 @@ def _synchronised(window: Sequence[Record], training: set[str]) -> Counter[str]:
 
 
 def _queued_seconds(first: Record, last: Record) -> float:
-    """For how long the loop waited for a core."""
+    """The seconds that the loop waited for a core."""
     return float(last.get("queued", 0.0) - first.get("queued", 0.0))
 
 
 def _trend(window: Sequence[Record], training: set[str]) -> list[Record]:
-    """Of each third of the window. What a script does after its last step, such as plotting, is no slowing."""
+    """The speed and phases of each third of the window. Work after the last step, such as plotting, is left out."""
     window = [entry for entry in window if not entry.get("final")]
     if len(window) <= _FEWEST_FOR_A_TREND:
         return []
@@ -139,7 +139,7 @@ def measured(journal: Sequence[Record]) -> Record:
     seconds, total = last["time"] - first["time"], _between(first, last, training)
     phases = {name: total[name] for name in NAMES}
     if synchronised := _synchronised(window, training):
-        # Only there does a GPU's time show in its own phase. Evaluation and logging may be too rare to be in them.
+        # GPU time falls into its own phase only in synchronised stretches. These may miss rare evaluation and logging.
         common = [name for name in NAMES if name not in ("evaluation", "logging")]
         scale = sum(phases[name] for name in common) / sum(synchronised[name] for name in common)
         phases |= {name: scale * synchronised[name] for name in common}
@@ -167,7 +167,7 @@ def measured(journal: Sequence[Record]) -> Record:
 
 
 def limit_blocking(run: Record, states: Counter[str]) -> None:
-    """To the hooks, py-spy's pause of a step looks like blocking. The kernel tells the two apart."""
+    """Counts py-spy's pauses as computing. The hooks take them for blocking, but the kernel tells them apart."""
     if not states["t"]:
         return
     blocked = run["phases"]["blocked"]
@@ -183,7 +183,7 @@ def limit_blocking(run: Record, states: Counter[str]) -> None:
 
 
 def loop_profile(run: Record) -> Record:
-    """A diagnosis of version 1 has lines only for the rest."""
+    """The loop's profile. A diagnosis of schema version 1 has none, so one is made from its lines for 'the rest'."""
     if run.get("profile"):
         return dict(run["profile"])
     rest = run["phases"]["rest"] / run["seconds"]
@@ -195,14 +195,14 @@ def loop_profile(run: Record) -> Record:
 
 
 def loop_shares(run: Record) -> dict[str, float]:
-    """With `steps` for computing and blocked together, since a stack does not tell them apart."""
+    """Each phase's share of the time. `steps` joins computing and blocked, since a stack does not tell them apart."""
     shares = {phase: seconds / run["seconds"] for phase, seconds in run["phases"].items()}
     shares["steps"] = shares.pop("computing") + shares.pop("blocked")
     return shares
 
 
 def summed(watched: Watched) -> Record:
-    """The same fields for a script without one training loop. Its workers' phases overlap, so all is 'the rest'."""
+    """The fields of measured() for a script without one training loop. Phases overlap there, so all is 'the rest'."""
     stepping = [row for row in watched.counters if row["steps"]]
     steps = sum(row["steps"] for row in stepping)
     begin = min((row["first"] for row in stepping), default=watched.ended - watched.start_up_seconds)

@@ -18,7 +18,7 @@ from prl.records import Record
 Weights = dict[Spot, float]
 _MOST_LINES, _MOST_FUNCTIONS = 5, 3
 _BUSY_CORES = 0.02
-_FEWEST_SAMPLES = 5  # of a phase, to divide it among lines
+_FEWEST_SAMPLES = 5  # a phase needs this many samples to be divided among lines
 _BRIEF_SAMPLES = 20
 _IN_HOOKS = Spot("", "", "", True, False)
 
@@ -28,14 +28,14 @@ class _Thread:
     process: int
     main: bool
     steps: int = 0
-    stepping_rows: list[Record] = field(default_factory=list)  # of the counters
+    stepping_rows: list[Record] = field(default_factory=list)  # the thread's rows of the counters that have steps
     learns: bool = False
     cores: float = 0.0
     samples: list[Sample] = field(default_factory=list)
 
 
 def _timer_samples(watched: Watched) -> list[Sample]:
-    """They stand in for py-spy's. A long call delays the timer, so each weighs the hundredths of a second it covers."""
+    """The hooks' timer samples, used without py-spy. A long call delays the timer, so each is weighted by its time."""
     return [
         Sample(process, process, tuple(Frame(*frame) for frame in frames), 100 * seconds)
         for process, journal in watched.journals.items()
@@ -119,7 +119,7 @@ def _profile(weights: Mapping[str, Weights], shares: Mapping[str, float]) -> Rec
 
 
 def _most_at_once(rows: Sequence[Record]) -> int:
-    """Of threads that were between their first step and their last."""
+    """The largest number of threads that were between their first step and their last at the same time."""
     changes = [(row["first"], 1) for row in rows] + [(row["last"], -1) for row in rows]
     changes.sort(key=lambda change: (change[0], -change[1]))
     return max(accumulate(change for _, change in changes), default=0)
@@ -133,9 +133,9 @@ class Profiler:
         self._members = watched.members
 
     def _weights(self, threads: Sequence[_Thread], clocked: bool) -> dict[str, Weights]:
-        """By phase. The clock has no phase for waiting for the script's own workers."""
+        """The sample weights in each phase. With `clocked` the phases are the clock's, which has none for waiting."""
         weights: dict[str, Weights] = defaultdict(lambda: defaultdict(float))
-        # Steps mark the ends of the clock's phases, so these mean little where others take most of the steps.
+        # Steps mark the ends of the clock's phases, which mean little if other threads take most of the steps.
         all_steps = sum(row["steps"] for row in self._watched.counters)
         has_phases = clocked or sum(thread.steps for thread in threads) >= all_steps / 2
         for thread in threads:
@@ -181,7 +181,7 @@ class Profiler:
         return {**_profile({"rest": merged}, {"rest": 1.0}), "phases": {}}
 
     def groups(self) -> list[Record]:
-        """Idle threads of libraries are left out, and so are a vector environment's workers."""
+        """Profiles the threads in groups, leaving out idle threads of libraries and a vector environment's workers."""
         groups: dict[tuple[str, str], list[_Thread]] = defaultdict(list)
         for thread in _threads(self._watched, self._watched.samples):
             entry = _entry(thread, self._package)
@@ -191,7 +191,7 @@ class Profiler:
             elif active and thread.process not in self._members:
                 groups["process" if thread.main else "thread", entry].append(thread)
         for kind in ("process", "thread"):
-            # Workers that stepped between two samples belong with the others that did.
+            # Workers that stepped but were never sampled join the other group of workers that stepped.
             stepping = [key for key in groups if key[0] == kind and any(thread.steps for thread in groups[key])]
             if len(stepping) == 2 and (kind, "") in stepping:
                 groups[max(stepping)] += groups.pop((kind, ""))

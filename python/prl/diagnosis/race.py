@@ -35,16 +35,16 @@ from prl.watching.remedies import VECTORS
 
 TURN_SECONDS = 1.0
 MOST_FRESH_PAIRS = 12
-_COMPARED_TURNS = 3  # the longest that transitions are recorded
+_COMPARED_TURNS = 3  # transitions are recorded for at most this many turns
 _CHOOSING_PASSES, _CHOOSING_SHARE, _EXACT_SHARE = 3, 0.35, 0.8
 _POOLS = ("OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS", "MKL_NUM_THREADS")
-_HANG = 20  # times the expected seconds of a turn
+_HANG = 20  # a turn counts as hung at this multiple of its expected seconds
 _MORE_ENVIRONMENTS = 4
 
 
 @dataclass(frozen=True)
 class ScriptSetup(Setup):
-    """The batches are the script's. Unless `limited`, so are its threads."""
+    """A set-up of the user's script. It keeps the script's batches, and its thread counts too unless `limited`."""
 
     limited: bool = False
     device: str = ""
@@ -89,12 +89,12 @@ class ScriptRace(Trials):
         return made
 
     def handicap(self, setup: Any, /) -> float:
-        """A further change must gain 5 %, so that nobody edits a line for noise."""
+        """The speedup that a set-up must show: 5 % for each change, so that nobody edits a line for noise."""
         changes = [setup.limited, bool(setup.device), setup.subprocesses != self.usual.subprocesses]
         return (1 + PRECISION) ** changes.count(True)
 
     def _command(self, setup: Any, **setting: Any) -> list[str]:
-        """It runs the very text that would be printed. The hooks make only the changes that have no text."""
+        """The command that runs the script with exactly the edits that prl prints. Hooks make the other changes."""
         changes = self.changes(setup)["edits"]
         edited = {}
         for file, text in edits.edited_texts(changes).items():
@@ -145,7 +145,7 @@ class ScriptRace(Trials):
             one,
             counted=self._run["training_at"],
             whole_iterations=bool(self._iteration_seconds),
-            # The first of long iterations is like the others, and would cost too much to leave out.
+            # Long iterations get no warm-up: the first is like the others, and would cost too much to leave out.
             warm_up=self._iteration_seconds < TURN_SECONDS,
         )
         left = self._budget.left(share)

@@ -19,7 +19,7 @@ from typing import NamedTuple
 from prl.launcher import processes_of_session
 
 _WANTED_SAMPLES, _LOWEST_RATE, _HIGHEST_RATE = 1500, 10, 100
-_MOST_PAUSES = 150  # in a second, over all processes
+_MOST_PAUSES = 150  # pauses per second, over all processes
 _PATIENCE_SECONDS = 8.0
 _STACK = re.compile(r"(?:.*;)?process (\d+):.*?;thread \((\w+)\)[^;]*;(.*) (\d+)")
 _FRAME = re.compile(r"(\S+) \((.*?)(?::(\d+))?\)(?:;|$)")
@@ -60,7 +60,7 @@ def find_py_spy(python: str) -> str | None:
 
 
 class Sampler:
-    """`failure` says why there are no samples."""
+    """Runs py-spy on the script. If there are no samples, `failure` says why."""
 
     def __init__(self, python: str, folder: Path) -> None:
         self._program = find_py_spy(python)

@@ -1,4 +1,4 @@
-"""The user's script as a command with hooks, and its end without a trace."""
+"""Builds the command that runs the user's script with hooks, and cleans up its processes and files afterwards."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _OUR_FRAMES = re.compile(rf'^  File "{re.escape(str(_WATCHING))}/.*\n(?:    .*\n
 
 
 def _kill_marked(folder: Path) -> None:
-    """Processes that have left the script's session still have its variable."""
+    """Kills processes that have left the script's session, recognising them by its environment variable."""
     mark = folder.name.encode()
     for entry in Path("/proc").glob("[0-9]*/environ"):
         with suppress(OSError):
@@ -51,7 +51,7 @@ def _first_stage(folder: Path, overlay: bool) -> list[str]:
 
 
 def why_no_overlay() -> str:
-    """Empty where the system allows one."""
+    """Why the system allows no overlay, or '' if it allows one."""
     with scratch_folder() as folder, Child(_first_stage(folder, True), 30) as child:
         return child.reason().rpartition(" (")[0] if child.finish() else ""
 
@@ -64,11 +64,11 @@ def own_errors(child: Child) -> str:
 @dataclass(frozen=True)
 class Script:
     python: str
-    words: tuple[str, ...]  # those after `python`
+    words: tuple[str, ...]  # the arguments after `python`
     overlay: bool
 
     def command(self, folder: Path, variables: Mapping[str, str] | None = None, **setting: Any) -> list[str]:
-        """`folder` is a scratch_folder()."""
+        """The command that runs the script with hooks. `folder` must come from scratch_folder()."""
         own = {
             **trackers.variables(str(folder)),
             **(variables or {}),

@@ -28,7 +28,7 @@ _COORDINATION = ("multiprocessing", "threading", "queue", "concurrent", "selecto
 _WAITS = re.compile(r"_?(try_)?wait\w*|join|_shutdown|select|poll|_recv|get|put|acquire|__enter__|_?worker")
 # A lock is compiled code and has no frame, so only the text of the line shows it.
 _TAKES_LOCK = re.compile(r"\s*with [\w.\[\]]+:|[^#]*\.acquire\(")
-# By the names of the hooks' functions.
+# The phase that each hook function stands for, by the function's name.
 _PHASE_OF_HOOK = {"step": "steps", "any_step": "steps", "vector_step": "vector", "update": "learning"}
 _PHASE_OF_HOOK |= {f"timed_{phase}": phase for phase in clock.PHASES}
 
@@ -36,14 +36,14 @@ _PHASE_OF_HOOK |= {f"timed_{phase}": phase for phase in clock.PHASES}
 class Spot(NamedTuple):
     place: str  # the innermost line of the user's code
     caller: str  # the user's line that led to it
-    function: str  # of a library; empty for the line's own work and for compiled code that it calls
+    function: str  # a library function; empty for the line's own work and for compiled code that it calls
     framework: bool
-    waits: bool  # for another thread or process
+    waits: bool  # the line waits for another thread or process
 
 
 @functools.cache
 def _module(file: str) -> str:
-    """Empty outside the libraries."""
+    """The module name of a library's file, or '' for any other file."""
     if match := _LIBRARY.fullmatch(file):
         return (match[1] or match[2]).replace("/", ".")
     # `pip install --target` puts a package into a folder of any name.
@@ -63,12 +63,12 @@ def is_overhead(stack: Stack) -> bool:
 
 
 def awaits_sampler(stack: Stack) -> bool:
-    """The first step is held back until py-spy has attached, and the watch begins after that."""
+    """Whether the stack shows the first step being held back until py-spy has attached."""
     return any(frame.function == counters.stepping_row.__name__ for frame in filter(is_hook, stack))
 
 
 def without_parent(stack: Stack) -> Stack:
-    """A forked worker's stack begins with the frames that its parent had then."""
+    """The stack without the frames that a forked worker inherited from its parent."""
     for index in reversed(range(len(stack))):
         if stack[index].function == "_bootstrap" and _module(stack[index].file):
             return stack[index:]
@@ -80,7 +80,7 @@ def in_main_thread(stack: Stack) -> bool:
 
 
 def users_frames(stack: Stack, package: str) -> list[int]:
-    """Their indices. `package` is the one that Python was asked to run, which is the user's even if it is installed."""
+    """The indices of the user's frames. `package` is the one run by -m, which is the user's even if it is installed."""
     return [
         index
         for index, frame in enumerate(stack)
@@ -121,7 +121,7 @@ def hooked_phase(stack: Stack, evaluators: Collection[str]) -> str:
 
 
 class PhaseLabels:
-    """A stack does not tell inference from learning or the rest. The samples of a process's own timer do."""
+    """Labels stacks with phases from a process's timer samples, since a stack alone does not show its phase."""
 
     def __init__(self, journal: Sequence[Record]) -> None:
         self._phases: dict[Stack, dict[str, float]] = defaultdict(lambda: defaultdict(float))

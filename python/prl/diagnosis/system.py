@@ -15,7 +15,7 @@ from prl.machine_load import parse_stat
 from prl.memory import available_bytes
 from prl.records import Record
 
-_BUSY_SHARE = 0.01  # of the time, for a thread to count
+_BUSY_SHARE = 0.01  # a thread counts as busy above this share of the time
 
 
 def _text(path: Path) -> str:
@@ -45,19 +45,19 @@ def usable_cores() -> float:
 
 
 def _periods() -> list[int]:
-    """All of the quota's so far, and those in which it stopped the group."""
+    """The number of the CPU quota's periods so far, and of those in which it throttled the group."""
     _, folder = cpu_quota()
     counts = dict(line.split() for line in _text(folder / "cpu.stat").splitlines()) if folder else {}
     return [int(counts.get(name, 0)) for name in ("nr_periods", "nr_throttled")]
 
 
 def thread_state(thread: int) -> str:
-    """R if it can run, S or D if it blocks, t while a sampler has paused it, and empty once it is gone."""
+    """The kernel's state of a thread: R runnable, S or D blocked, t paused by a sampler, and '' once it is gone."""
     return _text(Path(f"/proc/{thread}/task/{thread}/stat")).rpartition(") ")[2][:1]
 
 
 class SystemWatch:
-    """From its making to the last look()."""
+    """Measures a session's CPU time and memory, from construction until the last look()."""
 
     def __init__(self, session: int) -> None:
         self._session, self._memory = session, list[tuple[float, int]]()
@@ -78,7 +78,7 @@ class SystemWatch:
             self._periods, self._busy = _periods(), parse_stat(_text(Path("/proc/stat")))
 
     def _growth(self) -> float:
-        """Bytes a second, in the slower of the last two thirds. Memory that is taken once does not count."""
+        """Memory growth in bytes/s: the lower of the last two thirds' rates, so that one allocation does not count."""
         times = [self._memory[0][0] + self._seconds() * third / 3 for third in (1, 2, 3)]
         points = [min(self._memory, key=lambda look: abs(look[0] - when)) for when in times]
         pairs = pairwise(points)

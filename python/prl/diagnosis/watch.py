@@ -21,9 +21,9 @@ from prl.records import Record
 from prl.watching import counters
 from prl.watching.clock import PHASES
 
-_LOOKS = 12  # at the kernel's figures during the budget, and more at first, in case the script ends early
+_LOOKS = 12  # readings of the kernel's figures per budget; more come early, in case the script ends
 _TICK_SECONDS = 0.05
-_STATE_SECONDS = 0.0073  # out of step with loops that take a round time
+_STATE_SECONDS = 0.0073  # an odd period, so that it does not lock onto loops that take a round time
 
 
 @dataclass(frozen=True)
@@ -31,16 +31,16 @@ class Watched:
     journals: dict[int, list[Record]]  # by process (prl/watching/journal.py)
     system: Record
     start_up_seconds: float
-    finished: bool  # by itself
-    ended: float  # by the journals' clock
-    process: int = 0  # the script's first
+    finished: bool  # the script ended by itself
+    ended: float  # when the watch ended, by the journals' clock
+    process: int = 0  # the script's first process
     counters: list[Record] = field(default_factory=list)  # by thread (prl/watching/counters.py)
     progress: list[tuple[float, int]] = field(default_factory=list)  # times, with all steps until then
-    cores: dict[int, float] = field(default_factory=dict)  # that each thread kept busy
+    cores: dict[int, float] = field(default_factory=dict)  # the cores that each thread kept busy
     samples: list[Sample] = field(default_factory=list)
     sampler_failure: str = ""
     printed_traceback: bool = False
-    states: Counter[str] = field(default_factory=Counter)  # in which the first thread that stepped was found
+    states: Counter[str] = field(default_factory=Counter)  # how often the stepping thread was in each state
 
     @property
     def members(self) -> set[int]:
@@ -54,7 +54,7 @@ class Watched:
         return max(own, key=lambda one: (one[-1]["iterations"], -one[0]["time"]))
 
     def trace(self) -> Record:
-        """In the format of `prl train --trace`."""
+        """The timeline in the format of `prl train --trace`."""
         starts = [journal[0]["time"] for journal in self.journals.values() if not journal[0]["worker"]]
         start, events = min(starts, default=0.0), list[Record]()
         for process, journal in sorted(self.journals.items()):
@@ -80,7 +80,7 @@ def _members(journals: dict[int, list[Record]]) -> set[int]:
 
 
 def _counters(content: bytes, members: set[int]) -> list[Record]:
-    """A vector environment has counted its members' steps, unless the script went round its step()."""
+    """The counter rows without vector members, whose steps the vector counts unless the script bypassed its step()."""
     rows: list[Record] = []
     for values in counters.ROW.iter_unpack(content):
         numbers = [*map(int, values[: counters.FIRST]), *values[counters.FIRST :]]
@@ -121,7 +121,7 @@ def _check_end(child: Child, overlay: bool) -> None:
 def _await_step(
     child: Child, folder: Path, sampler: Sampler, system: SystemWatch, seconds: float, unhooked_seconds: float
 ) -> bool:
-    """The start-up is sampled too, since it is all there is of a script whose steps no hook sees."""
+    """Waits for the first step. Start-up is sampled too, since a script whose steps no hook sees has nothing else."""
     sampling = False
     next_look = 0.0
     while child.alive and not (folder / counters.STEPPING).exists():
@@ -157,9 +157,9 @@ def _follow(
 def watch(
     script: Script, seconds: float, most_start_up: float, trace: bool = False, most_unhooked: float | None = None
 ) -> Watched:
-    """The budget begins with the first step. Raises Error.
+    """Runs the script and watches it for `seconds` from its first step. Raises Error.
 
-    `most_unhooked` takes the place of `most_start_up` while the script has no class of environments.
+    The first step may take `most_start_up` seconds, or `most_unhooked` while no environment class has been hooked.
     """
     states = Counter[str]()
     with scratch_folder() as folder:

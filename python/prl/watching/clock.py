@@ -13,7 +13,7 @@ from typing import Any
 
 PHASES = ("steps", "resets", "rendering", "vector", "waiting", "inference", "learning", "logging", "rest")
 STEPS, RESETS, RENDERING, VECTOR, WAITING, INFERENCE, LEARNING, LOGGING, REST = range(len(PHASES))
-# Further sums of seconds, which are no phases. The first three are of a sample of the steps.
+# Further sums of seconds, which are not phases. The first three cover only a sample of the steps.
 SUMS = ("sampled", "computing", "blocked", "waiting_for_resets", "in_workers")
 SAMPLED, COMPUTING, BLOCKED, WAITING_FOR_RESETS, IN_WORKERS = range(len(PHASES), len(PHASES) + len(SUMS))
 ACCOUNTS = PHASES + SUMS
@@ -28,14 +28,14 @@ class Clock:
         self.thread = threading.get_ident()
         self.now: Callable[[], float] = time.monotonic
         self.phase, self.since = REST, self.now()
-        self.seconds: Any = [0.0] * len(ACCOUNTS)  # those of the line that stepped an environment last
+        self.seconds: Any = [0.0] * len(ACCOUNTS)  # the accounts of the line that stepped an environment last
         self.events: list[tuple[int, float, float]] = []
         self.events_left = _MOST_EVENTS * trace
-        self.learned = False  # since the last step
+        self.learned = False  # whether there was an update since the last step
         self._after_update = (0.0, 0.0)
-        self.samples: list[list[Any]] = []  # of the LineSampler: time, phase, seconds and stack
+        self.samples: list[list[Any]] = []  # the LineSampler's samples: time, phase, seconds and stack
         self.timer_since = 0.0  # 0 while that sampler's timer is off
-        self.new_episode = False  # since the last step
+        self.new_episode = False  # whether there was a reset since the last step
         self._updated = 0.0
 
     def __reduce__(self) -> str:
@@ -43,7 +43,7 @@ class Clock:
         return "CLOCK"
 
     def switch(self, phase: int) -> int:
-        """Returns the phase that ends."""
+        """Begins a phase and returns the one that ends."""
         now, ended = self.now(), self.phase
         self.seconds[ended] += now - self.since
         if self.events_left:
@@ -53,7 +53,7 @@ class Clock:
         return ended
 
     def end_update(self) -> None:
-        """After an optimiser's step, in a script whose learning has no function that we know."""
+        """Charges the time up to an optimiser's step to learning, in a script without a known learning function."""
         seconds, self.phase = self.seconds, LEARNING
         begin = self._updated if self.learned else self.since
         self.switch(REST)
@@ -73,7 +73,7 @@ CLOCK = Clock()
 
 
 def undisturbed(function: Callable[..., Any], /, *arguments: Any, **keywords: Any) -> Any:
-    """Calls it with the sampler's timer paused, since a signal would cut a sleep short in a simulator's C code."""
+    """Calls `function` with the sampler's timer paused, since a signal would cut short a sleep in C code."""
     if not CLOCK.timer_since:
         return function(*arguments, **keywords)
     timer = signal.setitimer(signal.ITIMER_REAL, 0)

@@ -41,7 +41,7 @@ def thread_row() -> Any:
 
 
 def stepping_row() -> Any:
-    """The first step waits for py-spy, since a short script would be over before it had attached."""
+    """The calling thread's row. The first step waits for py-spy, or a short script would end before it attached."""
     row = thread_row()
     if not row[FIRST]:
         announce(STEPPING)

@@ -37,7 +37,7 @@ _NO_SINGLE_ENVIRONMENT = re.compile(r"Vec|Parallel|Batch|Envs|Agent$|Noise")
 
 
 def _in_other_thread(count: int, original: Function, /, *arguments: Any, **keywords: Any) -> Any:
-    """The clock is the main thread's, so these steps are only counted."""
+    """Counts steps in another thread without timing them, since the clock belongs to the main thread."""
     if getattr(_of_thread, "stepping", False):
         return original(*arguments, **keywords)
     if count:
@@ -66,7 +66,7 @@ def _reset(original: Function) -> Function:
 
 
 def _sampled(original: Function, *arguments: Any, **keywords: Any) -> Any:
-    """A step that has not had the CPU is blocked only if it gave the CPU up, and not if others took it."""
+    """Times a step's CPU use. Time off the CPU counts as blocked only if the step gave the CPU up itself."""
     sleeps = resource.getrusage(resource.RUSAGE_THREAD).ru_nvcsw
     begin, computed = time.monotonic(), time.thread_time()
     result = undisturbed(original, *arguments, **keywords)
@@ -96,7 +96,7 @@ def _step(original: Function) -> Function:
         finally:
             CLOCK.switch(VECTOR if member else REST)
 
-    # The same for the usual signature. Python calls it several times faster, and every wrapper has it.
+    # This is any_step() for the usual signature, which Python calls several times faster.
     def step(self: Any, action: Any) -> Any:
         if get_ident() != CLOCK.thread:
             return _in_other_thread(1, original, self, action)
@@ -159,7 +159,7 @@ def hook_environment(kind: Any) -> None:
     counters.announce(counters.HOOKED)
     # Before Gymnasium 1, a vector environment is an Env too.
     if all(base.__name__ != "VectorEnv" for base in kind.__mro__):
-        # These two run inside every step of an environment of gymnasium.make, and are never the outermost.
+        # These two classes run inside every step of an environment of gymnasium.make, and are never the outermost.
         if not (kind.__module__.startswith("gymnasium.") and kind.__name__ in ("Wrapper", "PassiveEnvChecker")):
             replace(kind, "step", _step)
         replace(kind, "reset", _reset)
@@ -167,7 +167,7 @@ def hook_environment(kind: Any) -> None:
 
 
 def hook_if_environment(kind: type) -> None:
-    """For a class of the user's. Agents and vectors have reset() and step() too, but not of a single action."""
+    """Hooks a user's class if it has reset() and a step() of one action, which agents and vectors do not."""
     step = inspect.getattr_static(kind, "step", None)
     if not inspect.isfunction(step) or hasattr(step, "prl_hook") or not hasattr(kind, "reset"):
         return

@@ -35,7 +35,7 @@ _LOGGING = {
 
 
 def _network_call(original: Function) -> Function:
-    # Every layer is called through this. Where torch's own function only forwards the call, the hook takes its place.
+    # Every layer is called through this hook. If torch's own function only forwards the call, the hook replaces it.
     forwards = original.__name__ == "_wrapped_call_impl"
 
     def call(module: Any, /, *arguments: Any, **keywords: Any) -> Any:

@@ -23,7 +23,7 @@ from prl.watching.workers import Workers, accounts_of
 
 _WORKER_MODULES = ("subproc_vec_env", "async_vector_env")
 _BETWEEN_ITERATIONS, _WITHIN_ITERATIONS = 0.2, 0.5  # least seconds between entries
-_CALLERS = 3  # that tell the call paths to one line apart
+_CALLERS = 3  # the number of callers that tell the paths to one line apart
 _SYNCHRONISE_EVERY = 8
 
 
@@ -74,7 +74,7 @@ def _synchronised_now() -> float:
 
 
 def _queued_seconds() -> float:
-    """For how long this thread has waited for a core."""
+    """The seconds that this thread has waited for a core."""
     with suppress(OSError), open("/proc/thread-self/schedstat", encoding="ascii") as file:
         return int(file.read().split()[1]) / 1e9
     return 0.0
@@ -93,7 +93,7 @@ class Journal:
         self._rest_at_step = 0.0
         self.last: Stepper | None = None
         self.lines = LineSampler()
-        self.before_step: Any = None  # a race's; it is told whether an iteration has ended
+        self.before_step: Any = None  # a race's callback, which is told whether an iteration has ended
         self._written = self._iteration_written = -_WITHIN_ITERATIONS
         self._iterations = self._iteration_entries = 0
 
@@ -101,7 +101,7 @@ class Journal:
         return "JOURNAL"
 
     def _leave_stepper(self) -> None:
-        """What the script does after the last step of an evaluation is no part of that."""
+        """Moves the time after an evaluation's last step from the evaluation back to the training loop."""
         if self._current.evaluates and self.last and self.last is not self._current:
             self.last.seconds[REST] += self._current.seconds[REST] - self._rest_at_step
             self._current.seconds[REST] = self._rest_at_step
@@ -123,7 +123,7 @@ class Journal:
         self._current = stepper
 
     def begin_step(self, frame: FrameType, environment: Any, vector: bool) -> Stepper:
-        """The clock has just switched."""
+        """Counts a step and returns its Stepper. Call it just after the clock has switched to the step's phase."""
         # Walking the stack costs as much as a cheap step, so it is done only where the path may have changed.
         site = (frame.f_code, frame.f_lasti, id(environment))
         if site != self._site or CLOCK.new_episode:
@@ -155,7 +155,7 @@ class Journal:
         return stepper
 
     def finish(self) -> None:
-        """As the process ends. Python then drops its handlers, and the timer's signal would kill it."""
+        """Writes the last entry as the process ends, and stops the timer, whose signal would kill it during exit."""
         self.lines.stop()
         if self._current and not self.before_step and threading.get_ident() == CLOCK.thread:
             CLOCK.switch(REST)
@@ -181,7 +181,7 @@ class Journal:
                 file.write(json.dumps(entry) + "\n")
         if ends_iteration:
             self._iteration_written, self._iteration_entries = CLOCK.since, self._iteration_entries + 1
-            # A GPU computes behind the script's back. Waiting for it shows whose time that is, but slows the script.
+            # A GPU computes asynchronously. Waiting for it shows which phase its time belongs to, but slows the script.
             sampled = self._iteration_entries % _SYNCHRONISE_EVERY == 1 and self.facts.get("device") == "cuda"
             CLOCK.now = _synchronised_now if sampled else time.monotonic
 

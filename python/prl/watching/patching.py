@@ -60,7 +60,7 @@ def on_import(path: str, hook: Function) -> None:
 
 
 def replace(owner: Any, name: str, wrap: Wrap) -> None:
-    """Of a class or a module. A method that a class inherits is replaced only where it was not already."""
+    """Wraps a function of a class or module, unless it is already wrapped, as an inherited method may be."""
     original = inspect.getattr_static(owner, name, None)
     if (inspect.isfunction(original) or inspect.isbuiltin(original)) and not hasattr(original, "prl_hook"):
         hooked: Any = functools.wraps(original)(wrap(original))
@@ -73,7 +73,7 @@ def replace_on_import(path: str, name: str, wrap: Wrap) -> None:
 
 
 def each_subclass(base: Any, visit: Function) -> None:
-    """The base itself, and its subclasses of now and later."""
+    """Calls `visit` with `base` and with all its present and future subclasses."""
     own = base.__dict__.get("__init_subclass__")
 
     def on_subclass(subclass: Any, /, **keywords: Any) -> None:

@@ -14,7 +14,7 @@ from types import FrameType
 from prl.watching.clock import CLOCK, INFERENCE, REST
 
 _NOT_THE_USERS = (os.path.dirname(os.__file__), os.path.dirname(os.path.dirname(__file__)), "<")
-_SAMPLE_SECONDS = 0.0097  # out of step with loops that take a round time
+_SAMPLE_SECONDS = 0.0097  # an odd period, so that it does not lock onto loops that take a round time
 _EVALUATION = re.compile(r"(?:^|_)(?:eval|evaluat[a-z]+|test|testing|validat[a-z]+)(?![a-z])")
 
 
@@ -27,7 +27,7 @@ def is_users(file: str) -> bool:
 
 
 def users_place(frame: FrameType | None = None) -> str:
-    """Of the innermost frame outside installed packages, or in the package that Python was asked to run."""
+    """The file and line of the innermost frame outside installed packages, or in the package that Python runs."""
     main = (getattr(sys.modules["__main__"], "__package__", None) or "__main__").partition(".")[0]
     frame = frame or sys._getframe(1)
     while frame is not None:
@@ -57,7 +57,7 @@ class LineSampler:
     """Samples the main thread's stack outside the environments, together with the phase, which py-spy cannot see."""
 
     def __init__(self) -> None:
-        self.counts: Counter[str] = Counter()  # microseconds of the rest, by line
+        self.counts: Counter[str] = Counter()  # microseconds in the phase 'rest', by line
 
     def start(self) -> None:
         handler = signal.getsignal(signal.SIGALRM)
@@ -77,7 +77,7 @@ class LineSampler:
     def _sample(self, _: int, frame: FrameType | None) -> None:
         if not CLOCK.timer_since:
             return
-        # One long call into C takes many ticks of the timer, and this runs once for them all.
+        # One long call into C takes many ticks of the timer, and this handler runs once for them all.
         now = time.monotonic()
         seconds = max(1e-6, now - CLOCK.timer_since)
         CLOCK.timer_since = now

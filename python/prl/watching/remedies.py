@@ -14,7 +14,7 @@ from prl.watching.patching import Function, on_import, replace, replace_on_impor
 from prl.watching.places import users_place
 from prl.watching.setting import setting
 
-# By module: the class in one process, the one with subprocesses, and how that is told to fork.
+# For each module: its vector class in one process, the one with subprocesses, and the keyword that selects fork.
 VECTORS = {
     "stable_baselines3.common.vec_env": ("DummyVecEnv", "SubprocVecEnv", "start_method"),
     "gymnasium.vector": ("SyncVectorEnv", "AsyncVectorEnv", "context"),
@@ -57,7 +57,7 @@ def _set_threads(original: Function) -> Function:
 
 
 class _Turns:
-    """A job is a number of training steps, and its answer says how many were taken in what time."""
+    """Runs the script in turns. Each job is a number of training steps, answered with the steps and seconds taken."""
 
     def __init__(self) -> None:
         self._turns = import_module("prl.measuring.turns")

@@ -58,7 +58,7 @@ class Workers:
         self.catch_up()
 
     def catch_up(self) -> None:
-        """What they have done so far belongs to no later step."""
+        """Notes the workers' times so far, so that they are charged to no later step."""
         self._seen = [(own[STEPS], own[RESETS], own[RENDERING]) for own in self._accounts]
 
     def copy_samples(self, seconds: Any) -> None:
@@ -67,7 +67,7 @@ class Workers:
         self._computing = seconds[COMPUTING] / seconds[SAMPLED] if seconds[SAMPLED] else 1.0
 
     def divide(self, seconds: Any, wall: float) -> None:
-        """Moves their part of a step's `wall` seconds out of the vector environment's account."""
+        """Moves the workers' part of a step's `wall` seconds out of the vector environment's account."""
         before = self._seen
         self.catch_up()
         steps = resets = rendering = slowest = slowest_reset = 0.0

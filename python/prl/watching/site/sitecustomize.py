@@ -1,4 +1,4 @@
-"""Python imports this as it starts, since `prl diagnose` puts its folder on PYTHONPATH. So do the script's workers."""
+"""Installs the hooks as the script and its workers start, since `prl diagnose` puts this folder on PYTHONPATH."""
 
 import contextlib
 import importlib
