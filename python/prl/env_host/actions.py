@@ -30,12 +30,12 @@ def _joined(space: Any, members: Sequence[Any]) -> Any:
 
 
 def action_size(space: Any) -> int:
-    """Floats in a row."""
+    """The number of floats in one action."""
     return sum(map(action_size, _parts(space))) if _is_composite(space) else math.prod(space.shape)
 
 
 def head_of(space: Any) -> tuple[str, tuple[int, ...]]:
-    """The kind of policy head, and its size or, of "multi", the choices in each dimension."""
+    """The kind of policy head, and its size or, for "multi", the number of choices in each dimension."""
     if isinstance(space, spaces.Box):
         return "box", (space.low.size,)
     if isinstance(space, spaces.Discrete):
@@ -55,7 +55,7 @@ def head_of(space: Any) -> tuple[str, tuple[int, ...]]:
 
 
 def bounds_of(space: Any) -> list[float]:
-    """Low and high of each continuous action in turn."""
+    """The low and the high bound of each continuous action, interleaved."""
     if not isinstance(space, spaces.Box):
         return []
     return [float(bound) for pair in zip(space.low.flat, space.high.flat) for bound in pair]
@@ -67,7 +67,7 @@ def require_rescalable(space: Any) -> None:
 
 
 def json_of(space: Any) -> str:
-    """What a saved policy needs to give members of the space: bounds in their own precision, with null for none."""
+    """The action space as JSON for a saved policy. Bounds keep their precision, and an infinite one is null."""
     return json.dumps(_known_of(space), default=str)
 
 
@@ -107,7 +107,7 @@ def _by_parts(space: Any, readers: Sequence[Reader]) -> Reader:
 
 
 def choices_of(action_spaces: Sequence[Any]) -> dict[float, Any]:
-    """Of equal Discrete spaces, the member for each of the policy's floats. Empty for any others."""
+    """Maps the policy's floats to actions if all spaces are the same Discrete space, and is empty otherwise."""
     first = action_spaces[0]
     if type(first) is not spaces.Discrete or first.n > _MOST_CHOICES or any(one != first for one in action_spaces):
         return {}
@@ -124,7 +124,7 @@ def batch_reader_of(space: Any, count: int, rescale: bool = False) -> Reader:
 
 
 def reader_of(action_spaces: Sequence[Any], rescale: bool = False) -> Reader:
-    """A function from rows to one action an environment. Actions are new objects, which environments may keep."""
+    """A function from rows to one action per environment. Actions are new objects, which environments may keep."""
     first = action_spaces[0]
     if isinstance(first, spaces.Box):
         return _box_reader(action_spaces, rescale)

@@ -31,7 +31,7 @@ def _registered_keywords(name: str) -> dict[str, Any]:
 
 
 class AtariBatch:
-    """The games step together. An idle one is stepped too, unseen: prl seeds it again before it looks at it."""
+    """Steps all games together. Idle games are stepped too, which is harmless since prl resets them before use."""
 
     def __init__(self, name: str, count: int, given: dict[str, Any], rescale: bool = False) -> None:
         try:
@@ -47,7 +47,7 @@ class AtariBatch:
         if "max_episode_steps" in keywords:
             frames = keywords.pop("max_episode_steps") * keywords["frameskip"]
             keywords["max_num_frames_per_episode"] = min(frames, LARGEST_INT)
-        # The learner clips them, so that scores stay raw.
+        # The learner clips rewards, so that reported scores stay raw.
         clip = bool(keywords.pop("reward_clipping", True))
         self._by_life = bool(keywords.pop("terminal_on_life_loss", False))
         if self._by_life and (keywords.get("episodic_life") or keywords.get("life_loss_info")):

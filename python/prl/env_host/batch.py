@@ -67,7 +67,7 @@ class Batch:
         self._generators = GeneratorWatch(
             [each.unwrapped if isinstance(each, World) else each for each in environments]
         )
-        # Steps of the batch: so far, before the last seeds, and before each environment's episode.
+        # The batch's step count now, at the last seeding, and at the start of each environment's episode.
         self._steps = 0
         self._seeded_at = 0
         self._began_at = [0] * len(environments)
@@ -106,7 +106,7 @@ class Batch:
         return shared
 
     def run(self, shared: SharedBatch, again: Callable[[], int] = bool) -> None:
-        """Carries out the commands, and then those that again() gives for as long as it is true.
+        """Carries out the shared commands, and repeats that for as long as again() returns true.
 
         A cheap environment's step is only a few hundred bytecodes, so the usual step avoids calls and lookups.
         """
@@ -128,7 +128,7 @@ class Batch:
                 try:
                     result = seeded[i].step(choices[chosen[i]] if actions is None else actions[i])
                 except ValueError as error:
-                    # A wrapper trips over four values before they get here.
+                    # A wrapper fails to unpack the old API's four values before they get here.
                     if "expected 5, got 4" in str(error):
                         raise ValueError(f"{error}; if step() returns 4 values, {OLD_API}") from error
                     raise
@@ -215,7 +215,7 @@ class Batch:
 
     def _begin(self, i: int, result: Any) -> None:
         pair = isinstance(result, (tuple, list)) and len(result) == 2
-        # Naming dict first spares the usual info the slow check for an abstract class.
+        # Checking for dict first spares the usual info the slow check for an abstract class.
         if not pair or not (result[1] is None or isinstance(result[1], (dict, Mapping))):
             raise ContractError(f"reset() did not return (observation, info); if it returns no info, {OLD_API}")
         self._began_at[i] = self._steps

@@ -1,4 +1,4 @@
-"""What the program that called prl.train has done since its imports, and which a worker's fresh interpreter lacks.
+"""Hands a worker's fresh interpreter what the program that called prl.train has done since its imports.
 
 Environments that it registered are registered again. Variables that it changed are only named in a warning: one that an
 import fills with a port or a random generator must not be the same in all workers.
@@ -23,7 +23,7 @@ _MOST_ITEMS, _DEEPEST = 1000, 3
 
 
 def _shown(value: Any, depth: int = 0) -> str:
-    """A text that is the same in every process for the same value."""
+    """A text for the value that is the same in every process."""
     if isinstance(value, (str, bytes, int, float, type(None))):
         return repr(value)
     if depth > _DEEPEST or hasattr(value, "__qualname__"):
@@ -39,7 +39,7 @@ def _shown(value: Any, depth: int = 0) -> str:
 
 
 def _variables() -> Iterator[tuple[tuple[str, str], Any]]:
-    """Of the user's own modules and their classes, by file and name."""
+    """The variables of the user's own modules and their classes, keyed by file and name."""
     for module in list(sys.modules.values()):
         names = getattr(module, "__dict__", {})
         file = names.get("__file__")
@@ -85,14 +85,14 @@ def write(environment: str, path: str) -> None:
 
 
 def _read() -> dict[str, Any]:
-    """Empty on the command line, and on another host."""
+    """What the caller wrote, or an empty dictionary if prl was run from the command line or on another host."""
     with contextlib.suppress(OSError), open(os.environ.get(VARIABLE, ""), "rb") as file:
         return dict(pickle.load(file))
     return {}
 
 
 def register_missing() -> bool:
-    """Whether the caller had an environment that this interpreter did not know."""
+    """Registers the caller's environments that this interpreter does not know, and returns whether there were any."""
     import gymnasium
 
     caller, known = _read(), len(gymnasium.registry)

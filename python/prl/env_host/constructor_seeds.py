@@ -17,9 +17,9 @@ from prl.env_host.warn import Kind, warn
 # Both are Mersenne Twisters, whose state is a block of 624 words and a position in that block.
 _State = tuple[int, ...]
 _BLOCK_BITS = 624 * 32
-# More draws than this, about a million words, are taken for a new seed.
+# A state further ahead than this many blocks, about a million words, is taken for a new seed.
 _MOST_BLOCKS = 1600
-# Where the answer decides only a warning. A search that finds nothing is slow, and every constructor may cause one.
+# A shorter search, used where the answer only decides a warning, since a search that finds nothing is slow.
 _FEW_BLOCKS = 50
 
 

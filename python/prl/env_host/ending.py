@@ -1,4 +1,4 @@
-"""How an interpreter gets to close() of its environments, and from there to its exit (python_host.hpp)."""
+"""Closes an interpreter's environments and lets it exit (python_host.hpp)."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ INTERRUPT = signal.SIGRTMAX - 1
 
 @contextlib.contextmanager
 def interruptible() -> Iterator[None]:
-    """Within it, prl's signal raises KeyboardInterrupt as Ctrl-C does in a script. Afterwards it has no effect."""
+    """Within this block, prl's signal raises KeyboardInterrupt, as Ctrl-C does in a script. Later it is ignored."""
     signal.signal(INTERRUPT, signal.default_int_handler)
     try:
         yield
@@ -26,7 +26,7 @@ def interruptible() -> Iterator[None]:
 
 
 def close(environment: Any) -> None:
-    """An exception is only a warning, since the training is done and other instances are still to be closed."""
+    """Closes an environment. An exception becomes a warning, since training is done and others must still be closed."""
     try:
         if hasattr(environment, "close"):
             environment.close()
@@ -37,7 +37,7 @@ def close(environment: Any) -> None:
 
 
 def warn_of_leftovers() -> None:
-    """Names what Python waits for before it exits. That is not cut short, since it may still be writing a file."""
+    """Warns of threads and processes that delay Python's exit. They are not ended, as they may be writing a file."""
     threads = [thread for thread in threading.enumerate() if thread is not threading.main_thread()]
     names = [f"the thread {thread.name!r}" for thread in threads if not thread.daemon]
     if multiprocessing := sys.modules.get("multiprocessing"):

@@ -18,7 +18,7 @@ from prl.env_host.observations import Writer, flat_size, writer_of
 from prl.observation_parts import entry_at
 
 Path = tuple[Any, ...]
-# The Nature CNN needs this side. Smaller images whose values stay as low hold symbols, and are better flattened.
+# The Nature CNN needs images of this side. Smaller ones with values this low hold symbols, and are better flattened.
 SMALLEST_LARGE_SIDE, LARGEST_SYMBOL = 36, 32
 MOST_BOUNDS = 1024
 
@@ -34,7 +34,7 @@ def name_of(path: Path, whole: str = "the observation") -> str:
 def _leaves(space: Any, ignored: Sequence[str], unused: set[str], path: Path = ()) -> Iterator[tuple[Path, Any]]:
     if key_of(path) in ignored:
         unused.discard(key_of(path))
-    # By exact type, since a subclass may have registered its own way to flatten.
+    # Types are compared exactly, since a subclass may have registered its own way to flatten.
     elif type(space) is spaces.Tuple or (type(space) is spaces.Dict and {*map(type, space.spaces)} <= {str, int}):
         for key, part in space.spaces.items() if type(space) is spaces.Dict else enumerate(space.spaces):
             yield from _leaves(part, ignored, unused, (*path, key))
@@ -60,7 +60,7 @@ def has_small_images(space: Any, ignored: Sequence[str]) -> bool:
 
 
 def choose_images(space: Any, ignored: Sequence[str], asked: str, observation: Any) -> str:
-    """What --images comes to, given a first observation or None. It is `whole` wherever that means the same."""
+    """Resolves --images, given a first observation or None. The result is `whole` wherever that is equivalent."""
     images = {path: image for path, leaf in leaves_of(space, ignored) if (image := image_in(leaf))}
     if asked in ("auto", "flat"):
         try:
@@ -80,7 +80,7 @@ def _gets_cnn(choice: str, path: Path, image: Image) -> bool:
 
 
 def _bounds(bounds: NDArray[Any], widest: Callable[[Any], Any]) -> Any:
-    """One number where all are equal, or too many for a file's header. Null stands for no bound."""
+    """A Box's bounds for a file's header: one number if all are equal or too many, and None for no bound."""
     single = bounds.size > MOST_BOUNDS or np.unique(bounds).size == 1
     values = [one if math.isfinite(one) else None for one in map(float, [widest(bounds)] if single else bounds.flat)]
     return values[0] if single else values
@@ -95,7 +95,7 @@ class Part:
     end: int
 
     def json(self) -> dict[str, Any]:
-        """What prl/observation_parts.py reads."""
+        """The part's description, as prl/observation_parts.py reads it."""
         known: dict[str, Any] = {"path": self.path, "size": self.end - self.begin, "kind": "other"}
         if type(self.space) in (spaces.Box, spaces.MultiBinary):
             known |= {"kind": "image" if self.image else "values", "shape": list(map(int, self.space.shape))}
@@ -109,7 +109,7 @@ class Part:
 
 
 class Fields:
-    """`size` is in words of four bytes, without the mask. Entries lie in the `order` of these paths, if it is given."""
+    """An observation's parts in a row, in the `order` of paths if given. `size` is in words and omits the mask."""
 
     def __init__(
         self, environment: Any, space: Any, images: str, ignored: Sequence[str], order: Sequence[Any] = ()

@@ -1,6 +1,6 @@
 """Warns of draws from generators that the run's seed does not control: PyTorch's global one, and NumPy's objects.
 
-They are only read. Seeding them would change the results of environments that seed them in their own way.
+These generators are only read. Seeding them would change the results of environments that seed them in their own way.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ _LARGEST_TORCH_SEED = 2**32
 
 
 def _generators_in(value: Any, with_spaces: bool) -> Iterator[Any]:
-    """The bit generators. Asking for the type leaves a proxy object alone, which isinstance() would query."""
+    """The bit generators in a value. type() is used since isinstance() would query a proxy object."""
     if type(value) is np.random.Generator:
         yield value.bit_generator
     elif type(value) is np.random.RandomState and value is not np.random.mtrand._rand:  # see global_random.py
@@ -35,7 +35,7 @@ def _generators_in(value: Any, with_spaces: bool) -> Iterator[Any]:
 
 
 def _generators_of(environment: Any, with_spaces: bool) -> dict[Any, tuple[str, bool]]:
-    """Of each generator, the innermost attribute that holds it, and whether that belongs to a class or module."""
+    """Maps each generator to the innermost attribute that holds it, and whether that is a class's or a module's."""
     found: dict[Any, tuple[str, bool]] = {}
     for layer in layers_of(environment):
         module = sys.modules.get(type(layer).__module__)
@@ -50,7 +50,7 @@ def _generators_of(environment: Any, with_spaces: bool) -> dict[Any, tuple[str, 
 
 
 def _seed_of(generator: Any) -> Any:
-    """None for a RandomState that was given a number."""
+    """The generator's SeedSequence, or None for a RandomState that was seeded with a number."""
     seed = getattr(generator, "_seed_seq", None)  # NumPy 1.25 made it public
     return seed if isinstance(seed, np.random.SeedSequence) else None
 
@@ -61,7 +61,7 @@ def _is_unseeded(generator: Any) -> bool:
 
 
 class GeneratorWatch:
-    """Made after the constructors. Its owner calls look() after `next_look` steps, which is ever more rarely."""
+    """Watches constructed environments' generators. Call look() after `next_look` steps, which grows each time."""
 
     def __init__(self, environments: Sequence[Any]) -> None:
         self.next_look = 4
@@ -96,7 +96,7 @@ class GeneratorWatch:
             )
 
     def _generators(self, with_spaces: bool) -> dict[Any, tuple[str, bool]]:
-        """Of each generator, its attribute or else the line that made it, and whether instances share it."""
+        """Maps each generator to its attribute, or else the line that made it, and whether instances share it."""
         held: dict[Any, tuple[str, bool]] = {}
         for environment in self._environments:
             for generator, (name, of_class) in _generators_of(environment, with_spaces).items():

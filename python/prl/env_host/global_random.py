@@ -42,8 +42,8 @@ class _Isolated:
 
 
 def seeded_reset(environment: Any, seed: int) -> tuple[Any, Any]:
-    """The result of reset(), and what to call step() and reset() on from now on."""
-    # Not the environment's seed, or its own call of np.random.seed(seed) would go unnoticed.
+    """Resets with a seed. Returns the result, and the object to call step() and reset() on afterwards."""
+    # The global seed differs from the environment's, or its own call of np.random.seed(seed) would go unnoticed.
     random.seed(seed ^ 3)
     np.random.seed(seed ^ 3)
     before = pickle.dumps(_states())
@@ -52,7 +52,7 @@ def seeded_reset(environment: Any, seed: int) -> tuple[Any, Any]:
 
 
 class OnTrial(_Isolated):
-    """Isolates the first steps after a seeded reset, and then tells `decide` what to call them on from now on."""
+    """Isolates the first steps after a seeded reset, then gives `decide` the object to step afterwards."""
 
     def __init__(self, environment: Any, decide: Callable[[Any], None]) -> None:
         super().__init__(environment)
@@ -75,7 +75,7 @@ def warn_of_global_draws() -> None:
 
 
 class LateUseWatch:
-    """Warns of an environment that first draws from the global generators after its trial. It looks ever less."""
+    """Warns of an environment that first draws from the global generators after its trial. Checks get rarer."""
 
     def __init__(self) -> None:
         self.next_look = TRIAL_STEPS + 1

@@ -25,7 +25,7 @@ class Image:
         return (math.prod(self.shape) + 3) // 4
 
     def view(self, rows: NDArray[np.float32]) -> NDArray[np.uint8]:
-        """The memory of one row or several, with the environment's shape."""
+        """A view of one row or several as pixels in the environment's shape."""
         pixels, shape = rows.view(np.uint8)[..., : math.prod(self.shape)], self.shape
         if not self.channels_last:
             return pixels.reshape(*rows.shape[:-1], *shape)
@@ -39,7 +39,7 @@ class Image:
             if array.shape != self.shape:
                 raise ContractError(f"{name} has shape {array.shape}, but its space has shape {self.shape}")
             if array.dtype != np.uint8 and not _are_bytes(array):
-                raise ContractError(f"{name} is {array.dtype} with values that its space, of uint8, has not")
+                raise ContractError(f"{name} is {array.dtype} with values outside its uint8 space")
             target[...] = array
 
         return write
@@ -50,7 +50,7 @@ def _are_bytes(array: NDArray[Any]) -> bool:
 
 
 def image_in(space: Any, stack: int = 1) -> Image | None:
-    """An image is a Box of uint8 from 0 to 255, with 2 to 4 axes. Channels are last if that axis is the shortest."""
+    """The Image of a uint8 Box from 0 to 255 with 2 to 4 axes, else None. A shortest last axis holds the channels."""
     if type(space) is not spaces.Box or space.dtype != np.uint8 or not 2 <= len(space.shape) <= 4:
         return None
     if space.low.size == 0 or space.low.any() or (space.high != 255).any():

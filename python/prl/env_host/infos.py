@@ -10,7 +10,7 @@ from prl.env_host.warn import Kind, warn
 
 
 class AgentInfos(list[Any]):
-    """One info an agent. A key stands for the mean over those that have it."""
+    """The infos of all agents. A key's value is the mean over the agents that have it."""
 
 
 def _number(info: Any, key: str) -> float:
@@ -26,7 +26,7 @@ def _number(info: Any, key: str) -> float:
 
 
 def _single_number(value: Any) -> float:
-    """Of a number, or of a list or any library's array with one element. NaN for anything else."""
+    """The float in a number, or in a list or any library's array with one element. Anything else gives NaN."""
     if isinstance(value, (list, tuple)) and len(value) == 1:
         return _single_number(value[0])
     try:
@@ -38,7 +38,7 @@ def _single_number(value: Any) -> float:
 
 
 def number_of(info: Any, key: str) -> float:
-    """NaN, with a warning, where it has none. A dot leads into a nested dictionary."""
+    """The number under `key`, or NaN with a warning if there is none. A dot leads into a nested dictionary."""
     if not math.isfinite(number := _number(info, key)):
         warn(
             Kind.MISSING_INFO, f"--log-info: an episode ended without a number {key!r} in its info; means leave it out"

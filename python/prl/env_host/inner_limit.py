@@ -10,7 +10,7 @@ from typing import Any
 
 from prl.env_host.warn import Kind, layers_of, warn
 
-# At that length, as a number and as a share of all truncations.
+# One length counts as a limit if it has this many truncations, and this share of all truncations.
 _FEWEST_TRUNCATIONS = 8
 _LEAST_SHARE = 0.75
 
@@ -24,7 +24,7 @@ class InnerLimitWatch:
         self._truncations_at_longest = 0
 
     def after_episode(self, length: int, truncated: bool, seeded: bool) -> None:
-        """`truncated`: by the environment itself. `seeded`: the episode began with a seed."""
+        """Notes an episode. `truncated` means by the environment itself, and `seeded` that it began with a seed."""
         if length > self._longest:
             self._longest = length
             self._truncations_at_longest = 0

@@ -15,13 +15,13 @@ from prl.env_host.masks import MaskWriter, find_masks
 from prl.env_host.setting import Setting
 from prl.env_host.warn import wrapper_warnings
 
-# Indices cross as float32, which counts exactly up to here.
+# Indices are passed as float32, which holds integers exactly up to this size.
 LARGEST_SIZE = 2**24
 LARGEST_INT = 2**31 - 1
 
 
 class Inspection:
-    """`reset` gives a first observation and info. Only the instance that describes the spaces is reset here."""
+    """Finds an environment's fields and masks. It calls `reset` only if an `auto` setting needs an observation."""
 
     def __init__(
         self,

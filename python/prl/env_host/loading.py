@@ -64,7 +64,7 @@ def import_file(path: Path) -> ModuleType:
         name += "_"
     spec = importlib.util.spec_from_file_location(name, path)
     if spec is None or spec.loader is None:
-        raise ContractError(f"{path} is no Python file: its name must end in .py")
+        raise ContractError(f"{path} is not a Python file: its name must end in .py")
     module = sys.modules[name] = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     return module
@@ -138,7 +138,7 @@ class Factory:
         self._given = {*getattr(self._construct, "keywords", ()), *keywords_of(arguments), *pickled.arguments()}
 
     def names(self, parameter: str) -> bool:
-        """Whether it has that parameter, and the user has left it open."""
+        """Whether the callable has that parameter, and the user has not set it."""
         return parameter in self._parameters and parameter not in self._given
 
     def takes(self, parameter: str) -> bool:
@@ -153,7 +153,7 @@ class Factory:
         # Parsed for each environment, since one may change a list or a dictionary that it is given.
         keywords = own | keywords_of(self._arguments) | pickled.arguments()
         environment = _knowing_callers_ids(lambda: self._construct(**keywords))
-        # The make_env of CleanRL and of Stable-Baselines3 returns a function that makes it.
+        # The make_env of CleanRL and of Stable-Baselines3 returns a function that makes the environment.
         if isinstance(environment, type) or (callable(environment) and not hasattr(environment, "step")):
             environment = _knowing_callers_ids(environment)
         return VecEnvAdapter(environment) if is_vec_env(environment) else environment
@@ -165,7 +165,7 @@ class Factory:
         return environment
 
     def first(self, index: int, count: int) -> Any:
-        """A vector environment of `count`, if that is what it makes, or else the first single one."""
+        """A vector environment of `count` if the callable makes those, or else the first single environment."""
         sized = self.names("num_envs")
         made = self.call(index, **({"num_envs": count} if sized else {}))
         vector = is_vector(made)

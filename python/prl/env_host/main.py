@@ -25,13 +25,13 @@ if TYPE_CHECKING:
     from prl.env_host.vector_batch import VectorBatch
 
 REQUESTS, ANSWERS, MEMORY, LIFELINE = range(3, 7)
-# parallel/transport/stop_signals.hpp
+# The same signals as in parallel/transport/stop_signals.hpp.
 STOP_SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGXCPU")
 _SLOW_EXIT_SECONDS = 1.0
 
 
 def answer(text: str) -> None:
-    """Does nothing if prl has stopped listening."""
+    """Sends prl an answer, or does nothing if prl has stopped listening."""
     data = text.replace("\0", " ").encode(errors="backslashreplace") + b"\0"
     with contextlib.suppress(ConnectionError):
         while data:
@@ -50,7 +50,7 @@ def _report_slow_exit() -> None:
 
 
 def await_request(last_answer: bytes) -> bytes:
-    """Empty once prl has closed the connection."""
+    """Sends the last answer and returns prl's next request, or b'' once prl has closed the connection."""
     _send_warnings()
     try:
         os.write(ANSWERS, last_answer)
@@ -83,7 +83,7 @@ def make_batch(
 ) -> Batch | AtariBatch | VectorBatch:
     # NumPy and Gymnasium stay until the exit, and searching their objects for garbage takes a fifth of a short run.
     gc.disable()
-    # Imported here, so that a missing package is reported like any other error.
+    # These modules are imported here, so that a missing package is reported like any other error.
     from prl.env_host.atari import AtariBatch
     from prl.env_host.batch import Batch
     from prl.env_host.constructor_seeds import ConstructorSeeds
@@ -130,7 +130,7 @@ def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     if not await_request(b""):
         return
     shared = batch.map(MEMORY)
-    run: Any = batch.run  # games have images, so their policy is never loaded
+    run: Any = batch.run  # Atari games have images, so their policy is never loaded
     advance, last_answer = None, b"\0"
     run(shared)
     while request := await_request(last_answer):
@@ -155,7 +155,7 @@ def main(words: Sequence[str]) -> None:
         except BaseException as error:  # an environment may also call sys.exit()
             answer("E" + explain(error))
     _send_warnings()
-    # It fires only if something keeps the interpreter from exiting.
+    # The timer fires only if something keeps the interpreter from exiting.
     timer = threading.Timer(_SLOW_EXIT_SECONDS, _report_slow_exit)
     timer.daemon = True
     timer.start()

@@ -29,7 +29,7 @@ def mask_method(environment: Any) -> Callable[[], Any] | None:
 
 
 def mask_in(entries: Any) -> Any:
-    """Of an observation or an info; None if it has none."""
+    """The action mask in an observation or an info, or None if it has none."""
     if isinstance(entries, Mapping):
         for key in MASK_KEYS:
             if key in entries:
@@ -57,7 +57,7 @@ class MaskWriter:
         return flat
 
     def write(self, mask: Any, row: NDArray[np.float32], ended: bool) -> None:
-        """Where the episode has ended nobody acts, so it may be missing or empty there."""
+        """Writes a mask into `row`. After an episode's end nobody acts, so the mask may then be missing or empty."""
         if mask is None and ended:
             row.fill(1)
             return

@@ -19,7 +19,7 @@ class Splitter:
 
 
 def member(batched: Any, i: int) -> Any:
-    """Environment i's share of an info, which has no space: a dictionary of arrays, or a list of dictionaries."""
+    """Environment i's share of a batched info, which is a dictionary of arrays or a list of dictionaries."""
     if isinstance(batched, Mapping):
         # Gymnasium's entry `_key` says which environments have `key`.
         present = (key for key in batched if f"_{key}" not in batched or batched[f"_{key}"][i])

@@ -28,5 +28,5 @@ class _Finder:
 
 
 def keep_mujoco_log_off_disk() -> None:
-    """Takes effect if and when MuJoCo is imported: importing it here would slow every other environment's start."""
+    """Hooks MuJoCo's import, if it ever happens. Importing it here would slow every other environment's start."""
     sys.meta_path.insert(0, _Finder())

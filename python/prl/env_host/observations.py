@@ -105,7 +105,7 @@ def _composite_writer(parts: Mapping[Any, Any], row: NDArray[np.float32], name: 
 
 def writer_of(space: Any, row: NDArray[np.float32], name: str = "the observation") -> Writer:
     """A function that copies one value of `space` into `row`. It raises ContractError if the value does not fit."""
-    # By exact type, since a subclass may have registered its own way to flatten.
+    # Types are compared exactly, since a subclass may have registered its own way to flatten.
     if type(space) in (spaces.Box, spaces.MultiBinary):
         return _array_writer(space, row, name)
     if type(space) is spaces.Discrete:

@@ -1,4 +1,4 @@
-"""The objects that prl.train or prl.advise got: arguments, and a class or factory under any name in this module."""
+"""Passes the Python objects given to prl.train or prl.advise to the workers: arguments, and a class or factory."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ ARGUMENTS_VARIABLE = "PRL_PICKLED_ARGUMENTS"
 
 
 def write(factory: Any, path: str) -> None:
-    """With this interpreter's search path, on which the modules lie that it refers to."""
+    """Pickles the object with this interpreter's search path, on which the modules that it refers to lie."""
     import cloudpickle
 
     with open(path, "wb") as file:
@@ -33,7 +33,7 @@ def _read(path: str, what: str, remedy: str) -> Any:
 
 
 def arguments() -> dict[str, Any]:
-    """The keyword arguments that no literal can spell, as new objects."""
+    """Fresh copies of the keyword arguments that cannot be written as literals."""
     path = os.environ.get(ARGUMENTS_VARIABLE)
     return _read(path, "a value of env_arg", "give literals") if path else {}
 

@@ -15,7 +15,7 @@ class Setting:
     first_index: int = 0
     rescale: bool = False
     info_keys: tuple[str, ...] = ()
-    # none, method, observation or info; auto takes the first that the environment has.
+    # The source of action masks: none, method, observation or info; auto takes the first that the environment has.
     masks: str = "none"
     # Which images get a CNN: none, whole, large or all. auto, and flat for algorithms without a CNN, leave out symbolic
     # ones.
@@ -25,7 +25,7 @@ class Setting:
     order: tuple[Any, ...] = ()
     autoreset: str = "auto"
     watch_for_masks: bool = False
-    seed: int = 0  # of the run
+    seed: int = 0  # the run's seed
     time_limit: int = 0  # --max-episode-steps
 
 

@@ -13,7 +13,7 @@ TERMINATED, TRUNCATED, GAME_GOES_ON, RESET_STEP = 1, 2, 8, 16
 
 
 class SharedBatch:
-    """Arrays of scalars are memoryviews, whose elements are several times faster to reach than NumPy's."""
+    """The shared arrays. Those of scalars are memoryviews, which index several times faster than NumPy's arrays."""
 
     def __init__(self, descriptor: int, count: int, observation_size: int, action_size: int, infos: int = 0) -> None:
         self._memory = mmap.mmap(descriptor, 0)

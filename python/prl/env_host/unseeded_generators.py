@@ -1,4 +1,4 @@
-"""Notices seeds from the system: of new NumPy generators, also those that are never stored, and of the global ones."""
+"""Notices when a new NumPy generator, even one that is never stored, or a global one is seeded by the system."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from prl.env_host.warn import Kind, warn
 # An environment may make a generator in every step, and noting one can take a millisecond.
 _MOST_LOOKS = 256
 
-# Of each bit generator, the file and line that made it.
+# The file and line that made each bit generator.
 places: dict[Any, str] = {}
 places_of_spaces: dict[Any, str] = {}
 
@@ -88,7 +88,7 @@ def start_noting() -> None:
 
 
 def start_noting_spaces() -> None:
-    """Gymnasium asks for the seed before it makes the generator, so start_noting() does not find a space's."""
+    """Notes unseeded generators of spaces. start_noting() misses them, as Gymnasium asks for the seed first."""
     space_class: Any = Space
     original = space_class.seed
 

@@ -1,7 +1,7 @@
 """One worker's environments as one Gymnasium VectorEnv or EnvPool.
 
 With next-step autoreset, the step after an episode's last one ignores the action and only resets. It is marked, and prl
-takes it out of the rollout. Idle members are stepped too, unseen: prl seeds them again before it looks at them.
+takes it out of the rollout. Idle members are stepped too, which is harmless since prl resets them before use.
 """
 
 from __future__ import annotations
@@ -91,7 +91,7 @@ def _final_key(info: Any) -> str | None:
 
 
 class VectorBatch:
-    """`remake` makes the environment anew with a list of seeds, if its factory takes them."""
+    """Steps a vector environment. `remake` makes it anew from a list of seeds, if its factory takes them."""
 
     def __init__(self, vector: Any, setting: Setting, remake: Callable[[list[int]], Any] | None) -> None:
         self._vector, self._info_keys = vector, setting.info_keys
@@ -170,7 +170,7 @@ class VectorBatch:
         return shared
 
     def run(self, shared: SharedBatch, again: Callable[[], int] = bool) -> None:
-        """As Batch.run()."""
+        """Carries out the shared commands, as Batch.run() does."""
         while True:
             shared.progress[0] += 1
             commands = shared.commands.tobytes()
@@ -217,7 +217,7 @@ class VectorBatch:
         return [mask_in(member(info, i)) for i in members]
 
     def _learn_mode(self, info: Any) -> None:
-        """From the info of the first episode that ends, where only a same-step reset leaves a final observation."""
+        """Infers the autoreset mode from the first episode's end: only a same-step reset leaves a final observation."""
         self._mode_known, self._next_step = True, _final_key(info) is None
         if self._next_step:
             warn(
@@ -229,7 +229,7 @@ class VectorBatch:
     def _step(self, shared: SharedBatch, plain: bool) -> None:
         observations, rewards, terminated, truncated, info = self._vector.step(self._read_actions(shared.actions))
         self._rewards[:] = rewards
-        # One byte an environment in a Python integer: NumPy's calls would take a fifth of a small EnvPool's step.
+        # Flags are one byte per environment in a Python int, as NumPy's calls would take a fifth of a small step.
         stopped, cut_off = _bytes_of(terminated), _bytes_of(truncated)
         flags = stopped * TERMINATED | cut_off * TRUNCATED | self._resetting * (TERMINATED | GAME_GOES_ON | RESET_STEP)
         shared.ends[:] = flags.to_bytes(len(self._ends), "little")
@@ -241,7 +241,7 @@ class VectorBatch:
         in_detail = self._found.masks or self._info_keys or self._found.fields.images or not self._next_step
         ended = np.flatnonzero(np.logical_or(terminated, truncated)).tolist() if any_end and in_detail else []
         if ended and self._told == "SameStep":
-            shared.final_observations[ended] = shared.observations[ended]  # in case that it gives none
+            shared.final_observations[ended] = shared.observations[ended]  # in case the info has none
         self._observe(shared, observations, info, ended if self._next_step else ())
         if self._next_step:
             self._resetting = any_end
@@ -259,7 +259,7 @@ class VectorBatch:
         own = member(info, i) or {}
         last_info = own
         if not self._next_step:
-            # The rest is of the next episode's reset, but for what a wrapper of the whole batch has added.
+            # Keys that a reset gives belong to the next episode. Any others come from a wrapper of the whole batch.
             last_info = {key: own[key] for key in own.keys() - self._keys_of_reset} | (own.get("final_info") or {})
         shared.infos[i] = [number_of(last_info, key) for key in self._info_keys]
         if self._next_step:

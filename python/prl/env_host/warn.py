@@ -1,4 +1,4 @@
-"""What an environment does that keeps it from being learned. prl prints each kind once and records it."""
+"""Warnings about what may keep an environment from being learned. prl prints each kind once and records it."""
 
 from __future__ import annotations
 
@@ -43,11 +43,11 @@ def warn(kind: Kind, text: str) -> None:
 
 
 def layers_of(environment: Any) -> list[Any]:
-    """Its wrappers from the outside in, and last the environment itself."""
+    """The environment's wrappers from the outside in, and last the environment itself."""
     layers: list[Any] = []
     while environment is not None and not any(environment is layer for layer in layers):
         layers.append(environment)
-        # Not getattr: a wrapper may pass unknown names on.
+        # getattr() is avoided, since a wrapper may pass unknown names on.
         attributes = getattr(environment, "__dict__", {})
         environment = attributes.get("env", attributes.get("venv"))
     return layers
@@ -64,6 +64,6 @@ def _stateful_wrappers(outermost: Any) -> Iterator[str]:
 
 
 def wrapper_warnings(environment: Any, of_members: Iterable[str] = ()) -> list[str]:
-    """`of_members` names the wrappers inside a vector environment."""
+    """Warnings about wrappers that keep statistics. `of_members` names those inside a vector environment."""
     names = dict.fromkeys([*_stateful_wrappers(environment), *of_members])
     return [f"the environment is wrapped in {name}, so {_STATEFUL_WRAPPERS[name]}" for name in names]

@@ -33,7 +33,7 @@ def _without_mask(parts: Mapping[str, Any]) -> dict[str, Any]:
 
 
 class World:
-    """Masks are read from an observation's entry `action_mask`, or else from the agent's info."""
+    """All agents as one environment. Masks come from an observation's `action_mask`, or else from the agent's info."""
 
     def __init__(self, environment: Any, rescale: bool = False, order: Sequence[Any] = ()) -> None:
         if hasattr(environment, "agent_iter"):
@@ -73,14 +73,14 @@ class World:
         return first
 
     def truncated_an_agent(self) -> bool:
-        """In the last step. The world's own flag says only that no agent is left."""
+        """Whether the last step truncated an agent. The world's own flag says only that no agent is left."""
         return TRUNCATED in self._slots[:, END]
 
     def close(self) -> None:
         getattr(self._environment, "close", lambda: None)()
 
     def reset(self, *, seed: int | None = None) -> tuple[NDArray[np.float32], None]:
-        # Only now has the action space been checked.
+        # The reader is made here, since the action space has not been checked before the first reset.
         self._read_actions = self._read_actions or reader_of([self.agent_actions] * len(self.agents), self._rescale)
         self._done, self._last_infos = set(), {}
         observations, infos = self._environment.reset(seed=seed)
@@ -100,7 +100,7 @@ class World:
         for i in acted:
             agent = self.agents[i]
             end = (TERMINATED if terminations.get(agent) else 0) | (TRUNCATED if truncations.get(agent) else 0)
-            # One that is gone without a reason or a final observation has nothing to bootstrap from.
+            # An agent that is gone without a reason or a final observation has nothing to bootstrap from.
             if (not end and agent not in present) or (end and agent not in observations):
                 end |= TERMINATED
             try:
@@ -110,7 +110,7 @@ class World:
             self._slots[i, END] = end
             if end:
                 ended.add(agent)
-        # One that leaves the list, or whose flags are cleared, may come back.
+        # An agent that leaves the list, or whose flags are cleared, may come back.
         ended.update(agent for agent in self._done if terminations.get(agent, True) or truncations.get(agent))
         self._done = ended & present
         self._observe(observations, infos, acted)
