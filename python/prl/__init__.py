@@ -27,7 +27,7 @@ _MODULES = {
 
 
 def __getattr__(name: str) -> Any:
-    # On first use, since the `prl` command and every environment's interpreter import this package as they start.
+    # Names are imported lazily, since the `prl` command and every environment's interpreter import this package.
     if name not in _MODULES:
         raise AttributeError(f"module 'prl' has no attribute {name!r}")
     return getattr(import_module(f"prl.{_MODULES[name]}"), name)

@@ -8,7 +8,7 @@ import numpy as np
 
 
 def _nested(space: dict[str, Any], indices: Any) -> Any:
-    """The member of a Dict or Tuple of discrete spaces, or of one of its parts."""
+    """Turns action indices into a member of a Dict or Tuple of discrete spaces, or of one of its parts."""
     if "parts" not in space:
         shape = indices.shape[:-1] + tuple(space["shape"])
         return (indices + space.get("start", 0)).reshape(shape).astype(space["dtype"])[()]
@@ -18,7 +18,7 @@ def _nested(space: dict[str, Any], indices: Any) -> Any:
 
 
 class ActionSpace:
-    """A member is clip(offset + scale * action, low, high), rounded for an integer dtype, in this shape and dtype."""
+    """Turns a policy's actions into the environment's: clip(offset + scale * action, low, high), cast to its dtype."""
 
     def __init__(self, header: dict[str, Any]) -> None:
         self._space = space = header["action_space"]

@@ -24,7 +24,7 @@ _SUITE = _PACKAGE / "_native" / "lib" if (_PACKAGE / "_native").is_dir() else _P
 
 
 def _run_suite(command: str, words: list[str]) -> NoReturn:
-    """In a process of its own, whose results go below the working folder."""
+    """Replaces this process by `prl reproduce` or the report, which write their results below the working folder."""
     if not (_SUITE / "experiments" / "studies").is_dir():
         raise Error(f"prl {command} needs the studies, which come with a checkout or with pip install")
     if command == "reproduce":

@@ -23,7 +23,7 @@ _DEBIAN_PACKAGES = {
 
 
 def program() -> Path:
-    """PRL_PROGRAM, or else that of the wheel, the checkout or the installation that this package lies in."""
+    """The path of the compiled program: PRL_PROGRAM, or else the one in this wheel, checkout or installation."""
     if given := os.environ.get("PRL_PROGRAM"):
         return Path(given)
     for path in ("_native/bin/prl", "../../build/prl", "../../../bin/prl"):
@@ -38,17 +38,17 @@ def _folder_of(package: str) -> Path | None:
 
 
 def interpreter(given: str) -> str:
-    """Of Python environments, chosen as envs/external/python_request.cpp does. `given` is --python."""
+    """The interpreter for Python environments, chosen as envs/external/python_request.cpp does. `given` is --python."""
     conda = os.environ.get("CONDA_DEFAULT_ENV") != "base" and os.environ.get("CONDA_PREFIX")
     chosen = given or os.environ.get("PRL_PYTHON") or os.environ.get("VIRTUAL_ENV") or conda or sys.executable
     return f"{chosen}/bin/python" if Path(chosen, "bin", "python").exists() else chosen
 
 
 def variables() -> dict[str, str]:
-    """The program's environment. What the user has set stays."""
+    """The environment variables for the program. Those that the user has set are kept."""
     own = {"PRL_PYTHON": sys.executable}
     mujoco = _folder_of("mujoco")
-    # Without it, a plain name keeps the program from looking where it was built.
+    # Without MuJoCo, a plain file name keeps the program from looking where it was built.
     own["PRL_MUJOCO_LIBRARY"] = str(next(mujoco.glob("libmujoco.so.*"), "libmujoco.so") if mujoco else "libmujoco.so")
     if gymnasium := _folder_of("gymnasium"):
         own["PRL_MUJOCO_MODELS"] = str(gymnasium / "envs" / "mujoco" / "assets")
@@ -58,7 +58,7 @@ def variables() -> dict[str, str]:
 
 
 def checked_program() -> Path:
-    """Raises Error if it lacks a system library."""
+    """The path of the compiled program. Raises Error if a system library that it needs is missing."""
     path = program()
     try:
         listed = subprocess.run(
@@ -74,7 +74,7 @@ def checked_program() -> Path:
 
 
 def become(path: Path, words: list[str], environment: dict[str, str]) -> NoReturn:
-    # Python ignores these, and the program would inherit that.
+    # Python ignores these signals, and the program would inherit that.
     for number in (signal.SIGPIPE, signal.SIGXFSZ):
         signal.signal(number, signal.SIG_DFL)
     os.execve(path, [str(path), *words], environment)

@@ -23,9 +23,9 @@ Sample = dict[str, Any]
 
 @dataclass(frozen=True)
 class Row:
-    """`command` writes a JSON document to OUTPUT; `keep` is what of it becomes the launch's sample.
+    """A program to time. `command` writes a JSON document to OUTPUT, and `keep` extracts the sample from it.
 
-    A `warm` one is a peer that takes --rounds (benchmarks/peers/command_line.py). Its first sample is a whole launch,
+    A `warm` row is a peer that takes --rounds (benchmarks/peers/command_line.py). Its first sample is a whole launch,
     and each later one a round of a program that is kept alive.
     """
 
@@ -35,14 +35,12 @@ class Row:
     warm: bool = False
 
     def launch(self) -> Sample:
-        """Raises BenchmarkError."""
+        """Runs the command once and returns its sample. Raises BenchmarkError."""
         document = run_for_document(self.name, self.command, _TIMEOUT_SECONDS)
         try:
             return self.keep(document)
         except (KeyError, ValueError) as error:
-            raise BenchmarkError(
-                f"{self.name}: the program wrote another document than expected ({error!r})"
-            ) from error
+            raise BenchmarkError(f"{self.name}: the program wrote an unexpected document ({error!r})") from error
 
 
 def clock(seconds: float) -> str:
@@ -57,7 +55,7 @@ def control_rows(prl: Path) -> list[Row]:
 
 
 def control_speeds(samples: dict[str, list[Sample]]) -> list[list[float]]:
-    """Takes the control's rows out of the samples."""
+    """Removes the control's rows from the samples and returns their speeds."""
     return [[sample["rate"] for sample in samples.pop(name, [])] for name in control.NAMES]
 
 
@@ -67,7 +65,7 @@ def _with_placement(take: Callable[[], Sample], cores: CoreDistance) -> Sample:
 
 
 def launch_with_cores_in_place(row: Row, cores: CoreDistance) -> Sample:
-    """One launch, with how the cores lay before and after it. Raises BenchmarkError."""
+    """One launch's sample, with the distance between the cores before and after it. Raises BenchmarkError."""
     return _with_placement(row.launch, cores)
 
 
@@ -80,7 +78,7 @@ def interleaved_passes(
     questions: Sequence[Question[str, Sample]] = (),
     budget_seconds: float = 0.0,
 ) -> Iterator[tuple[dict[str, list[Sample]], dict[str, str]]]:
-    """After each pass, the samples so far and why rows failed, both by name.
+    """Runs passes over the rows, and after each yields the samples so far and why rows failed, both by name.
 
     A row that may fail is left out once it has; any other raises BenchmarkError. Every pass has the same names. The
     control's rows, where there are some, are in every pass.
@@ -120,6 +118,6 @@ def interleaved_passes(
 
 
 def launch_interleaved(title: str, rows: Sequence[Row], passes: int, cores: CoreDistance) -> dict[str, list[Sample]]:
-    """One sample a row and pass. Raises BenchmarkError."""
+    """Launches every row once in each pass and returns the samples by name. Raises BenchmarkError."""
     *_, (samples, _) = interleaved_passes(f"targets: {title}", lambda _: rows, passes, cores)
     return samples

@@ -9,7 +9,7 @@ from pathlib import Path
 
 
 def _number(path: Path, pattern: str) -> float:
-    """Infinite where the file or the number is missing, as a limit of 'max' is."""
+    """The number that `pattern` finds in a file, or infinity if there is none, as with a limit of 'max'."""
     with suppress(OSError):
         if found := re.search(pattern, path.read_text(encoding="ascii"), re.MULTILINE):
             return int(found[1])
@@ -17,7 +17,7 @@ def _number(path: Path, pattern: str) -> float:
 
 
 def available_bytes(root: Path = Path("/")) -> float:
-    """A control group's cached files count as free, since the kernel drops them first."""
+    """The bytes of memory still available. A control group's cached files count as free, as the kernel drops them."""
     left, membership = [1024 * _number(root / "proc/meminfo", r"^MemAvailable: *(\d+)")], ""
     with suppress(OSError):
         membership = (root / "proc/self/cgroup").read_text(encoding="utf-8", errors="replace")

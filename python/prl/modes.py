@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from prl.measuring.estimates import FEWEST, speedup
 from prl.statistics import Estimate
 
-# Of two launches, an interval that holds for many modes reaches from nothing to 1e20.
+# With only two launches, an interval that holds for many modes would reach from 0 to 1e20.
 FEWEST_LAUNCHES = FEWEST
 MODE_OPTIONS = ("--collect", "--inference", "--agreement", "--schedule", "--record", "--progress")
 TABULAR = ("q-learning", "sarsa")
@@ -57,7 +57,7 @@ def value_of(option: str, problem: Sequence[str]) -> str | None:
 
 
 def worker_counts(given: str) -> list[int]:
-    """Raises ValueError."""
+    """Parses the list of --workers. Raises ValueError."""
     counts = [int(word) if word.strip().isdecimal() else 0 for word in given.split(",")]
     if min(counts) < 2:
         raise ValueError(f"--workers is '{given}': give whole numbers from 2, like 2,8")
@@ -65,6 +65,6 @@ def worker_counts(given: str) -> list[int]:
 
 
 def times_as_fast(speeds: Sequence[float], others: Sequence[float], run: int) -> Estimate:
-    """With an interval that is right for all of the `run` modes at once, held against one of them (Bonferroni)."""
+    """The speedup over `others`, with an interval that holds for all `run` modes at once (Bonferroni)."""
     ratio = speedup(speeds, others, max(1, run - 1))
     return ratio if ratio.n >= FEWEST_LAUNCHES else Estimate(ratio.value, math.nan, math.nan, ratio.n)

@@ -20,7 +20,7 @@ def entry_at(nested: Any, path: Sequence[Any]) -> Any:
 
 
 def flat_mask(mask: Any, keys: Sequence[Any] | None = None, batch: tuple[int, ...] = ()) -> NDArray[Any]:
-    """Of a mask that is flat already or has a part for each action. `keys` is the order of a Dict action space."""
+    """Flattens a mask that may have a part for each action. `keys` is the order of a Dict action space."""
     if isinstance(mask, Mapping):
         mask = tuple(mask[key] for key in keys or mask)
     if isinstance(mask, tuple if batch else (tuple, list)) and not np.isscalar(mask[0]):
@@ -29,7 +29,7 @@ def flat_mask(mask: Any, keys: Sequence[Any] | None = None, batch: tuple[int, ..
 
 
 def is_in_parts(parts: Sequence[dict[str, Any]], observation: Any) -> bool:
-    """Whether it is a member of the space or a batch of them, and not flattened already."""
+    """Whether the observation is a member of the space or a batch of them, and not flattened already."""
     first, size = parts[0], sum(part["size"] for part in parts)
     if first["path"]:
         if not isinstance(observation, tuple) or len(observation) != size:

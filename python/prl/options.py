@@ -15,7 +15,7 @@ _OWN_NAMES["lr"] = "learning_rate"
 
 
 def name_of(word: str) -> str:
-    """--epochs for --n_epochs=4. Any other word comes back unchanged."""
+    """prl's own name of an option, such as --epochs for --n_epochs=4. Any other word comes back unchanged."""
     if not word.startswith("--"):
         return word
     if word.partition("=")[0] == "--target_entropy":
@@ -25,13 +25,13 @@ def name_of(word: str) -> str:
 
 
 def typed(words: Sequence[str]) -> dict[str, str]:
-    """Each option's last value."""
+    """The last value of each option on the command line."""
     pairs = zip(words, [*words[1:], ""], strict=False)
     return {name_of(word): word.partition("=")[2] or after for word, after in pairs if word.startswith("--")}
 
 
 def given(words: Sequence[str]) -> dict[str, str]:
-    """With those of the --config file."""
+    """The options on the command line together with those of the --config file."""
     options = typed(words)
     if config := options.get("--config"):
         with suppress(OSError, ValueError, RecursionError), open(config, "rb") as file:
@@ -44,7 +44,7 @@ def given(words: Sequence[str]) -> dict[str, str]:
 
 
 def without(words: Sequence[str], *names: str) -> list[str]:
-    """Without these options and their values."""
+    """The command line without the named options and their values."""
     pairs = zip(["", *words], words, strict=False)
     return [
         word for before, word in pairs if name_of(word) not in names and ("=" in before or name_of(before) not in names)

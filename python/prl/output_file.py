@@ -11,7 +11,7 @@ from prl.errors import Error
 
 
 def check_output(path: Path, inputs: Iterable[Path] = ()) -> None:
-    """Before the work, so that none is lost. Raises Error."""
+    """Raises Error if `path` is an input or cannot be written. Call it before the work, so that none is lost."""
     if path.exists() and any(other.exists() and path.samefile(other) for other in inputs):
         raise Error(f"{path} is an input and would be replaced: name another output")
     if path.is_dir() or not os.access(path.parent, os.W_OK):
@@ -19,7 +19,7 @@ def check_output(path: Path, inputs: Iterable[Path] = ()) -> None:
 
 
 def _has_ended(process: str) -> bool:
-    """A zombie has, too."""
+    """Whether the process is gone or is a zombie."""
     try:
         status = Path("/proc", process, "stat").read_bytes()
     except OSError:
@@ -28,7 +28,7 @@ def _has_ended(process: str) -> bool:
 
 
 def _remove_abandoned_parts(target: Path) -> None:
-    """What a process that was killed while it wrote `target` has left beside it."""
+    """Removes the partial files that killed processes left behind while they wrote `target`."""
     for part in target.parent.glob(f"{glob.escape(target.name)}.*.part"):
         writer = part.name[len(target.name) + 1 : -len(".part")]
         if writer.isdigit() and _has_ended(writer):

@@ -28,7 +28,7 @@ _ACTIVITIES = {
     "evaluate": "#009e73",
     "wait": "#eceff2",
 }
-# Those of prl diagnose.
+# The colours of the phases of prl diagnose.
 _PHASES = {
     "steps": "#56b4e9",
     "resets": "#0072b2",
@@ -47,7 +47,7 @@ STYLE: Any = {"text.parse_math": False, "axes.spines.top": False, "axes.spines.r
 
 
 def learning_curve(record: Record, axis: str) -> tuple[list[float], list[float], str]:
-    """Evaluations, or else means of training episodes, and which of the two."""
+    """The positions and returns of a curve, and their kind: evaluations, or else means of training episodes."""
     if points := [point for point in record["curve"] if point.get("evaluation_return") is not None]:
         return [point[axis] for point in points], [point["evaluation_return"] for point in points], "evaluation"
     points = [point for point in record["curve"] if point["training_episodes"]]
@@ -89,7 +89,7 @@ def _timeline(path: Path, trace: Record) -> Timeline:
             else:
                 timeline[names[track]][event["name"]].append((event["ts"] / 1e3, event["dur"] / 1e3))
     except (KeyError, TypeError):
-        raise Error(f"{path} is no trace that prl train --trace wrote") from None
+        raise Error(f"{path} is not a trace that prl train --trace wrote") from None
     return timeline
 
 

@@ -19,7 +19,7 @@ def main() -> None:
         print(f"prl: {error}", file=sys.stderr)
         sys.exit(error.status)
     if sys.argv[1:2] and sys.argv[1] in _PYTHON_COMMANDS:
-        from prl import commands  # here, so that `prl train` starts sooner
+        from prl import commands  # imported here, so that `prl train` starts sooner
 
         os.environ.update(variables(), PRL_PROGRAM=str(path))
         commands.main()

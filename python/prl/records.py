@@ -29,7 +29,7 @@ def read_json(path: str | os.PathLike[str]) -> Record:
 
 
 def load_record(path: str | os.PathLike[str]) -> Record:
-    """What `--record` of train or evaluate wrote, or a study's record. Raises Error."""
+    """Loads a record of `prl train`, `prl evaluate` or a study. Raises Error."""
     record = read_json(path)
     if "kind" not in record:
         raise Error(f"{path} is no record: give a file that --record wrote")
@@ -50,7 +50,7 @@ def held_from(record: Record, threshold: float, in_a_row: int, axis: str) -> flo
 
 
 def void_timings(machine: Record) -> str:
-    """Why the timings of a record's machine mean nothing; empty if they do."""
+    """Why the timings of a record's machine are void, or '' if they are valid."""
     if "real_cores" not in machine:
         return ""
     return (

@@ -21,7 +21,7 @@ _GROUPS = ("policy_kwargs", "normalize")
 
 @dataclass(frozen=True)
 class Keyword:
-    """A row of the table, which explains the columns."""
+    """A row of sb3_keywords.toml, which explains the columns."""
 
     name: str
     of: str = "ppo a2c trpo dqn sac"
@@ -101,7 +101,7 @@ def _text(key: str, value: Any) -> str | None:
 
 
 def _schedule(value: Any) -> tuple[Any, bool | None]:
-    """The first value, and whether it falls linearly to 0; None for any other schedule."""
+    """A schedule's first value, and True if it falls linearly to 0, False if it is constant, or else None."""
     if isinstance(value, str) and value.startswith("lin_"):
         return value.removeprefix("lin_"), True
     if not callable(value):
@@ -113,7 +113,7 @@ def _schedule(value: Any) -> tuple[Any, bool | None]:
 
 
 def _options(keyword: Keyword, value: Any) -> tuple[dict[str, str], str]:
-    """With what is lost, in words."""
+    """The options for one keyword, and a phrase on what is lost in translation, or ''."""
     if keyword.name == "net_arch":
         return (layers, "") if (layers := _layers(value)) else ({}, _LEFT_OUT)
     value, annealed = _schedule(value) if keyword.schedule else (value, False)

@@ -12,7 +12,7 @@ from collections.abc import Container
 
 from prl.records import Record
 
-# In steps of a round, by algorithm and task, from the study `learning_at_scale` under this rule.
+# Critical batch sizes in steps per round, by algorithm and task, from the study `learning_at_scale` under this rule.
 # The learning rate was tuned for each batch. docs/adding-workers.md has their intervals.
 CRITICAL_BATCHES = {
     "ppo": {"Pendulum-v1": 10900, "CartPole-v1": 2600, "InvertedPendulum-v5": 1050},
@@ -29,16 +29,16 @@ def growing_sizes(configuration: Record) -> dict[str, int]:
 
 
 def added_options(profile: Record, given: Container[str]) -> dict[str, str]:
-    """`profile` is what `prl profile` wrote, and `given` has the names of the user's own options."""
+    """The options to add with more environments. `profile` is from `prl profile`; `given` names the user's options."""
     if profile.get("can_stagger_resets") and "--stagger-resets" not in given:
         return {"stagger-resets": "true"}
     return {}
 
 
 def predicted_steps(algorithm: str, round_steps: int, grown_steps: int) -> Record | None:
-    """How many times the steps a target takes with the grown round, from the study's best task to its worst.
+    """The factor by which the grown round raises the steps to a target, from the study's best task to its worst.
 
-    None for an algorithm that the study did not measure.
+    The result is None for an algorithm that the study did not measure.
     """
     batches = CRITICAL_BATCHES.get(algorithm)
     if not batches:

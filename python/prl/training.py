@@ -25,7 +25,7 @@ LONGEST_ARGUMENT = 100_000  # Linux takes 128 KiB
 
 
 def _plain(value: Any) -> Any:
-    """NumPy's scalars and arrays as Python's."""
+    """Converts NumPy's scalars and arrays to Python's."""
     return value.tolist() if hasattr(value, "tolist") else value
 
 
@@ -41,7 +41,7 @@ def _texts(value: Any) -> list[str]:
 
 
 def _from_sb3(options: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
-    """With the values that only Stable-Baselines3 takes, such as policy_kwargs, as options; and the warnings."""
+    """Translates values that only Stable-Baselines3 takes, such as policy_kwargs. Returns options and warnings."""
     names = {one.name for one in KEYWORDS}
 
     def is_theirs(name: str, value: Any) -> bool:
@@ -64,7 +64,7 @@ def _from_sb3(options: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
 
 
 def _literal(value: Any) -> str | None:
-    """A text that the workers read back as this value, types included."""
+    """A text that the workers read back as this value, types included, or None if there is none."""
     from prl.env_host.loading import parse_value  # imports Gymnasium
 
     for spell in (json.dumps, repr):
@@ -75,7 +75,7 @@ def _literal(value: Any) -> str | None:
 
 
 def _arguments(given: Any, folder: str, environment: dict[str, str]) -> list[str]:
-    """KEY=VALUE for each. A value without a literal is pickled, and its text only names it in the record."""
+    """KEY=VALUE for each environment argument. A value without a literal is pickled, and its text is only a label."""
     if not isinstance(given, Mapping):
         return [] if given is None else [given] if isinstance(given, str) else list(map(str, given))
     if odd := [key for key in given if not isinstance(key, str) or not re.fullmatch(r"[^=\s]+", key)]:
@@ -88,7 +88,7 @@ def _arguments(given: Any, folder: str, environment: dict[str, str]) -> list[str
 
 
 def _label(value: Any) -> str:
-    """The same in every process, or a run could not be resumed, and short enough for a command line."""
+    """A label for a pickled value. It is the same in every process, so runs can resume, and fits a command line."""
     try:
         text = json.dumps(value, default=lambda odd: odd.tolist() if hasattr(odd, "tolist") else str(odd))
     except (TypeError, ValueError):
@@ -107,7 +107,7 @@ def _pickle(what: str, value: Any, path: str) -> None:
 
 
 def _hand_over(environment: Any, path: str) -> str:
-    """The name under which the workers' interpreters find the object."""
+    """Pickles the environment's class or factory, and returns the name under which the workers find it."""
     if not callable(environment):
         raise Error(f"env is a {type(environment).__name__}: give a name, a class or a function that makes one")
     _pickle("env", environment, path)

@@ -41,7 +41,7 @@ _Loader.add_constructor(
 
 
 def _literal(node: ast.expr) -> Any:
-    """Dictionaries, lists and constants. Anything else, such as nn.ReLU, stays text."""
+    """The value of an expression of dictionaries, lists and constants. Anything else, such as nn.ReLU, stays text."""
     match node:
         case ast.Call(func=ast.Name(id="dict"), args=[], keywords=keywords):
             return {str(keyword.arg): _literal(keyword.value) for keyword in keywords}
@@ -93,7 +93,7 @@ def _entry(path: Path, environment: str) -> dict[Any, Any]:
 
 
 def _named_algorithm(path: Path) -> str | None:
-    """By the file's name, or by the args.yml that the zoo saves beside a config.yml."""
+    """The algorithm named by the file's name, or by the args.yml that the zoo saves beside a config.yml."""
     name = path.stem
     with suppress(Error):
         name = str(_read(path.with_name("args.yml")).get("algo", name)) if name == "config" else name
@@ -120,7 +120,7 @@ def _algorithm(path: Path, entry: dict[Any, Any], asked: str | None) -> str:
 
 
 def expanded(words: Sequence[str]) -> list[str]:
-    """With the file's options in the place of --zoo FILE. Other options override them. Raises Error."""
+    """The command line with the file's options in place of --zoo FILE. Other options override them. Raises Error."""
     return expansion(words)[0]
 
 
@@ -149,7 +149,7 @@ def expansion(words: Sequence[str]) -> tuple[list[str], dict[str, str]]:
         made.pop("steps", None)
     has_cnn = (atari or made.get("policy", "").startswith("Cnn")) and algorithm in ("ppo", "a2c", "dqn")
     if has_cnn and "hidden" in made and "policy_hidden" not in made:
-        # There net_arch stands behind the layer that policy and value share.
+        # With a CNN, net_arch describes the layers after the one that policy and value share.
         made["policy_hidden"] = made["value_hidden"] = made.pop("hidden")
     made = {"algorithm": algorithm, "preset": "sb3-atari" if has_cnn else "sb3-defaults", "n_envs": "1"} | made
     options = {f"--{name.replace('_', '-')}": text for name, text in made.items()}
