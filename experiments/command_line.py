@@ -62,7 +62,7 @@ def _parser() -> argparse.ArgumentParser:
 
 
 def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
-    """Its `problem` has the options of `prl train`."""
+    """Parses the command line. The result's `problem` holds the options of `prl train`."""
     words = list(sys.argv[1:] if arguments is None else arguments)
     if "--target-return" in words[:-1]:
         # argparse would take a number like -1e3 for an option.
@@ -98,7 +98,7 @@ def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
 
 
 def load_task(options: argparse.Namespace) -> Task:
-    """Raises ValueError, BuildError or prl's Error."""
+    """The task that the options describe. Raises ValueError, BuildError or prl's Error."""
     options = argparse.Namespace(**(vars(parse_arguments([])) | vars(options)))
     profile = load_profile(options.profile)
     build = describe_build(options.prl)

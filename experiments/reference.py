@@ -133,7 +133,7 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument("--output", type=Path, required=True, help="a new or empty folder")
     parser.add_argument("--archives", action="store_true", help="write STUDY.tar.xz for each study, and plan.tar.xz")
     parser.add_argument("--thin", default="", metavar="STUDY,...",
-                        help=f"of these studies' runs beyond {_MOST_ROUNDS} rounds keep only totals and evaluated rounds")
+                        help=f"in these studies, runs of over {_MOST_ROUNDS} rounds keep only totals and evaluated rounds")
     parser.add_argument("--only", metavar="STUDY", help="copy this study alone")
     parser.add_argument("--evaluations-only", action="store_true",
                         help="keep only totals and evaluated returns, which is all that learning_at_scale reads")

@@ -47,13 +47,13 @@ def parse_forms(text: str) -> str:
 
 def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog=MODULE, description=__doc__.splitlines()[0])
-    parser.add_argument("--prl", type=Path, default=run.ROOT / "build" / "prl", help="the runner, whose neighbour is run")
+    parser.add_argument("--prl", type=Path, default=run.ROOT / "build" / "prl", help="the runner; the program beside it is run")
     parser.add_argument("--bandwidth", type=parse_bandwidth, help="between two hosts: 100mbit, unlimited (default: one machine)")
     parser.add_argument("--delay", type=parse_delay, default=0.0, help="one way, between two hosts: 1ms (default: 0)")
     parser.add_argument("--workers", required=True, help="numbers of ranks, with commas between")
     parser.add_argument("--forms", type=parse_forms, required=True, help="agreements and codecs, with commas between")
-    parser.add_argument("--exchanges", default="10", help="of each that are counted (default: 10)")
-    parser.add_argument("--seed", help="number of the launch: nothing is drawn")
+    parser.add_argument("--exchanges", default="10", help="timed exchanges of each form (default: 10)")
+    parser.add_argument("--seed", help="number of the launch; nothing is random")
     parser.add_argument("--record", type=Path, required=True, help="the JSON document to write")
     return parser.parse_args(arguments)
 

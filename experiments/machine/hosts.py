@@ -48,7 +48,7 @@ def find_hosts(build: Build, hostfile: Path | None = None) -> tuple[Host, ...]:
 
 
 def hostfile_warnings(hosts: Sequence[Host], build: Build) -> list[str]:
-    """Only this host's cores are known before a run."""
+    """Warnings about the hostfile. Only this host's cores can be checked before a run."""
     here = hosts[0]
     warnings = []
     if here.hostfile and len(hosts) == 1:
@@ -61,7 +61,7 @@ def hostfile_warnings(hosts: Sequence[Host], build: Build) -> list[str]:
 
 
 def read_hostfile(path: Path, default_cores: int) -> list[Host]:
-    """As in Open MPI, a host that is named several times has a slot for each line, and `^name` excludes a host."""
+    """Reads a hostfile. As in Open MPI, a repeated host gets a slot for each line, and `^name` excludes a host."""
     try:
         text = path.read_text(encoding="utf-8")
     except (OSError, UnicodeError) as error:
@@ -76,7 +76,7 @@ def read_hostfile(path: Path, default_cores: int) -> list[Host]:
         where = f"{path}, line {number}"
         match = re.fullmatch(r"(\^?)(?:[\w.-]+@)?(\w[\w.-]*)", words[0], flags=re.ASCII)
         if match is None:
-            raise HostsError(f"{where}: '{words[0]}' is no host name: write lines like 'node1 slots=4'")
+            raise HostsError(f"{where}: '{words[0]}' is not a host name: write lines like 'node1 slots=4'")
         name = match[2]
         count = _slots_of_line(words[1:], where)
         if match[1]:
@@ -134,7 +134,7 @@ def _allocated_hosts(build: Build) -> list[Host]:
 
 
 def _expanded(pattern: str) -> list[str]:
-    """'n[08-10,12]' stands for n08, n09, n10 and n12."""
+    """Expands Slurm's ranges: 'n[08-10,12]' stands for n08, n09, n10 and n12."""
     if "[" not in pattern:
         return [pattern]
     prefix, rest = pattern.split("[", 1)
@@ -168,7 +168,7 @@ def _has_local_address(name: str) -> bool:
 
 
 def ranks_by_host(hosts: Sequence[Host], ranks: int) -> list[int]:
-    """As even as the hosts' cores allow, and at least one each. Raises HostsError."""
+    """The number of ranks on each host: as even as the cores allow, and at least one. Raises HostsError."""
     if ranks < len(hosts):
         raise HostsError(f"{ranks} ranks cannot span {len(hosts)} hosts: give more workers or fewer hosts")
     counts = [0] * len(hosts)
@@ -179,7 +179,7 @@ def ranks_by_host(hosts: Sequence[Host], ranks: int) -> list[int]:
 
 
 def command_across(hosts: Sequence[Host], ranks: int, command: Sequence[str]) -> list[str]:
-    """Runs `command` as so many ranks on all of `hosts`, with neighbouring ranks on one host."""
+    """The command that runs `command` as `ranks` ranks on all `hosts`, with neighbouring ranks on one host."""
     words = ["env"]
     # mpirun starts its daemons by srun. They need all of their node's CPUs, also those of an interactive shell's step.
     for name in (*ONE_HOST_SETTINGS, "SLURM_CPUS_PER_TASK", "SRUN_CPUS_PER_TASK", "SLURM_TRES_PER_TASK"):

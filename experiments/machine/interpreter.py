@@ -23,7 +23,7 @@ def _normalised(requirement: str) -> str:
 
 
 class Interpreter:
-    """One that cannot be started has no version and no packages. Its runs then fail with the runner's message."""
+    """Describes an interpreter. One that cannot start has no version or packages; the runner then reports it."""
 
     def __init__(self, program: str):
         self._program = program
@@ -34,7 +34,7 @@ class Interpreter:
         self._providers: dict[str, set[str]] = {}
         self._requirements: dict[str, list[str]] = {}
         self._located: dict[str, str | None] = {}
-        # These hold the user's code: PYTHONPATH, and most editable installations.
+        # These folders hold the user's code: PYTHONPATH, and most editable installations.
         self.source_folders: list[Path] = []
         for folder in map(Path, filter(None, path)):
             for entry in sorted(folder.glob("*.dist-info")):
@@ -64,7 +64,7 @@ class Interpreter:
             self._providers.setdefault(module, set()).add(name)
 
     def unversioned_folder(self, module: str) -> Path | None:
-        """Where it finds a top-level module that no package lists among its files, as after `pip install -e`."""
+        """The folder of a top-level module that no package lists among its files, as after `pip install -e`."""
         if module not in self._providers and module not in self._located:
             self._located[module] = self._ask(_LOCATE, module)
         origin = self._located.get(module)
@@ -73,7 +73,7 @@ class Interpreter:
         return Path(origin.removesuffix("__init__.py")).parent
 
     def versions(self, modules: Iterable[str]) -> dict[str, str]:
-        """Of the installed packages that provide these top-level modules, and of all that those require."""
+        """The versions of the packages that provide these top-level modules, and of all that those require."""
         found: dict[str, str] = {}
         waiting = [name for module in modules for name in self._providers.get(module, ())]
         while waiting:
@@ -96,5 +96,5 @@ def _described(program: str, python_path: str | None) -> Interpreter:
 
 
 def describe_interpreter(program: str) -> Interpreter:
-    """It is asked once in the life of this process, unless PYTHONPATH changes."""
+    """The description of an interpreter, cached for the life of this process unless PYTHONPATH changes."""
     return _described(program, os.environ.get("PYTHONPATH"))

@@ -8,7 +8,7 @@ from importlib.util import find_spec
 
 from experiments.machine.build import Build
 
-# Each imports PyTorch. Sixteen of them need close to 5 GB, with the driver and Ray's own processes.
+# Each Ray actor imports PyTorch. Sixteen of them need close to 5 GB, with the driver and Ray's own processes.
 _ACTOR_BYTES = 0.27e9
 _MUJOCO_TASKS = ("HalfCheetah", "Hopper", "Walker2d", "Ant-", "InvertedPendulum")
 _BOX2D_TASKS = ("LunarLander", "BipedalWalker")
@@ -23,7 +23,7 @@ def is_mujoco_task(environment: str) -> bool:
 
 
 def missing_torch(build: Build | None = None, options: Mapping[str, str] | None = None) -> str:
-    """For the `unavailable` of a study's PyTorch programs."""
+    """Why a study's PyTorch program cannot run here, or ''. Studies name this function as `unavailable`."""
     if build and options and options.get("collect") == "ray":
         needed = _ACTOR_BYTES * (int(options.get("workers", 1)) + 2)
         if needed > (there := build.machine.get("memory_bytes", needed)):

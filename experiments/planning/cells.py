@@ -18,13 +18,13 @@ _TAKEN_AS_GIVEN = (
     *("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch"),
     *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds"),
 )
-# The runner's matrix would only say that it has no such mode, and the cell would not be planned.
+# These values are checked here, since the runner's matrix would only drop a misspelt mode from the plan.
 _MODES = {
     "collect": ("serial", "threads", "processes", "mpi", "gpu"),
     "inference": ("workers", "learner"),
     "schedule": ("sync", "pipelined", "async", "lock-step", "free-running"),
 }
-_AGREEMENTS = ("none", "all-reduce", "hogwild", "server", "gossip")  # of networks
+_AGREEMENTS = ("none", "all-reduce", "hogwild", "server", "gossip")  # for algorithms with a network
 
 
 def prefix_of(study: str, group: str, content: Table) -> str:
@@ -85,7 +85,7 @@ def _configuration(prefix: str, name: str, group: str, content: Table) -> Config
 
 
 def _baseline(study: str, group: str, groups: Table) -> str:
-    """The full name. The file may omit the study's name, and the group's for one of its own cells."""
+    """The full name of a group's baseline. The file may omit the study's name, and the group's for its own cells."""
     given = groups[group].get("baseline")
     if given is None:
         return ""
@@ -99,7 +99,7 @@ def _baseline(study: str, group: str, groups: Table) -> str:
 
 
 def configurations_of(study: str, groups: Table) -> list[Configuration]:
-    """Raises ValueError, which names the cell."""
+    """The configurations of all groups. Raises ValueError, which names the faulty cell."""
     cells: dict[str, Configuration] = {}
     for group, content in groups.items():
         prefix = prefix_of(study, group, content)
@@ -115,7 +115,7 @@ def configurations_of(study: str, groups: Table) -> list[Configuration]:
 
 
 def place_of(cell: Configuration) -> str:
-    """Its key in the study's file."""
+    """The configuration's key in the study's file."""
     return f"groups.{cell.group}.cells.{cell.name.split(f'.{cell.group}-', 1)[-1]}"
 
 

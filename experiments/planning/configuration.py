@@ -41,7 +41,7 @@ def fill(text: str, values: Amounts) -> str:
 
 
 def whole_number(text: str) -> int | None:
-    """Of 100000, 100_000, 100k or 1e5, as `prl train` reads them."""
+    """The integer in a text like 100000, 100_000, 100k or 1e5, as `prl train` reads it, or None."""
     found = re.fullmatch(r"(\d[\d_]*\.?\d*(?:e\+?\d\d?)?)([kmg]?)", text.strip().lower())
     if not found:
         return None
@@ -51,7 +51,7 @@ def whole_number(text: str) -> int | None:
 
 @dataclass(frozen=True)
 class Configuration:
-    """docs/writing-a-study.md describes the fields, which are the keys of a study file."""
+    """One configuration of a study. Its fields are the keys of a study file (docs/writing-a-study.md)."""
 
     name: str
     group: str
@@ -71,7 +71,7 @@ class Configuration:
     omit_in: tuple[str, ...] = ()
     first_seed: int = 1
     shared_launch: bool = False
-    headline_replicates: int | None = None  # later ones run after the documents' tables are first shown
+    headline_replicates: int | None = None  # later replicates run after the documents' tables are first shown
     fixed_seeds: bool = False  # the profile's seed_offset is not added
     warm: str = ""  # cells with the same name here share a process that stays alive between their runs
     control: bool = False
@@ -79,22 +79,22 @@ class Configuration:
     target_return: float | None = None
     baseline: str = ""  # the full name of a cell; empty for the group's serial one
     shows: tuple[str, ...] = SHOWN
-    worker_counts: tuple[int, ...] = ()  # for {workers} in its name; none: those of the machine
-    hosts: int = 1  # that its MPI ranks span; Study.cells_on replaces ALL_HOSTS by their number
-    cores_of_hosts: int = 0  # that its ranks can use, where it spans several
-    tuning_seeds: int = 0  # for each learning rate that --tune-learning-rates tries
+    worker_counts: tuple[int, ...] = ()  # the values of {workers} in its name; empty for the machine's
+    hosts: int = 1  # the hosts that its MPI ranks span; Study.cells_on replaces ALL_HOSTS by their number
+    cores_of_hosts: int = 0  # the cores that its ranks can use, if it spans several hosts
+    tuning_seeds: int = 0  # seeds for each learning rate that --tune-learning-rates tries
 
     def option(self, name: str, default: str = "") -> str:
         return dict(self.options).get(name, default)
 
     @property
     def workers(self) -> int:
-        """The largest number, where a program takes a list."""
+        """The number of workers, or the largest one if a program takes a list."""
         return max(map(int, re.findall(r"\d+", self.option("workers"))), default=1)
 
     @property
     def ranks(self) -> int:
-        """Of an MPI run. An asynchronous learner or server has ranks beside the workers."""
+        """The ranks of an MPI run. An asynchronous learner or server has ranks beside the workers."""
         schedule, agreement = self.option("schedule"), self.option("agreement", "none")
         if not schedule and self.option("algorithm").lower() in ("impala", "ape-x"):
             schedule = "free-running"
@@ -107,7 +107,7 @@ class Configuration:
         return self.option("step-cost", "none").partition(":")[0].replace("none", "as_is")
 
     def oversubscribed(self, usable_cores: int) -> bool:
-        """Workers whose steps block need no core, unless they also learn."""
+        """Whether there are more workers than cores. Workers whose steps block need no core, unless they also learn."""
         cores = self.cores_of_hosts or usable_cores
         return self.workers > cores and (self.regime != "wait" or self.option("agreement", "none") != "none")
 
@@ -119,7 +119,7 @@ class Configuration:
         return wanted
 
     def length(self, amounts: Amounts) -> int:
-        """Steps or rounds, before the profile's `percent`."""
+        """The run's steps or rounds, before the profile's `percent` is applied."""
         return whole_number(fill(self.option("steps") or self.option("rounds", "1"), amounts)) or 0
 
     def arguments(self, amounts: Amounts, replicate: int, costs: StepCosts) -> list[str]:
@@ -141,7 +141,7 @@ class Configuration:
         return words if self.program else ["train", *words]
 
     def reason_unavailable(self, build: Build) -> str:
-        """Why it cannot be run here; empty if it can."""
+        """Why the configuration cannot be run here, or '' if it can."""
         cores = self.cores_of_hosts or build.physical_cores
         if cores < self.needs_cores:
             return f"its group needs {self.needs_cores} cores, and this machine has {cores} cores"
@@ -155,7 +155,7 @@ class Configuration:
         return "" if self.program else build.reason_refused(dict(self.options))
 
     def as_dict(self) -> dict[str, Any]:
-        """Its entry in plan.json. The report reads the parallel mode there, also for what has not been run."""
+        """The configuration's entry in plan.json. The report reads the parallel mode there, even without runs."""
         numbers = {
             "environments": self.option("envs"),
             **{key.replace("-", "_"): self.option(key) for key in ("shards", "learner-threads", "final-episodes")},

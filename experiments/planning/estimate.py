@@ -15,16 +15,16 @@ from experiments.planning.task import Costs
 _LEARNING_SECONDS_PER_STEP = 70e-6
 _REINFORCE_SECONDS = 2.3
 _COMPUTING_SHARE_WITH_COST = 0.25
-# Looking at the cores twice, and checking the record.
+# The time to measure the distance between the cores twice, and to check the record.
 _AROUND_A_TIMED_RUN_SECONDS = 0.06
-# Shorter runs of another profile still start Python or MPI.
+# The least time of a run that starts Python or MPI, however much another profile shortens it.
 _START_UP_SECONDS = 0.5
-# For a cell without `seconds`. The progress corrects it once a run of its group has ended.
+# The estimate for a cell without `seconds`. The progress display corrects it once a run of its group has ended.
 _UNKNOWN_SECONDS = 5.0
 
 
 def slowness(costs: Costs) -> float:
-    """1 until both calibrations have run."""
+    """How many times slower this machine computes than the reference one; 1 until both calibrations have run."""
     if not costs.reinforce:
         return 1.0
     learning = costs.pendulum.learning / _LEARNING_SECONDS_PER_STEP

@@ -9,7 +9,7 @@ from typing import Any
 from experiments.planning.study import Study, StudyCell
 
 QUICK = "quick"
-# No run goes on after so many seconds. A slow machine then gets fewer pairs of timings.
+# No run continues after this many seconds. A slow machine then gets fewer pairs of timings.
 MEASURING_SECONDS = 330.0
 # All-reduce must divide the presets' minibatches of 64 evenly among the workers.
 GRID_WORKERS = (2, 4, 8, 16, 32, 64)
@@ -33,7 +33,7 @@ def is_quick(plan: Mapping[str, Any]) -> bool:
 
 
 def grid_workers(cores: int) -> int:
-    """The grid has one worker count, so that it takes no longer on a larger machine."""
+    """The grid's worker count. It has only one, so that it takes no longer on a larger machine."""
     return max((count for count in GRID_WORKERS if count <= cores), default=GRID_WORKERS[0])
 
 

@@ -32,14 +32,14 @@ HELD_EVALUATIONS = 5  # in a row, which the page needs to count a target as held
 
 
 class Refused(ValueError):
-    """The runner's own words."""
+    """The runner's refusal of some options, in its own words."""
 
     def __init__(self, error: Error):
         super().__init__(str(error).replace("prl advise", "prl train"))
 
 
 def ask_runner(build: Build, words: Sequence[str], seconds: float = math.inf) -> Record:
-    """Empty for a tabular algorithm, whose options are only parsed. Raises Refused and OutOfTime."""
+    """The profile for these options, or {} for a tabular algorithm. Raises Refused and OutOfTime."""
     try:
         return Problem(build.program, tuple(words)).launch("", seconds, "profile")
     except Error as error:
@@ -57,7 +57,7 @@ def evaluation_options(rounds: int, episodes: int = EVALUATION_EPISODES) -> dict
 
 
 def _first_runs(study: Study, profile: Profile, build: Build) -> list[tuple[StudyCell, Run]]:
-    """Of the cells that are runs of `prl train`. Raises ValueError if the study plans nothing."""
+    """The first run of each cell that runs `prl train`. Raises ValueError if the study plans nothing."""
     stages = study.stages(profile, build, StepCosts())
     if not stages and study.directory:
         reasons = [f"{cell}: {reason}" for cell, reason in study.reasons(build).items()]
@@ -82,7 +82,7 @@ def _mistake(study: Study, cell: StudyCell, refusal: Refused) -> ValueError:
 
 
 def warn_of_few_evaluations(place: str, rounds: int, evaluate_every: str) -> bool:
-    """Whether such a run has too few to hold a target."""
+    """Warns if a run has too few evaluations to hold a target, and returns whether it did."""
     every = whole_number(evaluate_every)
     if every and math.ceil(rounds / every) >= HELD_EVALUATIONS:
         return False
@@ -102,7 +102,7 @@ def _warn_of_one_worker(cell: StudyCell, answer: Record) -> None:
 
 
 def _default_options(study: Study, cell: StudyCell, run: Run, build: Build) -> dict[str, str]:
-    """A learning curve needs evaluations, and a timing needs a warm-up that fills any replay buffer."""
+    """The options that a cell lacks: evaluations for a curve, or for a timing a warm-up that fills any replay."""
     options = given(run.arguments)
     learns = "convergence" in cell.shows
     if ("--evaluate-every" if learns else "--warmup-rounds") in options:
@@ -122,7 +122,7 @@ def _default_options(study: Study, cell: StudyCell, run: Run, build: Build) -> d
 
 
 def with_default_options(study: Study, profile: Profile, build: Build) -> Study:
-    """They are those of each group's first cell, so that its cells stay comparable. Raises ValueError."""
+    """The study with each group's defaults, taken from its first cell to keep cells comparable. Raises ValueError."""
     by_group: dict[str, dict[str, str]] = {}
     for cell, run in _first_runs(study, profile, build):
         if cell.group not in by_group:
@@ -136,7 +136,7 @@ def with_default_options(study: Study, profile: Profile, build: Build) -> Study:
 
 
 def checked(study: Study, profile: Profile, build: Build, records: Path) -> Study:
-    """Raises ValueError for options that the runner refuses. A sweep only loses the worker counts that it refuses."""
+    """The study with the runner's refusals noted. Raises ValueError if a cell is refused at every worker count."""
     first_runs = _first_runs(study, profile, build)
     refused: dict[str, Refused] = {}
     warned_groups = set()

@@ -11,9 +11,9 @@ from experiments.criteria.quantities import TRAFFIC_KINDS
 from experiments.planning.comparison import MODE_OPTIONS, Declaration
 from experiments.planning.configuration import Configuration, fill
 
-# These say where and when the work is done. Any other option may change the work itself.
+# These options say where and when the work is done. Any other option may change the work itself.
 PLACING_OPTIONS = frozenset({*MODE_OPTIONS, "schedule", "threads-per-worker", "all-reduce", "broadcast"})
-# These may grow with the workers under weak scaling.
+# These options may grow with the workers under weak scaling.
 SIZE_OPTIONS = frozenset({"envs", "steps-per-round", "minibatch", "episodes", "steps", "rounds"})
 _FEWEST_SWEPT_WORKERS = 2
 
@@ -23,7 +23,7 @@ _TRAFFIC = (
     "waiting_share",
     *(f"{kind}_{unit}" for kind in TRAFFIC_KINDS for unit in ("bytes", "milliseconds")),
 )
-# The quantity and the estimator of each.
+# The quantity and the estimator of each standard comparison.
 STANDARD = {
     "throughput": ("steps_per_second", "typical"),
     "speedup": ("steps_per_second", "paired_ratio"),
@@ -53,7 +53,7 @@ def _differences(cell: Configuration, baseline: Configuration) -> set[str]:
 
 
 def _workers(cell: Configuration) -> int:
-    """The fewest, where it stands for a sweep."""
+    """A configuration's number of workers, or the smallest one if it stands for a sweep."""
     return min(cell.worker_counts, default=_FEWEST_SWEPT_WORKERS) if "{workers}" in cell.name else cell.workers
 
 
@@ -79,13 +79,13 @@ def _baseline_of(cell: Configuration, group: list[Configuration]) -> str:
 
 
 def _may_differ(subjects: list[Configuration], baseline: Configuration) -> tuple[str, ...]:
-    """Whatever the study's file varies. The page names it, and the checks find what differs beyond it."""
+    """The options that may differ from the baseline. The page names them, and the checks report any others."""
     keys = set(MODE_OPTIONS).union(*(_differences(cell, baseline) for cell in subjects))
     if keys - PLACING_OPTIONS:
         # An option may set hyperparameters of other names, as a preset does.
         keys |= {"preset", "algorithm", "env"} if "config" in keys else {"preset"}
     if "program" in keys:
-        # It may give the run only some of the cores, as emulated hosts do.
+        # A program may give the run only some of the cores, as emulated hosts do.
         keys.add("the machine")
     return tuple(sorted(keys))
 
@@ -97,7 +97,7 @@ def _declare(study: str, name: str, subjects: Sequence[Configuration], **keys: A
 
 
 def _of_each(study: str, group: list[Configuration]) -> Iterator[Declaration]:
-    """What is estimated without a baseline. Runs that are not timed share the machine, so their times mean nothing."""
+    """The estimates that need no baseline. Untimed runs share the machine, so their times are left out."""
     timed = [cell for cell in group if cell.timed]
     yield _declare(study, "throughput", timed)
     for name in _PHASES:
@@ -148,7 +148,7 @@ def _named(name: str, cells: Sequence[Configuration]) -> Configuration:
 
 
 def _not_replaced(standard: Declaration, declared: Sequence[Declaration]) -> Declaration:
-    """Without the subjects for which the study declares this comparison itself."""
+    """The standard comparison without the subjects for which the study declares it itself."""
     subjects = standard.subjects
     for other in declared:
         if other.id != standard.id:
@@ -166,7 +166,7 @@ def _not_replaced(standard: Declaration, declared: Sequence[Declaration]) -> Dec
 def standard_comparisons(
     study_name: str, cells: Sequence[Configuration], declared: Sequence[Declaration] = ()
 ) -> tuple[Declaration, ...]:
-    """Those that a study needs beside the ones that it has `declared`. Raises ValueError."""
+    """The standard comparisons that a study needs beside those that it has `declared`. Raises ValueError."""
     shown = [cell for cell in cells if cell.shows and not cell.control]
     speedups = [declaration for declaration in declared if declaration.id == f"{study_name}.speedup"]
     found: list[Declaration] = []

@@ -29,7 +29,7 @@ class Costs:
     """The calibrated step costs."""
 
     pendulum: StepCosts = field(default_factory=StepCosts)
-    reinforce: dict[str, Any] = field(default_factory=dict)  # what it was calibrated from
+    reinforce: dict[str, Any] = field(default_factory=dict)  # the measurements that REINFORCE's cost comes from
 
     @property
     def reinforce_seconds(self) -> float:
@@ -38,7 +38,7 @@ class Costs:
 
 @dataclass(frozen=True)
 class Task:
-    """`cells`, `tabular` and `reinforce` take the first release's cell classes, and become studies."""
+    """The work of one call. `cells`, `tabular` and `reinforce` take the first release's cell classes."""
 
     profile: Profile
     build: Build
@@ -53,7 +53,7 @@ class Task:
 
     @property
     def outside(self) -> Study | None:
-        """The study from outside the tree, which then is the only one."""
+        """The user's study from outside the tree, if any. It is then the only study."""
         return next((study for study in self.studies if study.directory), None)
 
     @property
@@ -93,7 +93,7 @@ class Task:
         return any(study.name == name for study in self.all_studies)
 
     def chosen(self, stage: Stage) -> bool:
-        """The plan stays whole, so the report keeps what earlier calls have measured of the rest."""
+        """Whether this call runs the stage. The plan keeps all stages, so the report keeps earlier calls' results."""
         if self.only:
             return stage.control or stage.study in self.only or f"{stage.study}.{stage.group}" in self.only
         return not any(study.name == stage.study and self.profile.name in study.on_request_in for study in self.studies)
@@ -109,7 +109,7 @@ class Task:
         return study.run(replace(serial, name=calibration.CELL_NAME), amounts, 1, self.build, StepCosts())
 
     def design_calibration_run(self) -> Run | None:
-        """None where the document's own program is not run with a step cost."""
+        """The run that calibrates the document's own program, or None if that is not run with a step cost."""
         for study in [study_named("ppo")] if self.uses_cost("design") else self.all_studies:
             amounts = study.amounts_of(self.profile)
             for cell in study.cells:

@@ -28,7 +28,7 @@ from prl.advice.problem import Budget
 # The rest of the budget is for runs that take longer than guessed.
 _PLANNED_SHARE = 0.9
 _TIMING_SHARE = 0.4
-REPORT_SECONDS = 20.0  # of a budget, kept for the report
+REPORT_SECONDS = 20.0  # the part of a budget that is kept for the report
 _MOST_NAMES = 4
 
 
@@ -40,7 +40,7 @@ def _counts_by_name(modes: Sequence[Mode]) -> dict[str, list[int]]:
 
 
 def _named(modes: Sequence[Mode], kept: Sequence[Mode]) -> str:
-    """Each mode goes by the broadest name that fits none of `kept`."""
+    """Names the modes in a phrase, each by the broadest name that fits none of `kept`."""
 
     def names(mode: Mode) -> list[str]:
         label = " + ".join(mode.words)
@@ -58,7 +58,7 @@ def _named(modes: Sequence[Mode], kept: Sequence[Mode]) -> str:
 
 
 def _without_advice(refusal: str) -> str:
-    """The study has chosen the options that the runner advises to change."""
+    """A refusal without the runner's advice, which concerns options that the study chose and the user did not."""
     return re.sub(r"[;:] (use|give|add|set|omit|leave|raise|lower)\b[^;]*--.*", "", refusal)
 
 
@@ -128,7 +128,7 @@ class Design:
         self.trainings: Trainings | None = None
 
     def groups(self, counts: Sequence[int]) -> list[Group]:
-        """Raises ValueError if no parallel mode can run the problem, and OutOfTime."""
+        """The study's groups. Raises ValueError if no parallel mode can run the problem, and OutOfTime."""
         environments = self._probe.workload.environments
         modes = candidates(environments, self._build.physical_cores, self._mpi_cores, counts)
         for mode in modes:
@@ -156,7 +156,7 @@ class Design:
         return [mode for mode in modes if not self._refusals.get(mode)]
 
     def _ask_about(self, modes: list[Mode]) -> bool:
-        """Whether any of them was new. Asking loads the environment, so it is done only for modes that are chosen."""
+        """Asks the runner about unchecked modes, and returns whether there were any. Asking loads the environment."""
         new = [mode for mode in modes if mode not in self._refusals]
         for mode in new:
             options = self._probe.options | mode.options | {"workers": mode.workers}
@@ -171,7 +171,7 @@ class Design:
         return bool(new)
 
     def _timings(self, modes: list[Mode], share: float) -> tuple[Timings, int]:
-        """With their launches, for this share of the time that is left."""
+        """The timings that fit into this share of the time that is left, and their number of launches."""
         while usable := self._usable(modes):
             seconds = share * self._budget.left(_PLANNED_SHARE)
             timings = fit_timings(self._probe, usable, self._main_place, seconds)

@@ -14,7 +14,7 @@ from prl.modes import ALL_REDUCE, ASYNCHRONOUS, FORMS, PIPELINED, PLACES, SYNCHR
 from prl.options import given
 from prl.records import Record
 
-# Each is tried in one place only.
+# Each of these forms is tried in one place only.
 RARER_FORMS = {
     Form("central-inference", "--inference learner", "the learner chooses all actions"): "processes",
     Form("hogwild", "--agreement hogwild --schedule free-running", "learners share parameters"): "threads",
@@ -32,16 +32,16 @@ class Mode:
     form: Form = SYNCHRONOUS
     workers: int = 1
     weak: bool = False
-    cores: float = math.inf  # of its place
+    cores: float = math.inf  # the cores that the mode can use
 
     @property
     def words(self) -> list[str]:
-        """The parts of its label."""
+        """The parts of the mode's label."""
         parts = [self.place] if self.form == SYNCHRONOUS else [self.place, self.form.workers]
         return [_WORDS.get(part, part) for part in parts]
 
     def oversubscribed(self, workload: Workload) -> bool:
-        """As the runner judges it: workers with a waiting step cost need no core, unless they also learn."""
+        """Whether the mode lacks cores. As in the runner, workers that block need none, unless they also learn."""
         waits = workload.profile["configuration"].get("step_cost", "").startswith("wait")
         if waits and "agreement" not in self.options:
             return False
@@ -61,7 +61,7 @@ class Mode:
         return self.options.get("schedule") == "free-running"
 
     def seconds(self, workload: Workload, rounds: float) -> float:
-        """A cautious guess for a launch: W workers make what they share faster by the root of W."""
+        """A cautious guess at a launch's seconds: W workers speed up what they share by the square root of W."""
         gain = math.sqrt(self.workers)
         learning = workload.learn_seconds
         if "agreement" in self.options:
@@ -76,7 +76,7 @@ class Mode:
 
 
 def weak_scaling_options(profile: Record, options: Options) -> Options:
-    """Each worker gets the serial run's environments, by the scaling rule. `options` are the user's."""
+    """The options that give each worker the serial run's environments, by the scaling rule."""
     sizes = scaling_rule.growing_sizes(profile["configuration"])
     grown = {key: f"{{{size}*workers}}" for key, size in sizes.items()}
     return grown | scaling_rule.added_options(profile, given(words_of(options)))
@@ -111,5 +111,5 @@ def candidates(environments: int, cores: int, mpi_cores: int, counts: Sequence[i
 
 
 def with_most_workers(modes: Sequence[Mode]) -> list[Mode]:
-    """`modes` have rising worker counts."""
+    """Each mode at its largest worker count. `modes` must have rising worker counts."""
     return list({(mode.name, mode.weak): mode for mode in modes}.values())

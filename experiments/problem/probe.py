@@ -15,17 +15,17 @@ from prl.records import Record
 
 _LONG_EPISODE_STEPS = 1000
 _MOST_ADDED_ENVIRONMENTS = 16
-# These imply a parallel mode, which the study varies.
+# These algorithm names imply a parallel mode, which the study varies.
 _SHORTHANDS = ("a3c", "impala", "ape-x", "apex", "ape_x")
 
 
 @dataclass(frozen=True)
 class Probe:
-    options: Options  # of every run, without a length
+    options: Options  # the options of every run, without a length
     workload: Workload
-    rounds: int  # of the user's training
+    rounds: int  # the length of the user's training
     length_is_given: bool
-    episode_seconds: float | None  # of an evaluation; None if there could be none
+    episode_seconds: float | None  # per evaluation episode; None if evaluation failed or took too long
     notes: list[str]
 
     @property
@@ -34,7 +34,7 @@ class Probe:
 
     @property
     def steady_options(self) -> Options:
-        """With these, the first timed round is like any later one."""
+        """The options with which the first timed round is like any later one."""
         options = options_of(self.workload.steady.split())
         if "learning-starts" in options:
             # The warm-up fills the replay buffer. Updates during all of it could take far longer than the timing.
@@ -62,7 +62,7 @@ def _in_plain_terms(options: Options, configuration: Record) -> Options:
 
 
 def _episode_seconds(record: Record, workload: Workload) -> float:
-    """A single evaluation's time includes the start of a Python environment, so it is only an upper bound."""
+    """The seconds of an evaluation episode. The timed evaluation includes start-up, so it is only an upper bound."""
     counts = record["counts"]
     length = counts["environment_steps"] / counts["episodes"] if counts["episodes"] else _LONG_EPISODE_STEPS
     by_length = length * workload.collect_seconds / workload.steps
@@ -70,7 +70,7 @@ def _episode_seconds(record: Record, workload: Workload) -> float:
 
 
 def probe(build: Build, options: Options, cores: int, budget: Budget) -> Probe:
-    """Raises ValueError for options that the runner refuses, and OutOfTime."""
+    """Times a few serial rounds and an evaluation. Raises ValueError for refused options, and OutOfTime."""
     notes = []
     named = given(words_of(options))
     profile = ask_runner(build, words_of(options), budget.left())

@@ -35,7 +35,7 @@ _OF_ONE_RUN = (
 
 @dataclass(frozen=True)
 class Request:
-    options: Options  # of `prl train`
+    options: Options  # the options of `prl train`
     budget_seconds: float
     target_return: float | None
     worker_counts: Sequence[int]

@@ -1,4 +1,4 @@
-"""How many modes, rounds and replicates fit into a budget. Fewer rows that mean something go before many that don't."""
+"""How many modes, rounds and replicates fit into a budget. A few well-measured rows are preferred to many."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ _MOST_REPLICATES = 10
 _SEEDS = 5
 _FEWEST_TRAINING_ROUNDS = 10
 _FEWEST_TRAINING_STEPS = 20_000
-_MOST_IDLE_SHARE = 0.2  # of a shortened training's steps, before learning starts
-# Of a training whose length is not given. Seeds and modes give way before it gets shorter than the usual.
+_MOST_IDLE_SHARE = 0.2  # the share of a shortened training's steps that may precede learning
+# The length of a training if none is given. Seeds and modes are cut before it gets shorter than the usual one.
 _USUAL_STEPS = 200_000
 _MOST_STEPS = 1_000_000
 _FEWEST_EPISODES = 2
@@ -57,7 +57,7 @@ class Timings:
 
 
 def _with_cores(probe: Probe, modes: list[Mode]) -> list[Mode]:
-    """Those that are not oversubscribed, if there are any."""
+    """The modes that are not oversubscribed, or all of them if there are none."""
     return [mode for mode in modes if not mode.oversubscribed(probe.workload)] or modes
 
 
@@ -65,7 +65,7 @@ def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float
     if Timings(probe, modes).launches(seconds) < REPLICATES:
         modes = _with_cores(probe, modes)
     largest = with_most_workers(modes)
-    # Each cut is made while there is time for fewer launches than it names.
+    # Each cut is made if there is time for fewer launches than it names.
     cuts: list[tuple[int, Callable[[Mode], bool]]] = [
         (REPLICATES, lambda mode: mode.form in RARER_FORMS),
         (REPLICATES, lambda mode: mode.place != main_place and mode.weak),
@@ -86,7 +86,7 @@ def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float
 @dataclass(frozen=True)
 class Trainings:
     probe: Probe
-    modes: list[Mode]  # beside the serial one
+    modes: list[Mode]  # the modes beside the serial one
     rounds: int
     seeds: int
     episodes: int = EVALUATION_EPISODES
@@ -110,7 +110,7 @@ class Trainings:
         return (evaluations * episodes + final_episodes) * _EPISODE_GROWTH * (self.probe.episode_seconds or 0.0)
 
     def seconds(self, mode: Mode) -> float:
-        # A round of whole episodes grows with them, up to its most steps.
+        # A round of whole episodes grows with their length, up to its maximum of steps.
         growth = (1 + self.probe.configuration["steps_per_round"] / self.probe.workload.steps) / 2
         return mode.seconds(self.probe.workload, growth * self.rounds) + self.evaluation_seconds
 
@@ -120,7 +120,7 @@ class Trainings:
 
 
 def training_modes(probe: Probe, modes: list[Mode], main_place: str) -> list[Mode]:
-    """Where the workers run does not change what they learn, so one place stands for all. The last is cut first."""
+    """The modes to train, most important first. One place stands for all, as it does not change what is learned."""
     # A count that has enough cores comes later, and so is preferred.
     modes = [*modes, *_with_cores(probe, modes)]
     largest = [mode for mode in with_most_workers(modes) if mode.place == main_place and not mode.weak]
@@ -129,7 +129,7 @@ def training_modes(probe: Probe, modes: list[Mode], main_place: str) -> list[Mod
 
 
 def fit_trainings(probe: Probe, modes: list[Mode], seconds: float) -> Trainings | None:
-    """Oversubscribed modes give way first, then seeds, other modes and the length. None if no useful length fits."""
+    """The trainings that fit, or None. Oversubscribed modes are cut first, then seeds, other modes and length."""
     idle_steps = probe.configuration["hyperparameters"].get("learning_starts", 0)
     fewest_steps = max(_FEWEST_TRAINING_STEPS, idle_steps / _MOST_IDLE_SHARE)
     fewest = max(_FEWEST_TRAINING_ROUNDS, math.ceil(fewest_steps / probe.configuration["steps_per_round"]))
@@ -159,7 +159,7 @@ def fit_trainings(probe: Probe, modes: list[Mode], seconds: float) -> Trainings 
 
 
 def seconds_for_whole_trainings(probe: Probe, modes: list[Mode]) -> float:
-    """About the least with which they are not shortened."""
+    """About the fewest seconds in which the trainings need not be shortened."""
     seconds = 1.0
     while (trainings := fit_trainings(probe, modes, seconds)) is None or trainings.is_shortened:
         seconds *= 1.2

@@ -294,9 +294,9 @@ def _row(cells: list[str]) -> str:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m experiments.programs.kill_workers", description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("--kills", type=int, default=100, help="in each mode")
+    parser.add_argument("--kills", type=int, default=100, help="workers to kill in each mode")
     parser.add_argument("--mode", action="append", choices=sorted(MODES), help="one of several; all by default")
-    parser.add_argument("--seed", type=int, default=1, help="of who is killed when, and of the runs")
+    parser.add_argument("--seed", type=int, default=1, help="seed of the runs, and of who is killed when")
     parser.add_argument("--steps", type=int, default=150_000, help="environment steps of a run")
     parser.add_argument("--prl", type=Path, default=ROOT / "build" / "prl")
     options = parser.parse_args()

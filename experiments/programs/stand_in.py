@@ -20,7 +20,7 @@ from typing import Any
 
 from experiments.running.freshness import read_run_record, write_json
 
-# Later options have the last word.
+# Later options override earlier ones, so these go last.
 _SERIAL = ["--collect", "serial", "--workers", "1", "--agreement", "none", "--schedule", "lock-step"]
 _PROBE = [*_SERIAL, "--rounds", "3"]
 

@@ -22,7 +22,7 @@ def options_of(words: list[str]) -> dict[str, str]:
 
 
 def entries(path: Path) -> Iterator[tuple[str, str, dict[str, Any], dict[str, Any]]]:
-    """Of a user's cells file: each cell's section, its name, the section's settings and its own."""
+    """Yields each cell of a user's cells file: its section, its name, the section's settings and its own."""
     for section, shared in tomllib.loads(path.read_text(encoding="utf-8")).items():
         for name, own in shared.pop("cells").items():
             yield section, name, shared, own

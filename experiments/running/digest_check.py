@@ -60,7 +60,7 @@ class DigestCheck:
 
     @property
     def first_mismatches(self) -> list[Mismatch]:
-        """The first one of each configuration."""
+        """The first mismatch of each configuration."""
         first: dict[str, Mismatch] = {}
         for mismatch in self.differing:
             first.setdefault(mismatch.cell, mismatch)
@@ -72,7 +72,7 @@ def _runs(count: int) -> str:
 
 
 def _check_equivalent_runs(check: DigestCheck, runs: list[dict[str, Any]]) -> None:
-    """Where the platform excuses another digest, these runs must still agree with each other."""
+    """Checks runs that share a serial equivalent. If the platform excuses another digest, they must still agree."""
     stored = runs[0]["expected"]
     digests = Counter(run["digest"] for run in runs)
     is_excused = bool(stored["may_differ"]) and stored["digest"] not in digests

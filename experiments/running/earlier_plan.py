@@ -15,12 +15,12 @@ from experiments.costs import calibration
 from experiments.running.freshness import RecordError, read_json, read_measurement, write_json
 
 Plan = dict[str, Any]
-_Group = tuple[str, str]  # with its study first
+_Group = tuple[str, str]  # a study and one of its groups
 _ORIGIN = ("build", "machine", "profile", "calibration", "reinforce")
 
 
 def calibration_records(plan: Plan) -> set[str]:
-    """The records that the step costs of its runs come from."""
+    """The records that the step costs of a plan's runs come from."""
     names = set()
     for origin in (plan, *plan.get("stale", ())):
         for part in ("calibration", "reinforce"):
@@ -33,7 +33,7 @@ def _records_of(plan: Plan) -> set[str]:
 
 
 def _read_plan(folder: Path) -> Plan:
-    """An empty plan if the folder has none that can be read."""
+    """The folder's plan, or an empty one if it has none that can be read."""
     path = folder / "plan.json"
     plan: Plan = {"cells": {}, "runs": [], "unavailable": {}, "failures": {}}
     if not path.exists():
@@ -41,7 +41,7 @@ def _read_plan(folder: Path) -> Plan:
     try:
         plan |= read_json(path, "plan")
         if "calibration" not in plan:
-            # Earlier releases have it only in a file of its own, which the next calibration replaces.
+            # Earlier releases keep the calibration only in a file of its own, which the next calibration replaces.
             plan["calibration"] = read_json(folder / calibration.FILE_NAME, "calibration")
             write_json(path, plan)
     except RecordError as error:
@@ -113,7 +113,7 @@ class EarlierPlan:
         return merged
 
     def _is_damaged(self, run: dict[str, Any]) -> bool:
-        """Such a record would stop the report, and the build that could measure it again is gone."""
+        """Whether a run's record is unreadable. It would stop the report, and its build is gone, so it is dropped."""
         name = run["record"]
         if name not in self._damaged and (self._folder / name).exists():
             self._damaged[name] = False
@@ -125,7 +125,7 @@ class EarlierPlan:
         return self._damaged.get(name, False)
 
     def _superseded(self, plan: Plan) -> set[str]:
-        """Records of cells that have changed. Those of a cell that only has fewer runs now may be wanted again."""
+        """The records of cells that have changed. Those of a cell that merely has fewer runs are kept for later use."""
         current: dict[str, dict[int, str]] = defaultdict(dict)
         for run in plan["runs"]:
             current[run["cell"]][run["replicate"]] = run["record"]

@@ -172,7 +172,7 @@ def wrong_field(record: dict[str, Any], kind: str) -> str:
     """The first field of a wrong type, with what it is and should be; empty if there is none."""
     if fault := _fault(record, _ANY_KIND | _SHAPES.get(kind, {})):
         return fault.removeprefix(".")
-    # Ratios are taken of these. Tabular runs that sample a fixed pool make updates, but no steps.
+    # The report divides by these fields. Tabular runs that sample a fixed pool make updates, but no steps.
     speed = "updates_per_second" if "updates_per_second" in record else "steps_per_second"
     for name in (speed, "wall_seconds"):
         if isinstance(record.get(name), _NUMBER) and not record.get("interrupted") and not 0 < record[name] < math.inf:

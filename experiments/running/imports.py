@@ -33,7 +33,7 @@ def _imports_below(node: ast.AST) -> Iterator[str]:
 
 @cache
 def _imported_names(source: bytes) -> frozenset[str]:
-    """Dotted names, whose last part need not be a module. Relative ones keep their leading dots."""
+    """The dotted names that the source imports. The last part need not be a module; relative names keep their dots."""
     try:
         return frozenset(_imports_below(ast.parse(source)))
     except (SyntaxError, ValueError):
@@ -41,7 +41,7 @@ def _imported_names(source: bytes) -> frozenset[str]:
 
 
 def _files_of(name: str, folder: Path) -> list[Path]:
-    """Those below `folder` that importing `name` runs: the module's, and its packages'."""
+    """The files below `folder` that importing `name` runs: the module's, and its packages'."""
     files = []
     for part in name.split("."):
         candidates = [f"{part}/__init__.py", *(part + suffix for suffix in all_suffixes())]
@@ -63,7 +63,7 @@ class Imports:
         self.installed: set[str] = set()
 
     def add_script(self, path: Path) -> None:
-        """A file that is imported by its path, as prl.env_host.loading does it."""
+        """Adds a file that is imported by its path, as prl.env_host.loading does it."""
         packages = []
         root = path.parent
         while (root / "__init__.py").is_file() and root.name.isidentifier():

@@ -22,7 +22,7 @@ from prl.program import interpreter
 
 _ROOT = Path(__file__).resolve().parents[2]
 _OUTPUTS = ("record", "checkpoint", "save-policy", "save-best-policy", "tensorboard", "trace", "output")
-# Gymnasium imports these by the id of an environment, and does not require them.
+# Gymnasium imports these modules by the id of an environment, and does not require them.
 _SIMULATORS = ("Box2D", "mujoco", "ale_py")
 
 _Option = tuple[str, str]
@@ -92,7 +92,7 @@ def _program_code(program: Sequence[str]) -> tuple[str, ...]:
 
 
 def _native_mujoco() -> str:
-    """The runner loads the library and the models from these packages, unless variables name others."""
+    """The versions of the packages that the runner loads MuJoCo from, and digests of files that variables name."""
     versions = describe_interpreter(sys.executable).versions(["mujoco", "gymnasium"])
     paths = [Path(os.environ.get("PRL_MUJOCO_LIBRARY", ""))]
     if models := os.environ.get("PRL_MUJOCO_MODELS"):
@@ -102,7 +102,7 @@ def _native_mujoco() -> str:
 
 
 class Inputs:
-    """Reads everything once, so the runs of a plan agree even if a file is edited while they are measured."""
+    """Digests runs' inputs. It reads each once, so a plan's runs agree even if a file is edited meanwhile."""
 
     def __init__(self) -> None:
         self._named_files = cache(_named_files)
@@ -110,7 +110,7 @@ class Inputs:
         self._native_mujoco = cache(_native_mujoco)
 
     def digest(self, program: Sequence[str], arguments: Sequence[str]) -> str:
-        """Empty for a run that depends on nothing but its arguments and the build."""
+        """The digest of a run's inputs, or '' if it depends on nothing but its arguments and the build."""
         words = [*program, *arguments]
         options = [(before.removeprefix("--"), word) for before, word in pairwise(words)]
         parts = []

@@ -18,7 +18,7 @@ _FAILED = "the run failed, and the packed run leaves out its message"
 
 
 def _without_kernel_names(document: Any) -> None:
-    """A kernel's release may end with the name of whoever built it."""
+    """Cuts kernel releases down to their version, since one may end with the name of whoever built it."""
     if isinstance(document, list):
         for member in document:
             _without_kernel_names(member)
@@ -38,10 +38,10 @@ def _shared_record(record: dict[str, Any]) -> dict[str, Any]:
 
 
 def pack(records: Path, archive: Path) -> None:
-    """Raises RecordError for a damaged plan."""
+    """Writes the plan and its records into `archive`. Raises RecordError for a damaged plan."""
     plan = read_json(records / "plan.json", "plan")
     plan["failures"] = dict.fromkeys(plan["failures"], _FAILED)
-    # Today's study files declare them for all records.
+    # The comparisons are left out, since the study files declare them for all records.
     del plan["comparisons"]
     documents = {"plan.json": plan}
     for name in names_in(plan, records):

@@ -29,7 +29,7 @@ def postponed_text(execution: Execution) -> str:
 
 
 def _add_expected_digests(document: dict[str, Any], task: Task, stages: list[Stage]) -> None:
-    """The plan keeps them, so that a stored run is still held to the digests of its own commit."""
+    """Adds the expected digests to the plan, so that a stored run is compared with those of its own commit."""
     expected = ExpectedDigests(task.build)
     arguments = {run.record: run.arguments for stage in stages for run in stage.runs}
     for run in document["runs"]:

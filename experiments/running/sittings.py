@@ -29,7 +29,7 @@ def compared_cells(stages: Sequence[Stage]) -> list[set[str]]:
 
 
 def to_repeat(runs: Iterable[Run], folder: Path, sitting: str, joined: bool = False) -> dict[Run, float]:
-    """Of the runs of a pass, oldest first, with their seconds. `joined`: a run of this sitting is yet to join them."""
+    """The runs of a pass to repeat, oldest first, with their seconds. `joined`: this sitting adds a run to it."""
     finished = [run for run in runs if (folder / run.record).is_file()]
     records = {run: read_measurement(folder / run.record, run.record_kind) for run in finished}
     sittings = {run: record.get("sitting", "") for run, record in records.items()}
@@ -40,7 +40,7 @@ def to_repeat(runs: Iterable[Run], folder: Path, sitting: str, joined: bool = Fa
 
 
 def expected_repeats(stages: Sequence[Stage], due: set[str], folder: Path) -> dict[Run, float]:
-    """If all due runs succeed."""
+    """The finished runs that will be repeated if all due runs succeed, with their seconds."""
     repeats: dict[Run, float] = {}
     for cells in compared_cells(stages):
         runs = [run for stage in stages for run in stage.runs if run.cell.name in cells]

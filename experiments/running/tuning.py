@@ -25,12 +25,12 @@ _COLUMNS = ("configuration", "learning_rate", "best", "seeds", "missed", "steps_
 
 
 def best_rate(steps: Mapping[float, Sequence[float]]) -> float:
-    """The one whose seeds need the fewest steps together. The lower rate wins a tie."""
+    """The learning rate whose seeds need the fewest steps together. The lower rate wins a tie."""
     return min(sorted(steps), key=lambda rate: sum(steps[rate]))
 
 
 def rates_to_try(steps: Mapping[float, Sequence[float]]) -> list[float]:
-    """The search ends when no best rate has an untried neighbour, so it widens for as long as all seeds miss."""
+    """The untried neighbours of the best rates. While all seeds miss, all rates tie, so the search widens."""
     if not steps:
         return list(_FIRST_RATES)
     fewest = sum(steps[best_rate(steps)])
@@ -42,7 +42,7 @@ def rates_to_try(steps: Mapping[float, Sequence[float]]) -> list[float]:
 
 
 class _Search:
-    """Of one cell. A seed that misses the target counts with all its steps."""
+    """The learning-rate search of one cell. A seed that misses the target counts with all its steps."""
 
     def __init__(self, task: Task, study: Study, cell: StudyCell):
         self.task = task

@@ -37,7 +37,7 @@ class Episode(NamedTuple):
 
 @torch.no_grad()
 def play(environment: Blocking, network: nn.Module, seeds: list[int]) -> tuple[list[Episode], float, float]:
-    """With the times of its beginning and end. All processes of a machine share the monotonic clock."""
+    """Plays one episode per seed. Returns them with the start and end times, on a clock that all processes share."""
     begin, episodes = time.monotonic(), []
     torch.set_num_threads(1)
     for seed in seeds:

@@ -20,7 +20,7 @@ class Evaluation:
         episodes: int,
         seed: int = _SEED,
     ):
-        """`act` takes a row of observations for each environment and returns what their step takes."""
+        """`act` takes one row of observations per environment and returns their actions."""
         self._act, self._episodes, self._seed = act, episodes, seed
         self._batch = gymnasium.vector.SyncVectorEnv([lambda: gymnasium.make(environment)] * episodes)
 

@@ -23,7 +23,7 @@ RESOURCES = contextlib.ExitStack()
 
 
 def _write(output: Path, document: Document) -> None:
-    """A link, a pipe or a device such as /dev/stdout is written through, not replaced."""
+    """Writes the document as JSON. A link, a pipe or a device such as /dev/stdout is written through, not replaced."""
     if output.is_symlink() or (output.exists() and not output.is_file()):
         output.write_text(json.dumps(document, indent=1) + "\n", encoding="utf-8")
     else:

@@ -20,7 +20,7 @@ from unittest import mock
 from experiments.hosts.isolation import loopback_prefix, remedy
 
 _MARK = "PRL_RAY_CONFINED"
-# Ray reads these when it is imported.
+# Ray reads these variables when it is imported.
 _SETTINGS = {"RAY_USAGE_STATS_ENABLED": "0", "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0"}
 # Ray puts its sockets 76 bytes below the temporary folder, and a socket's path has at most 107.
 _LONGEST_TEMPORARY_FOLDER = 30
@@ -34,13 +34,13 @@ def namespace_warning() -> str:
 
 
 def short_temporary_folder() -> str:
-    """Batch systems often set a TMPDIR that is too long for Ray."""
+    """The temporary folder, or /tmp if its path is too long for Ray, as that of batch systems often is."""
     folder = tempfile.gettempdir()
     return folder if len(os.fsencode(folder)) <= _LONGEST_TEMPORARY_FOLDER else "/tmp"
 
 
 def confine() -> None:
-    """Starts this program again in its own place, once, with Ray's settings and in the namespace.
+    """Restarts this program in place, once, with Ray's settings and in the namespace.
 
     A program that calls this before its slow imports pays for them only once.
     """

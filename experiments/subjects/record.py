@@ -41,7 +41,7 @@ class Blocking(gymnasium.Wrapper[Any, Any, Any, Any]):
 
 @dataclass
 class Rounds:
-    """What the counted rounds took. Collection includes the communication."""
+    """The times of the counted rounds. Collection includes the communication."""
 
     seconds: list[dict[str, float]] = field(default_factory=list)
     curve: list[dict[str, Any]] = field(default_factory=list)
@@ -81,7 +81,7 @@ def at_least(lowest: int) -> Callable[[str], int]:
 
 def _step_cost(text: str) -> float:
     if text != "none" and not text.startswith("wait:"):
-        raise argparse.ArgumentTypeError(f"'{text}' is no step cost: give none, or wait: and a time, as in wait:4ms")
+        raise argparse.ArgumentTypeError(f"'{text}' is not a step cost: give none, or wait: and a time, as in wait:4ms")
     return 0.0 if text == "none" else parse_delay(text.removeprefix("wait:"))
 
 
@@ -103,7 +103,7 @@ def subject_parser(module: str, description: str | None, modes: Sequence[str]) -
 
 
 def parse_runs(parser: argparse.ArgumentParser, given: Sequence[str] = ()) -> list[argparse.Namespace]:
-    """The runs that THEN separates."""
+    """Parses the options of each run on a command line, where THEN separates runs."""
     runs: list[argparse.Namespace] = []
     for words in [list(part) for then, part in groupby(given or sys.argv[1:], THEN.__eq__) if not then] or [[]]:
         options = parser.parse_args(words)
@@ -142,7 +142,7 @@ def write_records(
     train: Training,
     check: Callable[[argparse.Namespace], None] = lambda _: None,
 ) -> None:
-    """A warm program does the run of each job instead, which `check` may complete or refuse."""
+    """Does the runs and writes their records. A warm program takes them from jobs, which `check` may refuse."""
     try:
         build = describe_build(runs[0].prl)
     except BuildError as error:
@@ -153,7 +153,7 @@ def write_records(
         for words in turns.jobs():
             (options,) = parse_runs(parser, words)
             check(options)
-            # Or a full collection of the earlier turns' garbage would stall one round for a third of a second.
+            # Otherwise a full collection of the earlier turns' garbage would stall one round for a third of a second.
             gc.collect()
             yield options.record, partial(_record, build, train, options)
             turns.answer(None)

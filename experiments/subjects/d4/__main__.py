@@ -26,7 +26,7 @@ def _check(parser: argparse.ArgumentParser, options: argparse.Namespace) -> None
     if options.collect != "serial" and options.envs != options.workers:
         parser.error(f"each worker has one environment: omit --envs, or give {options.workers}")
     if options.steps_per_round % options.envs:
-        parser.error(f"--steps-per-round {options.steps_per_round} is no multiple of {options.envs} environments")
+        parser.error(f"--steps-per-round {options.steps_per_round} is not a multiple of {options.envs} environments")
     if options.weights == "put" and options.collect != "ray":
         parser.error("--weights put needs actors that hold the policy: give --collect ray")
     if not 0 <= options.value_coefficient < float("inf"):
@@ -45,7 +45,7 @@ def main() -> None:
     parser.add_argument("--envs", type=at_least(1), help="default: one for each worker")
     parser.add_argument("--steps", type=at_least(1), default=8192)
     parser.add_argument("--steps-per-round", type=at_least(2), default=2048)
-    parser.add_argument("--warmup-rounds", type=at_least(0), default=0, help="short ones, without a step cost")
+    parser.add_argument("--warmup-rounds", type=at_least(0), default=0, help="short rounds first, without a step cost")
     parser.add_argument("--evaluate-every", type=at_least(0), default=0, metavar="ROUNDS")
     parser.add_argument("--evaluation-episodes", type=at_least(1), default=32)
     parser.add_argument("--final-episodes", type=at_least(0), default=0)
@@ -57,7 +57,7 @@ def main() -> None:
     parser.add_argument("--normalise-observations", type=_boolean, default=False)
     parser.add_argument("--normalise-rewards", type=_boolean, default=False)
     parser.add_argument(
-        "--weights", choices=("each", "put"), default="each", help="send them to each actor, or ray.put"
+        "--weights", choices=("each", "put"), default="each", help="send weights to each actor, or ray.put"
     )
     runs = parse_runs(parser)
     for options in runs:

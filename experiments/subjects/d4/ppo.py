@@ -36,7 +36,7 @@ class OpenSettings:
 
 
 class RunningMoments(nn.Module):
-    """Mean and variance of all rows so far. They are buffers, so they reach the workers with the weights."""
+    """The mean and variance of all rows so far, kept as buffers so that they reach the workers with the weights."""
 
     count: Tensor
     mean: Tensor
@@ -65,7 +65,7 @@ def _linear(inputs: int, outputs: int, gain: float = math.sqrt(2)) -> nn.Linear:
 
 
 class ActorCritic(nn.Module):
-    """For Pendulum-v1: 3 observations and 1 action."""
+    """The document's network for Pendulum-v1, with 3 observations and 1 action."""
 
     def __init__(self, settings: OpenSettings):
         super().__init__()
@@ -93,7 +93,7 @@ class Learner:
         self._return_moments, self._running_return = RunningMoments(1), np.zeros(1, np.float32)
 
     def _rewards(self, rollout: Rollout) -> NDArray[Any]:
-        """Divided by the deviation of the discounted return, where that is asked for."""
+        """The rollout's rewards, divided by the deviation of the discounted return if rewards are normalised."""
         if not self._settings.normalise_rewards:
             return rollout["rewards"]
         returns = np.empty_like(rollout["rewards"])
@@ -104,7 +104,7 @@ class Learner:
         return self._return_moments.scaled(torch.from_numpy(rollout["rewards"])).numpy()
 
     def _advantages(self, rollout: Rollout) -> NDArray[Any]:
-        """Pendulum-v1 never terminates, so the end of an episode bootstraps too."""
+        """The advantages by GAE. Pendulum-v1 never terminates, so the end of an episode bootstraps too."""
         with torch.no_grad():
             next_values = self.model(torch.from_numpy(rollout["successors"]))[1].numpy()
         advantages: NDArray[Any] = self._rewards(rollout) + GAMMA * next_values - rollout["values"]

@@ -26,7 +26,7 @@ from experiments.subjects.record import Blocking
 ENVIRONMENT = "Pendulum-v1"
 Transfers = dict[str, float]  # seconds, by purpose
 _FIELDS = ("observations", "actions", "log_probs", "values", "rewards", "successors", "ended")
-_PROCESSES: dict[int, int] = {}  # of the actors, by their index
+_PROCESSES: dict[int, int] = {}  # the actors' process ids, by their index
 
 
 def _vector(environments: int, processes: bool = False) -> Any:
@@ -41,7 +41,7 @@ class VectorSampler:
 
     @torch.no_grad()
     def sample(self, model: ActorCritic, steps: int, step_seconds: float) -> tuple[Rollout, Transfers]:
-        """The pipes' time is not told apart from the steps', so there are no transfers."""
+        """Samples a rollout. It reports no transfers, since the pipes' time cannot be told from the steps'."""
         self._batch.set_attr("step_seconds", step_seconds)
         rows = []
         for _ in range(steps // self._batch.num_envs):
@@ -79,13 +79,13 @@ class RolloutActor:
         self._model.load_state_dict(weights)
 
     def sample(self, steps: int, step_seconds: float) -> tuple[Rollout, float]:
-        """With the time at which it was complete. All processes of a machine share the monotonic clock."""
+        """Samples a rollout, and returns it with its finishing time on a clock that all processes share."""
         return self._sampler.sample(self._model, steps, step_seconds)[0], time.monotonic()
 
 
 @cache
 def _actor(index: int) -> Any:
-    """An actor takes seconds to import PyTorch, so later runs of the same launch use it again."""
+    """The Ray actor of this index. It takes seconds to import PyTorch, so later runs of the launch reuse it."""
     import ray
 
     if not ray.is_initialized():
@@ -94,7 +94,7 @@ def _actor(index: int) -> Any:
 
 
 def _only(workers: int) -> list[Any]:
-    """The further actors of an earlier run would take CPU time even when idle."""
+    """The first `workers` actors. Any others from an earlier run are paused, as they take CPU time even when idle."""
     for index, process in _PROCESSES.items():
         os.kill(process, signal.SIGCONT if index < workers else signal.SIGSTOP)
     return [_actor(index) for index in range(workers)]
@@ -122,11 +122,11 @@ class RayVecEnv:
         return *map(np.concatenate, arrays), {"final_obs": [info.get("final_obs", [None])[0] for info in infos]}
 
     def close(self, terminate: bool) -> None:
-        """The actors stay for the next run."""
+        """Does nothing, since the actors stay for the next run."""
 
 
 class RaySampler:
-    """With `put` the weights are serialised once, into Ray's object store, and not once for each actor."""
+    """Samples with Ray actors. With `put` the weights are serialised once into the object store, not once per actor."""
 
     def __init__(self, workers: int, seed: int, settings: OpenSettings, put: bool = False):
         import ray
@@ -137,7 +137,7 @@ class RaySampler:
         _PROCESSES.update(enumerate(ray.get(begun)))
 
     def sample(self, model: ActorCritic, steps: int, step_seconds: float) -> tuple[Rollout, Transfers]:
-        """Weights count until every actor has loaded them, and trajectories from when the last one is complete."""
+        """Samples a rollout. Weights are timed until all actors have them, trajectories from when the last is done."""
         begin, weights = time.monotonic(), self._share(model.state_dict())
         self._get([actor.set_weights.remote(weights) for actor in self._actors])
         synchronised = time.monotonic()
