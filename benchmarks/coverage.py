@@ -28,7 +28,7 @@ from prl.statistics import Estimate
 from prl.text_table import text_table
 
 ROOT = Path(__file__).resolve().parents[1]
-# The input on which the estimator is tested. It is no measurement of today's program.
+# The recording on which the estimator is tested. It is not a measurement of today's program.
 KEPT = Path(__file__).with_name("recorded_noise.json")
 SIZES = (3, 5, 6, 9, 25, 60)
 _KIND = "noise"
@@ -57,13 +57,13 @@ def recorded_ratios(path: Path) -> dict[str, list[float]]:
 
 
 def measurements(ratios: Sequence[float], n: int, spread: bool) -> list[Estimate]:
-    """Of n pairs in a row, or spread over half of the recording."""
+    """All estimates from n pairs, which are consecutive or spread over half of the recording."""
     step = max(1, len(ratios) // (2 * n)) if spread else 1
     return [typical(ratios[first : first + n * step : step]) for first in range(len(ratios) - (n - 1) * step)]
 
 
 def stopped_early(ratios: Sequence[float], threshold: float) -> list[Estimate]:
-    """Of pairs in a row, by the engine's rule, with a budget that ends after the last look."""
+    """All estimates from consecutive pairs under the engine's stopping rule, with a budget up to the last look."""
     found = []
     for first in range(len(ratios) - LOOKS[-1]):
         looks = (typical(ratios[first : first + n]) for n in (*LOOKS, LOOKS[-1] + 1))
@@ -72,14 +72,14 @@ def stopped_early(ratios: Sequence[float], threshold: float) -> list[Estimate]:
 
 
 def coverage(estimates: Sequence[Estimate], name: str, ratios: Sequence[float]) -> float:
-    """A few pairs estimate the median, and more the trimmed mean."""
+    """The share of intervals that cover the truth: the median for a few pairs, and else the trimmed mean."""
     truth = 1.0 if name == _EQUAL else median(ratios) if estimates[0].n < LOOKS[0] else typical(ratios).value
     return fmean(one.low <= truth <= one.high for one in estimates)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="benchmarks.coverage", description=__doc__.splitlines()[0])
-    parser.add_argument("--record", type=int, metavar="PASSES", help="first record so many, two to a second")
+    parser.add_argument("--record", type=int, metavar="PASSES", help="first record this many passes, two a second")
     parser.add_argument("--samples", type=Path, metavar="FILE", help="[results/bench/noise.json, or the kept ones]")
     parser.add_argument("--build", type=Path, default=ROOT / "build")
     options = parser.parse_args()

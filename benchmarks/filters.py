@@ -34,14 +34,14 @@ def _search(rows: Sequence[Benchmark], pattern: str, with_clock: bool) -> list[B
 
 
 def matching(rows: Sequence[Benchmark], pattern: str) -> list[Benchmark]:
-    """As in Google Benchmark, `all` selects everything and a leading minus excludes. Raises re.error."""
+    """The rows that the filter selects. `all` selects everything and a leading minus excludes. Raises re.error."""
     if pattern == "all":
         return list(rows)
     if pattern.startswith("-"):
         excluded = set(matching(rows, pattern[1:]))
         return [row for row in rows if row not in excluded]
     pattern = re.sub(r"(?i)impala|a3c|ape-?x", lambda method: method[0].lower().replace("-", ""), pattern)
-    # MPI rows have this part under mpirun only.
+    # MPI rows have /iterations:N in their names only under mpirun.
     without_iterations = re.sub(r"(?<=\w)/iterations:\d+", "", pattern)
     found = _search(rows, without_iterations, with_clock="_time" in pattern)
     return found or _search(rows, pattern, with_clock=True)

@@ -15,14 +15,14 @@ from plots.render.drawing import style, svg_bytes
 
 Matrix = dict[str, dict[str, float]]  # by algorithm and mode
 
-# Without a step cost, with the workers that every mode has a row for, and not kernels on the host.
+# The rows to draw: without a step cost, with the one or two workers that every mode has, and no host kernels.
 _ROW = re.compile(r"([^/]+)/round/([^/]+)/workers:[12](/ranks:\d+)?")
 _WORDS = {"split": "all-reduce", "remote": "central inference", "free": "async", "kernels": "own kernels"}
 _EXPERIENCE = ("agents", "model", "pool")
 
 
 def speedups(results: Sequence[Mapping[str, Any]]) -> Matrix:
-    """A tabular algorithm is one column for each source of experience."""
+    """The speedup of each algorithm in each mode. A tabular algorithm has one column per source of experience."""
     rates: Matrix = {}
     for result in results:
         match = _ROW.fullmatch(short_name(str(result["name"])))

@@ -94,10 +94,10 @@ def parse_arguments(words: Sequence[str] | None = None) -> tuple[argparse.Namesp
     parser = argparse.ArgumentParser(prog="benchmarks.modes", description=(__doc__ or "").splitlines()[0],
                                      epilog="All other options are those of `prl train`.", allow_abbrev=False)  # fmt: skip
     parser.add_argument("--workers", metavar="N,...",
-                        help="default: one a core, and as many as share the environments evenly; where steps wait, "
-                             "one an environment, too")  # fmt: skip
+                        help="default: one per core, and a count that divides the environments; if steps block, "
+                             "also one per environment")  # fmt: skip
     parser.add_argument("--passes", type=int, default=5, metavar="N", help="launches of each mode (default: 5)")
-    parser.add_argument("--budget", type=float, default=30, metavar="SECONDS", help="for further pairs of the fastest (default: 30)")
+    parser.add_argument("--budget", type=float, default=30, metavar="SECONDS", help="seconds for further timings of the fastest mode (default: 30)")
     parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
     parser.add_argument("--output", type=Path, default=ROOT / "results" / "modes", metavar="DIR",
                         help="default: results/modes")  # fmt: skip

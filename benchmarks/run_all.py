@@ -40,7 +40,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--output", type=Path, default=ROOT / "results" / "bench", metavar="DIR",
                         help="default: results/bench")  # fmt: skip
     parser.add_argument("--repetitions", type=int, default=REPETITIONS, metavar="N",
-                        help=f"of each benchmark (default: {REPETITIONS})")  # fmt: skip
+                        help=f"repetitions of each benchmark (default: {REPETITIONS})")  # fmt: skip
     parser.add_argument("--min-time", type=float, default=0.1, metavar="SECONDS",
                         help="least time of a repetition (default: 0.1)")  # fmt: skip
     parser.add_argument("--list", action="store_true", help="only print the names")

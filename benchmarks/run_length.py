@@ -37,7 +37,7 @@ space.gamma = {{ kind = "uniform", low = 0.9, high = 0.99 }}
 
 
 def measure(prl: Path, words: str, rounds: int) -> tuple[float, float, float]:
-    """Seconds, peak bytes of memory, and bytes written.
+    """Runs a workload and returns its seconds, its peak bytes of memory, and the bytes written.
 
     A child's peak memory includes that of its parent at the fork. So a small shell starts the run, and this process
     adopts it.

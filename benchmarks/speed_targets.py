@@ -78,9 +78,9 @@ class UsageError(ValueError):
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="benchmarks.speed_targets", description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("--only", default=",".join(GROUPS), metavar="NAME,...", help=f"of {', '.join(GROUPS)}")
+    parser.add_argument("--only", default=",".join(GROUPS), metavar="NAME,...", help=f"some of {', '.join(GROUPS)}")
     parser.add_argument("--passes", type=int, default=5, metavar="N", help="the fewest launches of a row (default: 5)")
-    parser.add_argument("--budget", type=float, default=60, metavar="SECONDS", help="of a group, for undecided goals (default: 60)")
+    parser.add_argument("--budget", type=float, default=60, metavar="SECONDS", help="seconds per group for undecided goals (default: 60)")
     parser.add_argument("--quick", action="store_true", help="shorter rounds, to see that everything runs")
     parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
     parser.add_argument("--peer-python", type=Path, default=ROOT / ".venv-peers/bin/python", metavar="FILE",

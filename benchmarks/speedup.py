@@ -25,7 +25,7 @@ _SERIAL_ROWS = (
 
 
 def serial_name(name: str) -> str:
-    """The short name that a row's serial counterpart has, if there is one. A serial row is its own."""
+    """The short name of a row's serial counterpart. A serial row, or one without a counterpart, gets its own."""
     name = short_name(name)
     for pattern, serial in _SERIAL_ROWS:
         if match := re.fullmatch(pattern, name):
@@ -43,7 +43,7 @@ def _rate_units(result: dict[str, Any]) -> list[str]:
 
 
 def _use_wall_time(result: dict[str, Any]) -> None:
-    """Google Benchmark divides by CPU time unless the name says otherwise."""
+    """Converts a row's rates to wall time. Google Benchmark divides by CPU time unless the name says otherwise."""
     if re.search(r"/(real|manual)_time", result["name"]):
         return
     for unit in _rate_units(result):
@@ -51,7 +51,7 @@ def _use_wall_time(result: dict[str, Any]) -> None:
 
 
 def _add_speedup(result: dict[str, Any], serial: dict[str, Any]) -> None:
-    # By rate, because an iteration of the serial tabular rows is shorter than one of the parallel rows.
+    # Rates are compared, because an iteration of the serial tabular rows is shorter than one of the parallel rows.
     units = [unit for unit in _rate_units(result) if serial.get(unit)]
     if not units:
         return

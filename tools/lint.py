@@ -35,7 +35,7 @@ def git(root: Path, command: str, *words: str) -> list[str]:
 
 
 def new_files(root: Path, release: str) -> list[str]:
-    """Moves are followed commit by commit, so a file stays exempt however much it changes after its move."""
+    """The files added since `release`. Moves are followed commit by commit, so a moved file stays exempt."""
     exempt = set(git(root, "ls-tree", "-r", "--name-only", release))
     moves = ("--find-renames", "-l0", "--name-status", "--diff-filter=R")
     words = git(root, "log", "--reverse", "--topo-order", "--format=", *moves, f"{release}..HEAD")
@@ -61,7 +61,7 @@ def tidy_commands(files: Sequence[str], database: Path) -> list[list[str]]:
 
 
 def for_clang(units: Sequence[dict[str, str]]) -> list[dict[str, str]]:
-    """Each file of a unity build gets that build's command."""
+    """The compile commands for clang-tidy. Each file of a unity build gets that build's command."""
     made = []
     for unit in units:
         file, command = unit["file"], GCC_ONLY.sub("", unit["command"])
@@ -82,7 +82,7 @@ def commands_for(files: Sequence[str], database: Path) -> list[list[str]]:
 
 
 def inputs_digest(root: Path, unit: str, compiler_command: str) -> str:
-    """Of a file, the project's headers that it reaches, its flags and the linter's settings; equal in every clone."""
+    """A digest, equal in every clone, of a file, the headers that it reaches, its flags and the linter's settings."""
     texts: dict[str, str] = {}
     waiting = [root / name for name in (unit, *LINT_SETTINGS)]
     waiting += [root / folder / ".clang-tidy" for folder in Path(unit).parents]

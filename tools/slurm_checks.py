@@ -74,7 +74,7 @@ def final_state(job: str) -> str:
 
 
 def start_training(options: str) -> str:
-    """The job's id, once it has done a round. It writes no periodic checkpoint, which would hide a lost final one."""
+    """Submits a job without periodic checkpoints, which would hide a lost final one. Returns its id after a round."""
     script = f'"$ROOT/examples/slurm.sh" --checkpoint-every 1000000 {options}'
     job = shell(f"sbatch --parsable -N2 -n2 {script}")
     wait_until(lambda: "round " in job_log() or state(job) == "FAILED")
@@ -122,7 +122,7 @@ def test_a_requeued_job_ends_like_an_uninterrupted_one(cause: str) -> None:
 
 
 def reproduce(options: str) -> dict[str, dict[str, Any]]:
-    """A record of each configuration. Every run must have used the hosts that the plan gives it."""
+    """Runs prl reproduce and returns a record of each configuration, checking that it used the planned hosts."""
     run_in_allocation(f'"$PRL" reproduce {options} --output out')
     plan = read("out/records/plan.json")
     assert not plan["failures"]

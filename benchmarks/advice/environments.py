@@ -25,7 +25,7 @@ def dm_control() -> Any:
 
 
 def remote(name: str, seconds: float) -> Any:
-    """Each step waits as for a server."""
+    """An environment whose every step waits for `seconds`, as if for a server."""
 
     def wait(observation: Any) -> Any:
         time.sleep(seconds)

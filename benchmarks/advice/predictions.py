@@ -36,7 +36,7 @@ _MODES = {
     _BLOCKING: [Candidate("threads", 4), Candidate("processes", 8), Candidate("threads", 16)],
     _HOSTS: [Candidate("mpi", 2), Candidate("mpi", 2, ALL_REDUCE)],
 }
-# With the link of the two hosts.
+# Each workload has its kind, its options, and the bandwidth between the two hosts.
 WORKLOADS = (
     (_TWO, "--env Hopper-v5 --preset fast", ""),
     (_TWO, "--env Pendulum-v1 --preset d4", ""),
@@ -98,7 +98,7 @@ def _errors(rows: list[Record]) -> list[float]:
 
 
 def errors_by_kind(rows: list[Record]) -> Record:
-    """What `prl advise` prints with its predictions."""
+    """The median and largest error of each kind, which `prl advise` prints with its predictions."""
     errors = {kind: _errors([row for row in rows if row["kind"] == kind]) for kind in _MODES}
     return {
         kind: {"median": round(statistics.median(own), 3), "largest": round(max(own), 3), "modes": len(own)}

@@ -8,7 +8,7 @@ from prl.modes import ALL_REDUCE, SYNCHRONOUS
 
 
 def rule_of_thumb(workload: Workload) -> Candidate:
-    """Where a preset has too few environments for these workers, the rule raises them."""
+    """The mode that the rule picks. It adds environments if the preset has too few for its workers."""
     workers, form = (8, SYNCHRONOUS) if workload.blocks else (2, ALL_REDUCE)
     steps = workload.profile["configuration"]["steps_per_round"]
     more = Batches(workers, max(steps, workers), 0, f"--envs {workers}") if workload.environments < workers else None

@@ -50,7 +50,7 @@ _EPISODES = 10
 
 @dataclass(frozen=True)
 class _Advised(Candidate):
-    """The options as the findings give them."""
+    """A candidate whose options are taken as text from the findings."""
 
     options: str = ""
 

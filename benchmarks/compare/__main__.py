@@ -39,13 +39,13 @@ class UsageError(ValueError):
 
 def parse_arguments(words: Sequence[str] | None = None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="benchmarks.compare", description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("--only", default=",".join(GROUPS), metavar="NAME,...", help=f"of {', '.join(GROUPS)}")
-    parser.add_argument("--peers", default=",".join(PEERS), metavar="NAME,...", help=f"of {', '.join(PEERS)}")
+    parser.add_argument("--only", default=",".join(GROUPS), metavar="NAME,...", help=f"some of {', '.join(GROUPS)}")
+    parser.add_argument("--peers", default=",".join(PEERS), metavar="NAME,...", help=f"some of {', '.join(PEERS)}")
     parser.add_argument("--passes", type=int, default=5, metavar="N", help="seeds, or the fewest turns of each side (default: 5)")
     parser.add_argument("--budget", type=float, default=120, metavar="SECONDS",
-                        help="of each group and peer, for further turns of speeds that are not yet within 5 %% (default: 120)")  # fmt: skip
+                        help="seconds per group and peer for further turns of speeds that are not yet within 5 %% (default: 120)")  # fmt: skip
     parser.add_argument("--time-limit", type=float, metavar="SECONDS",
-                        help="of the whole command, start-up included; all peers then take turns, and stay in memory")  # fmt: skip
+                        help="seconds for the whole command, start-up included; all peers then take turns, and stay in memory")  # fmt: skip
     parser.add_argument("--quick", action="store_true", help="one pass of short rounds, to see that everything runs")
     parser.add_argument("--report-only", action="store_true", help="run nothing; write the report of what was measured")
     parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")

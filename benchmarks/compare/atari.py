@@ -53,7 +53,7 @@ def entrants(setting: Setting, peer: str, index: int) -> list[Entrant]:
 
 
 def _memory_lines(own: Taken, peer: str, others: Sequence[Taken]) -> list[Line]:
-    """Against the peer's variant that needs least."""
+    """Compares peak memory with that of the peer's variant that needs least."""
     least = fastest(others, lambda sample: -sample["peak_bytes"])
     if least is None:
         return []

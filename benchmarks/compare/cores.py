@@ -11,10 +11,10 @@ CORES = {1: "1 core", 2: "2 cores"}
 
 
 def on_cores(entrant: Entrant, cores: int) -> Entrant:
-    """The number of cores becomes part of the work."""
+    """The entrant pinned to that many cores, with the number added to the names of its work and row."""
     chosen = ",".join(map(str, sorted(os.sched_getaffinity(0))[:cores]))
     program, *options = entrant.row.command
-    # Relative, since the samples keep the command.
+    # The program's path is relative, since the samples keep the command.
     command = ["taskset", "-c", chosen, os.path.join(".", os.path.relpath(program)), *options]
     row = replace(entrant.row, name=f"{entrant.row.name}, {CORES[cores]}", command=command)
     return replace(entrant, work=f"{entrant.work}, {CORES[cores]}", row=row)

@@ -30,7 +30,7 @@ class Ppo:
     environment: str
     environments: int
     cores: tuple[int, ...]
-    steps: int = 2**17  # that the suite times
+    steps: int = 2**17  # the steps that prl is timed for
     peer_rounds: int = 1
     activation: str = "relu"
 
@@ -43,7 +43,7 @@ _PPO = {
 
 
 def rate_entrant(setting: Setting, environment: str, variant: str, options: str) -> Entrant:
-    """Its samples are the rate alone, since a record has thousands of rounds."""
+    """A training entrant whose samples keep only the rate, since a record has thousands of rounds."""
 
     def sample(record: Sample) -> Sample:
         return {"rate": ppo.rate(record), "seconds": {"start_up": record["seconds"]["start_up"]}, "curve": []}
@@ -84,10 +84,10 @@ def _sac(setting: Setting, cores: int) -> list[Entrant]:
 
 
 def benchmark_entrant(setting: Setting, work: str, program: str, benchmark: str, counter: str) -> Entrant:
-    """Its samples are the rate that `counter` names."""
+    """An entrant that runs one microbenchmark. Its samples are the rate that `counter` names."""
 
     def sample(document: Sample) -> Sample:
-        results_of(document)  # raises if it has failed
+        results_of(document)  # raises if the benchmark has failed
         return {"rate": document["benchmarks"][0][counter]}
 
     command = [

@@ -1,4 +1,4 @@
-"""Runs a command that writes a JSON document, and adds the peak memory of all its processes to that.
+"""Runs a command that writes a JSON document, and adds the peak memory of all its processes to that document.
 
     python -m benchmarks.compare.peak_memory DOCUMENT COMMAND...
 
@@ -19,7 +19,7 @@ _SECONDS_BETWEEN_LOOKS = 0.25
 
 
 def tree_bytes(process: int) -> int:
-    """Of a process and all that it has started."""
+    """The memory of a process and all its descendants, in bytes."""
     total = 0
     with suppress(OSError):  # it ended meanwhile
         lines = Path(f"/proc/{process}/smaps_rollup").read_text(encoding="ascii").splitlines()

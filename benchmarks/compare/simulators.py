@@ -24,7 +24,7 @@ ELSEWHERE: dict[str, str] = {}
 
 _BARE = "bare mj_step"
 _WORKS = {"EnvPool": ("HalfCheetah-v5",), "Gymnasium": ("gym:HalfCheetah-v5", "gym:LunarLander-v3")}
-# Cores, name, and steps between synchronisations or the peer's options.
+# Each variant has its cores, its name, and the steps between synchronisations or the peer's options.
 _OWN_VARIANTS = ((1, "1 worker", 256), (2, "2 rollout workers", 256), (2, "2 workers, synchronised every step", 1))
 _PEER_VARIANTS = {
     "EnvPool": ((1, "1 thread", "--threads 1"), (2, "2 threads", "--threads 2")),
@@ -34,7 +34,7 @@ _PEER_VARIANTS = {
 
 def _sample(document: Sample) -> Sample:
     """Mean steps/s over repetitions, of the back end and, where it was run, of the bare loop."""
-    results_of(document)  # raises if one has failed
+    results_of(document)  # raises if a benchmark has failed
     rates: dict[str, list[float]] = {}
     for result in document["benchmarks"]:
         if result["run_type"] == "iteration":
@@ -43,7 +43,7 @@ def _sample(document: Sample) -> Sample:
 
 
 def stepping_entrant(setting: Setting, work: str, variant: str, name: str, beside_bare: bool) -> Entrant:
-    # A shared machine's speed drifts more between launches than these two differ, so they take turns within one.
+    # A shared machine drifts more between launches than prl and the bare loop differ, so they take turns in one.
     names, repetitions, seconds = (f"{name}|bare/{work}", 30, 0.04) if beside_bare else (name, 1, 0.7)
     command = [
         str(setting.benchmark_programs / "simulator_stepping"),

@@ -7,12 +7,12 @@ from itertools import islice
 
 from prl.measuring import clock
 
-# A B and B A, so that each side goes first equally often.
+# A turn runs A B and then B A, so that each side goes first equally often.
 _PASSES_OF_A_TURN = 2
 
 
 def share_time(measurements: Sequence[Iterator[None]], seconds: float) -> None:
-    """Each measurement yields after a pass. It is left once its longest turn no longer fits into the time.
+    """Runs the measurements in turns, dropping each once its longest turn no longer fits. Each yields after a pass.
 
     The first turn does not count as the longest, since it compiles and tries every variant.
     """

@@ -59,12 +59,12 @@ def edited(source: str, edits: Sequence[Record]) -> str:
 def _seconds_of(
     commands: Mapping[str, Sequence[str]], pairs: int, turn_seconds: float, folder: Path | None = None
 ) -> list[list[float]]:
-    """Each command's seconds for the same iterations, turn by turn. `folder` is that of a watched script."""
+    """Each command's seconds for the same iterations, turn by turn. `folder` is a watched script's scratch folder."""
     with ExitStack() as stack:
         programs = {name: stack.enter_context(WarmProgram(False, folder)) for name in commands}
 
         def take(name: str, index: int, iterations: int) -> float:
-            # All turns are of one launch, since the script's first iterations are slower.
+            # All turns come from one launch, since the script's first iterations are slower.
             return float(programs[name].turn([*commands[name], TIMED], iterations, 120, index))
 
         first = max(take(name, -1, 2) for name in commands) / 2
@@ -87,7 +87,7 @@ def causes() -> Iterator[Record]:
 def overhead() -> Iterator[Record]:
     for name, source in HEALTHY.items():
         words, launches = (_written(source),), []
-        # A launch has its own luck, which is as large as what is looked for, so each pair of launches is one sample.
+        # Launches differ by as much as the overhead that is looked for, so each pair of launches is one sample.
         for _ in range(_OVERHEAD_LAUNCHES):
             with scratch_folder() as folder:
                 watched = Script(sys.executable, words, True).command(folder, watcher=os.getpid())

@@ -100,7 +100,7 @@ def plain_loop(setup: str = "", each_step: str = "") -> str:
     return _head("") + _PLAIN_LOOP.format(setup=setup, each_step=each_step)
 
 
-# By the cause that must be named first.
+# The faulty scripts, by the cause that must be named first.
 PLANTED = {
     "messages": sb3("make_vec_env(make, n_envs=8, vec_env_cls=SubprocVecEnv)"),
     "serial steps": sb3(costs="computes=2e-3"),

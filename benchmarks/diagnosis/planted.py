@@ -23,7 +23,7 @@ def compute(seconds: float) -> None:
 
 
 class Planted(gymnasium.Wrapper[Any, Any, Any, Any]):
-    """Costs are seconds of a step or a reset. `rarely` blocks one step in twenty; `matrix` is a size for BLAS."""
+    """CartPole-v1 with costs in seconds. `rarely` blocks one step in twenty; `matrix` is a size for BLAS."""
 
     def __init__(self, **costs: float) -> None:
         super().__init__(gymnasium.make("CartPole-v1", render_mode="rgb_array" if "renders" in costs else None))
@@ -47,7 +47,7 @@ class Planted(gymnasium.Wrapper[Any, Any, Any, Any]):
 
 
 class Stopwatch:
-    """With --timed it takes the measuring engine's jobs, which a race needs for itself. A job is so many iterations."""
+    """With --timed, times the measuring engine's jobs, each a number of iterations. A race needs them for itself."""
 
     def __init__(self) -> None:
         self._jobs = turns.jobs() if TIMED in sys.argv else None

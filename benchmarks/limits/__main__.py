@@ -33,7 +33,7 @@ _PROVENANCE = ("commit", "source_digest", "compiler", "flags", "libtorch", "onet
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="benchmarks.limits", description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("--filter", default=".", metavar="REGEX", help="measure only names that this matches somewhere")
+    parser.add_argument("--filter", default=".", metavar="REGEX", help="measure only names that contain a match of this regex")
     parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
     parser.add_argument("--output", type=Path, default=FILE, metavar="FILE", help="default: results/limits/limits.json")
     return parser.parse_args()

@@ -86,5 +86,5 @@ def read_limits(path: Path, machine: Mapping[str, Any]) -> Limits:
     except (RecordError, KeyError, TypeError, AttributeError) as error:
         raise BenchmarkError(f"{path} can't be read ({error}): {_HOW}") from error
     if dict(limits.machine) != dict(machine):
-        raise BenchmarkError(f"{path} is of another machine ({measured}; this is {machine_text(machine)}): {_HOW}")
+        raise BenchmarkError(f"{path} was measured on another machine ({measured}; this is {machine_text(machine)}): {_HOW}")
     return limits

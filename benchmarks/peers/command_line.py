@@ -53,8 +53,8 @@ def run_peer(peer: str, packages: Sequence[str], works: Mapping[str, Work]) -> N
     parser.add_argument("work", choices=list(works))
     parser.add_argument("--environment", choices=[*GOALS, *SIMULATORS], default="Pendulum-v1")
     parser.add_argument("--environments", type=lambda words: [int(word) for word in words.split(",")], default=[4])
-    parser.add_argument("--form", default="", help="of the environments or the network, where the peer has several")
-    parser.add_argument("--published", action="store_true", help="reach with the peer's own settings")
+    parser.add_argument("--form", default="", help="variant of the environments or the network, where the peer has several")
+    parser.add_argument("--published", action="store_true", help="train to the target with the peer's own settings")
     parser.add_argument("--threads", type=int, default=1)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--steps-per-round", type=int, help="for the works of compare/selection.py; default: the work's own")
@@ -64,7 +64,7 @@ def run_peer(peer: str, packages: Sequence[str], works: Mapping[str, Work]) -> N
     if arguments.work == "reach" and arguments.environment not in GOALS:
         parser.error(f"{arguments.environment} has no return to reach: give one of {', '.join(GOALS)}")
     if arguments.published and peer not in PUBLISHED.get(arguments.environment, ()):
-        parser.error(f"{peer} has no settings of its own for {arguments.environment}: leave --published away")
+        parser.error(f"{peer} has no settings of its own for {arguments.environment}: omit --published")
     work = works[arguments.work]
     if turns.is_warm():
         _take_turns()

@@ -10,9 +10,9 @@ HIDDEN = (64, 64)
 
 @dataclass(frozen=True)
 class Batches:
-    steps: int  # of each environment, a round
+    steps: int  # per environment and round
     minibatch: int
 
 
-# By the number of environments.
+# The batch sizes for each number of environments.
 BATCHES = {4: Batches(128, 128), 16: Batches(128, 128), 128: Batches(32, 512), 1024: Batches(32, 4096)}

@@ -1,4 +1,4 @@
-"""A comparison launches a peer many times, and JAX compiles for longer than all rounds of a launch take."""
+"""Caches JAX's compiled programs, since a peer is launched many times and compiles for longer than it runs."""
 
 from __future__ import annotations
 

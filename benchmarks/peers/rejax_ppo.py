@@ -12,12 +12,12 @@ from benchmarks.peers.equal_ppo import BATCHES, EPOCHS, HIDDEN
 from benchmarks.peers.jax_cache import keep_compiled_programs
 from benchmarks.peers.training import CountedRounds
 
-# A call has so many steps, so that Python's share is nothing.
+# One call takes this many steps, so that Python's share of the time is negligible.
 STEPS_OF_A_CALL = 65_536
 
 
 def train(arguments: argparse.Namespace) -> Document:
-    """`--form` names the activation."""
+    """Times Rejax's PPO. `--form` names the activation."""
     keep_compiled_programs()
     (environments,) = arguments.environments
     batches = BATCHES[environments]

@@ -23,7 +23,7 @@ using ENVIRONMENT_FACTORY = rl_tools::rl::environments::Pendulum<pendulum::Speci
 
 
 def _compiler() -> str:
-    """RLtools looks only for a system's BLAS, so the wheel's library comes with the compiler's name."""
+    """The compiler command, with the flags for the wheel's OpenBLAS, since RLtools looks only for a system's BLAS."""
     folder = scipy_openblas32.get_lib_dir()
     names = (f"-Dcblas_{kind}gemm=scipy_cblas_{kind}gemm" for kind in "sd")
     backend = ("-DRL_TOOLS_BACKEND_ENABLE_OPENBLAS", "-DRL_TOOLS_DISABLE_UNALIGNED_MEMORY_ALLOCATIONS")

@@ -1,6 +1,6 @@
 """Sample Factory: PPO on Gymnasium's Python environments (command_line.py has the usage).
 
-It has the NumPy and Gymnasium of its time in an environment of its own, inside that of the other peers, whose
+Sample Factory needs an older NumPy and Gymnasium, so it has its own virtual environment inside the other peers', whose
 PyTorch it takes. --threads 1 is its serial mode, and 2 its asynchronous one. It logs only to a temporary folder.
 """
 

@@ -12,7 +12,7 @@ from benchmarks.peers.jax_cache import keep_compiled_programs
 from benchmarks.peers.training import CountedRounds
 
 STEPS = 128
-# SBX compiles that many updates into one call.
+# SBX compiles this many updates into one call.
 UPDATES_AT_ONCE = 32
 
 

@@ -43,11 +43,11 @@ def parse_arguments(words: list[str] | None = None) -> argparse.Namespace:
     parser.add_argument("--base", metavar="COMMIT|RECORD", help="default: the merge base with main")
     parser.add_argument("--head", metavar="COMMIT", help="default: this tree as it is, built in --build")
     parser.add_argument(
-        "--filter", metavar="REGEX", help="what it matches somewhere, of all benchmarks; default: the quick set"
+        "--filter", metavar="REGEX", help="a regex that selects among all benchmarks; default: the quick set"
     )
     parser.add_argument("--rounds", type=int, default=LEAST_ROUNDS, metavar="N", help=f"default: {LEAST_ROUNDS}")
     parser.add_argument(
-        "--threshold", type=float, default=10.0, metavar="PERCENT", help="that may be lost (default: 10)"
+        "--threshold", type=float, default=10.0, metavar="PERCENT", help="slowdown that is tolerated, in per cent (default: 10)"
     )
     parser.add_argument(
         "--min-time",
@@ -77,7 +77,7 @@ def parse_arguments(words: list[str] | None = None) -> argparse.Namespace:
     parser.add_argument(
         "--build", type=Path, default=ROOT / "build", metavar="DIR", help="this tree's build (default: build)"
     )
-    parser.add_argument("--cmake-arguments", default="", metavar="WORDS", help="further ones, for both sides")
+    parser.add_argument("--cmake-arguments", default="", metavar="WORDS", help="further CMake arguments, for both sides")
     parser.add_argument("--jobs", type=int, default=BuildSetting.jobs, metavar="N", help="compilers at a time")
     parser.add_argument(
         "--output", type=Path, default=ROOT / "results" / "regress", metavar="DIR", help="default: results/regress"

@@ -18,7 +18,7 @@ _TIMEOUT_SECONDS = 900.0
 
 
 def why_uncountable(side: Side) -> str:
-    """Empty if nothing is known to stand in the way."""
+    """Why Valgrind cannot count this side's loops, or '' if no reason is known."""
     if shutil.which("valgrind") is None:
         return "Valgrind is not installed (apt-get install valgrind)"
     if not side.steady_loops.exists() or _FUNCTION.encode() not in side.steady_loops.read_bytes():
@@ -35,7 +35,7 @@ def built_for_avx2(side: Side, setting: BuildSetting) -> Side:
 
 
 def count_instructions(program: Path) -> dict[str, float]:
-    """Of one iteration of each loop. Raises BenchmarkError."""
+    """The instructions of one iteration of each loop. Raises BenchmarkError."""
     with tempfile.TemporaryDirectory() as folder:
         options = [f"--toggle-collect={_FUNCTION}", f"--dump-after={_FUNCTION}", f"--callgrind-out-file={folder}/loop"]
         command = ["valgrind", "--quiet", "--tool=callgrind", "--vgdb=no", *options, str(program), "--callgrind"]

@@ -130,7 +130,7 @@ def check_history(request: Request) -> None:
         raise BenchmarkError("--history keeps the whole quick set: leave --filter out")
     if request.head is None and is_modified():
         raise BenchmarkError(
-            "--history keeps what commits took, and this tree is modified: commit first, or give --head"
+            "--history stores the timings of commits, and this tree is modified: commit first, or give --head"
         )
 
 

@@ -60,7 +60,7 @@ def write_expected(counts: Mapping[str, int], path: Path | None = None) -> None:
     """Into EXPECTED where None. Raises BenchmarkError where a hot loop allocates."""
     allocating = [name for name in counts if _is_allocation(name) and counts[name] > MOST_ALLOCATIONS]
     if allocating:
-        raise BenchmarkError(f"hot loops allocate, which can't be declared: {', '.join(allocating)}")
+        raise BenchmarkError(f"hot loops must not allocate, but these do: {', '.join(allocating)}")
     write_json(path or EXPECTED, {"schema_version": 1, "kind": _KIND, "counts": dict(counts)})
 
 

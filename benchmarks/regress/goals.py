@@ -70,7 +70,7 @@ def _build(title: str, commit: str) -> Side:
         check_out(commit, source)
         if title in _CHANGES:
             _CHANGES[title](source)
-            # A commit on no branch, so that the programs hold another commit than the base's, as they do in real use.
+            # The commit is on no branch. It gives the programs another commit than the base's, as in real use.
             git("add", "--update", root=source)
             identity = ("-c", "user.name=power", "-c", "user.email=power@example.invalid")
             tree = git("write-tree", root=source)
@@ -130,7 +130,7 @@ def _unharmed(title: str, records: Sequence[dict[str, Any]]) -> str:
 
 
 def goal_tables(records: dict[str, dict[str, Any]], percent: int) -> list[str]:
-    """Lines of Markdown, of the trials that have a record."""
+    """Markdown tables of the trials that have a record, as lines."""
     faults = {trial: (f"{part}: {percent} % slower", PLANTS[trial].named) for trial, part in PARTS.items()}
     faults["instructions"] = (f"GAE: {_INSTRUCTIONS_PERCENT} % more work", "instructions: returns/gae (Valgrind)")
     faults["learning"] = ("PPO learns from every second round only", LEARNING_FAULT.named)
@@ -158,7 +158,7 @@ def goal_tables(records: dict[str, dict[str, Any]], percent: int) -> list[str]:
 
 def measure_goals(commit: str, output: Path, patterns: Sequence[str], percent: int, build_only: bool) -> list[str]:
     """Runs the matching trials that have no record in `output` yet, and returns the tables. Raises BenchmarkError."""
-    # Members also wait out each other's planted delays, which from 100 % on would grow without end.
+    # Workers also wait out each other's planted delays, which from 100 % on would grow without end.
     if not 0 < percent < 100:
         raise BenchmarkError(f"--percent is {percent}: give 1 to 99")
     for pattern in patterns:

@@ -33,7 +33,7 @@ def _is_entry(entry: object) -> bool:
 
 
 def read_intended(source: Path) -> list[Intention]:
-    """Of the tree at `source`, which may be too old to have the file. Raises BenchmarkError."""
+    """The entries of the tree at `source`, or none if it is too old to have the file. Raises BenchmarkError."""
     path = source / FILE
     try:
         document = tomllib.loads(path.read_text(encoding="utf-8"))
@@ -52,7 +52,7 @@ def read_intended(source: Path) -> list[Intention]:
 
 
 def _added(before: list[Intention], after: list[Intention]) -> list[Intention]:
-    """Each earlier entry cancels one of its kind and rows, even if the reason was reworded."""
+    """The entries that `after` adds. An earlier entry cancels one of the same kind and rows, whatever its reason."""
     earlier = Counter((entry.kind, entry.rows) for entry in before)
     added = []
     for entry in sorted(after, key=lambda entry: entry not in before):
@@ -63,12 +63,12 @@ def _added(before: list[Intention], after: list[Intention]) -> list[Intention]:
 
 
 def in_force(base: list[Intention], head: list[Intention]) -> list[Intention]:
-    """Head's new entries. A redefinition also separates the sides if the base is the newer one."""
+    """The entries that apply: head's new ones, and redefinitions that only the base has, if it is the newer side."""
     return _added(base, head) + [entry for entry in _added(head, base) if entry.kind == REDEFINED]
 
 
 def parse_acceptance(text: str) -> Intention:
-    """Of --accept. Raises BenchmarkError."""
+    """Parses a value of --accept. Raises BenchmarkError."""
     rows, _, reason = text.partition("=")
     if not rows.strip() or not reason.strip():
         raise BenchmarkError(f"--accept '{text}' needs rows and a reason, such as 'returns/gae/*=checks for NaN'")
@@ -76,5 +76,5 @@ def parse_acceptance(text: str) -> Intention:
 
 
 def reason_for(name: str, kind: str, intentions: Iterable[Intention]) -> str:
-    """Empty if no entry of that kind covers the row."""
+    """The reason of the first entry of that kind that covers the row, or '' if there is none."""
     return next((entry.reason for entry in intentions if entry.kind == kind and entry.covers(name)), "")

@@ -62,19 +62,19 @@ TASKS = {
 @dataclass(frozen=True)
 class Training:
     digest: str
-    steps_to_target: float  # infinite if it was missed
+    steps_to_target: float  # infinite if the target was missed
 
 
 @dataclass
 class Learned:
-    """`steps` has each seed's steps to target by task and side, with None for a miss."""
+    """The learning comparison's results. `steps` has each seed's steps to target by task and side; None is a miss."""
 
     findings: list[Finding] = field(default_factory=list)
     steps: dict[str, dict[str, list[float | None]]] = field(default_factory=dict)
 
 
 def train(prl: Path, side: str, task: str, seed: int) -> Training:
-    """Raises BenchmarkError."""
+    """Trains one task with one seed. Raises BenchmarkError."""
     options = TASKS[task].split()
     command = [str(prl), "train", *options, "--seed", str(seed), "--progress", "none", "--record", OUTPUT]
     record = run_for_document(f"{side}, seed {seed}", command, _TIMEOUT_SECONDS)
@@ -85,7 +85,7 @@ def train(prl: Path, side: str, task: str, seed: int) -> Training:
 
 
 def _exceeds(steps: Sequence[float], factor: float, others: Sequence[float], error: float) -> bool:
-    from scipy import stats  # It takes a second to load, and most checks find equal digests.
+    from scipy import stats  # SciPy takes a second to load, and most checks find equal digests.
 
     scaled = [factor * other for other in others]
     return bool(stats.mannwhitneyu(steps, scaled, alternative="greater").pvalue < error)

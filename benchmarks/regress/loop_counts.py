@@ -48,7 +48,7 @@ def _loops(text: str) -> dict[str, Any]:
             raise KeyError("kind")
         return document
     except (KeyError, ValueError) as error:
-        raise BenchmarkError(f"steady_loops printed another document than expected ({error!r}): rebuild it") from error
+        raise BenchmarkError(f"steady_loops printed an unexpected document ({error!r}): rebuild it") from error
 
 
 def _counts(command: list[str]) -> LoopCounts:

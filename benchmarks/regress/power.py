@@ -49,7 +49,7 @@ def parse_arguments() -> argparse.Namespace:
     goals.add_argument("--commit", default="HEAD", help="default: HEAD")
     goals.add_argument("--build-only", action="store_true", help="build the trees, which needs no quiet machine")
     goals.add_argument("--only", nargs="+", default=["*"], metavar="TRIAL", help=f"* matches any text: {', '.join(TRIALS)}")
-    goals.add_argument("--percent", type=int, default=25, help="by which the parts are slowed down (default: 25)")
+    goals.add_argument("--percent", type=int, default=25, help="the planted slowdown in per cent (default: 25)")
     runs = parts.add_parser("runs", help="whole checks, of a planted slowdown or of nothing")
     runs.add_argument("--kernel", choices=("none", *PLANTS), required=True)
     runs.add_argument("--percent", type=int, nargs="+", default=list(LEVELS), metavar="PERCENT")

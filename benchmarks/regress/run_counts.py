@@ -56,7 +56,7 @@ def count_run(prl: Path, cell: str) -> dict[str, int]:
     try:
         return counts_of(cell, record)
     except KeyError as error:
-        raise BenchmarkError(f"{name} wrote another record than expected ({error!r})") from error
+        raise BenchmarkError(f"{name} wrote an unexpected record ({error!r})") from error
 
 
 def counts_of(cell: str, record: dict[str, Any]) -> dict[str, int]:

@@ -84,7 +84,7 @@ def host_python(source: Path) -> dict[Path, bytes]:
     """The files of the environment host, and those of the tree that it imports."""
     root = source / "python"
     package = Path("prl/__init__.py")
-    files = {package: (root / package).read_bytes()}  # It imports its modules only on demand.
+    files = {package: (root / package).read_bytes()}  # The package imports its modules only on demand.
     pending = [path.relative_to(root) for path in root.joinpath(*_HOST_PACKAGE.split(".")).rglob("*.py")]
     while pending:
         file = pending.pop()
@@ -123,6 +123,6 @@ def _same_program(program: Path, base: _Build, head: _Build) -> bool:
 
 
 def same_programs(base: Side, head: Side, programs: Iterable[Path]) -> set[Path]:
-    """Those of head's `programs` whose code the base shares. Both sides must have just built them."""
+    """The `programs` of head whose code is the same in the base. Both sides must have just built them."""
     builds = _Build(base), _Build(head)
     return {program for program in programs if _same_program(program, *builds)}

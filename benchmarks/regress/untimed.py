@@ -80,7 +80,7 @@ def _has_instructions(counts: dict[str, float]) -> bool:
 def compare_untimed(
     check: Check, base: Side | None, head: Side, same_programs: set[Path], setting: BuildSetting
 ) -> list[str]:
-    """Adds all three to a check that has its counts, and returns notes for the report."""
+    """Adds instructions, peak memory and learning to a check that has its counts. Returns notes for the report."""
     sides = {"base": base, "head": head} if base else {"head": head}
     notes = []
     if head.steady_loops in same_programs:

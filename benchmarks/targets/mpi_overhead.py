@@ -19,7 +19,7 @@ def rows(setting: Setting) -> list[Row]:
         programs["before"] = setting.prl_before
     made = []
     for version, prl in programs.items():
-        # That variable would hide the time in which Open MPI chooses a transport.
+        # OMPI_MCA_pml would hide the time in which Open MPI chooses a transport.
         program = ["env", "-u", "OMPI_MCA_pml", str(prl)]
         for mode in ("processes", "mpi"):
             made.append(whole_run_row(f"{version}: {mode}", program, f"{_OPTIONS} {length} --collect {mode}"))

@@ -15,14 +15,14 @@ TWO_CORES_LINE = 0.95  # 1.9 times where the second core does as much as the fir
 class Rate:
     program: str
     benchmark: str
-    there: float  # a second
+    there: float  # the rate per second on that machine
 
 
 @dataclass(frozen=True)
 class Asked:
     program: str
     benchmark: str
-    seconds: float  # an iteration
+    seconds: float  # per iteration
     rate: Rate
     cores: int = 1
 
@@ -61,7 +61,7 @@ ASKED = (
     Asked("collection", "collection/weights/new/processes/workers:2", 35e-6, CROSSING, cores=2),
     Asked("collection", "collection/weights/new/mpi/workers:2", 50e-6, CROSSING, cores=2),
     Asked("collection", "collection/weights/new/mpi_hosts/workers:2", 50e-6, CROSSING, cores=2),
-    # 27 GB/s, twice of what crosses there: a broadcast of bytes that the receiver's caches still have.
+    # This is 27 GB/s, twice that machine's rate between cores, since the receiver's caches still have the bytes.
     Asked("collection", "collection/weights/unchanged/mpi_hosts/workers:2", 20e-6, CROSSING, cores=2),
     Asked("agreement", "agreement/all_reduce/processes/members:2", 105e-6, CROSSING, cores=2),
     Asked("agreement", "agreement/all_reduce/mpi/members:2", 105e-6, CROSSING, cores=2),

@@ -17,7 +17,7 @@ _TIMEOUT_SECONDS = 300.0
 
 @dataclass(frozen=True)
 class WholeRunRow(Row):
-    """Its sample has the `runs` of `copies` programs that start at the same time."""
+    """A row whose sample has the `runs` of `copies` programs that start at the same time."""
 
     copies: int = 1
 
@@ -42,7 +42,7 @@ def whole_run_row(name: str, program: Sequence[str], arguments: str, copies: int
 
 
 def runs_per_second(samples: Sequence[Sample]) -> list[float]:
-    """Of all copies together, for each pass."""
+    """The runs per second of all copies together, for each pass."""
     return [sum(1 / run["seconds"] for run in sample["runs"]) for sample in samples]
 
 

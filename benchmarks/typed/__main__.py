@@ -49,7 +49,7 @@ def train(environment: str, seed: int, options: str) -> Any:
 
 
 def rate(record: Any, phase: str = "total") -> float:
-    """Without the first round, which waits for interpreters."""
+    """A record's steps/s without its first round, which waits for interpreters."""
     seconds = statistics.mean(own[phase] for own in record["seconds"]["rounds"][1:])
     return float(record["configuration"]["steps_per_round"] / seconds)
 
@@ -109,7 +109,7 @@ def lstm_speed() -> Samples:
 
 
 def pool() -> Samples:
-    """A hidden layer of one unit leaves inference out. Both sides count reset steps."""
+    """Compares prl's collection with a bare EnvPool. One hidden unit makes inference negligible; reset steps count."""
 
     def ours(count: int, seed: int) -> float:
         options = f"--envs {count} --hidden 1 --epochs 1 --steps-per-round {256 * count} --rounds 9"
@@ -128,7 +128,7 @@ def pool() -> Samples:
 
 
 def doom() -> Samples:
-    """One seed: the mean returns of training episodes in the first and in the last round."""
+    """Trains one seed, and gives the mean returns of training episodes in the first and in the last round."""
     options = "--steps 32768 --steps-per-round 1024 --minibatch 128 --epochs 2 --normalise-rewards true"
     record = train(
         "doom",
@@ -154,7 +154,7 @@ PARTS: dict[str, Callable[[], Samples]] = {
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(prog="benchmarks.typed", description=__doc__.splitlines()[0])
-    parser.add_argument("parts", nargs="*", metavar="PART", help=f"of {', '.join(PARTS)}; default: all")
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"some of {', '.join(PARTS)}; default: all")
     chosen = parser.parse_args().parts or list(PARTS)
     if unknown := set(chosen) - PARTS.keys():
         parser.error(f"there is no part {min(unknown)}: give some of {', '.join(PARTS)}")

@@ -59,7 +59,7 @@ def test_hot_loops_never_allocate(tmp_path: Path) -> None:
     name = "allocations: ppo/update/d4"
     assert red({name: 1}, {name: 1}, {name: 1}) == [name]
     assert red({}, {name: 3}) == [name]
-    with pytest.raises(BenchmarkError, match=f"can't be declared: {name}"):
+    with pytest.raises(BenchmarkError, match=f"must not allocate, but these do: {name}"):
         write_expected({name: 1}, tmp_path / "counts.json")
     assert not (tmp_path / "counts.json").exists()
 
