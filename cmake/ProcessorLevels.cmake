@@ -1,5 +1,5 @@
 # A portable build of x86-64 has prl once more for each level of the CPU that has vector instructions of its own:
-# lib/LEVEL/prl, which prl starts where the CPU has that level (runner/launch/processor_level.hpp).
+# lib/LEVEL/prl, which prl starts where the CPU has that level (runner/process/processor_level.hpp).
 #
 # Only the hot sources are compiled again. Their objects stand before the libraries in the link, so the linker takes no
 # object of the same file from a library, and of an inline function it keeps their copy.

@@ -4,7 +4,9 @@ include_guard(GLOBAL)
 set(prl_released_headers ${CMAKE_BINARY_DIR}/released)
 target_include_directories(prl_settings INTERFACE $<BUILD_INTERFACE:${prl_released_headers}>)
 
-function(prl_forward_header old new)
+# prl_forward_header(OLD NEW...): the old header includes those that hold its declarations.
+function(prl_forward_header old)
+  list(JOIN ARGN ".hpp\"\n#include \"" new)
   file(CONFIGURE OUTPUT ${prl_released_headers}/${old}.hpp CONTENT "#pragma once\n#include \"${new}.hpp\"\n")
 endfunction()
 
@@ -62,8 +64,20 @@ prl_moved_headers(runner runner/cli add_option commands help_format option_value
 prl_moved_headers(runner runner/config cell_matrix config_file run_configuration toml_file validation_parts)
 prl_moved_headers(runner runner/io atomic_file checkpoint checkpoint_file machine measured_progress policy_file
   run_record)
-prl_moved_headers(runner runner/launch cell_assembly cell_parts interrupt mpi_launch mpi_learner_cells mpirun_process
-  parameter_agreement_of parameter_cells processor_level rank_errors split_cells starting_parameters)
+prl_moved_headers(runner runner/launch cell_assembly cell_parts mpi_launch mpi_learner_cells mpirun_process
+  parameter_cells split_cells)
+prl_moved_headers(runner runner/loop round_runner training_run)
+prl_moved_headers(runner runner/process interrupt processor_level rank_errors)
 prl_moved_headers(runner runner/trainers central_rounds free_learner_plan free_learner_rounds free_rounds gathered_state
-  gpu_collector joined_rounds mpi_learner_rounds parameter_rounds policy_comparison resident_rounds round_runner
-  segment_counts split_rounds training_run)
+  gpu_collector joined_rounds mpi_learner_rounds parameter_agreement_of parameter_rounds policy_comparison
+  resident_rounds segment_counts split_rounds starting_parameters)
+prl_moved_headers(runner/cli runner program)
+prl_moved_headers(runner/cli runner/config sb3_keywords spelling)
+prl_moved_headers(runner/config runner/cli environment_options memory_demand)
+prl_moved_headers(runner/config runner/io trained_space)
+prl_forward_header(runner/io/curve_limit runner/loop/curve_limit runner/tabular/tabular_run)
+prl_moved_headers(runner/io runner/loop diagnostics_log)
+prl_moved_headers(runner/launch runner/process interrupt processor_level rank_errors)
+prl_moved_headers(runner/launch runner/trainers parameter_agreement_of starting_parameters)
+prl_moved_headers(runner/tabular runner/cli tabular_command tabular_options)
+prl_moved_headers(runner/trainers runner/loop round_runner run_evaluation run_statistics training_run)

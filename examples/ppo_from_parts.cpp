@@ -22,7 +22,7 @@
 #include "parallel/collect/process_collector.hpp"
 #include "parallel/collect/serial_collector.hpp"
 #include "parallel/collect/thread_collector.hpp"
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace {
 

@@ -1,7 +1,7 @@
 #include <csignal>
 
-#include "runner/cli/program.hpp"
-#include "runner/launch/processor_level.hpp"
+#include "runner/process/processor_level.hpp"
+#include "runner/program.hpp"
 
 namespace {
 

@@ -13,6 +13,7 @@ on:
       - python/prl/launcher.py
       - runner/launch/mpi*
       - runner/launch/slurm*
+      - runner/process/mpi*
       - tools/slurm*
 
 permissions:

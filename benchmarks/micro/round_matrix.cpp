@@ -13,9 +13,9 @@
 #include "benchmarks/micro/support/strict_reporter.hpp"
 #include "benchmarks/micro/support/timed_rounds.hpp"
 #include "device/platform/cuda_device.hpp"
+#include "runner/cli/tabular_options.hpp"
 #include "runner/cli/train_options.hpp"
 #include "runner/tabular/tabular_cells.hpp"
-#include "runner/tabular/tabular_options.hpp"
 #include "runner/tabular/tabular_run.hpp"
 
 namespace prl {

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "envs/built_in_entry.hpp"
-#include "runner/cli/program.hpp"
+#include "runner/program.hpp"
 
 namespace {
 

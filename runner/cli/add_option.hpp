@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "runner/cli/option_values.hpp"
-#include "runner/cli/spelling.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/config/spelling.hpp"
 
 namespace prl {
 

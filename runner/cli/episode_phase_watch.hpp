@@ -6,7 +6,7 @@
 #include <string>
 
 #include "runner/config/run_configuration.hpp"
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace prl {
 

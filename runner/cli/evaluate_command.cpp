@@ -11,10 +11,10 @@
 #include "runner/cli/commands.hpp"
 #include "runner/cli/return_decimals.hpp"
 #include "runner/cli/run_summary.hpp"
-#include "runner/config/trained_space.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/run_record.hpp"
-#include "runner/launch/interrupt.hpp"
+#include "runner/io/trained_space.hpp"
+#include "runner/process/interrupt.hpp"
 #include "runner/trainers/policy_comparison.hpp"
 
 namespace prl {

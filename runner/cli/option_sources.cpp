@@ -6,8 +6,8 @@
 
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/resumed_options.hpp"
-#include "runner/cli/spelling.hpp"
 #include "runner/config/config_file.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/io/checkpoint_file.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 

@@ -5,11 +5,8 @@
 #include <CLI/CLI.hpp>
 #include <array>
 
-#include "envs/mujoco/tasks.hpp"
-#include "envs/multi_agent/simple_spread.hpp"
-#include "envs/tabular/registry.hpp"
-#include "runner/cli/sb3_keywords.hpp"
-#include "runner/cli/spelling.hpp"
+#include "runner/config/sb3_keywords.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
@@ -73,15 +70,6 @@ std::vector<std::string> algorithm_names() {
   for (const auto& name : tabular_rule_names()) names.emplace_back(name);
   for (const Shorthand& shorthand : kShorthands) names.emplace_back(shorthand.name);
   names.insert(names.end(), {kRecurrentPpo, kMaskablePpo});
-  return names;
-}
-
-std::vector<std::string> environment_names() {
-  std::vector<std::string> names;
-  for (const EnvironmentEntry* known : environments()) names.emplace_back(known->info().name);
-  for (const MujocoTask& task : mujoco_tasks()) names.emplace_back(task.name);
-  names.emplace_back(SimpleSpread::kName);
-  for (const TableInfo& table : tables()) names.push_back(table.name);
   return names;
 }
 

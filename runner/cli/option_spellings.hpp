@@ -11,9 +11,8 @@ namespace prl {
 // Call it once all options are added. The form follows from the type that --help shows.
 void accept_usual_spellings(CLI::App& command);
 
-// What --algorithm takes, and the native environments and tables of --env.
+// The names that --algorithm takes.
 std::vector<std::string> algorithm_names();
-std::vector<std::string> environment_names();
 
 // With --algorithm a3c, impala or ape-x replaced by its algorithm and parallel mode, and recurrent-ppo or maskable-ppo by
 // PPO with sb3-contrib's settings. Throws UsageError where another option contradicts the name.

@@ -16,7 +16,7 @@
 #include "runner/config/validation_parts.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/run_record.hpp"
-#include "runner/launch/interrupt.hpp"
+#include "runner/process/interrupt.hpp"
 
 namespace prl {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace prl {
 

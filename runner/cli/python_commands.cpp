@@ -11,8 +11,8 @@
 
 #include "core/process/installed_file.hpp"
 #include "envs/external/python_request.hpp"
-#include "runner/cli/spelling.hpp"
-#include "runner/launch/processor_level.hpp"
+#include "runner/config/spelling.hpp"
+#include "runner/process/processor_level.hpp"
 
 namespace prl {
 

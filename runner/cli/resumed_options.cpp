@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "runner/cli/option_spellings.hpp"
-#include "runner/cli/spelling.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/tabular/tabular_record.hpp"
 
 namespace prl {

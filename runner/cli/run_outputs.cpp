@@ -6,7 +6,7 @@
 #include "envs/runtime/environment_warnings.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/trainers/run_evaluation.hpp"
+#include "runner/loop/run_evaluation.hpp"
 
 namespace prl {
 namespace {

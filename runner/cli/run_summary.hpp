@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace prl {
 

@@ -9,8 +9,8 @@
 
 #include "algorithms/networks/network_setting.hpp"
 #include "runner/cli/add_option.hpp"
-#include "runner/cli/sb3_keywords.hpp"
 #include "runner/cli/train_options.hpp"
+#include "runner/config/sb3_keywords.hpp"
 
 namespace prl {
 namespace {

@@ -20,18 +20,18 @@
 #include "runner/cli/actor_command.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/episode_phase_watch.hpp"
+#include "runner/cli/memory_demand.hpp"
 #include "runner/cli/progress.hpp"
 #include "runner/cli/run_outputs.hpp"
 #include "runner/cli/run_summary.hpp"
 #include "runner/cli/tensorboard_log.hpp"
-#include "runner/config/memory_demand.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/launch/cell_assembly.hpp"
-#include "runner/launch/interrupt.hpp"
 #include "runner/launch/mpi_launch.hpp"
-#include "runner/launch/starting_parameters.hpp"
 #include "runner/launch/traced_workers.hpp"
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
+#include "runner/process/interrupt.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 namespace {

@@ -9,17 +9,16 @@
 
 #include "algorithms/descriptor.hpp"
 #include "envs/registry.hpp"
-#include "envs/tabular/registry.hpp"
 #include "parallel/transport/mpi/mpi_spawner.hpp"
+#include "runner/cli/environment_options.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
-#include "runner/cli/sb3_keywords.hpp"
 #include "runner/cli/shared_options.hpp"
-#include "runner/cli/spelling.hpp"
 #include "runner/config/cell_matrix.hpp"
-#include "runner/config/environment_options.hpp"
-#include "runner/config/trained_space.hpp"
-#include "runner/launch/mpi_launch.hpp"
+#include "runner/config/sb3_keywords.hpp"
+#include "runner/config/spelling.hpp"
+#include "runner/io/trained_space.hpp"
+#include "runner/process/mpi_job.hpp"
 
 namespace prl {
 namespace {
@@ -308,18 +307,6 @@ void set_slow_worker(const std::string& text, RunConfiguration& c) {
 long steps_per_round(const RulePreset& preset, const EnvironmentInfo& environment) {
   const long episodes = needs_of(preset.setting).episodes;
   return episodes > 0 ? episodes * environment.time_limit : preset.steps_per_round;
-}
-
-const EnvironmentEntry& known_environment(const std::string& name) {
-  const EnvironmentEntry* entry = find_environment(name);
-  if (entry != nullptr) return *entry;
-  if (is_table_name(name)) {
-    throw UsageError(fmt::format("--env {} needs a tabular algorithm: give --algorithm q-learning or sarsa", name));
-  }
-  throw UsageError(
-      fmt::format("--env '{}' is unknown: {}", name,
-                  suggestion(name, environment_names(),
-                             "give a name from prl list, ALE/GAME-v5, gym:ID or py:FILE_OR_MODULE:CALLABLE")));
 }
 
 void add_train_options(CLI::App& command, TrainOptions& options) {

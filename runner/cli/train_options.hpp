@@ -56,9 +56,6 @@ long steps_per_round(const RulePreset& preset, const EnvironmentInfo& environmen
 // Adds the options to `command`; values land in `options`, which must outlive it.
 void add_train_options(CLI::App& command, TrainOptions& options);
 
-// The built-in environment of that name; throws UsageError with the nearest name.
-const EnvironmentEntry& known_environment(const std::string& name);
-
 // Applies the preset, then what was given, and validates. Throws UsageError.
 RunConfiguration configure(const TrainOptions& options);
 

@@ -7,9 +7,8 @@
 #include <set>
 #include <sstream>
 
-#include "runner/cli/spelling.hpp"
-#include "runner/config/environment_options.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/config/toml_file.hpp"
 
 namespace prl {

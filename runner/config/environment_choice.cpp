@@ -12,9 +12,10 @@
 #include "envs/mujoco/mujoco_backend.hpp"
 #include "envs/multi_agent/simple_spread.hpp"
 #include "envs/runtime/simulator_entry.hpp"
-#include "runner/cli/train_options.hpp"
+#include "envs/tabular/registry.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/config/validation_parts.hpp"
-#include "runner/launch/interrupt.hpp"
+#include "runner/process/interrupt.hpp"
 
 namespace prl {
 namespace {
@@ -75,6 +76,27 @@ std::vector<std::string> EnvironmentOptions::keyword_arguments() const {
   sorted.reserve(values.size());
   for (const auto& [key, value] : values) sorted.push_back(fmt::format("{}={}", key, value));
   return sorted;
+}
+
+std::vector<std::string> environment_names() {
+  std::vector<std::string> names;
+  for (const EnvironmentEntry* known : environments()) names.emplace_back(known->info().name);
+  for (const MujocoTask& task : mujoco_tasks()) names.emplace_back(task.name);
+  names.emplace_back(SimpleSpread::kName);
+  for (const TableInfo& table : tables()) names.push_back(table.name);
+  return names;
+}
+
+const EnvironmentEntry& known_environment(const std::string& name) {
+  const EnvironmentEntry* entry = find_environment(name);
+  if (entry != nullptr) return *entry;
+  if (is_table_name(name)) {
+    throw UsageError(fmt::format("--env {} needs a tabular algorithm: give --algorithm q-learning or sarsa", name));
+  }
+  throw UsageError(
+      fmt::format("--env '{}' is unknown: {}", name,
+                  suggestion(name, environment_names(),
+                             "give a name from prl list, ALE/GAME-v5, gym:ID or py:FILE_OR_MODULE:CALLABLE")));
 }
 
 bool same_environment(const std::string& a, const std::string& b) {

@@ -14,6 +14,9 @@ namespace prl {
 // Runs side by side begin their environments' `worker_index` so far apart.
 inline constexpr int kIndicesOfRun = 1000;
 
+// The one option that may be given several times.
+inline constexpr const char* kEnvironmentArgument = "--env-arg";
+
 struct EnvironmentOptions {
   std::vector<std::string> arguments;  // KEY=VALUE, as given
   std::string python;
@@ -34,6 +37,12 @@ struct EnvironmentOptions {
   // The arguments sorted by key, with the last value of each. Throws UsageError.
   std::vector<std::string> keyword_arguments() const;
 };
+
+// The names of the native environments and tables that --env takes.
+std::vector<std::string> environment_names();
+
+// The built-in environment of that name; throws UsageError with the nearest name.
+const EnvironmentEntry& known_environment(const std::string& name);
 
 // Whether both names are of one environment, such as py:env.py:Env and py:./env.py:Env.
 bool same_environment(const std::string& a, const std::string& b);

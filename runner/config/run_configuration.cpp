@@ -3,23 +3,8 @@
 #include <algorithm>
 
 #include "envs/registry.hpp"
-#include "runner/io/machine.hpp"
-#include "runner/io/placement.hpp"
 
 namespace prl {
-
-bool RunConfiguration::oversubscribed(const Machine& machine) const {
-  const bool workers_wait = step_cost.kind == StepCost::Kind::kWait && reset_cost.kind != StepCost::Kind::kBusy;
-  if (learner_threads > machine.cores_of_process) return true;
-  if (workers_wait && agreement == Agreement::kNone) return false;
-  const int beside = learner_beside_workers() ? 1 : 0;
-  const int threads = workers_wait ? 1 : threads_per_worker;
-  if (!ranks_span_hosts()) return workers * threads + beside > machine.cores_of_job;
-  return overloads_a_host([&](int rank) {
-    if (rank == 0) return central_learner_runs_free() ? 1 : threads + beside;
-    return rank < ranks() - serving_ranks() ? threads : 0;
-  });
-}
 
 bool RunConfiguration::pays_step_cost(long round) const {
   const long counted = round - warmup_rounds + 1;

@@ -145,7 +145,7 @@ struct RunConfiguration {
   EnvironmentOptions environment_options;
   std::shared_ptr<const EnvironmentEntry> opened_environment;  // null: the built-in one of that name
   std::vector<std::string> warnings;                           // for the user and the record
-  int record_points = kRecordPoints;                           // io/curve_limit.hpp
+  int record_points = kRecordPoints;                           // loop/curve_limit.hpp
   bool stagger_resets = false;                                 // core/stepping/staggered_resets.hpp
 
   std::string_view algorithm() const { return name_of(rule); }

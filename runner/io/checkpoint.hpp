@@ -15,8 +15,8 @@
 #include "core/run_state.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/checkpoint_file.hpp"
-#include "runner/trainers/round_runner.hpp"
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/round_runner.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace prl {
 

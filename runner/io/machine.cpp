@@ -11,8 +11,8 @@
 
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/config/run_configuration.hpp"
-#include "runner/launch/mpi_launch.hpp"
-#include "runner/launch/processor_level.hpp"
+#include "runner/process/mpi_job.hpp"
+#include "runner/process/processor_level.hpp"
 
 namespace prl {
 namespace {

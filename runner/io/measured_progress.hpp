@@ -2,7 +2,7 @@
 #pragma once
 
 #include "runner/io/run_record.hpp"
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace prl {
 

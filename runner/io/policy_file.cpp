@@ -14,7 +14,7 @@
 
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/atomic_file.hpp"
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace prl {
 namespace {

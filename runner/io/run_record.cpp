@@ -12,7 +12,7 @@
 #include "device/rollouts/policy_rollout_run.hpp"
 #include "runner/io/build_description.hpp"
 #include "runner/io/placement.hpp"
-#include "runner/launch/mpi_launch.hpp"
+#include "runner/process/mpi_job.hpp"
 #include "runner/trainers/resident_rounds.hpp"
 
 namespace prl {

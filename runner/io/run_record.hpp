@@ -7,7 +7,7 @@
 
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/machine.hpp"
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace prl {
 

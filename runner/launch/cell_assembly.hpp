@@ -8,7 +8,7 @@
 
 #include "envs/registry.hpp"
 #include "runner/config/run_configuration.hpp"
-#include "runner/trainers/round_runner.hpp"
+#include "runner/loop/round_runner.hpp"
 
 namespace prl {
 

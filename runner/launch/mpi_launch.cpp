@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -14,46 +13,11 @@
 #include "runner/io/checkpoint_file.hpp"
 #include "runner/launch/mpirun_process.hpp"
 #include "runner/launch/one_host_defaults.hpp"
-#include "runner/launch/processor_level.hpp"
 #include "runner/launch/slurm_job.hpp"
+#include "runner/process/processor_level.hpp"
 
 namespace prl {
 namespace {
-
-struct LaunchedJob {
-  int ranks = 0;
-  int rank = 0;
-  int ranks_on_host = 0;
-  int rank_on_host = 0;
-};
-
-// What a launcher calls these four.
-struct LauncherNames {
-  const char* ranks;
-  const char* rank;
-  const char* ranks_on_host;
-  const char* rank_on_host;
-};
-
-LaunchedJob launched_job() {
-  constexpr LauncherNames kLaunchers[] = {
-      {"OMPI_COMM_WORLD_SIZE", "OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_LOCAL_SIZE", "OMPI_COMM_WORLD_LOCAL_RANK"},
-      {"PMI_SIZE", "PMI_RANK", "MPI_LOCALNRANKS", "MPI_LOCALRANKID"},
-      {"MV2_COMM_WORLD_SIZE", "MV2_COMM_WORLD_RANK", "MV2_COMM_WORLD_LOCAL_SIZE", "MV2_COMM_WORLD_LOCAL_RANK"},
-      // Under srun only a step that was started for MPI has the first two. The third one is a list, '4(x2),3', of which rank
-      // 0's host comes first.
-      {"SLURM_NTASKS", "PMIX_RANK", "SLURM_STEP_TASKS_PER_NODE", "SLURM_LOCALID"}};
-  for (const LauncherNames& names : kLaunchers) {
-    const char* ranks = std::getenv(names.ranks);
-    const char* rank = std::getenv(names.rank);
-    if (ranks == nullptr || rank == nullptr) continue;
-    const char* on_host = std::getenv(names.ranks_on_host);
-    const char* rank_on_host = std::getenv(names.rank_on_host);
-    return {std::atoi(ranks), std::atoi(rank), std::atoi(on_host != nullptr ? on_host : ranks),
-            std::atoi(rank_on_host != nullptr ? rank_on_host : rank)};
-  }
-  return {};
-}
 
 // 0 for another library.
 int open_mpi_major() { return std::atoi(open_mpi_version().c_str()); }
@@ -71,29 +35,6 @@ bool is_one_of_several_srun_tasks() {
 
 }  // namespace
 
-std::string open_mpi_version() {
-  std::array<char, MPI_MAX_LIBRARY_VERSION_STRING> text{};
-  int length = 0;
-  MPI_Get_library_version(text.data(), &length);  // allowed before MPI_Init
-  constexpr std::string_view kName = "Open MPI v";
-  const std::string whole = text.data();
-  return whole.starts_with(kName) ? whole.substr(kName.size(), whole.find(',') - kName.size()) : "";
-}
-
-double share_of_ranks_on_host() {
-  const LaunchedJob job = launched_job();
-  return job.ranks > 0 ? static_cast<double>(job.ranks_on_host) / job.ranks : 1.0;
-}
-
-int launched_ranks() { return launched_job().ranks; }
-int launched_rank() { return launched_job().rank; }
-int launched_rank_on_host() { return launched_job().rank_on_host; }
-
-int cores_of_job(int usable_cores) {
-  const LaunchedJob job = launched_job();
-  return job.ranks_on_host > 0 ? usable_cores * job.ranks / job.ranks_on_host : usable_cores;
-}
-
 void check_launched_ranks(CollectMode collect, int workers, int ranks) {
   const int launched = launched_ranks();
   if (collect != CollectMode::kMpi && launched > 1) {
@@ -107,15 +48,6 @@ void check_launched_ranks(CollectMode collect, int workers, int ranks) {
     throw UsageError(fmt::format("--workers {} but the launcher started {} ranks: {}start {}", workers, launched,
                                  fitting > 0 ? fmt::format("give --workers {} or ", fitting) : "", ranks));
   }
-}
-
-void check_joined_ranks(int joined) {
-  if (joined > 1 || launched_ranks() <= 1) return;
-  const std::string version = open_mpi_version();
-  throw std::runtime_error(fmt::format(
-      "the launcher started {} ranks, but each is alone in MPI: the launcher does not match prl's MPI library{}; put "
-      "that library's mpirun first on the PATH, or use srun --mpi=pmix",
-      launched_ranks(), version.empty() ? "" : ", Open MPI " + version));
 }
 
 void let_other_ranks_start() {

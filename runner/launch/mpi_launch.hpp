@@ -1,4 +1,4 @@
-// Whether this process runs under mpirun, and starting it there if it does not.
+// Starts this program under mpirun, or checks the launcher that has started it.
 #pragma once
 
 #include <filesystem>
@@ -6,30 +6,13 @@
 #include <vector>
 
 #include "runner/config/run_configuration.hpp"
+#include "runner/process/mpi_job.hpp"
 
 namespace prl {
-
-// Ranks of the job that a launcher (mpirun, mpiexec, srun) started this process in; 0 if none did. Read from the
-// environment, like this process's rank in it and on its host: all are known before MPI_Init.
-int launched_ranks();
-int launched_rank();
-int launched_rank_on_host();
-
-// Of that job's ranks; 1 if there is none.
-double share_of_ranks_on_host();
-
-// Of the library that is loaded, which in a wheel need not be the one it was built with; empty if that is not Open MPI.
-std::string open_mpi_version();
-
-// Cores of all hosts of that job together, where each has as many for a rank as this one, which has `usable_cores`.
-int cores_of_job(int usable_cores);
 
 // Throws UsageError where a launcher has started this process but the run has another number of `ranks`, or none of its
 // own. `workers` is what was given for that many ranks.
 void check_launched_ranks(CollectMode collect, int workers, int ranks);
-
-// Throws std::runtime_error where a launcher has started several ranks and MPI_Init has `joined` none to this one.
-void check_joined_ranks(int joined);
 
 // Runs `mpirun -n ranks <this program> arguments...` in this process's place, which ends with its exit status. Adds what
 // mpirun needs to run as root, to run more ranks than it counts cores, and not to bind all ranks to one core. If a rank is

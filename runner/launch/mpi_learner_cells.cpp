@@ -8,9 +8,9 @@
 #include "parallel/schedule/mpi/mpi_segment_desk.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/launch/starting_parameters.hpp"
 #include "runner/trainers/free_learner_plan.hpp"
 #include "runner/trainers/mpi_learner_rounds.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 namespace {

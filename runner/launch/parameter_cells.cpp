@@ -6,7 +6,7 @@
 #include "parallel/schedule/companions.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"
-#include "runner/launch/interrupt.hpp"
+#include "runner/process/interrupt.hpp"
 #include "runner/trainers/joined_rounds.hpp"
 #include "runner/trainers/parameter_rounds.hpp"
 

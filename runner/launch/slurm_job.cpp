@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "runner/launch/processor_level.hpp"
+#include "runner/process/processor_level.hpp"
 
 namespace prl {
 namespace {

@@ -19,10 +19,10 @@
 #include "parallel/transport/mpi/mpi_transport.hpp"
 #include "parallel/transport/process_group.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"
-#include "runner/launch/interrupt.hpp"
-#include "runner/launch/starting_parameters.hpp"
+#include "runner/process/interrupt.hpp"
 #include "runner/trainers/joined_rounds.hpp"
 #include "runner/trainers/split_rounds.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 namespace {

@@ -9,7 +9,7 @@
 #include "algorithms/tabular/cell_access.hpp"
 #include "envs/tabular/transition_table.hpp"
 #include "parallel/tabular/table_storage.hpp"
-#include "runner/io/curve_limit.hpp"
+#include "runner/loop/curve_limit.hpp"
 #include "runner/tabular/tabular_run.hpp"
 
 namespace prl {

@@ -13,8 +13,8 @@
 #include "parallel/tabular/free_team.hpp"
 #include "parallel/tabular/partitioned_sweeps.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
-#include "runner/launch/mpi_launch.hpp"
-#include "runner/launch/rank_errors.hpp"
+#include "runner/process/mpi_job.hpp"
+#include "runner/process/rank_errors.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
 #include "runner/tabular/tabular_free_ranks.hpp"
 #include "runner/tabular/tabular_pairs.hpp"
@@ -252,6 +252,11 @@ TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& s
 }
 
 }  // namespace
+
+void limit_curve(TabularResult& result, int limit) {
+  const long stride = stride_of(result.looks(), limit);
+  keep_last_of_strides(result.curve, &TabularPoint::look, stride, stride != stride_of(result.looks() - 1, limit));
+}
 
 std::optional<TabularResult> run_tabular(const TabularConfiguration& c, const std::atomic<bool>& stop,
                                          const LookListener& listener, const ResultListener& keep) {

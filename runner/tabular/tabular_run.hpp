@@ -63,6 +63,10 @@ struct TabularResult {
   double updates_per_second() const { return seconds > 0.0 ? static_cast<double>(updates) / seconds : 0.0; }
 };
 
+// Keeps the curve within `limit` points (loop/curve_limit.hpp). Errors cannot be summed, so evenly spaced points stay,
+// and the newest.
+void limit_curve(TabularResult& result, int limit);
+
 using LookListener = std::function<void(const TabularPoint& point)>;
 
 using ResultListener = std::function<void(const TabularResult& result)>;

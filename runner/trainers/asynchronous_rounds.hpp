@@ -11,8 +11,8 @@
 #include "core/numerics/aligned_buffer.hpp"
 #include "parallel/schedule/free_worker.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/loop/round_runner.hpp"
 #include "runner/trainers/round_clock.hpp"
-#include "runner/trainers/round_runner.hpp"
 #include "runner/trainers/segment_counts.hpp"
 
 namespace prl {

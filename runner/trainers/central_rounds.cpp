@@ -5,7 +5,7 @@
 
 #include "parallel/schedule/own_updates.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/launch/starting_parameters.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 namespace {

@@ -12,9 +12,9 @@
 #include "parallel/collect/collector.hpp"
 #include "parallel/schedule/delayed_parameters.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/loop/round_runner.hpp"
 #include "runner/trainers/round_boundary.hpp"
 #include "runner/trainers/round_clock.hpp"
-#include "runner/trainers/round_runner.hpp"
 
 namespace prl {
 

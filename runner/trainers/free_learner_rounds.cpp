@@ -8,8 +8,8 @@
 #include "parallel/schedule/pair_worker.hpp"
 #include "parallel/schedule/server_worker.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/launch/starting_parameters.hpp"
 #include "runner/trainers/free_learner_plan.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 namespace {

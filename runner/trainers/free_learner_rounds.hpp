@@ -14,7 +14,7 @@
 #include "parallel/agree/server/merging_server.hpp"
 #include "parallel/schedule/companions.hpp"
 #include "parallel/schedule/free_worker.hpp"
-#include "runner/launch/interrupt.hpp"
+#include "runner/process/interrupt.hpp"
 #include "runner/trainers/asynchronous_rounds.hpp"
 
 namespace prl {

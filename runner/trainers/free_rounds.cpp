@@ -6,8 +6,8 @@
 
 #include "parallel/schedule/delayed_parameters.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/launch/interrupt.hpp"
-#include "runner/launch/starting_parameters.hpp"
+#include "runner/process/interrupt.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 namespace {

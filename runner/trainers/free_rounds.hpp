@@ -14,8 +14,8 @@
 #include "parallel/agree/thread_update.hpp"
 #include "parallel/schedule/segment_source.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/loop/round_runner.hpp"
 #include "runner/trainers/round_clock.hpp"
-#include "runner/trainers/round_runner.hpp"
 
 namespace prl {
 

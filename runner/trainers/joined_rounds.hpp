@@ -9,7 +9,7 @@
 
 #include "core/rollouts/episode_returns.hpp"
 #include "runner/config/run_configuration.hpp"
-#include "runner/trainers/round_runner.hpp"
+#include "runner/loop/round_runner.hpp"
 
 namespace prl {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "device/rollouts/rollout_network.hpp"
-#include "runner/launch/starting_parameters.hpp"
 #include "runner/trainers/central_rounds.hpp"
 #include "runner/trainers/resident_rounds.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 

@@ -11,7 +11,7 @@
 
 #include "device/learning/ppo_training_run.hpp"
 #include "runner/config/run_configuration.hpp"
-#include "runner/trainers/round_runner.hpp"
+#include "runner/loop/round_runner.hpp"
 
 namespace prl {
 

@@ -10,9 +10,9 @@
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/schedule/own_updates.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/launch/parameter_agreement_of.hpp"
-#include "runner/launch/starting_parameters.hpp"
 #include "runner/trainers/joined_rounds.hpp"
+#include "runner/trainers/parameter_agreement_of.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 namespace {

@@ -22,9 +22,9 @@
 #include "parallel/agree/ordered_sum.hpp"
 #include "parallel/agree/parameter_agreement.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/loop/round_runner.hpp"
 #include "runner/trainers/gathered_state.hpp"
 #include "runner/trainers/round_boundary.hpp"
-#include "runner/trainers/round_runner.hpp"
 
 namespace prl {
 

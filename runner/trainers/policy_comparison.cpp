@@ -6,7 +6,7 @@
 
 #include "parallel/collect/collector.hpp"
 #include "parallel/collect/run_task.hpp"
-#include "runner/trainers/run_evaluation.hpp"
+#include "runner/loop/run_evaluation.hpp"
 
 namespace prl {
 

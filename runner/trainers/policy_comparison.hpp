@@ -7,7 +7,7 @@
 
 #include "envs/registry.hpp"
 #include "runner/io/policy_file.hpp"
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace prl {
 

@@ -1,8 +1,8 @@
 #include "runner/trainers/resident_rounds.hpp"
 
 #include "device/platform/cuda_device.hpp"
-#include "runner/launch/starting_parameters.hpp"
 #include "runner/trainers/central_rounds.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 

@@ -15,7 +15,7 @@
 #include "core/policies/network_layout.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
 #include "runner/config/run_configuration.hpp"
-#include "runner/trainers/round_runner.hpp"
+#include "runner/loop/round_runner.hpp"
 
 namespace prl {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "parallel/schedule/segment_tickets.hpp"
-#include "runner/trainers/round_runner.hpp"
+#include "runner/loop/round_runner.hpp"
 
 namespace prl {
 

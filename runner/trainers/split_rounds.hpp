@@ -11,9 +11,9 @@
 #include "parallel/agree/gradient_agreement.hpp"
 #include "parallel/collect/cut_rounds.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/loop/round_runner.hpp"
 #include "runner/trainers/gathered_state.hpp"
 #include "runner/trainers/round_boundary.hpp"
-#include "runner/trainers/round_runner.hpp"
 
 namespace prl {
 

@@ -10,9 +10,9 @@
 #include <iterator>
 #include <set>
 
-#include "runner/cli/spelling.hpp"
 #include "runner/cli/train_options.hpp"
 #include "runner/config/config_file.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/config/toml_file.hpp"
 
 namespace prl {

@@ -14,7 +14,7 @@
 #include "parallel/transport/core_share.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/option_spellings.hpp"
-#include "runner/launch/interrupt.hpp"
+#include "runner/process/interrupt.hpp"
 
 namespace prl {
 namespace {

@@ -26,7 +26,7 @@ class TrialThreads final : public TrialPlace {
   std::optional<int> free_worker() const override;
   void start(int worker, const TrialJob& job) override;
   std::vector<TrialEnd> await(double seconds) override;
-  // Trials look at the same flag as Ctrl-C sets (runner/launch/interrupt.hpp), and end after their round.
+  // Trials look at the same flag as Ctrl-C sets (runner/process/interrupt.hpp), and end after their round.
   void stop() override;
 
  private:

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <set>
 
-#include "runner/cli/spelling.hpp"
 #include "runner/cli/train_options.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/trainers/free_learner_plan.hpp"
 #include "runner/tune/successive_halving.hpp"
 

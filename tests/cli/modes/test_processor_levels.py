@@ -1,6 +1,6 @@
 """Kernels compiled for each level of x86-64 compute the same (core/numerics/lanes.hpp, core/numerics/half_lanes.hpp): with fused multiply-add
 the same bits whatever the registers' width, without it the same but for rounding. A portable build starts the program of the
-processor's level (runner/launch/processor_level.hpp)."""
+processor's level (runner/process/processor_level.hpp)."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 // Evaluations of a run's policy, along its learning curve and at its end.
 #pragma once
 
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-#include "runner/tabular/tabular_command.hpp"
+#include "runner/cli/tabular_command.hpp"
 
 #include <fmt/format.h>
 
@@ -7,11 +7,11 @@
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/memory_demand.hpp"
 #include "runner/cli/run_summary.hpp"
-#include "runner/config/memory_demand.hpp"
 #include "runner/io/atomic_file.hpp"
-#include "runner/launch/interrupt.hpp"
 #include "runner/launch/mpi_launch.hpp"
+#include "runner/process/interrupt.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
 #include "runner/tabular/tabular_record.hpp"
 

@@ -1,4 +1,4 @@
-#include "runner/launch/parameter_agreement_of.hpp"
+#include "runner/trainers/parameter_agreement_of.hpp"
 
 #include <stdexcept>
 

@@ -1,4 +1,4 @@
-#include "runner/launch/starting_parameters.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 #include <fmt/format.h>
 
@@ -8,7 +8,7 @@
 #include "core/simulator.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/io/policy_file.hpp"
-#include "runner/launch/interrupt.hpp"
+#include "runner/process/interrupt.hpp"
 
 namespace prl {
 namespace {

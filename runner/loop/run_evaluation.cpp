@@ -1,4 +1,4 @@
-#include "runner/trainers/run_evaluation.hpp"
+#include "runner/loop/run_evaluation.hpp"
 
 #include <algorithm>
 #include <cmath>

@@ -1,4 +1,4 @@
-#include "runner/tabular/tabular_options.hpp"
+#include "runner/cli/tabular_options.hpp"
 
 #include <fmt/format.h>
 

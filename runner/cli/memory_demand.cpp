@@ -1,4 +1,4 @@
-#include "runner/config/memory_demand.hpp"
+#include "runner/cli/memory_demand.hpp"
 
 #include <fmt/format.h>
 #include <sys/sysinfo.h>
@@ -12,7 +12,7 @@
 #include "core/tabular_transition.hpp"
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/io/run_record.hpp"
-#include "runner/launch/mpi_launch.hpp"
+#include "runner/process/mpi_job.hpp"
 
 namespace prl {
 namespace {

@@ -1,4 +1,4 @@
-#include "runner/cli/sb3_keywords.hpp"
+#include "runner/config/sb3_keywords.hpp"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "runner/launch/interrupt.hpp"
+#include "runner/process/interrupt.hpp"
 
 #include <signal.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "runner/cli/program.hpp"
+#include "runner/program.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -22,20 +22,20 @@
 #include "runner/cli/add_option.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/distinct_files.hpp"
+#include "runner/cli/environment_options.hpp"
 #include "runner/cli/help_format.hpp"
 #include "runner/cli/option_sources.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
 #include "runner/cli/python_commands.hpp"
-#include "runner/cli/spelling.hpp"
-#include "runner/config/environment_options.hpp"
+#include "runner/cli/tabular_command.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/io/machine.hpp"
 #include "runner/io/run_record.hpp"
-#include "runner/launch/interrupt.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/launch/slurm_job.hpp"
-#include "runner/tabular/tabular_command.hpp"
+#include "runner/process/interrupt.hpp"
 #include "runner/tune/tune_options.hpp"
 
 namespace prl {

@@ -11,8 +11,8 @@
 
 #include "envs/registry.hpp"
 #include "runner/config/run_configuration.hpp"
-#include "runner/io/diagnostics_log.hpp"
-#include "runner/trainers/round_runner.hpp"
+#include "runner/loop/diagnostics_log.hpp"
+#include "runner/loop/round_runner.hpp"
 
 namespace prl {
 
@@ -23,7 +23,7 @@ struct Evaluation {
   double standard_error() const;  // of the mean; 0 for fewer than two episodes
 };
 
-// One counted round on the learning curve, or several in a long run (io/curve_limit.hpp).
+// One counted round on the learning curve, or several in a long run (loop/curve_limit.hpp).
 struct CurvePoint {
   long steps = 0;        // environment steps so far, all environments together, warm-up included
   double seconds = 0.0;  // of counted rounds so far, evaluation excluded

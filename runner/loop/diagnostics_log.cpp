@@ -1,4 +1,4 @@
-#include "runner/io/diagnostics_log.hpp"
+#include "runner/loop/diagnostics_log.hpp"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "runner/launch/processor_level.hpp"
+#include "runner/process/processor_level.hpp"
 
 #include <unistd.h>
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "runner/tabular/tabular_options.hpp"
+#include "runner/cli/tabular_options.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-#include "runner/config/environment_options.hpp"
+#include "runner/cli/environment_options.hpp"
 
 #include "runner/cli/add_option.hpp"
 

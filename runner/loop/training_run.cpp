@@ -1,4 +1,4 @@
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 #include <fmt/format.h>
 
@@ -10,9 +10,9 @@
 #include "core/process/error_text.hpp"
 #include "envs/runtime/environment_warnings.hpp"
 #include "parallel/transport/worker_died.hpp"
-#include "runner/io/curve_limit.hpp"
-#include "runner/trainers/run_evaluation.hpp"
-#include "runner/trainers/run_statistics.hpp"
+#include "runner/loop/curve_limit.hpp"
+#include "runner/loop/run_evaluation.hpp"
+#include "runner/loop/run_statistics.hpp"
 
 namespace prl {
 namespace {

@@ -1,7 +1,7 @@
 // Adds the outcomes of a run's rounds to its result, which may hold what a checkpoint had counted.
 #pragma once
 
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace prl {
 

@@ -1,4 +1,4 @@
-#include "runner/trainers/run_statistics.hpp"
+#include "runner/loop/run_statistics.hpp"
 
 #include <algorithm>
 

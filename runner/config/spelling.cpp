@@ -1,4 +1,4 @@
-#include "runner/cli/spelling.hpp"
+#include "runner/config/spelling.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -10,7 +10,7 @@
 #include <regex>
 #include <utility>
 
-#include "runner/cli/sb3_keywords.hpp"
+#include "runner/config/sb3_keywords.hpp"
 
 namespace prl {
 namespace {

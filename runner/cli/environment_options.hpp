@@ -9,9 +9,6 @@ class App;
 
 namespace prl {
 
-// The one option that may be given several times.
-inline constexpr const char* kEnvironmentArgument = "--env-arg";
-
 // Values land in `options`, which must outlive `command`.
 void add_environment_options(CLI::App& command, EnvironmentOptions& options);
 

@@ -1,4 +1,4 @@
-#include "runner/config/trained_space.hpp"
+#include "runner/io/trained_space.hpp"
 
 #include <fmt/format.h>
 
