@@ -37,6 +37,8 @@ void fit_network(const RuleSetting& /*setting*/, NetworkSpec& network) {
                                 ": give its Box finite bounds with low < high");
   }
   network.squashed = true;
+  network.q_critics = 2;
+  network.temperature = true;
   network.shared_trunk = false;
 }
 

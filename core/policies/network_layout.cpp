@@ -123,7 +123,7 @@ std::vector<ImageShape> NetworkSpec::images() const {
 }
 
 NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
-  const bool branching = (spec.shared_trunk && !spec.squashed) || spec.recurrent;
+  const bool branching = (spec.shared_trunk && spec.has_value_network()) || spec.recurrent;
   if (spec.hidden.empty() && spec.recurrent) {
     throw std::invalid_argument(
         "--recurrent lstm is as wide as the last layer of --hidden, which has none: give one, like --hidden 64");
@@ -157,6 +157,11 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
     throw std::invalid_argument("an action mask needs the discrete actions of a single agent");
   }
   if (spec.image) check_images(spec);
+  if (spec.critic_count() < 0) throw std::invalid_argument("the number of critics cannot be negative");
+  if (spec.critic_count() > 0 &&
+      (spec.action_kind != ActionKind::kContinuous || spec.agents > 0 || spec.recurrent || spec.image)) {
+    throw std::invalid_argument("critics Q(s, a) need a single agent's continuous actions, and no images or LSTM");
+  }
   fields = fields_of_observation(spec);
   int inputs = spec.vector_size();
   for (const ImageShape& image : spec.images()) {
@@ -172,12 +177,14 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
   };
   place_trunk(inputs, spec.policy_hidden);
   if (branching) branches[0] = place_stack(spec.hidden.back(), spec.policy_hidden, next);
-  if (!spec.shared_trunk && !spec.squashed) place_trunk(spec.image ? inputs : spec.value_inputs(), spec.value_hidden);
+  if (!spec.shared_trunk && spec.has_value_network()) {
+    place_trunk(spec.image ? inputs : spec.value_inputs(), spec.value_hidden);
+  }
   if (branching) branches[1] = place_stack(spec.hidden.back(), spec.value_hidden, next);
   // Without gSDE, a squashed policy's head has the means and then the log standard deviations.
   const bool head_has_log_std = spec.squashed && !spec.sde;
   policy_head = place_layer(features, (head_has_log_std ? 2 : 1) * spec.head_size, next);
-  if (!spec.squashed) value_head = place_layer(value_features, 1, next);
+  if (spec.has_value_network()) value_head = place_layer(value_features, 1, next);
   log_std_offset = next;
   if (spec.action_kind == ActionKind::kContinuous && !head_has_log_std)
     log_std_count = area(spec.sde ? features : 1, spec.head_size);
@@ -187,9 +194,8 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
   // Parameters that are shared without locks are written in pairs (core/numerics/relaxed_floats.hpp).
   buffers.offset = buffers.features > 0 ? next + next % 2 : next;
   parameter_count = acting_count = next = buffers.offset + buffers.size();
-  if (!spec.squashed) return;
-  log_temperature_offset = next++;
-  for (int critic = 0; critic < 2; ++critic) {
+  if (spec.has_temperature()) log_temperature_offset = next++;
+  for (int critic = 0; critic < spec.critic_count(); ++critic) {
     next = round_up_to_cache_line(next * sizeof(float)) / sizeof(float);
     std::vector<DenseLayer> hidden =
         place_stack(spec.observation_size + spec.head_size, joined(spec.hidden, spec.value_hidden), next);
@@ -199,7 +205,8 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
 }
 
 int NetworkLayout::network_of(std::size_t parameter) const {
-  if (spec.squashed) return parameter > log_temperature_offset ? 1 : 0;
+  const std::size_t end_of_policy = spec.has_temperature() ? log_temperature_offset + 1 : acting_count;
+  if (!critics.empty()) return parameter < end_of_policy ? 0 : 1;
   if (spec.shared_trunk) return 0;
   const bool in_stack =
       parameter >= stacks[value_stack()].front().weight_offset && parameter < policy_head.weight_offset;

@@ -10,8 +10,8 @@
 // Hidden layers come first: with widths that are multiples of 16 every one of their rows starts on a cache line. There
 // is no padding: a weight broadcast, an all-reduce and a checkpoint are 4 * parameter_count bytes.
 //
-// A squashed policy has no value network. Its temperature and its two critics, each on a cache line, come last, so that
-// actors get the first acting_count parameters alone.
+// A network with critics Q(s, a) has no value network. An entropy temperature and the critics, each on a cache line,
+// come last, so that actors get the first acting_count parameters alone.
 //
 // In full, a network is encoders, an optional recurrent core, and heads. Each image passes through convolutions of its
 // own, which policy and value share and whose parameters come first. Their outputs and the observation's vector are the
@@ -20,6 +20,7 @@
 
 #include <array>
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "core/rollouts/image_shape.hpp"
@@ -50,7 +51,7 @@ struct NetworkSpec {
   bool uniform_initialisation = false;  // PyTorch's default, in place of orthogonal weights
   bool sde = false;                     // state-dependent exploration (core/policies/state_dependent_noise.hpp)
   int sde_interval = 0;                 // steps between draws of its noise; 0: once a round
-  bool squashed = false;                // SAC's policy and critics (core/policies/squashed_policy.hpp)
+  bool squashed = false;                // the policy is a tanh Gaussian (core/policies/squashed_policy.hpp)
   std::vector<float> action_low = {};   // of continuous actions; empty if not known
   std::vector<float> action_high = {};
   int agents = 0;  // of a multi-agent world (core/rollouts/observation_fields.hpp); sizes above are of one agent
@@ -62,9 +63,15 @@ struct NetworkSpec {
   bool masked = false;                          // a single agent's observations end with an action mask
   bool recurrent = false;
   bool reset_steps = false;  // the environment spends a step on each reset (kResetStep)
-  std::vector<int> policy_hidden = {};  // behind `hidden` and any LSTM
-  std::vector<int> value_hidden = {};   // the same for the value, or for SAC's critics
+  std::vector<int> policy_hidden = {};   // behind `hidden` and any LSTM
+  std::vector<int> value_hidden = {};    // the same for the value, or for SAC's critics
+  std::optional<int> q_critics = {};     // the number of critics Q(s, a); read it through critic_count()
+  std::optional<bool> temperature = {};  // the entropy's weight is a parameter; read it through has_temperature()
 
+  // Where those two are unset, a squashed policy gets SAC's two critics and temperature, as released programs expect.
+  int critic_count() const { return q_critics.value_or(squashed ? 2 : 0); }
+  bool has_temperature() const { return temperature.value_or(squashed); }
+  bool has_value_network() const { return critic_count() == 0; }
   // Inputs of the policy head.
   int policy_features() const { return (policy_hidden.empty() ? hidden : policy_hidden).back(); }
   std::vector<ImageShape> images() const;
@@ -151,7 +158,7 @@ struct NetworkLayout {
   std::size_t parameter_count = 0;  // buffers included
   BufferLayout buffers;
   std::size_t acting_count = 0;    // the parameters that actors need, from the first on
-  std::vector<MlpLayout> critics;  // Q(observation, action) of a squashed policy
+  std::vector<MlpLayout> critics;  // Q(observation, action); spec.critic_count() of them
   std::size_t log_temperature_offset = 0;
   std::vector<int> convolutions_of_image;  // how many of `convolutions` each image has
   std::vector<LstmLayer> cores;            // one a stack, or none

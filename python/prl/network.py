@@ -11,7 +11,7 @@ from numpy.lib.stride_tricks import sliding_window_view
 from prl.action_space import ActionSpace
 from prl.errors import Error
 from prl.observation_parts import is_in_parts, split
-from prl.policy_file import Floats, encoders_of, planes_of, vector_size
+from prl.policy_file import Floats, encoders_of, is_squashed, planes_of, vector_size
 
 OBSERVATION_BOUND = 10.0
 SDE_MEAN_BOUND = 2.0
@@ -29,7 +29,7 @@ class Network:
 
     def __init__(self, header: dict[str, Any], tensors: dict[str, Floats]) -> None:
         self.header, self.tensors = header, tensors
-        self.squashed = "action_low" in header
+        self.squashed = is_squashed(header)
         self.action_counts: list[int] = header.get("action_counts", [])
         low, high = np.array(header.get("action_bounds", [[None] * header["head_size"]] * 2), np.float32)
         self.low: Floats = np.where(np.isnan(low), np.float32(-np.inf), low)

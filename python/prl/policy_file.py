@@ -47,6 +47,16 @@ def vector_size(header: dict[str, Any]) -> int:
     return int(header["observation_size"] - words)
 
 
+def is_squashed(header: dict[str, Any]) -> bool:
+    """Whether the policy is a tanh Gaussian. Only such a policy's file has the key `action_low`."""
+    return "action_low" in header
+
+
+def _has_value_network(header: dict[str, Any]) -> bool:
+    """Whether the file holds V(s). The formats store a squashed policy only if critics Q(s, a) took its place."""
+    return not is_squashed(header)
+
+
 def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
     """Weights are [outputs][inputs], as PyTorch has them."""
     tensors: dict[str, Floats] = {}
@@ -73,7 +83,9 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
         return width
 
     size, actions = vector_size(header), header["head_size"]
-    squashed, sde = "action_low" in header, header.get("sde", False)
+    sde = header.get("sde", False)
+    has_value_network = _has_value_network(header)
+    head_has_log_std = is_squashed(header) and not sde
     inputs = size
     for image, convolutions in encoders_of(header):
         channels, height, width = planes_of(image)
@@ -85,13 +97,13 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
         inputs += channels * height * width
     trunk = stack("", inputs)
     features = layers("head_hidden", trunk, header.get("policy_hidden", []))
-    if header["trunk"] == "separate" and not squashed:
+    if header["trunk"] == "separate" and has_value_network:
         trunk = stack("value_", inputs * (header["agents"] if header.get("central_critic") else 1))
-    value_features = layers("value_head_hidden", trunk, [] if squashed else header.get("value_hidden", []))
-    layer("head", features, actions * (2 if squashed and not sde else 1))
-    if not squashed:
+    value_features = layers("value_head_hidden", trunk, header.get("value_hidden", []) if has_value_network else [])
+    layer("head", features, actions * (2 if head_has_log_std else 1))
+    if has_value_network:
         layer("value_head", value_features, 1)
-    if not header["discrete"] and (sde or not squashed):
+    if not header["discrete"] and not head_has_log_std:
         tensors["log_std"] = take(features, actions) if sde else take(actions)
     normalised = size * header.get("normalise_observations", False)
     if statistics := normalised + header.get("normalise_rewards", False):

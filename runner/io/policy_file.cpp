@@ -51,7 +51,7 @@ NetworkSpec network_from(const nlohmann::json& json) {
   network.action_counts = json.value("action_counts", std::vector<int>());
   if (!network.action_counts.empty()) network.action_kind = ActionKind::kMultiDiscrete;
   network.sde = json.value("sde", false);
-  network.squashed = json.contains("action_low");
+  network.squashed = json.contains("action_low");  // which implies critics in place of a value network
   network.action_low = json.value("action_low", std::vector<float>());
   network.action_high = json.value("action_high", std::vector<float>());
   network.agents = json.value("agents", 0);
@@ -81,6 +81,9 @@ bool needs_third_format(const Policy& policy) {
 
 void save_policy(const std::filesystem::path& path, const Policy& policy) {
   const NetworkSpec& network = policy.network;
+  if (network.squashed == network.has_value_network()) {
+    throw std::runtime_error("no policy format stores a squashed policy without critics, or critics without one");
+  }
   nlohmann::ordered_json header = {{"format", kPolicyFormat},
                                    {"environment", policy.environment},
                                    {"observation_size", network.observation_size},

@@ -17,10 +17,10 @@ bool same_network(const NetworkSpec& a, const NetworkSpec& b) {
   return a.observation_size == b.observation_size && a.head_size == b.head_size && a.action_kind == b.action_kind &&
          a.hidden == b.hidden && a.policy_hidden == b.policy_hidden && a.value_hidden == b.value_hidden &&
          a.shared_trunk == b.shared_trunk && a.activation == b.activation &&
-         a.action_counts == b.action_counts && a.normalise_observations == b.normalise_observations &&
-         a.normalise_rewards == b.normalise_rewards && a.sde == b.sde && a.squashed == b.squashed &&
-         a.agents == b.agents && a.central_critic == b.central_critic && a.recurrent == b.recurrent &&
-         std::ranges::equal(a.images(), b.images(), &ImageShape::same_pixels);
+         a.has_value_network() == b.has_value_network() && a.action_counts == b.action_counts &&
+         a.normalise_observations == b.normalise_observations && a.normalise_rewards == b.normalise_rewards &&
+         a.sde == b.sde && a.squashed == b.squashed && a.agents == b.agents && a.central_critic == b.central_critic &&
+         a.recurrent == b.recurrent && std::ranges::equal(a.images(), b.images(), &ImageShape::same_pixels);
 }
 
 Policy initial_policy(const RunConfiguration& c) {

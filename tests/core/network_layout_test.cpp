@@ -105,3 +105,46 @@ TEST_CASE("Networks without layers or with empty ones are refused") {
   CHECK_THROWS_AS(layout(3, 1, {8, 0}), std::invalid_argument);
   CHECK_THROWS_AS(layout(3, 1, {-8}), std::invalid_argument);
 }
+
+TEST_CASE("A tanh Gaussian, critics and a temperature are separate choices") {
+  NetworkSpec spec = prl::test::network_spec(3, 2, ActionKind::kContinuous, {8}, false, Activation::kRelu);
+  spec.action_low = {-1, -1};
+  spec.action_high = {1, 1};
+  for (const bool squashed : {false, true}) {
+    for (const int critics : {0, 1, 2, 3}) {
+      for (const bool temperature : {false, true}) {
+        CAPTURE(squashed, critics, temperature);
+        spec.squashed = squashed;
+        spec.q_critics = critics;
+        spec.temperature = temperature;
+        const NetworkLayout layout(spec);
+        CHECK(layout.policy_head.outputs == (squashed ? 4 : 2));
+        CHECK(layout.value_head.outputs == (critics == 0 ? 1 : 0));
+        CHECK(layout.stacks.size() == (critics == 0 ? 2 : 1));
+        REQUIRE(std::ssize(layout.critics) == critics);
+        CHECK(layout.log_temperature_offset == (temperature ? layout.acting_count : 0));
+        CHECK(layout.network_of(layout.log_temperature_offset) == 0);
+        if (critics == 0) CHECK(layout.parameter_count == layout.acting_count + (temperature ? 1 : 0));
+        for (const prl::MlpLayout& critic : layout.critics) {
+          CHECK(layout.network_of(critic.hidden.front().weight_offset) == 1);
+        }
+      }
+    }
+  }
+}
+
+TEST_CASE("A spec that only says squashed, as in released programs, has SAC's critics and temperature") {
+  NetworkSpec spec = prl::test::network_spec(3, 1, ActionKind::kContinuous, {8}, false, Activation::kRelu);
+  spec.action_low = {-1};
+  spec.action_high = {1};
+  spec.squashed = true;
+  const NetworkLayout layout(spec);
+  CHECK(layout.critics.size() == 2);
+  CHECK(layout.log_temperature_offset == layout.acting_count);
+}
+
+TEST_CASE("Critics of discrete actions, and fewer than none, are refused") {
+  NetworkSpec spec = prl::test::network_spec(3, 2, ActionKind::kDiscrete, {8}, false, Activation::kRelu);
+  spec.q_critics = GENERATE(-1, 2);
+  CHECK_THROWS_AS(NetworkLayout(spec), std::invalid_argument);
+}
