@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstring>
 #include <stdexcept>
 
 #include "core/process/error_text.hpp"
@@ -145,19 +144,6 @@ TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layo
   if (result.failure) std::rethrow_exception(result.failure);
   if (result.diverged_round > 0) throw std::runtime_error(why_failed(c, environment, result));
   return result;
-}
-
-std::string digest_of(std::span<const float> parameters) {
-  std::uint64_t hash = 0xcbf29ce484222325ULL;
-  for (const float parameter : parameters) {
-    std::uint32_t bits = 0;
-    std::memcpy(&bits, &parameter, sizeof bits);
-    for (int byte = 0; byte < 4; ++byte) {
-      hash ^= (bits >> (8 * byte)) & 0xffU;
-      hash *= 0x100000001b3ULL;
-    }
-  }
-  return fmt::format("{:016x}", hash);
 }
 
 }  // namespace prl

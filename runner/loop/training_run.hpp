@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/numerics/digest.hpp"
 #include "envs/registry.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/loop/diagnostics_log.hpp"
@@ -111,8 +112,5 @@ TrainingResult run_training(const RunConfiguration& configuration, const Network
                             const RoundListener& listener, RunStart start = {});
 
 bool all_finite(std::span<const float> parameters);
-
-// Hexadecimal digest (64 bits, FNV-1a) of the parameters' bytes: equal digests, equal bits.
-std::string digest_of(std::span<const float> parameters);
 
 }  // namespace prl
