@@ -1,14 +1,5 @@
 #include "runner/trainers/free_learner_rounds.hpp"
 
-#include <algorithm>
-#include <utility>
-
-#include "parallel/agree/gossip/member_average.hpp"
-#include "parallel/schedule/hogwild_worker.hpp"
-#include "parallel/schedule/pair_worker.hpp"
-#include "parallel/schedule/server_worker.hpp"
-#include "runner/io/checkpoint.hpp"
-#include "runner/trainers/free_learner_plan.hpp"
 #include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
@@ -31,109 +22,53 @@ std::size_t bytes_of_own(const RunConfiguration& c, std::size_t parameter_count)
   return c.gossips() ? GossipBoard<float>::bytes(c.workers, parameter_count, pieces) : 0;
 }
 
+std::unique_ptr<SharedModel> make_model(const RunConfiguration& c, std::size_t count, SharedRegion& region) {
+  if (merges_parameters(c)) return std::make_unique<MergingServerModel>(c, count, pieces_of(count), region);
+  if (c.gossips()) return std::make_unique<GossipModel>(c, count, pieces_of(count), region);
+  if (c.agreement == Agreement::kServer) return std::make_unique<GradientServerModel>(c, count);
+  return std::make_unique<HogwildModel>(c, count);
+}
+
 }  // namespace
 
 FreeLearnerBoard::FreeLearnerBoard(const RunConfiguration& c, std::size_t parameter_count)
     : parameter_count_(parameter_count),
-      locked_(c.agreement == Agreement::kServer),
       region_("the workers' reports", SegmentTickets::bytes_for(c.workers, most_open(c)) +
-                                          SharedRegion::bytes_for<Words>(1) + bytes_of_own(c, parameter_count)),
-      words_(region_.make<Words>()),
-      tickets_(region_, c.workers, most_open(c)) {
-  if (merges_parameters(c)) {
-    merged_.emplace(region_, parameter_count, pieces_of(parameter_count), c.workers);
-  } else if (c.gossips()) {
-    copies_.emplace(region_, c.workers, parameter_count, pieces_of(parameter_count));
-  } else {
-    stepped_.emplace(c.workers, parameter_count, c.averages);
-    HogwildState before = stepped_->snapshot();
-    RunState state;
-    before.add_state(state);
-    restore_state(c, state);
-    stepped_->restore(before);
-  }
-}
-
-void FreeLearnerBoard::load(std::span<float> to, const Waiter& waiter) {
-  if (merged_) {
-    merged_->load(to, waiter);
-  } else {
-    std::optional<SharedLockHold> held;
-    if (locked_) held.emplace(stepped_->lock(), waiter);
-    stepped_->load(to);
-  }
-}
+                                          SharedRegion::bytes_for<std::atomic<bool>>(1) +
+                                          bytes_of_own(c, parameter_count)),
+      stored_(region_.make<std::atomic<bool>>(false)),
+      tickets_(region_, c.workers, most_open(c)),
+      model_(make_model(c, parameter_count, region_)) {}
 
 void FreeLearnerBoard::store(std::span<const float> from) {
-  if (merged_) {
-    merged_->store(from, waiter_for(1));
-  } else if (copies_) {
-    copies_->store(from);
-  } else {
-    stepped_->store(from);
-  }
-  words_.stored.store(true);
+  model_->store(from);
+  stored_.store(true);
 }
 
-// A merge is finished by the next process of the worker: here it would have to wait for others.
 bool FreeLearnerBoard::recover(int worker) {
-  if (stepped_) stepped_->recover(worker);
-  if (copies_) copies_->recover(worker);
+  model_->recover(worker);
   return tickets_.recover(worker);
 }
 
 FaultCounts FreeLearnerBoard::counts() const {
   FaultCounts counts = tickets_.counts();
-  if (stepped_) counts.merges_lost = static_cast<long>(stepped_->pushes_lost());
+  counts.merges_lost = model_->updates_lost();
   return counts;
-}
-
-double FreeLearnerBoard::average_copies(std::span<float> to, UnmeasuredRange unmeasured) {
-  std::vector<const float*> copies;
-  for (int member = 0; member < copies_->members(); ++member) copies.push_back(copies_->copy(member).data());
-  return prl::average_copies<float>(copies, to, unmeasured);
 }
 
 FreeLearnerMember::FreeLearnerMember(const RunConfiguration& c, const NetworkLayout& layout, FreeLearnerBoard& board,
                                      int worker, std::unique_ptr<Actor> actor, Waiter waiter)
-    : actor_(std::move(actor)),
-      blocks_(segment_of(c, worker, nullptr).size_bytes()),
-      storage_(board.merged() != nullptr ? 0 : layout.parameter_count),
-      own_(board.merged() != nullptr ? board.merged()->own(worker) : storage_.span()),
-      gradient_(layout.parameter_count) {
+    : LocalLearner(c, layout, worker, std::move(actor), board.model().storage_of(worker)) {
+  SharedModel& model = board.model();
   const std::uint32_t start = board.tickets().starts(worker);
-  const MergeSetting merging{c.merge_rate_or_mean(), c.refresh_after_merge};
-  if (start > 0 && board.merged() != nullptr) board.merged()->recover(worker, merging.rate, waiter);
-  start_parameters(c, layout, own_);
+  if (start > 0) model.finish_recovery(worker, waiter);
+  start_parameters(c, layout, parameters());
   const bool stands_in = start > 0 && board.has_parameters();
-  if (stands_in && board.copies() == nullptr) board.load(own_, waiter);
-  HogwildParameters* const stepped = board.stepped();
-  learner_ = make_learner(rule_of_part(c.rule, c.workers), layout, plan_of_segments(c, worker, start),
-                          {own_, {gradient_.span()}, stepped != nullptr ? &stepped->shared(worker) : nullptr});
-  if (stepped != nullptr) {
-    RunState state;
-    learner_->add_state(state);
-    restore_state(c, state);
-    learner_->lose_steps(0, c.environments / c.workers);
-  }
-  const SegmentView segment = segment_of(c, worker, blocks_.data());
-  if (stepped != nullptr) {
-    worker_ = std::make_unique<HogwildWorker>(*stepped, worker, *actor_, *learner_, segment, c.solved_return,
-                                              board.locked() ? std::optional(std::move(waiter)) : std::nullopt);
-  } else if (board.copies() != nullptr) {
-    pairs_ = std::make_unique<PairAveraging<float>>(*board.copies(), c.graph, worker, own_, c.seed, std::move(waiter));
-    if (stands_in) pairs_->publish(own_);  // nothing was learned yet: it takes its copy as others have left it
-    worker_ =
-        std::make_unique<PairWorker>(*pairs_, worker, *actor_, *learner_, segment, c.agree_every, c.solved_return);
-  } else {
-    server_ = std::make_unique<MergingMember<float>>(*board.merged(), merging, std::move(waiter), worker);
-    worker_ =
-        std::make_unique<ServerWorker>(*server_, worker, *actor_, *learner_, segment, c.agree_every, c.solved_return);
-  }
-  if (c.stagger_resets) worker_->leave_out_first_episodes();
-  worker_->start_after(rounds_done_before(c) * c.workers);
+  if (stands_in) model.load(parameters(), waiter);
+  start_learner(c, layout, start, model.shared_by(worker));
+  link_ = model.join(c, *this, stands_in, std::move(waiter));
   // In the place of one that died: with new episodes and random numbers, and averages of its own optimiser from 0.
-  if (start > 0) actor_->start_anew(first_step_of_start(start));
+  if (start > 0) this->actor().start_anew(first_step_of_start(start));
 }
 
 FreeLearnerRounds::FreeLearnerRounds(const RunConfiguration& c, const NetworkLayout& layout, FreeLearnerBoard& board,
@@ -147,7 +82,7 @@ FreeLearnerRounds::FreeLearnerRounds(const RunConfiguration& c, const NetworkLay
 }
 
 std::span<float> FreeLearnerRounds::parameters() {
-  if (board_.copies() == nullptr) board_.load(seen(), waiter_for(configuration().workers, [this] { others_.check(); }));
+  board_.model().load(seen(), waiter_for(configuration().workers, [this] { others_.check(); }));
   return seen();
 }
 
@@ -188,10 +123,7 @@ std::optional<FaultCounts> FreeLearnerRounds::faults() const {
 
 void FreeLearnerRounds::add_state(RunState& state) {
   AsynchronousRounds::add_state(state);
-  if (board_.stepped() == nullptr) return;
-  kept_ = board_.stepped()->snapshot();
-  kept_.add_state(state);
-  member_.learner().add_state(state);
+  board_.model().add_state(state, member_.learner());
 }
 
 void FreeLearnerRounds::charge_step_cost(bool charge) {

@@ -3,92 +3,59 @@
 // their own and merge them with a server's or average them in pairs (AD-PSGD).
 #pragma once
 
-#include <memory>
-#include <optional>
-
-#include "core/actor.hpp"
-#include "core/numerics/aligned_buffer.hpp"
-#include "parallel/agree/gossip/pair_averaging.hpp"
-#include "parallel/agree/hogwild_parameters.hpp"
-#include "parallel/agree/parameter_agreement.hpp"
-#include "parallel/agree/server/merging_server.hpp"
 #include "parallel/schedule/companions.hpp"
-#include "parallel/schedule/free_worker.hpp"
 #include "runner/process/interrupt.hpp"
 #include "runner/trainers/asynchronous_rounds.hpp"
+#include "runner/trainers/shared_models.hpp"
 
 namespace prl {
 
-// What the workers of a run share: the parameters, in the form that the agreement wants, and the tickets.
+// What the workers of a run share: the model, in the form that the agreement wants, and the tickets.
 class FreeLearnerBoard {
  public:
   explicit FreeLearnerBoard(const RunConfiguration& configuration, std::size_t parameter_count);
 
-  std::size_t size_bytes() const { return parameter_count_ * sizeof(float); }
-  // As they are now, of workers that have none in common not to be asked for; before anybody works.
-  void load(std::span<float> to, const Waiter& waiter);
-  void store(std::span<const float> from);
-  // Of workers that average in pairs, while none of them works: writes the average of their copies, returns how far
-  // these are apart.
-  double average_copies(std::span<float> to, UnmeasuredRange unmeasured = {});
-
-  // What workers step by their gradients; null where they merge parameters of their own.
-  HogwildParameters* stepped() { return stepped_ ? &*stepped_ : nullptr; }
-  // Whether copies and steps of these take turns.
-  bool locked() const { return locked_; }
-  // What they merge them with; else null.
-  ServedParameters<float>* merged() { return merged_ ? &*merged_ : nullptr; }
-  // Their copies, where they average in pairs; else null.
-  GossipBoard<float>* copies() { return copies_ ? &*copies_ : nullptr; }
+  SharedModel& model() { return *model_; }
   SegmentTickets& tickets() { return tickets_; }
-
+  // Stores the run's initial parameters, before anybody works.
+  void store(std::span<const float> from);
+  bool has_parameters() const { return stored_.load(); }
   // Puts right what a worker that has died held, as far as nobody has to be waited for. Returns whether it had finished a
   // segment since it was started.
   bool recover(int worker);
   // Segments and merges of FaultCounts.
   FaultCounts counts() const;
-  // Whether the run's initial parameters were stored.
-  bool has_parameters() const { return words_.stored.load(); }
+
+  // Programs of earlier releases call the following. A pointer is null if the model is of another type.
+  std::size_t size_bytes() const { return parameter_count_ * sizeof(float); }
+  void load(std::span<float> to, const Waiter& waiter) { model_->load(to, waiter); }
+  double average_copies(std::span<float> to, UnmeasuredRange skipped = {}) { return model_->average(to, skipped); }
+  bool locked() const { return as<GradientServerModel>() || as<MergingServerModel>(); }
+  HogwildParameters* stepped() { return as<HogwildModel>() ? &as<HogwildModel>()->parameters : nullptr; }
+  ServedParameters<float>* merged() { return as<MergingServerModel>() ? &as<MergingServerModel>()->server : nullptr; }
+  GossipBoard<float>* copies() { return as<GossipModel>() ? &as<GossipModel>()->copies : nullptr; }
 
  private:
-  struct Words {
-    std::atomic<bool> stored{false};
-  };
+  template <typename Model>
+  Model* as() const {
+    return dynamic_cast<Model*>(model_.get());
+  }
 
   std::size_t parameter_count_;
-  bool locked_;
-  std::optional<HogwildParameters> stepped_;
   SharedRegion region_;
-  Words& words_;
-  std::optional<ServedParameters<float>> merged_;
-  std::optional<GossipBoard<float>> copies_;
+  std::atomic<bool>& stored_;
   SegmentTickets tickets_;
+  std::unique_ptr<SharedModel> model_;
 };
 
-// A worker's environments, parameters of its own or a copy, gradient and learner.
-class FreeLearnerMember {
+class FreeLearnerMember : public LocalLearner {
  public:
   // `waiter` is how it waits for its turn at the server or at a copy.
   FreeLearnerMember(const RunConfiguration& configuration, const NetworkLayout& layout, FreeLearnerBoard& board,
                     int worker, std::unique_ptr<Actor> actor, Waiter waiter);
 
-  FreeWorker& worker() { return *worker_; }
-  Actor& actor() { return *actor_; }
-  Learner& learner() { return *learner_; }
-  const Learner& learner() const { return *learner_; }
-  // The run's initial ones until it works; of a worker in the place of one that died, those that all share.
-  std::span<const float> own() const { return own_; }
-
  private:
-  std::unique_ptr<Actor> actor_;
-  AlignedBuffer<std::byte> blocks_;
-  AlignedBuffer<float> storage_;  // of own_, where the board has none
-  std::span<float> own_;
-  AlignedBuffer<float> gradient_;
-  std::unique_ptr<Learner> learner_;
-  std::unique_ptr<ParameterAgreement<float>> server_;  // null where it meets none
-  std::unique_ptr<PairAveraging<float>> pairs_;        // null where it has no neighbours
-  std::unique_ptr<FreeWorker> worker_;
+  ModelLink link_;
 };
 
 class FreeLearnerRounds final : public AsynchronousRounds {
@@ -112,13 +79,12 @@ class FreeLearnerRounds final : public AsynchronousRounds {
   double work(const std::atomic<bool>& stop) override;
   void await_rest() override { board_.tickets().pause(waiter_until(stop_requested())); }
   void end() override { board_.tickets().end(); }
-  double average_copies() override { return board_.average_copies(seen(), statistics()); }
+  double average_copies() override { return board_.model().average(seen(), statistics()); }
   Waiter waiter_until(const std::atomic<bool>& stop);
 
   FreeLearnerBoard& board_;
   Companions& others_;
   FreeLearnerMember member_;
-  HogwildState kept_;  // as of the last checkpoint
 };
 
 }  // namespace prl

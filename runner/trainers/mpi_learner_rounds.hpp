@@ -2,50 +2,31 @@
 // parameters or by averaging in pairs.
 #pragma once
 
-#include <memory>
-#include <optional>
-
-#include "core/actor.hpp"
-#include "core/numerics/aligned_buffer.hpp"
-#include "parallel/agree/gossip/mpi_pair_averaging.hpp"
-#include "parallel/agree/server/mpi_gradient_server.hpp"
-#include "parallel/schedule/free_worker.hpp"
-#include "parallel/schedule/mpi/mpi_segment_desk.hpp"
 #include "parallel/schedule/mpi/mpi_segments.hpp"
 #include "runner/trainers/asynchronous_rounds.hpp"
+#include "runner/trainers/mpi_peers.hpp"
 
 namespace prl {
 
-// A rank that works: its environments, parameters, gradient and learner, and the segments and whom it agrees with as it
-// sees them.
-class MpiLearnerMember {
+// A rank that works, with the segments and whom it agrees with as it sees them.
+class MpiLearnerMember : public LocalLearner {
  public:
   // `start`: the parameters that all ranks start from.
   MpiLearnerMember(const RunConfiguration& configuration, const NetworkLayout& layout, const MpiSession& session,
                    const MpiServerRanks& ranks, std::unique_ptr<Actor> actor, std::span<const float> start);
 
-  FreeWorker& worker() { return *worker_; }
-  Actor& actor() { return *actor_; }
-  const Learner& learner() const { return *learner_; }
   MpiSegments& segments() { return segments_; }
-  // Null where workers average in pairs.
-  MpiGradientMember* servers() { return servers_.get(); }
-  // Null where there are servers.
-  MpiPairAveraging<float>* pairs() { return pairs_.get(); }
+  MpiPeers& peers() { return *peers_; }
   // Once segments have ended.
-  void leave();
+  void leave() { peers_->leave(); }
+
+  // Programs of earlier releases call these two. A pointer is null if the peers are of another type.
+  MpiGradientMember* servers() { return dynamic_cast<MpiGradientMember*>(&peers_->link()); }
+  MpiPairAveraging<float>* pairs() { return dynamic_cast<MpiPairAveraging<float>*>(&peers_->link()); }
 
  private:
-  std::unique_ptr<Actor> actor_;
-  AlignedBuffer<std::byte> blocks_;
-  AlignedBuffer<float> own_;
-  AlignedBuffer<float> gradient_;
-  std::unique_ptr<Learner> learner_;
   MpiSegments segments_;
-  std::optional<MpiSegmentDesk> desk_;  // where the thread beside this worker keeps it
-  std::unique_ptr<MpiGradientMember> servers_;
-  std::unique_ptr<MpiPairAveraging<float>> pairs_;
-  std::unique_ptr<FreeWorker> worker_;
+  std::unique_ptr<MpiPeers> peers_;
 };
 
 class MpiLearnerRounds final : public AsynchronousRounds {
@@ -68,7 +49,7 @@ class MpiLearnerRounds final : public AsynchronousRounds {
   double work(const std::atomic<bool>& stop) override;
   void await_rest() override { member_.segments().pause(); }
   void end() override;
-  double average_copies() override { return member_.pairs()->average_copies(seen(), statistics()).disagreement; }
+  double average_copies() override { return member_.peers().average(seen(), statistics()); }
 
   MpiSession& session_;
   MpiLearnerMember member_;

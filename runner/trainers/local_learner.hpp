@@ -1,0 +1,58 @@
+// One asynchronous learner, in shared memory or as an MPI rank: its environments, parameters, gradient and loop.
+#pragma once
+
+#include "parallel/schedule/free_worker.hpp"
+#include "runner/io/checkpoint.hpp"
+#include "runner/trainers/free_learner_plan.hpp"
+
+namespace prl {
+
+class LocalLearner {
+ public:
+  int index() const { return index_; }
+  FreeWorker& worker() { return *worker_; }
+  Actor& actor() { return *actor_; }
+  Learner& learner() { return *learner_; }
+  const Learner& learner() const { return *learner_; }
+  std::span<float> parameters() { return parameters_; }
+  std::span<const float> own() const { return parameters_; }
+
+  // Makes the loop that worker() returns. `link` is what it synchronises through, and `settings` end its arguments.
+  template <typename Worker, typename Link, typename... Settings>
+  void make_worker(const RunConfiguration& c, Link& link, const Settings&... settings) {
+    const SegmentView segment = segment_of(c, index_, blocks_.data());
+    worker_ = std::make_unique<Worker>(link, index_, *actor_, *learner_, segment, settings...);
+    if (c.stagger_resets) worker_->leave_out_first_episodes();
+    worker_->start_after(rounds_done_before(c) * c.workers);
+  }
+
+ protected:
+  // The parameters lie in `storage`, or in a buffer of this object's if `storage` is empty.
+  LocalLearner(const RunConfiguration& c, const NetworkLayout& layout, int index, std::unique_ptr<Actor> actor,
+               std::span<float> storage = {})
+      : index_(index),
+        actor_(std::move(actor)),
+        blocks_(segment_of(c, index, nullptr).size_bytes()),
+        buffer_(storage.empty() ? layout.parameter_count : 0),
+        parameters_(storage.empty() ? buffer_.span() : storage),
+        gradient_(layout.parameter_count) {}
+
+  // The parameters must have their first values. `restarts` counts the processes that died in this worker's place.
+  void start_learner(const RunConfiguration& c, const NetworkLayout& layout, std::uint32_t restarts = 0,
+                     const SharedParameters* shared = nullptr) {
+    learner_ = make_learner(rule_of_part(c.rule, c.workers), layout, plan_of_segments(c, index_, restarts),
+                            {parameters_, {gradient_.span()}, shared});
+  }
+
+ private:
+  int index_;
+  std::unique_ptr<Actor> actor_;
+  AlignedBuffer<std::byte> blocks_;
+  AlignedBuffer<float> buffer_;
+  std::span<float> parameters_;
+  AlignedBuffer<float> gradient_;
+  std::unique_ptr<Learner> learner_;
+  std::unique_ptr<FreeWorker> worker_;
+};
+
+}  // namespace prl

@@ -1,0 +1,82 @@
+// The ranks with which an asynchronous learner synchronises over MPI. The headers of the workers, in parallel/schedule,
+// have the equations and sources.
+#pragma once
+
+#include "parallel/agree/gossip/mpi_pair_averaging.hpp"
+#include "parallel/agree/server/mpi_gradient_server.hpp"
+#include "parallel/schedule/mpi/mpi_segment_desk.hpp"
+#include "parallel/schedule/pair_worker.hpp"
+#include "parallel/schedule/pushing_worker.hpp"
+#include "parallel/schedule/server_worker.hpp"
+#include "runner/trainers/local_learner.hpp"
+
+namespace prl {
+
+// The constructor of each kind of peers gives the local learner that method's loop.
+struct MpiPeers {
+  virtual ~MpiPeers() = default;
+  virtual ParameterAgreement<float>& link() = 0;
+  // Copies the servers' parameters. Gossip has none and leaves `to` as it is.
+  virtual void load(std::span<float> /*to*/) {}
+  // Gossip writes the average of the workers' copies, and returns their disagreement.
+  virtual double average(std::span<float> /*to*/, UnmeasuredRange /*unmeasured*/) { return 0.0; }
+  // The control messages that the pushes and pulls of a segment took.
+  virtual CommunicationCount control_of(const SegmentReport& report) const = 0;
+  virtual void leave() = 0;
+};
+
+struct ServerRanks : MpiPeers {
+  ServerRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks)
+      : servers(session, ranks, c.refresh_after_merge), shards(static_cast<std::uint64_t>(c.server_shards)) {}
+  ParameterAgreement<float>& link() override { return servers; }
+  void load(std::span<float> to) override { servers.look(to); }
+  void leave() override { servers.leave(); }
+  CommunicationCount calls(std::uint64_t count) const {
+    return {count * shards * (sizeof(ServerCall) + sizeof(ServerAnswer)), 2 * count * shards, 0.0, 0.0};
+  }
+
+  MpiGradientMember servers;
+  std::uint64_t shards;
+};
+
+// Servers that take gradients (Gorila): a push and a pull are a call each.
+struct GradientServerRanks final : ServerRanks {
+  GradientServerRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks,
+                      LocalLearner& local)
+      : ServerRanks(c, session, ranks) {
+    local.make_worker<PushingWorker>(c, servers, c.solved_return);
+  }
+  CommunicationCount control_of(const SegmentReport& done) const override { return calls(done.pushes + done.pulls); }
+};
+
+// Servers that take parameters: the answer to a push is the pull.
+struct MergingServerRanks final : ServerRanks {
+  MergingServerRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks,
+                     LocalLearner& local)
+      : ServerRanks(c, session, ranks) {
+    local.make_worker<ServerWorker>(c, servers, c.agree_every, c.solved_return);
+  }
+  CommunicationCount control_of(const SegmentReport& done) const override { return calls(done.pushes); }
+};
+
+// Gossip (AD-PSGD) has no server to hand out segments, so the thread that answers for rank 0's copy does it.
+struct GossipRanks final : MpiPeers {
+  GossipRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks, LocalLearner& local)
+      : desk(session.rank() == ranks.desk() ? std::make_unique<MpiSegmentDesk>(session, ranks) : nullptr),
+        pairs(session, c.graph, local.own(), c.seed, [this] { return desk && desk->poll(); }) {
+    local.make_worker<PairWorker>(c, pairs, c.agree_every, c.solved_return);
+  }
+  ParameterAgreement<float>& link() override { return pairs; }
+  double average(std::span<float> to, UnmeasuredRange unmeasured) override {
+    return pairs.average_copies(to, unmeasured).disagreement;
+  }
+  CommunicationCount control_of(const SegmentReport& done) const override {
+    return {done.pushes * sizeof(PairRequest), done.pushes, 0.0, 0.0};
+  }
+  void leave() override { pairs.leave(); }
+
+  std::unique_ptr<MpiSegmentDesk> desk;
+  MpiPairAveraging<float> pairs;
+};
+
+}  // namespace prl
