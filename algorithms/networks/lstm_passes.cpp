@@ -79,7 +79,7 @@ void LstmPasses::copy_state_after(int row, float* state) const {
   std::copy_n(c_.data() + at, layer_.width(), std::copy_n(h_.data() + at, layer_.width(), state + state_offset_));
 }
 
-// The gates become their derivatives, and d_c_ becomes that by the state before.
+// Replaces a row's gates by their derivatives, and its d_c_ by the derivative by the previous cell state.
 void LstmPasses::gates_backward(int packed) {
   const int width = layer_.width();
   float* const gates = row_of(gates_, packed, 4);

@@ -10,13 +10,13 @@
 namespace prl {
 namespace {
 
-// Where the part of `shard` begins among `total` things.
+// The index at which the part of `shard` begins when `total` items are divided among `shards`.
 int border(int total, int shard, int shards) { return static_cast<int>(static_cast<long>(total) * shard / shards); }
 int share(int total, int shard, int shards) { return border(total, shard + 1, shards) - border(total, shard, shards); }
 
 }  // namespace
 
-// Parts are computed at the same time, so each draws the batch for itself.
+// One part's buffers. Parts are computed concurrently, so each draws the batch for itself.
 struct alignas(kCacheLineBytes) SacLearner::Part {
   Part(const NetworkLayout& layout, const SacSetting& setting, int rows)
       : slots(area(rows, 1)),
@@ -28,11 +28,11 @@ struct alignas(kCacheLineBytes) SacLearner::Part {
   TransitionColumns batch;
   std::vector<float> noise;
   SacLoss loss;
-  SacTerms sums;  // over the round's updates
+  SacTerms sums;  // summed over the round's updates
 };
 
 struct SacLearner::Shard {
-  int index;  // of all shards
+  int index;  // the shard's index among all learners' shards
   ReplayBuffer replay;
   std::array<Part, 2> parts;
 };
@@ -134,7 +134,7 @@ void SacLearner::add_state(RunState& state) {
   adam_.add_state(state);
   state.add("target parameters", targets_.span().subspan(layout_.acting_count));
   state.add_value("steps taken", steps_taken_);
-  // Released checkpoints have neither the count nor an annealed rate.
+  // The round count is saved only with annealing, so that released checkpoints, which have neither, still load.
   if (setting_.anneal_learning_rate) state.add_value("rounds finished", round_);
   for (const auto& shard : shards_) shard->replay.add_state(state, shard->index);
 }

@@ -32,7 +32,7 @@ class SacLearner final : public Learner {
   std::span<double> joint_statistics() override { return {}; }
   int updates_due() const override { return updates_due_; }
   void compute_gradient(int update, int shard) override;
-  // The policy with the temperature, and the critics.
+  // Part 0 is the policy with the temperature, and part 1 is the critics.
   int gradient_parts() const override { return 2; }
   int part_of_parameter(std::size_t parameter) const override { return layout_.network_of(parameter); }
   void compute_gradient_part(int update, int shard, int part) override;
@@ -45,7 +45,7 @@ class SacLearner final : public Learner {
   Diagnostics diagnostics() const override;
   std::optional<ReplayCounts> replay_counts() const override;
 
-  // Laid out like the parameters; only the critics' part is kept up.
+  // The target networks, laid out like the parameters. Only the critics' part is updated.
   std::span<const float> target_parameters() const { return targets_.span(); }
 
  private:

@@ -19,13 +19,13 @@
 
 namespace prl {
 
-// These rows' parts of the means over the whole batch.
+// One shard's contributions to the means over the whole batch.
 struct SacTerms {
   double loss = 0.0;
   double entropy = 0.0;
 };
 
-// For `rows` of the setting's batch. `noise` is z, [rows][actions].
+// Computes the losses on `rows` rows of the setting's batch. `noise` is z, [rows][actions].
 class SacLoss {
  public:
   SacLoss(const NetworkLayout& layout, const SacSetting& setting, int rows);
@@ -33,7 +33,7 @@ class SacLoss {
   // Writes the critics' part of `gradient`. `targets` are laid out like `parameters`.
   SacTerms critics(const float* parameters, const float* targets, const TransitionColumns& batch, const float* noise,
                    std::span<float> gradient);
-  // Writes the part of policy and temperature.
+  // Writes the policy's and the temperature's part of `gradient`.
   SacTerms policy(const float* parameters, const TransitionColumns& batch, const float* noise,
                   std::span<float> gradient);
 
@@ -42,7 +42,7 @@ class SacLoss {
  private:
   // Samples actions_ with their log_probs_ for normalised observations.
   void sample(const float* parameters, const float* observations, const float* noise);
-  // Both critics' values.
+  // Returns both critics' values of these observations and actions.
   std::array<const float*, 2> judge(const float* parameters, const float* observations, const float* actions);
   void pass_back_sample(const float* noise, float d_log_prob, float* d_log_stds);
 
@@ -57,10 +57,10 @@ class SacLoss {
   AlignedBuffer<float> stds_;
   AlignedBuffer<float> actions_;
   AlignedBuffer<float> log_probs_;
-  AlignedBuffer<float> inputs_;  // of the critics
+  AlignedBuffer<float> inputs_;  // the critics' inputs
   AlignedBuffer<float> returns_;
   AlignedBuffer<float> d_values_;
-  AlignedBuffer<int> own_rows_;  // at which one critic is the smaller
+  AlignedBuffer<int> own_rows_;  // the rows at which one critic is the smaller
   AlignedBuffer<float> d_own_actions_;
   AlignedBuffer<float> d_actions_;
   AlignedBuffer<float> d_heads_;

@@ -10,10 +10,10 @@ namespace {
 struct SacEntry {
   std::string_view name = {};
   SacSetting setting = {};
-  int steps = 1;  // of a round
+  int steps = 1;  // steps per round
   std::array<int, 2> widths = {256, 256};
   bool gsde = false;
-  float log_std = -3.0F;  // of gSDE
+  float log_std = -3.0F;  // gSDE's initial log standard deviation
 };
 
 // clang-format off

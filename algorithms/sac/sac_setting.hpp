@@ -1,4 +1,4 @@
-// What can be set of SAC. Defaults are Stable-Baselines3's.
+// SAC's hyperparameters. Defaults are Stable-Baselines3's.
 #pragma once
 
 #include <vector>

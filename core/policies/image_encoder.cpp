@@ -67,7 +67,7 @@ void ImageEncoder::unroll_pixels(const Layer& layer, int first, int count) {
         for (int y = 0; y < side; ++y, to += side) std::memcpy(to, corner + area(y, width), area(side, sizeof(float)));
       }
     };
-    // A length that the compiler knows is one move, and not a call.
+    // A copy whose length the compiler knows is one instruction, and not a call.
     if (kernel == kNatureKernel) {
       copy_rows(std::integral_constant<int, kNatureKernel>());
     } else {

@@ -6,7 +6,7 @@
 // which unrolls patches into the rows of a matrix. Activations have their channels last, so that a patch is a few long
 // runs, and only as many patches are unrolled at a time as the second-level cache holds.
 //
-// An image's bits depend neither on its batch nor on the width of the registers. Nothing is allocated after construction.
+// An image's features are bitwise identical for any batch and register width. Nothing is allocated after construction.
 #pragma once
 
 #include <vector>
@@ -22,12 +22,12 @@ class ImageEncoder {
 
   struct Layer {
     Convolution place;
-    int height = 0;  // of its input
+    int height = 0;  // the height of the layer's input
     int width = 0;
-    // Of an image's first layer, where that lies in an observation. Its patches are [channel][y][x], and others' are
-    // [y][x][channel].
+    // Where an observation holds the pixels, if this is an image's first layer. That layer's patches are
+    // [channel][y][x], and the other layers' are [y][x][channel].
     TypedField<std::uint8_t> pixels;
-    int first_feature = -1;            // of an image's last layer
+    int first_feature = -1;            // where an image's last layer puts its features
     AlignedBuffer<float> weights;      // [depth][outputs], in the order of a patch
     AlignedBuffer<float> activations;  // [rows][positions][outputs]
 
@@ -35,14 +35,14 @@ class ImageEncoder {
     int depth() const { return place.filters.inputs; }
     int outputs() const { return place.filters.outputs; }
     int positions() const { return static_cast<int>(place.activations) / outputs(); }
-    // Rows that are a power of two apart would share few places in the first-level cache.
+    // The stride is padded, since rows that are a power of two apart would share few sets of the first-level cache.
     int patch_stride() const { return depth() + 16; }
     // Where a filter, which is [channel][y][x], has the patch's element k.
     int in_filter(int k) const {
       return is_first() ? k : k % place.channels * place.kernel * place.kernel + k / place.channels;
     }
 
-    // Calls visit(number from 0, image, offset) for `count` patches, which count on from one image to the next. The offset
+    // Calls visit(number from 0, image, offset) for `count` patches, continuing from one image to the next. The offset
     // is that of the patch's first position in a plane of the input.
     template <typename Visit>
     void for_patches(int first, int count, const Visit& visit) const {
@@ -64,11 +64,12 @@ class ImageEncoder {
 
   ImageEncoder(const NetworkLayout& layout, int max_rows);
 
-  // What the hidden layers take: each image's last activations, channels first, and then the observation's vector.
+  // Returns the hidden layers' inputs: each image's last activations, channels first, then the observation's vector.
   // `observations` are [rows][observation_size], without a mask.
   const float* forward(const float* parameters, const float* observations, int rows);
 
-  // For the backward pass, both of the last forward(). Patches are [count][patch_stride], and the caller's until the next call.
+  // These give the backward pass the last forward()'s data. Patches are [count][patch_stride], and the caller may
+  // overwrite them until the next call.
   const std::vector<Layer>& layers() const { return layers_; }
   float* unroll(std::size_t layer, int first, int count);
 

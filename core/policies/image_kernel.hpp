@@ -13,12 +13,12 @@ class ImageKernel {
  public:
   virtual ~ImageKernel() = default;
 
-  // Each image's last activations and then the observation's vector, on the CPU. LibTorch chooses its algorithm by the size of the batch, so it is
-  // given one image at a time: a row's bits then do not depend on the others.
+  // Writes each image's last activations and then the observation's vector, on the CPU. LibTorch chooses its algorithm
+  // by the batch size, so it is given one image at a time, and a row's result does not depend on the others.
   virtual void features(const float* parameters, const float* images, int rows, float* features) = 0;
 
-  // The whole network for the whole batch, on the layout's device. `heads` or `values` may be null. With `unchanged`, the
-  // device's copy of the last call's parameters is used.
+  // Runs the whole network on the whole batch, on the layout's device. `heads` or `values` may be null. With
+  // `unchanged`, the device's copy of the last call's parameters is used.
   virtual void forward(const float* parameters, bool unchanged, const float* images, int rows, float* heads,
                        float* values) = 0;
 };

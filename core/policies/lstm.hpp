@@ -3,14 +3,14 @@
 //   (i, f, g, o) = x W_x + b_x + h W_h + b_h,   c' = sigma(f) c + sigma(i) tanh(g),   h' = sigma(o) tanh(c')
 //
 // Source: Hochreiter and Schmidhuber, "Long short-term memory" (1997), with the forget gate of Gers et al. (2000). Gates
-// and biases are in the order of torch.nn.LSTM. Actors and learners both call this, so a row has the same bits in both.
+// and biases are in the order of torch.nn.LSTM. Actors and learners both call this, so they agree bitwise.
 #pragma once
 
 #include "core/policies/network_layout.hpp"
 
 namespace prl {
 
-// Of `rows` rows; all are [rows][width] but the gates.
+// The arrays of one step for `rows` rows. All but the gates are [rows][width].
 struct LstmRows {
   int rows = 0;
   float* gates = nullptr;  // [rows][4 width]: x W_x + b_x before the step, and the activated gates after it

@@ -34,7 +34,7 @@ class MlpPolicy final : public ActingPolicy {
 // Writes spec.action_size() floats; returns the action's log-probability.
 float choose_action(const NetworkSpec& spec, const float* head, const float* log_std, Rng* rng, float* action);
 
-// Rounding can give a masked action the rest of a uniform number. Replaces it by the most likely one, and says whether it did.
+// Replaces a masked action, which rounding can let sampling choose, by the most likely one. Returns whether it did.
 bool replace_masked_actions(const NetworkSpec& spec, const float* head, float* action);
 
 }  // namespace prl

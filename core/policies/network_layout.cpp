@@ -66,7 +66,7 @@ void check_images(const NetworkSpec& spec) {
     throw std::invalid_argument("pixels are scaled to [0, 1], not normalised: give --normalise-observations false");
   }
   if (spec.sde || spec.squashed || spec.agents > 0) {
-    throw std::invalid_argument("images need the plain policy of a single agent");
+    throw std::invalid_argument("a CNN is not supported with --sde, with sac, or with several agents");
   }
 }
 
@@ -151,7 +151,7 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
   const int features = spec.policy_features();
   const int value_features = (spec.value_hidden.empty() ? spec.hidden : spec.value_hidden).back();
   if (spec.recurrent && (spec.sde || spec.squashed || spec.agents > 0)) {
-    throw std::invalid_argument("--recurrent lstm needs the plain policy of a single agent: give --sde false");
+    throw std::invalid_argument("--recurrent lstm needs a single agent, without sac or gSDE: give --sde false");
   }
   if (spec.masked && (spec.action_kind == ActionKind::kContinuous || spec.agents > 0)) {
     throw std::invalid_argument("an action mask needs the discrete actions of a single agent");

@@ -31,7 +31,7 @@ PRL_HOST_DEVICE inline float normalised_input(float x, float mean, float scale) 
 
 class ObservationNormaliser {
  public:
-  // `stride`: floats from one observation to the next, where a mask lies between them.
+  // `stride` is the number of floats from one observation to the next, if a mask lies between them.
   ObservationNormaliser(const NetworkLayout& layout, int max_rows, int stride = 0)
       : buffers_(layout.buffers),
         size_(area(layout.spec.observation_size, 1)),

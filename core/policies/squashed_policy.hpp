@@ -25,7 +25,7 @@ inline float log_tanh_slope(float u) {
   return 2.0F * (kLogTwo - std::abs(u) - fast_log(1.0F + fast_exp(-2.0F * std::abs(u))));
 }
 
-// It has no values, and its learner needs no log-probabilities: both are written as 0.
+// This policy has no values, and SAC needs no log-probabilities, so both are written as 0.
 class SquashedPolicy final : public ActingPolicy {
  public:
   SquashedPolicy(const NetworkLayout& layout, std::uint64_t seed, int max_rows, const ExplorationSetting& exploration);

@@ -9,7 +9,7 @@
 namespace prl {
 namespace {
 
-// Gymnasium's own tasks stay below these: LunarLander pays about 100, and Humanoid's contact forces are in the thousands.
+// Gymnasium's tasks stay below these limits: LunarLander pays about 100, and Humanoid's contact forces are thousands.
 constexpr float kHugeReward = 999.0F;
 constexpr float kHugeObservation = 1e4F;
 // Losses and running variances hold squares, and sums of these no longer fit a float32.

@@ -22,7 +22,7 @@ def _sigmoid(x: Floats) -> Any:
 
 
 class Network:
-    """`header` is the file's description of the network, and `tensors` are its parameters by name.
+    """A policy's network. `header` is the file's description of it, and `tensors` are its parameters by name.
 
     `state` is an LSTM's (h, c) after the last observation, or None at an episode's start.
     """
@@ -42,7 +42,7 @@ class Network:
         self._observation_space: Any = None
 
     def reset(self, ended: Any = None) -> None:
-        """Tells an LSTM that an episode starts. Of a batch, `ended` says in which environments."""
+        """Tells an LSTM that an episode starts. For a batch, `ended` says in which environments."""
         if ended is None or self.state is None:
             self.state = None
         else:
@@ -86,7 +86,7 @@ class Network:
     def _remember(self, x: Floats) -> Floats:
         h, c = self.state or (np.zeros_like(x), np.zeros_like(x))
         if h.shape != x.shape:
-            raise Error("the LSTM's state is of another batch of observations: call reset() first")
+            raise Error("the LSTM's state belongs to another batch of observations: call reset() first")
         own = {name: self.tensors[f"lstm.{name}"] for name in ("weight_ih", "bias_ih", "weight_hh", "bias_hh")}
         i, f, g, o = np.split(x @ own["weight_ih"].T + own["bias_ih"] + h @ own["weight_hh"].T + own["bias_hh"], 4, -1)
         c = _sigmoid(f) * c + _sigmoid(i) * np.tanh(g)
@@ -110,5 +110,5 @@ class Network:
         return x
 
     def outputs(self, observation: Any) -> Floats:
-        """Logits, or means before any squashing. DQN's rank as its values do. An LSTM takes it as its next step."""
+        """Logits, means before any squashing, or for DQN scores that rank as its values do. An LSTM takes a step."""
         return self._layer("head", self._last_hidden(observation))[..., : self.header["head_size"]]

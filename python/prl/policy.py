@@ -19,8 +19,8 @@ if TYPE_CHECKING:
     from prl.torch_policy import TorchPolicy
 
 OBSERVATION_BOUND, SDE_MEAN_BOUND = network.OBSERVATION_BOUND, network.SDE_MEAN_BOUND
-LOG_STD_BOUNDS = (-20.0, 2.0)  # of SAC
-EPSILON = 0.01  # of action values that are sampled
+LOG_STD_BOUNDS = (-20.0, 2.0)  # SAC's bounds on the log standard deviation
+EPSILON = 0.01  # DQN's probability of a random action when it samples
 
 
 class Policy(network.Network):
@@ -34,7 +34,7 @@ class Policy(network.Network):
         self._rng = np.random.default_rng()
 
     def _perturbed(self, outputs: Floats, hidden: Floats, rng: np.random.Generator) -> Any:
-        """Outputs whose most likely action is a sample of the policy. A masked one, -inf, stays so."""
+        """Adds noise to the outputs, so that the most likely action is a sample. Masked outputs stay at -inf."""
         if self.header.get("action_values"):
             explores = rng.random((*outputs.shape[:-1], 1)) < EPSILON
             return np.where(explores & np.isfinite(outputs), rng.random(outputs.shape), outputs)
@@ -66,7 +66,7 @@ class Policy(network.Network):
         deterministic: bool = True,
         rng: np.random.Generator | None = None,
     ) -> Any:
-        """The action for an observation, or actions for a batch. Of several agents it acts for one.
+        """The action for an observation, or actions for a batch. A multi-agent policy acts for one agent.
 
         Unless `deterministic`, it samples with `rng`; DQN then takes a random action in 1 % of the steps.
         A policy that was trained with masks finds them in the observation or in `env`; give it one from `info`.
@@ -97,7 +97,7 @@ class Policy(network.Network):
         return None
 
     def _places_of_mask(self) -> list[int]:
-        """In a flattened observation; empty if it holds no mask."""
+        """The indices of the action mask in a flattened observation, or [] if it holds no mask."""
         places: dict[Any, list[int]] = {key: [] for key in self._action_keys or ()}
         begin = 0
         for part in self.header.get("observation_parts", ()):

@@ -19,7 +19,7 @@ _FORMATS = ("prl-policy-1", "prl-policy-2", "prl-policy-3", "prl-policy-4")
 
 
 def _checksum(content: bytes) -> str:
-    """FNV-1a."""
+    """The 64-bit FNV-1a hash of the content, in hexadecimal."""
     value = 0xCBF29CE484222325
     for byte in content:
         value = (value ^ byte) * 0x100000001B3 & 0xFFFFFFFFFFFFFFFF
@@ -42,7 +42,7 @@ def encoders_of(header: dict[str, Any]) -> list[tuple[dict[str, Any], range]]:
 
 
 def vector_size(header: dict[str, Any]) -> int:
-    """Of what is no image. An image's bytes count as words of four in the observation's size."""
+    """The size of the observation without its images, whose bytes count as words of four in the header's size."""
     words = sum((math.prod(image["image_shape"]) + 3) // 4 for image, _ in encoders_of(header))
     return int(header["observation_size"] - words)
 
@@ -58,7 +58,7 @@ def _has_value_network(header: dict[str, Any]) -> bool:
 
 
 def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
-    """Weights are [outputs][inputs], as PyTorch has them."""
+    """Splits the flat parameters into named tensors. Weights are [outputs][inputs], as PyTorch has them."""
     tensors: dict[str, Floats] = {}
     used = 0
 
@@ -117,7 +117,7 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
 
 
 def read_policy(path: str | os.PathLike[str]) -> tuple[dict[str, Any], dict[str, Floats]]:
-    """The header and the tensors. Raises Error."""
+    """Reads a policy file's header and tensors. Raises Error."""
     try:
         line, _, content = Path(path).read_bytes().partition(b"\n")
     except OSError as error:

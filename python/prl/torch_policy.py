@@ -36,7 +36,7 @@ def _lstm(policy: Network) -> torch.nn.LSTMCell:
 
 
 class TorchPolicy(torch.nn.Module):
-    """With an LSTM it takes the state (h, c), None at an episode's start, and returns its result and the next state."""
+    """A policy as a module. With an LSTM it takes the state (h, c), or None at first, and also returns the next."""
 
     observation_mean: torch.Tensor
     observation_variance: torch.Tensor
@@ -76,7 +76,7 @@ class TorchPolicy(torch.nn.Module):
         return x.clamp(-OBSERVATION_BOUND, OBSERVATION_BOUND)
 
     def _part(self, part: dict[str, Any], observations: Any) -> torch.Tensor:
-        """As observation_parts.split, and differentiable."""
+        """One part of the observations, converted as observation_parts.split does it, but differentiably."""
         if part["kind"] == "other":
             raise Error("only its space can flatten this observation: give the module what policy.inputs() returns")
         x, shape = torch.as_tensor(entry_at(observations, part["path"]), device=self.head.weight.device), part["shape"]
@@ -118,7 +118,7 @@ class TorchPolicy(torch.nn.Module):
         )
 
     def outputs(self, observations: Any, state: Any = None) -> Any:
-        """As Policy.outputs, and differentiable."""
+        """The same outputs as Policy.outputs, but differentiable."""
         inputs = self._inputs(observations)
         features = [self._features(*encoder, x) for encoder, x in zip(encoders_of(self.header), inputs, strict=False)]
         x = torch.cat(features + ([self._vector(inputs[-1])] if vector_size(self.header) else []), -1)
@@ -139,7 +139,7 @@ class TorchPolicy(torch.nn.Module):
         action_mask: torch.Tensor | None = None,
         state: Any = None,
     ) -> Any:
-        """A Dict or Tuple action comes as the indices of its parts, side by side."""
+        """The most likely actions. A Dict or Tuple action comes as the indices of its parts, side by side."""
         result = self.outputs(observations, state)
         outputs, state = (result, None) if self.lstm is None else result
         if action_mask is None and self.header.get("masked") and isinstance(observations, Mapping):
@@ -164,7 +164,7 @@ class TorchPolicy(torch.nn.Module):
         space = self.action_space
         if space is None:
             return actions
-        # Not buffers: module.half() or .float() must not round the bounds.
+        # The bounds are not buffers, since module.half() or .float() must not round them.
         offset, scale, low, high = (
             torch.tensor(values, device=actions.device) for values in (space.offset, space.scale, space.low, space.high)
         )
