@@ -35,7 +35,7 @@ from experiments.running.freshness import write_json
 
 FILE = FOLDER / "frozen.json"
 REFERENCE = FOLDER.parent / "results" / "reference" / "amd-epyc-avx2-2-cores"
-# It reads the records and the studies, calls each study's `judge`, and may overrule its verdicts.
+# This function reads the records and the studies, calls each study's `judge`, and may overrule its verdicts.
 _JUDGES_ALL = "plots.material.gather"
 
 
@@ -69,7 +69,7 @@ def _code(root: Path) -> JudgingCode:
 def digests(
     experiments: dict[str, Experiment], studies: Sequence[Study] = (), root: Path = FOLDER.parent
 ) -> dict[str, str]:
-    """By claim. Other parameters, amendments, options of its study's runs or judging code give another digest."""
+    """The digest of each claim's parameters, amendments, study options and judging code."""
     entries, found = amendment_entries(), {}
     claims = load_documents().claims
     code = _code(root)
@@ -134,7 +134,7 @@ def _frozen_now(experiments: dict[str, Experiment]) -> dict[str, Any]:
 
 
 def freeze(experiments: dict[str, Experiment], seed_offset: int, file: Path = FILE) -> None:
-    """Raises ValueError if criteria have changed and the seeds are not new."""
+    """Writes the current criteria to the file. Raises ValueError if they have changed and the seeds are not new."""
     frozen = json.loads(file.read_text(encoding="utf-8"))
     now = _frozen_now(experiments)
     if seed_offset > frozen["seed_offset"]:

@@ -1,4 +1,4 @@
-"""The meaning of the code that some functions reach, as a digest.
+"""Computes a digest of the code that some functions reach, ignoring comments and annotations.
 
 It follows names through imports, one top-level definition at a time. So a function that only makes a table does not
 count, although its module also judges. A method counts if its class is reached, and any reached code reads an attribute
@@ -19,7 +19,7 @@ from importlib.util import resolve_name
 from pathlib import Path
 from typing import Any
 
-# Judging code reaches these, but they only present results, or start runs and keep their files.
+# Judging code reaches these modules, but they only present results, or start runs and keep their files.
 _NOT_JUDGING = (
     "plots.render.",
     "plots.archive.",
@@ -53,7 +53,7 @@ def _dotted(node: ast.AST) -> str:
 
 
 def _meaning(node: Any, used: set[str], in_class: bool = False) -> str:
-    """Adds the names that it reads to `used`. Unlike ast.dump, it gives the same text in every version of Python."""
+    """A text of the syntax tree that, unlike ast.dump, is equal in every Python. Adds the names it reads to `used`."""
     if isinstance(node, list):
         return f"[{','.join(_meaning(element, used, in_class) for element in node if _has_meaning(element))}]"
     if not isinstance(node, ast.AST):
@@ -163,7 +163,7 @@ def _parsed(source: bytes, package: str) -> _Module:
 
 
 class JudgingCode:
-    """The code of the packages in `folders`."""
+    """Follows names through the code of the packages in `folders`."""
 
     def __init__(self, folders: Sequence[Path]):
         self._folders = folders

@@ -30,7 +30,7 @@ def _steps_to_target(record: Record, target: float, in_a_row: int) -> float:
 
 
 def _restricted_steps_to_target(record: Record, target: float, in_a_row: int) -> float:
-    """A seed that misses the target counts with all its steps, so that a mean exists."""
+    """Steps to the target, where a seed that misses it counts with all its steps, so that a mean exists."""
     return min(_steps_to_target(record, target, in_a_row), float(record["counts"]["environment_steps"]))
 
 
@@ -52,7 +52,7 @@ def evaluation_steps(record: Record) -> list[int]:
 
 
 def last_training_return(record: Record) -> float:
-    """The mean over the episodes of the last rounds, as many rounds as make LAST_EPISODES."""
+    """The mean return of the training episodes in the last rounds, as many rounds as make LAST_EPISODES."""
     total = 0.0
     episodes = 0
     for point in reversed(record["curve"]):
@@ -63,7 +63,7 @@ def last_training_return(record: Record) -> float:
 
 
 def _last_return(record: Record) -> float:
-    """Of the final evaluation, or else of the curve's last one, or else of the last training episodes."""
+    """The return of the final evaluation, or else of the curve's last one, or else of the last training episodes."""
     if record.get("final_evaluation"):
         return _final_return(record)
     returns = evaluation_returns(record)
@@ -75,7 +75,7 @@ def _step_microseconds(phase: str, record: Record) -> float:
 
 
 def _traffic_of_round(kind: str, key: str, factor: float, record: Record) -> float:
-    """Not a number for a kind that the mode does not use. Waking a thread takes time, but no bytes."""
+    """Bytes or time per round of one kind of traffic, or NaN if unused. Waking a thread takes time but no bytes."""
     counts = record["communication"][kind]
     if not counts["bytes"] and not counts[key]:
         return math.nan
@@ -83,7 +83,7 @@ def _traffic_of_round(kind: str, key: str, factor: float, record: Record) -> flo
 
 
 def communication_share(time: str, record: Record) -> float:
-    """Of worker 0's time. `time` is transfer_seconds or waiting_seconds."""
+    """The share of worker 0's time in communication. `time` is transfer_seconds or waiting_seconds."""
     spent = sum(counts[time] for counts in record["communication"].values())
     return float(spent / (record["seconds"]["collect"] + record["seconds"]["learn"]))
 
@@ -98,7 +98,7 @@ def hosts_of(record: Record) -> int:
 
 
 def _cores(record: Record) -> int:
-    """Of all hosts together. A record's machine is only that of rank 0."""
+    """The cores of all hosts together. A record's machine is only that of rank 0."""
     places = {(rank["host"], cpu) for rank in record.get("ranks", ()) for cpu in rank["cpus"]}
     return max(len(places), int(record["machine"]["usable_cores"]))
 
@@ -153,7 +153,7 @@ def _divides_serial_work(subject: Record, baseline: Record, growing: tuple[str, 
 
 
 def _strong_scaling_bound(subject: Record, baseline: Record) -> float:
-    """The workers' bound. There is none for a subject that has other work, or saves updates."""
+    """The bound that the workers set, or NaN if the subject does other work or makes fewer updates."""
     saves_updates = updates_per_step(subject) * SAME_WORK < updates_per_step(baseline)
     if saves_updates or not _divides_serial_work(subject, baseline):
         return math.nan

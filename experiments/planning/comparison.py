@@ -17,7 +17,7 @@ from typing import Any
 from experiments.criteria.quantities import BOUNDS, QUANTITIES
 from experiments.planning.configuration import fill
 
-# The first of each is the default.
+# The first estimator of each list is the default.
 ESTIMATORS_WITHOUT_BASELINE = ("typical", "mean", "median", "interquartile_mean", "share")
 ESTIMATORS_WITH_BASELINE = (
     "paired_ratio",
@@ -55,7 +55,7 @@ _TYPES: dict[str, tuple[type, ...]] = {
 
 @dataclass(frozen=True)
 class Declaration:
-    """`subjects` are patterns of full names of configurations, in which * is any text and {workers} a number."""
+    """One declared comparison. `subjects` are patterns of full names, with * for any text and {workers} a number."""
 
     id: str
     study: str
@@ -64,17 +64,17 @@ class Declaration:
     baseline: tuple[str, ...] = ()  # {workers} is the subject's number
     differs: tuple[str, ...] = ()  # the options in which the two sides may differ
     estimator: str = "paired_ratio"
-    arguments: dict[str, Any] = field(default_factory=dict)  # of the quantity
+    arguments: dict[str, Any] = field(default_factory=dict)  # the quantity's arguments
     inverse: bool = False  # baseline over subject, which makes a speedup of a ratio of times
     bound: str | float = ""
-    among: int = 1  # so many such intervals hold at once
+    among: int = 1  # the number of such intervals that hold at once
     fastest: bool = False
     only_if: str = ""  # a subject can be the fastest only if this function is true of most of its records
-    basis: str = ""  # where the runs' options do not tell it
+    basis: str = ""  # one of BASES, if the runs' options do not tell it
     optional: bool = False  # a subject whose records lack the quantity has no row, and is no error
 
     def baselines_of(self, subject: str) -> list[str]:
-        """None if it is not one of the subjects, and one empty name if the comparison has no baseline."""
+        """The subject's baselines: [] if it is not a subject, and [''] if the comparison has no baseline."""
         for pattern in self.subjects:
             if found := _match(pattern, subject):
                 baselines = [fill(name, found.groupdict()) for name in self.baseline or ("",)]
@@ -149,7 +149,7 @@ def _estimator(entry: Mapping[str, Any]) -> str:
 
 
 def _check_functions(declaration: Declaration) -> None:
-    """A study's own functions belong to its page, and are looked up only when that is made."""
+    """Checks the names of the quantity and the bound. A study's own functions are looked up only for its page."""
     bound = declaration.bound
     if isinstance(bound, str) and ":" not in bound and bound not in ("", *BOUNDS):
         raise _unknown_name("bound", bound, BOUNDS)
@@ -175,7 +175,7 @@ def _check_functions(declaration: Declaration) -> None:
 
 
 def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
-    """One for each combination of the entry's `for_each`. Raises ValueError."""
+    """One declaration for each combination of the entry's `for_each`. Raises ValueError."""
     _check_keys(entry)
     differs = _names(entry, "differs")
     if "mode" in differs:
@@ -207,7 +207,7 @@ def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
 
 
 def load_comparisons(study: str, entries: Any, cells: list[str]) -> tuple[Declaration, ...]:
-    """Of a study whose configurations are `cells`. Raises ValueError, which names the comparison."""
+    """The comparisons of a study whose configurations are `cells`. Raises ValueError, which names the faulty one."""
     if not isinstance(entries, list):
         raise ValueError("write each comparison under a heading [[comparison]], with two brackets")
     declarations: list[Declaration] = []

@@ -97,13 +97,13 @@ _SYNONYMS = dict.fromkeys(("seeds", "n_seeds", "num_seeds", "runs", "repeats", "
 
 
 def runs_digest(study: Table) -> str:
-    """It changes with any edit of what the study runs."""
+    """A digest that changes with any edit of what the study runs."""
     text = json.dumps([study.get(key) for key in ("options", "groups", "profiles")], sort_keys=True, default=str)
     return hashlib.sha256(text.encode()).hexdigest()[:10]
 
 
 def left_out_of(study: Table) -> tuple[str, ...]:
-    """Sentences that were written for other runs may be false, and are dropped."""
+    """The study's sentences on what it leaves out, or none if they were written for other runs and may be false."""
     if "left_out_for" in study and study["left_out_for"] != runs_digest(study):
         return ()
     return tuple(study.get("left_out", ()))
@@ -114,7 +114,7 @@ def listed(value: Any) -> tuple[str, ...]:
 
 
 def nearest_name(name: str, known: Iterable[str], likeness: float = 0.6) -> str:
-    """Empty if none is so alike."""
+    """The known name that is most like `name`, or '' if none reaches `likeness`."""
     choices = list(known)
     if _SYNONYMS.get(name) in choices:
         return _SYNONYMS[name]

@@ -19,7 +19,7 @@ from experiments.running.progress import Progress
 from prl.measuring.estimates import LOOKS
 
 FILE_NAME = "further_runs.json"
-# For each claim in the default profile, counted by the cells' planned seconds.
+# The budget of each claim in the default profile, counted in the cells' planned seconds.
 BUDGET_SECONDS = 45.0
 _MOST_BATCHES = 3
 
@@ -29,7 +29,7 @@ OpenClaims = Mapping[str, Sequence[str]]  # by claim, the cells of which further
 
 class Settling:
     def __init__(self, execution: Execution, stages: Sequence[Stage]):
-        """Raises RecordError if the note of earlier batches is damaged."""
+        """Reads the note of earlier batches. Raises RecordError if it is damaged."""
         self._execution = execution
         self._stages = stages
         self._cells = {run.cell.name: (stage, run.cell) for stage in stages if stage.further for run in stage.runs}
@@ -38,7 +38,7 @@ class Settling:
         self._batches: list[Batch] = [batch for batch in noted if self._is_current(batch)]
 
     def with_further_runs(self, stage: Stage) -> Stage:
-        """With the finished runs that its questions and its claims have got."""
+        """The stage with the finished further runs that its questions and its claims have got."""
         execution = self._execution
         runs = {run.record: run for run in execution.with_further_runs(stage).runs}
         for run in self._noted_runs(stage):
@@ -47,7 +47,7 @@ class Settling:
         return replace(stage, runs=tuple(runs.values()))
 
     def settle(self, chosen: Sequence[Stage], budget_seconds: float, open_claims: Callable[[], OpenClaims]) -> None:
-        """`open_claims` judges the records that are there."""
+        """Runs further batches for close verdicts. `open_claims` judges the records that are there."""
         self._run_what_is_due(chosen)
         for _ in range(_MOST_BATCHES):
             runs = [run for stage in self._stages for run in self.with_further_runs(stage).runs]
@@ -71,7 +71,7 @@ class Settling:
         return wall_seconds(self._cells[cell][0], self._run(cell, 1), 1.0)
 
     def _is_current(self, batch: Batch) -> bool:
-        """After a change of the code or the options, its records have other names."""
+        """Whether a batch still applies. After a change of the code or the options, its records have other names."""
         return all(
             cell in self._cells and self._run(cell, replicate).record == record
             for cell, replicate, record in batch["runs"]

@@ -9,12 +9,12 @@ from prl.records import Record
 
 
 def now() -> float:
-    """Call it as `clock.now()`, so that a replacement takes effect."""
+    """The monotonic time. Call it as `clock.now()`, so that a test's replacement takes effect."""
     return time.monotonic()
 
 
 class OutOfTime(Exception):
-    """A launch was ended with the budget. `record` has its finished rounds, if there were any."""
+    """The budget ended a launch. `record` has its finished rounds, if there were any."""
 
     def __init__(self, record: Record | None = None) -> None:
         self.record = record
@@ -29,7 +29,7 @@ class Budget:
         return now() - self._start
 
     def left(self, share: float = 1.0) -> float:
-        """Until that share of the whole is used."""
+        """The seconds until that share of the whole budget is used."""
         return share * self.seconds - self.used()
 
     def say(self, text: str) -> None:

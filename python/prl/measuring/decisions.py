@@ -18,7 +18,7 @@ class Side(Enum):
 
 
 def side_of(estimate: Estimate, low: float, high: float) -> Side:
-    """Where the interval lies beside the range from low to high. Too few replicates, or no interval, decide nothing."""
+    """Where the interval lies relative to the range from low to high. Too few replicates decide nothing."""
     if estimate.n < FEWEST:
         return Side.UNDECIDED
     if estimate.low > high:
@@ -29,7 +29,7 @@ def side_of(estimate: Estimate, low: float, high: float) -> Side:
 
 
 def compared(ratio: Estimate) -> Side:
-    """What a ratio of speeds says. Its `value` has it in words."""
+    """Whether a ratio of speeds means faster, slower, equal or undecided. The result's `value` says it in words."""
     equal = side_of(ratio, 1 / (1 + PRECISION), 1 + PRECISION) is Side.WITHIN
     return Side.WITHIN if equal else side_of(ratio, 1.0, 1.0)
 

@@ -36,10 +36,10 @@ from scipy import special
 
 from prl.statistics import ROUGH, Estimate
 
-# Nobody plans these sizes, so the size alone tells that a sample was stopped early.
+# No plan uses these sample sizes, so the size alone tells that a sample was stopped early.
 LOOKS = (13, 26, 52, 104)
-FEWEST = 3  # replicates that decide anything
-_FEWEST_FOR_RANGE = 5  # whose range has a coverage worth naming
+FEWEST = 3  # the fewest replicates that decide anything
+_FEWEST_FOR_RANGE = 5  # the fewest values whose range has a coverage worth naming
 _ERROR = 0.05
 _ERROR_OF_A_LOOK = 0.0025
 _FEWEST_FOR_CORRELATION = 8
@@ -69,7 +69,7 @@ def _reach(deviation: float, n: float, kept: float, tail: float) -> NDArray[np.f
 
 
 def typical(values: Sequence[float], among: int = 1) -> Estimate:
-    """Of values in the order of time. The 95 % hold for `among` such intervals at once."""
+    """The estimate of values in the order of time. Its 95 % hold for `among` such intervals at once."""
     n, ordered = len(values), np.sort(np.asarray(values, dtype=float))
     with np.errstate(invalid="ignore"):
         median = float(np.median(ordered))
@@ -97,7 +97,7 @@ def typical(values: Sequence[float], among: int = 1) -> Estimate:
 
 
 def speedup(speeds: Sequence[float], baseline: Sequence[float], among: int = 1) -> Estimate:
-    """Element k of both is a pair. A single speed is compared with the whole baseline, and gets no interval."""
+    """The speedup in pairs of elements k. A single speed is compared with the whole baseline, without an interval."""
     pairs = min(len(speeds), len(baseline))
     below = np.median(baseline) if len(speeds) == 1 else np.asarray(baseline[:pairs], dtype=float)
     with np.errstate(divide="ignore", invalid="ignore"):
@@ -105,7 +105,7 @@ def speedup(speeds: Sequence[float], baseline: Sequence[float], among: int = 1) 
 
 
 def half_width(estimate: Estimate) -> float:
-    """Of a positive quantity's interval, as a share of its middle; not a number where there is none."""
+    """The half-width of a positive quantity's interval as a share of its middle, or NaN if there is none."""
     return math.sqrt(estimate.high / estimate.low) - 1 if estimate.low > 0 else math.nan
 
 
@@ -126,7 +126,7 @@ def log_speeds_without_drift(speeds: Mapping[Key, Mapping[int, float]]) -> tuple
 
 
 def choose(speeds: Mapping[Key, Sequence[float]], passes: int | None = None) -> tuple[Key, int]:
-    """The fastest, and how many first passes chose it. The best of several is lucky in those, so they are not reported.
+    """The fastest subject, and how many first passes chose it. Those flatter the winner, so they are not reported.
 
     Without `passes` they are those that all ran, if some went on, or else the first half. Too few passes cannot be
     divided: then all choose, and 0 is returned.

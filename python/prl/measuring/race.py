@@ -18,12 +18,12 @@ from prl.modes import times_as_fast
 from prl.records import Record
 from prl.statistics import Estimate
 
-# Calls `take_pass` for these entrants if there is time. False ends the stage.
+# A RunPass calls `take_pass` for these entrants if there is time. Returning False ends the stage.
 RunPass = Callable[[list[Key]], bool]
 
 
 def handicap_of_workers(workers: int) -> float:
-    """Twice the workers must gain 2 %, which noise alone could give."""
+    """The speedup that more workers must show: 2 % for each doubling, which noise alone could give."""
     return float(workers**0.03)
 
 
@@ -32,14 +32,14 @@ class Race(Generic[Key]):
         self.trials: dict[Key, dict[int, Record]] = {}  # by pass
         self.failures: dict[Key, str] = {}
         self.passes = 0
-        self.first_fresh_pass = 0  # of those that followed the choice; 0 until then
+        self.first_fresh_pass = 0  # the first pass after the choice; 0 until then
 
     def handicap(self, entrant: Key, /) -> float:
         """What an entrant's speed is divided by in the ranking. Subclasses let the simpler one win a tie."""
         return 1.0
 
     def take_pass(self, setups: Sequence[Key], trial: Callable[[Key], Record]) -> bool:
-        """A trial gives `steps_per_second` or a `failure`, or raises OutOfTime. False if the budget ended the pass."""
+        """Runs one pass, or returns False if time runs out. A trial gives `steps_per_second` or a `failure`."""
 
         def take(entrant: Key, _: int) -> Record | None:
             result = trial(entrant)
@@ -57,12 +57,12 @@ class Race(Generic[Key]):
         return True
 
     def speeds(self, one: Key, other: Key, first: int = 0) -> list[float]:
-        """Of `one`, in the passes that both were in, from pass `first` on."""
+        """The speeds of `one` in the passes that both were in, from pass `first` on."""
         shared = self.trials.get(one, {}).keys() & self.trials.get(other, {}).keys()
         return [self.trials[one][index]["steps_per_second"] for index in sorted(shared) if index >= first]
 
     def speedup(self, one: Key, usual: Key) -> Estimate | None:
-        """From the fresh pairs where there are enough, or else with an interval that holds for all entrants at once."""
+        """The speedup from the fresh pairs if there are enough, or else with an interval for all entrants at once."""
         first = self.first_fresh_pass
         if first and len(fresh := self.speeds(one, usual, first)) >= FEWEST:
             return times_as_fast(fresh, self.speeds(usual, one, first), 1)
@@ -79,7 +79,7 @@ class Race(Generic[Key]):
         return {entrant: math.exp(level + offset) / self.handicap(entrant) for entrant, offset in offsets.items()}
 
     def ranked(self, setups: Iterable[Key]) -> list[Key]:
-        """Those that were timed and never failed, the best first."""
+        """The entrants that were timed and never failed, the best first."""
         timed = [entrant for entrant in setups if entrant in self.trials and entrant not in self.failures]
         return sorted(timed, key=self.scores().__getitem__, reverse=True) if timed else []
 
@@ -98,7 +98,7 @@ class Race(Generic[Key]):
         return self.ranked(running) or self.ranked(self.trials)
 
     def fresh_pairs(self, winners: Sequence[Key], baseline: Key, run_pass: RunPass[Key], most_pairs: int) -> None:
-        """Until the speedups are precise, the time is spent, or one of these entrants fails."""
+        """Times the winners against the baseline until the speedups are precise, time is spent, or one fails."""
         self.first_fresh_pass = self.passes
         running = [winner for winner in dict.fromkeys(winners) if winner != baseline]
         for _ in range(most_pairs):

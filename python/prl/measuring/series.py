@@ -18,7 +18,7 @@ _MOST_PASSES = 200
 Key = TypeVar("Key", bound=Hashable)
 Sample = TypeVar("Sample")
 _Any = TypeVar("_Any")
-# Gets each subject's samples so far, and names those that need another. Once it names none, it is not asked again.
+# A Question gets each subject's samples and names those that need another. Once it names none, it is dropped.
 Question = Callable[[Mapping[Key, Sequence[Sample]]], Sequence[Key]]
 
 
@@ -28,13 +28,13 @@ def order_of_pass(rows: Sequence[_Any], index: int) -> list[_Any]:
 
 @dataclass
 class Series(Generic[Key, Sample]):
-    """`take` gives a subject's sample for a pass, from 0. None says that it has failed, and it is not asked again."""
+    """Samples of subjects in passes. `take` gives one sample, or None for a failure, which drops the subject."""
 
     take: Callable[[Key, int], Sample | None]
     least: Mapping[Key, int] = field(default_factory=dict)  # the passes that each subject gets anyway
     questions: Sequence[Question[Key, Sample]] = ()
     budget_seconds: float = 0.0  # for all further samples
-    # If these are given, a sample counts with them and not with the clock. A resumed series then decides as before.
+    # If given, these seconds count against the budget in place of the clock's, so a resumed series decides as before.
     planned_seconds: Mapping[Key, float] = field(default_factory=dict)
     by_pass: dict[Key, dict[int, Sample]] = field(default_factory=dict)
     failed: set[Key] = field(default_factory=set)
@@ -72,7 +72,7 @@ class Series(Generic[Key, Sample]):
                 self.further_seconds += self.planned_seconds.get(key, clock.now() - begin)
 
     def share_done(self, passes_ahead: float = 0.0) -> float:
-        """Of the planned seconds, after so much of the next pass."""
+        """The share of the planned seconds that is done after `passes_ahead` more passes."""
         seconds = [(self.planned_seconds.get(key, 1.0), passes) for key, passes in self.least.items()]
         done = sum(each * min(passes, self.passes + passes_ahead) for each, passes in seconds) + self.further_seconds
         return done / (sum(each * passes for each, passes in seconds) + self.budget_seconds or 1.0)
@@ -95,7 +95,7 @@ def spread(*series: Series[Any, Any]) -> Iterator[Series[Any, Any]]:
 
 
 def in_turns(keys: Iterable[Key], passes: int, take: Callable[[Key, int], Sample]) -> dict[Key, list[Sample]]:
-    """A fixed number of passes."""
+    """Takes a fixed number of passes and returns each subject's samples."""
     series = Series(take, dict.fromkeys(keys, passes))
     list(spread(series))
     return series.samples

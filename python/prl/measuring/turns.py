@@ -24,8 +24,8 @@ def is_warm() -> bool:
 
 
 def jobs() -> Iterator[Any]:
-    """They end when whoever gives them has gone."""
-    # If that one is killed while this program is stopped, nobody else would let it go on and end.
+    """Yields the jobs until whoever gives them has gone."""
+    # If the giver is killed while this program is stopped, nobody else would let it continue and end.
     ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGCONT, 0, 0, 0)
     descriptor = os.open(os.path.join(os.environ[FOLDER_VARIABLE], "jobs"), os.O_RDONLY | os.O_NONBLOCK)
     os.set_blocking(descriptor, True)

@@ -1,4 +1,4 @@
-"""A program that starts slowly stays alive between its turns, and is stopped so that it disturbs nobody."""
+"""Keeps a program that starts slowly alive between its turns, and stopped so that it disturbs nobody."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from prl.launcher import BenchmarkError, Child
 from prl.measuring.turns import FOLDER_VARIABLE
 from prl.memory import available_bytes
 
-# A launch has its own luck, such as where its memory lies, so no subject gets all its samples from one.
+# Launches differ, as in where their memory lies, so no subject gets all its samples from one.
 TURNS_OF_A_LAUNCH = 6
 _TICK_SECONDS = 0.2
 _ENDING_SECONDS = 15.0
@@ -25,7 +25,7 @@ _SPARE_KILOBYTES = 3e6
 
 
 class TurnTimedOut(BenchmarkError):
-    """The program was ended."""
+    """A turn took too long, and the program was ended."""
 
 
 def _memory_is_short() -> bool:
@@ -33,12 +33,12 @@ def _memory_is_short() -> bool:
 
 
 class WarmProgram(ExitStack):
-    """The program takes its jobs from turns.py. It starts with the first one, and again after it has ended."""
+    """A program that takes its jobs from turns.py. It starts with the first job, and again after it has ended."""
 
     def __init__(self, interrupt: bool = True, folder: Path | None = None) -> None:
         super().__init__()
-        self._interrupt = interrupt  # as Child's
-        self._parent = folder  # of the pipes' folder
+        self._interrupt = interrupt  # passed on to Child
+        self._parent = folder  # where the pipes' folder is made
         self._child: Child | None = None
         self._idle = False
         self._turns: Counter[Hashable] = Counter()
@@ -56,7 +56,7 @@ class WarmProgram(ExitStack):
         return child
 
     def _let_end(self, child: Child) -> None:
-        """Between its turns, it gets the time to clear up."""
+        """Gives a program that is between its turns the time to clean up and exit."""
         if self._idle:
             self._jobs.close()
             child.signal_all(signal.SIGCONT)
@@ -70,7 +70,7 @@ class WarmProgram(ExitStack):
         subject: Hashable = None,
         tick: Callable[[], None] = lambda: None,
     ) -> Any:
-        """The answer, within so many seconds. Raises BenchmarkError with the program's own words if it ends instead."""
+        """Does a job within `seconds` and returns its answer. Raises BenchmarkError if the program ends instead."""
         if self._child is None or not self._child.alive or self._turns[subject] == TURNS_OF_A_LAUNCH:
             self._child = self._start(command)
         child, line, self._idle = self._child, b"", False
@@ -86,7 +86,7 @@ class WarmProgram(ExitStack):
                 self.close()
                 if child.timed_out or self._turns.total() == 1:
                     raise error
-                # The stop may have broken it, as by a timeout between its processes. A fresh launch will tell.
+                # Being stopped may have broken the program, as by a timeout between processes. A new launch tells.
                 return self.turn(command, job, seconds, subject, tick)
             tick()
         child.signal_all(signal.SIGSTOP)
