@@ -17,12 +17,12 @@
 #include "algorithms/networks/initialisation.hpp"
 #include "algorithms/ppo/ppo.hpp"
 #include "algorithms/registry.hpp"
+#include "core/numerics/digest.hpp"
 #include "core/rollouts/episode_returns.hpp"
 #include "envs/registry.hpp"
 #include "parallel/collect/process_collector.hpp"
 #include "parallel/collect/serial_collector.hpp"
 #include "parallel/collect/thread_collector.hpp"
-#include "runner/loop/training_run.hpp"
 
 namespace {
 

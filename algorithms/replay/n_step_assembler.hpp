@@ -86,6 +86,7 @@ class NStepAssembler {
   }
 
  private:
+  // NOLINTNEXTLINE(clang-analyzer-core.DivideZero): the capacity is n, which is at least 1.
   std::size_t slot(std::size_t age) const { return (first_ + age) % capacity_; }
 
   void hold(const EnvironmentStep& step) {
