@@ -11,7 +11,7 @@ endfunction()
 prl_group(launch launch/*.cpp process/*.cpp)
 prl_group(trainers trainers/*.cpp loop/*.cpp)
 prl_group(tabular tabular/*.cpp)
-prl_group(commands cli/*.cpp config/*.cpp tune/*.cpp)
+prl_group(commands cli/*.cpp config/*.cpp tune/*.cpp launch/mode_table.cpp)
 prl_group(files io/*.cpp loop/curve_limit.cpp loop/diagnostics_log.cpp cli/tabular_command.cpp tabular/tabular_checkpoint.cpp
   tabular/tabular_record.cpp)
 prl_group(parsers cli/help_format.cpp cli/option_spellings.cpp cli/option_values.cpp cli/*_options.cpp program.cpp
@@ -22,7 +22,7 @@ set_source_files_properties(io/build_description.cpp PROPERTIES SKIP_UNITY_BUILD
 file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*.cpp program.cpp)
 list(REMOVE_ITEM sources io/atomic_file.cpp)
 set(cold_sources ${sources})
-set(cold "^(cli|config|io|tune)/|^program|curve_limit|diagnostics_log|tabular_(checkpoint|record)")
+set(cold "^(cli|config|io|tune)/|^program|curve_limit|diagnostics_log|mode_table|tabular_(checkpoint|record)")
 list(FILTER cold_sources INCLUDE REGEX ${cold})
 list(FILTER sources EXCLUDE REGEX ${cold})
 set(libraries prl_atomic_file prl_envs prl_simulators prl_device prl_algorithms prl_tabular prl_parallel prl_mpi

@@ -14,6 +14,8 @@ ALLOWED = {
     "parallel": ({"core", "parallel"}, ("tbb/", "mpi.h", "thread")),
     "runner": ({"core", "envs", "device", "algorithms", "parallel", "runner", "build_info.hpp", "sb3_keywords_text.hpp"}, ("tbb/", "thread", "nlohmann/", "CLI/")),
 }
+# The folders of runner/; each may include those before it. The files directly in runner/ come last.
+RUNNER_LAYERS = ("process", "config", "loop", "io", "trainers", "tabular", "launch", "cli", "tune")
 # Python folders; each may import those before it.
 PACKAGES = ("python/prl", "experiments", "plots", "benchmarks")
 # Scalar formulas that a rule and a kernel share: headers without a library behind them.
@@ -39,7 +41,33 @@ def faults(root: pathlib.Path) -> list[str]:
                     found.append(f"{where}, but {folder} may include only {', '.join(sorted(projects))}")
                 if kind == "<" and header.startswith(RESTRICTED) and not header.startswith(systems or ("\0",)):
                     found.append(f"{where}, which {folder} may not use")
-    return found + import_faults(root)
+    return found + runner_faults(root) + import_faults(root)
+
+
+def runner_layer(name: str) -> int | None:
+    """The place of a file of runner/ among the layers, or None if its folder is no layer."""
+    parts = name.split("/")
+    if len(parts) == 2:
+        return len(RUNNER_LAYERS)
+    return RUNNER_LAYERS.index(parts[1]) if parts[1] in RUNNER_LAYERS else None
+
+
+def runner_faults(root: pathlib.Path) -> list[str]:
+    found = []
+    for path in sorted(path for path in (root / "runner").rglob("*") if path.suffix in SUFFIXES):
+        name = path.relative_to(root).as_posix()
+        layer = runner_layer(name)
+        if layer is None:
+            found.append(f"{name}: its folder is not among RUNNER_LAYERS")
+            continue
+        for header in re.findall(r'^\s*#include\s+"(runner/[^"]+)"', path.read_text(), re.MULTILINE):
+            included = runner_layer(header)
+            # A path of an earlier release is forwarded, perhaps to a higher layer.
+            if included is None or not (root / header).is_file():
+                found.append(f"{name}: includes {header}, which is not in the sources")
+            elif included > layer:
+                found.append(f"{name}: includes {header}, which is of a higher layer")
+    return found
 
 
 def import_faults(root: pathlib.Path) -> list[str]:

@@ -35,6 +35,15 @@ CLI::Option* add_choice(CLI::App& command, const std::string& option, Target& ta
   return command.add_option(option, assign, description)->type_name(fmt::format("{}", fmt::join(names, "|")));
 }
 
+// Throws UsageError if `name` is none of the choices of `option`.
+inline void choose_by_name(const ChoiceField& choice, const std::string& option, const std::string& name) {
+  const auto found = std::find(choice.names.begin(), choice.names.end(), name);
+  if (found == choice.names.end()) {
+    throw UsageError(unknown_name(option, name, {choice.names.begin(), choice.names.end()}));
+  }
+  choice.choose(static_cast<std::size_t>(found - choice.names.begin()));
+}
+
 template <typename Value>
 inline constexpr bool kIsWhole = std::is_integral_v<Value> && !std::is_same_v<Value, bool>;
 template <typename Value>

@@ -15,7 +15,7 @@ constexpr double kShareInPhase = 0.9;
 constexpr long kFewestRoundsOfEpisode = 4;
 
 // Asynchronous workers drift apart, and each keeps only its own environments in phase.
-int groups_in_phase(const RunConfiguration& c) { return c.free_running() ? c.workers : 1; }
+int groups_in_phase(const RunConfiguration& c) { return mode_of(c).asynchronous ? c.workers : 1; }
 
 // Episodes of nearly equal length may end in two rollouts, but so do those of few environments by chance.
 int most_rounds_with_ends(const RunConfiguration& c) {

@@ -109,6 +109,29 @@ Json cells_json() {
   return json;
 }
 
+// The rows of the table of modes, with what holds for PPO in each place where the mode runs.
+Json modes_json() {
+  Json json = Json::array();
+  for (ParallelMode row : listed_modes()) {
+    Json places = Json::object();
+    for (const CollectMode collect : kCollectModes) {
+      row.collect = collect;
+      const ModeDescriptor mode = mode_of(configuration_in(row, "ppo"));
+      if (!mode.why_not.empty()) continue;
+      places[name_of(collect)] = {{"exact", mode.exact},
+                                  {"options", mode.options},
+                                  {"checkpoint_loses_episodes", mode.loses_episodes},
+                                  {"checkpoint_loses_optimisers", mode.optimisers_lost > 0}};
+    }
+    json.push_back({{"name", mode_of(configuration_in(row, "ppo")).name},
+                    {"inference", name_of(row.inference)},
+                    {"agreement", name_of(row.agreement)},
+                    {"schedule", name_of(row.schedule)},
+                    {"collect", places}});
+  }
+  return json;
+}
+
 // A build without LibTorch must still be able to describe itself on a machine that has a GPU.
 std::string why_no_gpu_learner() {
   try {
@@ -227,22 +250,6 @@ void print_presets() {
   }
 }
 
-struct ListedMode {
-  const char* title;
-  ParallelMode mode;
-};
-constexpr std::array kListedModes = {
-    ListedMode{"central learner", {}},
-    ListedMode{"central inference", {.inference = InferencePlace::kLearner}},
-    ListedMode{"pipelined", {.schedule = Schedule::kPipelined}},
-    ListedMode{"async", {.schedule = Schedule::kFreeRunning}},
-    ListedMode{"all-reduce", {.agreement = Agreement::kAllReduce}},
-    ListedMode{"server", {.agreement = Agreement::kServer}},
-    ListedMode{"server, async", {.agreement = Agreement::kServer, .schedule = Schedule::kFreeRunning}},
-    ListedMode{"gossip", {.agreement = Agreement::kGossip}},
-    ListedMode{"gossip, async", {.agreement = Agreement::kGossip, .schedule = Schedule::kFreeRunning}},
-    ListedMode{"hogwild, async", {.agreement = Agreement::kHogwild, .schedule = Schedule::kFreeRunning}}};
-
 // A row of the matrix: for each algorithm, the initials of the collection modes that it has.
 template <typename Available>
 void print_row(std::string_view title, const std::vector<std::string_view>& algorithms, const Available& available) {
@@ -259,10 +266,10 @@ void print_row(std::string_view title, const std::vector<std::string_view>& algo
 void print_matrix() {
   fmt::print("\nParallel modes. --collect: s serial, t threads, p processes, m mpi, g gpu\n");
   fmt::print("  {:<17} {:<5}\n", "", fmt::join(rule_names(), " "));
-  for (const ListedMode& row : kListedModes) {
-    print_row(row.title, rule_names(), [&row](std::string_view algorithm, CollectMode collect) {
-      return find_cell(std::string(algorithm), {collect, row.mode.inference, row.mode.agreement, row.mode.schedule})
-          .available;
+  for (const ParallelMode& row : listed_modes()) {
+    const std::string_view name = mode_of(configuration_in(row, "ppo")).name;
+    print_row(name, rule_names(), [&row](std::string_view algorithm, CollectMode collect) {
+      return find_cell(std::string(algorithm), {collect, row.inference, row.agreement, row.schedule}).available;
     });
   }
   fmt::print("\n  {:<17} {}\n", "", fmt::join(tabular_rule_names(), " "));
@@ -349,6 +356,8 @@ int run_list(const ListOptions& options) {
                      {"mujoco_environments", mujoco_json()},
                      {"presets", presets_json()},
                      {"known_names", known_names_json()},
+                     {"modes", modes_json()},
+                     {"mode_options", mode_options_json({})},
                      {"cells", cells_json()},
                      {"tables", tables_json()},
                      {"tabular_cells", tabular_cells_json()}};

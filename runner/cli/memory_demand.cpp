@@ -13,6 +13,7 @@
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/process/mpi_job.hpp"
+#include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
 namespace {
@@ -40,10 +41,10 @@ double memory_bytes() {
 
 // The share of a run's memory that this process answers for. A central learner's rank holds it all. Learners on every
 // rank may be spread over hosts, which only ranks that have started know; the first of each host checks.
-double share_to_check(CollectMode collect, bool central) {
-  if (collect == CollectMode::kGpu) return 0.0;  // it has memory of its own
-  if (collect != CollectMode::kMpi) return 1.0;
-  if (central) return launched_rank() == 0 ? 1.0 : 0.0;
+double share_to_check(const ModeDescriptor& mode) {
+  if (mode.collects_on_gpu) return 0.0;  // the device has memory of its own
+  if (!mode.uses_mpi) return 1.0;
+  if (mode.central_learner) return launched_rank() == 0 ? 1.0 : 0.0;
   return launched_ranks() > 0 && launched_rank_on_host() == 0 ? share_of_ranks_on_host() : 0.0;
 }
 
@@ -56,7 +57,7 @@ void expect_largest(std::initializer_list<Demand> demands, double share) {
 void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
   const NetworkLayout layout(c.network);
   const double network = sizeof(float) * static_cast<double>(layout.parameter_count);
-  const double learners = c.meets_on_parameters() ? c.workers : 1;
+  const double learners = mode_of(c).replicas;
   const double rollouts = static_cast<double>(segment_layout(c).block_bytes()) * c.environments;
   const double image = sizeof(float) * static_cast<double>(c.network.observation_size);
   const double beside_first_image =
@@ -81,7 +82,7 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
       {image * c.environments * settings.value("n_step", 0.0), "n-step returns", "--n-step"},
       {c.network.device == Device::kCuda ? 0.0 : learners * activations * rows, "activations", batch}};
   advise_on_largest(demands);
-  const double share = share_to_check(c.collect, c.agreement == Agreement::kNone);
+  const double share = share_to_check(mode_of(c));
   double all = 0.0;
   for (const Demand& demand : demands) all += share * demand.bytes;
   if (const double there = memory_bytes(); all > there) {
@@ -116,7 +117,7 @@ void expect_memory(const RunConfiguration& configuration) {
        {activations * minibatch, "activations", "--minibatch"},
        {8.0 * std::max(c.evaluation.episodes, c.evaluation.final_episodes), "evaluation",
         "--evaluation-episodes or --final-episodes"}},
-      share_to_check(c.collect, c.agreement == Agreement::kNone));
+      share_to_check(mode_of(c)));
 }
 
 void expect_memory(const TabularConfiguration& configuration) {
@@ -126,7 +127,7 @@ void expect_memory(const TabularConfiguration& configuration) {
       {{kTransition * c.agents * std::max(1, c.setting.replay_capacity), "the agents", "--replay or --agents"},
        {c.experience == Experience::kPool ? kTransition * c.pool : 0.0, "the pool", "--pool"},
        {c.in_batches() ? kTransition * c.batch : 0.0, "the batches", "--batch"}},
-      share_to_check(c.collect, false));
+      share_to_check(mode_of(c)));
 }
 
 }  // namespace prl

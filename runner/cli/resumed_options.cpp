@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "runner/cli/option_spellings.hpp"
+#include "runner/config/mode_fields.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/tabular/tabular_record.hpp"
 
@@ -20,29 +21,10 @@ constexpr std::array kDefining = {
     "solved_return",   "max_episode_steps", "lag",    "experience",      "agents",        "pool",
     "rescale_actions", "stagger_resets"};
 
-constexpr std::array kMode = {"preset",          "collect",
-                              "workers",         "inference",
-                              "agreement",       "all_reduce",
-                              "broadcast",       "agree_every",
-                              "server_shards",   "server_takes",
-                              "merge_rate",      "refresh_after_merge",
-                              "codec",           "graph",
-                              "schedule",        "spawn_actors",
-                              "queue_depth",     "lag",
-                              "averages",        "threads_per_worker",
-                              "learner_threads", "evaluation_threads",
-                              "step_cost",       "reset_cost",
-                              "slow_worker",     "grain",
-                              "balance",         "cut_stragglers",
-                              "cost_rounds",     "local_updates",
-                              "batch",           "steps",
-                              "look_every",      "stop_at_error",
-                              "record_points",   "device"};
-
-std::string option_of(std::string key) {
-  std::replace(key.begin(), key.end(), '_', '-');
-  return "--" + key;
-}
+// These are resumed together with the fields of the mode.
+constexpr std::array kBesideMode = {"preset",      "evaluation_threads", "step_cost",     "reset_cost",
+                                    "slow_worker", "cost_rounds",        "local_updates", "batch",
+                                    "steps",       "look_every",         "stop_at_error", "record_points"};
 
 void take(const Json& from, const std::string& key, const std::string& option, Options& options) {
   if (!from.contains(key) || from.at(key).empty()) return;
@@ -60,11 +42,11 @@ Options hyperparameters_of(const Json& settings) {
   Options options;
   for (const auto& field : known.items()) {
     const std::string key = "/hyperparameters/" + field.key();
-    take(settings, key, option_of(field.key()), options);
+    take(settings, key, option_name(field.key()), options);
     // An empty list is saved as null. Files from before a list was added lack it.
-    if (field.value().is_array() && !settings.contains(key + "/0")) options[option_of(field.key())] = "none";
+    if (field.value().is_array() && !settings.contains(key + "/0")) options[option_name(field.key())] = "none";
     for (int i = 0; settings.contains(fmt::format("{}/{}", key, i)); ++i) {
-      options[option_of(field.key())] +=
+      options[option_name(field.key())] +=
           fmt::format("{}{}", i > 0 ? "," : "", settings.at(fmt::format("{}/{}", key, i)).dump());
     }
   }
@@ -75,7 +57,7 @@ Options hyperparameters_of(const Json& settings) {
 Options defining_options(const Json& settings, const std::string& preset, const Options& typed) {
   const bool other_preset = typed.contains("--preset") && plain_words(typed.at("--preset")) != preset;
   Options options = other_preset ? Options() : hyperparameters_of(settings);
-  for (const std::string key : kDefining) take(settings, "/" + key, option_of(key), options);
+  for (const std::string key : kDefining) take(settings, "/" + key, option_name(key), options);
   take(settings, "/environments", "--envs", options);
   take(settings, "/evaluation/every_rounds", "--evaluate-every", options);
   take(settings, "/evaluation/episodes", "--evaluation-episodes", options);
@@ -114,10 +96,11 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
     return given.first == "--collect" || given.first == "--preset" || options.contains(given.first);
   };
   if (std::none_of(typed.begin(), typed.end(), describes_the_run)) {
-    for (const char* key : kMode) take(mode, key, option_of(key), options);
+    RunConfiguration any;
+    for (const ModeField& field : mode_fields_of(any))
+      take(mode, std::string(field.name), option_name(field.name), options);
+    for (const char* key : kBesideMode) take(mode, key, option_name(key), options);
   }
-  const bool collects_on_gpu = options.contains("--collect") && options.at("--collect") == "gpu";
-  if (options.contains("--device") || collects_on_gpu) take(mode, "gpu_kernels", "--gpu-kernels", options);
   if (typed.contains("--checkpoint")) take(mode, "checkpoint_every", "--checkpoint-every", options);
   take(settings, "/steps", "--steps", options);
   if (typed.contains("--rounds")) options.erase("--steps");

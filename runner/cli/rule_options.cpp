@@ -56,15 +56,6 @@ void add_option(CLI::App& command, const SettingField& field, const std::string&
   }
 }
 
-void choose(const SettingField& field, const std::string& name) {
-  const auto& choice = std::get<ChoiceField>(field.value);
-  const auto found = std::find(choice.names.begin(), choice.names.end(), name);
-  if (found == choice.names.end()) {
-    throw UsageError(unknown_name(option_name(field.name), name, {choice.names.begin(), choice.names.end()}));
-  }
-  choice.choose(static_cast<std::size_t>(found - choice.names.begin()));
-}
-
 bool is_given(const GivenSetting& given) {
   return std::visit([](const auto& value) { return value.has_value(); }, given);
 }
@@ -79,17 +70,12 @@ void assign(const SettingField& field, const GivenSetting& given) {
   } else if (auto* const* widths = std::get_if<std::vector<int>*>(&field.value)) {
     **widths = parse_widths(*std::get<std::optional<std::string>>(given), option_name(field.name));
   } else {
-    choose(field, *std::get<std::optional<std::string>>(given));
+    choose_by_name(std::get<ChoiceField>(field.value), option_name(field.name),
+                   *std::get<std::optional<std::string>>(given));
   }
 }
 
 }  // namespace
-
-std::string option_name(std::string_view setting) {
-  std::string option = fmt::format("--{}", setting);
-  std::replace(option.begin(), option.end(), '_', '-');
-  return option;
-}
 
 void add_rule_options(CLI::App& command, GivenSettings& given) {
   command.option_defaults()->group("Algorithm and network (default: the preset's)");

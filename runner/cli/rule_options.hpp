@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "runner/config/run_configuration.hpp"
+#include "runner/config/spelling.hpp"
 
 namespace CLI {
 class App;
@@ -26,8 +27,5 @@ void add_rule_options(CLI::App& command, GivenSettings& given);
 // Puts what was given into the configuration's rule and network. Throws UsageError for a setting that the rule does not
 // have and for an unknown choice.
 void apply_rule_options(const GivenSettings& given, RunConfiguration& configuration);
-
-// --learning-rate for learning_rate.
-std::string option_name(std::string_view setting);
 
 }  // namespace prl

@@ -77,7 +77,7 @@ void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, Rou
   if (!c.checkpoint.periodic_after(rounds_done)) return;
   rounds.pause();
   // Asynchronous learners have gone on since the round was checked.
-  if (c.free_running() && !all_finite(rounds.parameters())) return;
+  if (mode_of(c).asynchronous && !all_finite(rounds.parameters())) return;
   if (errors_.attempt_for_now([&] { save_checkpoint(c.checkpoint.file, c, {rounds_done, so_far}, rounds); })) {
     checkpoint_round_ = rounds_done;
   }

@@ -3,6 +3,7 @@
 
 #include "runner/cli/add_option.hpp"
 #include "runner/cli/progress.hpp"
+#include "runner/config/mode_fields.hpp"
 
 namespace prl {
 
@@ -17,14 +18,25 @@ inline void add_progress_option(CLI::App& command, ProgressStyle& style) {
       "progress output; none also omits the summary [auto]");
 }
 
-inline std::string graph_description() {
-  std::vector<std::string_view> directed;
-  for (const GossipTopology graph : kGossipTopologies) {
-    if (!is_symmetric(graph)) directed.push_back(name_of(graph));
+// Adds the option of a field that is no codec.
+inline void add_mode_field(CLI::App& command, const ModeField& field) {
+  const std::string option = option_name(field.name);
+  if (auto* const* count = std::get_if<int*>(&field.value)) {
+    add_value(command, option, **count, "N", field.description);
+  } else if (auto* const* truth = std::get_if<bool*>(&field.value)) {
+    add_value(command, option, **truth, "true|false", field.description);
+  } else if (auto* const* number = std::get_if<std::optional<double>*>(&field.value)) {
+    add_value(command, option, **number, "X", field.description);
+  } else {
+    const auto& choice = std::get<ChoiceField>(field.value);
+    const auto assign = [option, choice](const CLI::results_t& given) {
+      choose_by_name(choice, option, given.back());
+      return true;
+    };
+    const std::string names = fmt::format("{}", fmt::join(choice.names, "|"));
+    const std::string shown = field.shown_choices.empty() ? names : std::string(field.shown_choices);
+    command.add_option(option, assign, field.description)->type_name(shown);
   }
-  return fmt::format(
-      "topology of --agreement gossip; the directed ones ({}) use push-sum and are synchronous only [ring]",
-      fmt::join(directed, ", "));
 }
 
 // Adds them to the groups that `command` has. `Options` is TrainOptions or TabularOptions.
@@ -36,13 +48,10 @@ void add_shared_options(CLI::App& command, Options& options, std::uint64_t& seed
   add_value(command, "--config", options.config_file, "FILE", "TOML file of options, like seed = 2");
 
   command.option_defaults()->group(kModeGroup);
-  add_graph_option(command, run.graph, graph_description());
-  add_value(command, "--server-shards", run.server_shards, "N",
-            "shards of a parameter server: workers if synchronous, extra MPI ranks if asynchronous");
-  add_value(command, "--merge-rate", merge_rate, "X",
-            "weight of a worker's parameters in an asynchronous server's update [1 / workers]");
-  add_value(command, "--refresh-after-merge", run.refresh_after_merge, "true|false",
-            "whether the worker then takes the server's parameters");
+  for (const ModeField& field :
+       server_and_gossip_fields(run.graph, run.server_shards, merge_rate, run.refresh_after_merge)) {
+    add_mode_field(command, field);
+  }
   add_value(command, "--step-cost", options.step_cost, "COST",
             "time added to each step: busy:T (CPU-bound) or wait:T (blocking), like wait:4ms; for networks, "
             ":pareto:A or :lognormal:S after it makes T the mean of random costs");

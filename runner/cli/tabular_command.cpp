@@ -46,12 +46,11 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   const TabularConfiguration configuration = going_on(configure(options));
   expect_memory(configuration);
   host_topology();  // once, before workers start and clocks run
-  const int ranks = configuration.workers + configuration.serving_ranks();
+  const TabularMode mode = mode_of(configuration);
+  const int ranks = configuration.workers + mode.serving_ranks;
   check_launched_ranks(configuration.collect, configuration.workers, ranks);
   if (launched_rank() == 0) check_outputs(options);
-  if (configuration.collect == CollectMode::kMpi && launched_ranks() == 0) {
-    start_under_mpirun(ranks, arguments, configuration.checkpoint.file);
-  }
+  if (mode.uses_mpi && launched_ranks() == 0) start_under_mpirun(ranks, arguments, configuration.checkpoint.file);
   double last_line_seconds = monotonic_seconds();
   const auto tell = [&](const TabularPoint& point) {
     if (options.progress == ProgressStyle::kNone || monotonic_seconds() - last_line_seconds < kSecondsBetweenLines) {

@@ -33,16 +33,10 @@ void add_mode_options(CLI::App& command, TabularOptions& o) {
   add_choice<Experience>(command, "--experience", c.experience,
                          {{"agents", Experience::kAgents}, {"model", Experience::kModel}, {"pool", Experience::kPool}},
                          "epsilon-greedy agents, uniform samples of the model, or samples of a fixed pool [agents]");
+  std::vector<std::pair<std::string, TableAgreement>> agreements;
+  for (const TableAgreement known : kTableAgreements) agreements.emplace_back(name_of(known), known);
   add_choice<TableAgreement>(
-      command, "--agreement", o.agreement,
-      {{"none", TableAgreement::kNone},
-       {"partition", TableAgreement::kPartition},
-       {"shared", TableAgreement::kShared},
-       {"all-reduce", TableAgreement::kAllReduce},
-       {"gossip", TableAgreement::kGossip},
-       {"server", TableAgreement::kServer},
-       {"experience", TableAgreement::kExperience},
-       {"gradients", TableAgreement::kGradients}},
+      command, "--agreement", o.agreement, agreements,
       "how workers share the table: rows divided by state (partition), lock-free (shared), gossip, or a server of "
       "tables, experience or gradients [none if serial, server with mpi, shared with agents, else partition]");
   add_choice<Schedule>(
@@ -85,18 +79,6 @@ void add_output_options(CLI::App& command, TabularOptions& o) {
   TabularCheckpointSetting& checkpoint = o.base.checkpoint;
   add_value(command, "--checkpoint-every", checkpoint.every_looks, kCount,
             "evaluations between checkpoints; 0 for none");
-}
-
-TableAgreement usual_agreement(const TabularConfiguration& c) {
-  if (c.collect == CollectMode::kSerial) return TableAgreement::kNone;
-  if (c.collect == CollectMode::kMpi) return TableAgreement::kServer;
-  return c.experience == Experience::kAgents ? TableAgreement::kShared : TableAgreement::kPartition;
-}
-
-// What the steps are a multiple of.
-std::uint64_t steps_at_once(const TabularConfiguration& c) {
-  if (c.in_batches()) return static_cast<std::uint64_t>(c.batch);
-  return c.meets_in_rounds() ? c.steps_of_round() : 1;
 }
 
 void check_subsets(const TabularConfiguration& c) {
@@ -147,7 +129,7 @@ TabularConfiguration configure(const TabularOptions& options) {
   c.step_cost = parse_option("--step-cost", options.step_cost, parse_step_cost);
   validate(c);
   check_subsets(c);
-  const std::uint64_t unit = steps_at_once(c);
+  const std::uint64_t unit = mode_of(c).steps_at_once;
   c.steps = (c.steps - 1) / unit * unit + unit;
   return c;
 }

@@ -56,8 +56,9 @@ bool child_finds_gpu() {
 // Before workers start, so that its absence is told once and forked ones need not load it again.
 void require_torch(const RunConfiguration& c) {
   torch_library();
-  const bool learns = launched_rank() == 0 || c.agreement != Agreement::kNone;
-  const auto finds_gpu = c.collect == CollectMode::kProcesses ? child_finds_gpu : torch_has_gpu;
+  const ModeDescriptor mode = mode_of(c);
+  const bool learns = launched_rank() == 0 || !mode.central_learner;
+  const auto finds_gpu = mode.forks_workers ? child_finds_gpu : torch_has_gpu;
   if (c.network.device == Device::kCuda && learns && !finds_gpu()) {
     throw DeviceError("--device cuda: LibTorch finds no GPU, or is a build without CUDA; omit it");
   }
@@ -68,19 +69,18 @@ void require_torch(const RunConfiguration& c) {
 void start_where_it_runs(const RunConfiguration& c, const RunOutputs& outputs,
                          const std::vector<std::string>& arguments) {
   if (!c.spawn.place.empty()) return;  // Checked where its learner was started.
-  check_launched_ranks(c.collect, c.workers, c.ranks());
+  const ModeDescriptor mode = mode_of(c);
+  check_launched_ranks(c.collect, c.workers, mode.ranks);
   if (c.spawn.actors) require_recovering_mpi();
   if (c.spawn.actors && mpirun_ends_with_a_rank()) {
     throw UsageError(
         "--spawn-actors true, but this mpirun ends the run when an actor dies: start it with --enable-recovery");
   }
-  if (c.needs_gpu()) require_gpu();
+  if (mode.needs_gpu) require_gpu();
   if (c.network.image && c.device != Device::kCpu) require_torch(c);
   if (launched_rank() == 0) outputs.check();
   if (c.spawn.actors) return prepare_to_start_ranks();
-  if (c.collect == CollectMode::kMpi && launched_ranks() == 0) {
-    start_under_mpirun(c.ranks(), arguments, c.checkpoint.file);
-  }
+  if (mode.uses_mpi && launched_ranks() == 0) start_under_mpirun(mode.ranks, arguments, c.checkpoint.file);
 }
 
 void warn_of_missing_actors(const RunConfiguration& c, const TrainingResult& result, RunOutputs& outputs) {
@@ -116,7 +116,7 @@ void note_dead_worker(const RunConfiguration& c, TrainingResult& result) {
     if (result.interrupted && !result.failure && stopped_by_a_child()) ProcessGroup::check_all();
   } catch (const WorkerDied&) {
     result.failure = std::current_exception();
-    result.learner_lost = result.learner_lost || c.agreement != Agreement::kNone || c.pipelined();
+    result.learner_lost = result.learner_lost || !mode_of(c).learner_outlives_workers;
   }
 }
 
@@ -194,10 +194,10 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     if (result.failure) throw std::runtime_error(ending(error));
   };
   // Free-running workers are replaced by a process that starts them all.
-  const bool forks_workers = configuration.collect == CollectMode::kProcesses;
-  if (forks_workers && configuration.schedule != Schedule::kFreeRunning) stop_when_a_child_fails();
+  const ModeDescriptor mode = mode_of(configuration);
+  if (mode.forks_workers && !mode.asynchronous) stop_when_a_child_fails();
   const auto save_own_trace = [&] {
-    if (tracing && configuration.collect != CollectMode::kMpi) outputs.errors().attempt([] { write_trace(); });
+    if (tracing && !mode.uses_mpi) outputs.errors().attempt([] { write_trace(); });
   };
   try {
     if (!run_cell(configuration, layout, environment, train)) return 0;

@@ -14,9 +14,9 @@
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
 #include "runner/cli/shared_options.hpp"
-#include "runner/config/cell_matrix.hpp"
 #include "runner/config/sb3_keywords.hpp"
 #include "runner/config/spelling.hpp"
+#include "runner/config/validation_parts.hpp"
 #include "runner/io/trained_space.hpp"
 #include "runner/process/mpi_job.hpp"
 
@@ -59,88 +59,30 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
       ->check(file_name());
 }
 
+// Some options that are no fields of a mode stand between those in --help.
 void add_mode_options(CLI::App& command, TrainOptions& o) {
   RunConfiguration& c = o.base;
   command.option_defaults()->group(kModeGroup);
-  add_collect_option(command, c.collect, "where environments are stepped [serial]");
-  add_choice<GpuKernels>(
-      command, "--gpu-kernels", c.gpu_kernels, {{"device", GpuKernels::kDevice}, {"host", GpuKernels::kHost}},
-      "where the kernels of --collect gpu or --device cuda run; host emulates them on the CPU [device]");
-  add_choice<GpuLearner>(command, "--gpu-learner", c.gpu_learner,
-                         {{"auto", GpuLearner::kAuto},
-                          {"in-place", GpuLearner::kInPlace},
-                          {"processor", GpuLearner::kProcessor},
-                          {"kernels", GpuLearner::kKernels}},
-                         "learner of --collect gpu: LibTorch on the device without a copy (in-place), the CPU "
-                         "(processor), or PPO in our own "
-                         "kernels; none has run on a device yet; auto takes the first where it can [auto]");
-  add_choice<Device>(command, "--device", c.device, {{"cpu", Device::kCpu}, {"cuda", Device::kCuda}},
-                     "where a convolutional network learns and does central inference; cuda is untested [cpu]");
-  add_value(command, "--workers", c.workers, kWhole, "threads, processes or MPI ranks");
-  add_value(command, "--envs", c.environments, kWhole, "environments of all workers together");
-  add_value(command, "--stagger-resets", c.stagger_resets, "true|false",
-            "truncate the first episodes at different lengths, so that environments do not run in phase");
-  add_choice<InferencePlace>(command, "--inference", c.inference,
-                             {{"workers", InferencePlace::kWorkers}, {"learner", InferencePlace::kLearner}},
-                             "where the policy runs: in the rollout workers, or batched at the learner [workers]");
-  add_choice<Agreement>(command, "--agreement", c.agreement,
-                        {{"none", Agreement::kNone},
-                         {"all-reduce", Agreement::kAllReduce},
-                         {"hogwild", Agreement::kHogwild},
-                         {"server", Agreement::kServer},
-                         {"gossip", Agreement::kGossip}},
-                        "how learners synchronise; none is one central learner [none]");
-  add_value(command, "--agree-every", c.agree_every, kWhole,
-            "local rounds between parameter synchronisations, with server or gossip");
-  add_choice<ServerTakes>(command, "--server-takes", c.server_takes,
-                          {{"parameters", ServerTakes::kParameters}, {"gradients", ServerTakes::kGradients}},
-                          "what workers push to an asynchronous parameter server [parameters]");
-  add_choice<AllReduce>(command, "--all-reduce", c.all_reduce,
-                        {{"direct", AllReduce::kDirect},
-                         {"ring", AllReduce::kRing},
-                         {"halving-doubling", AllReduce::kHalvingDoubling},
-                         {"library", AllReduce::kLibrary},
-                         {"shared-memory", AllReduce::kSharedMemory}},
-                        "all-reduce algorithm of MPI ranks; shared-memory needs one host [direct]");
-  add_choice<Broadcast>(command, "--broadcast", c.broadcast,
-                        {{"ranks", Broadcast::kToRanks}, {"hosts", Broadcast::kToHosts}},
-                        "send weights to every MPI rank, or once to each host [ranks]");
-  add_value(
-      command, "--codec", o.codec, "CODEC",
-      "gradient compression: none, fp16, bf16, int8, top-k:F, random-k:F (F a fraction) or power-sgd:R (R a rank)");
-  add_choice<AverageSharing>(command, "--averages", c.averages,
-                             {{"shared", AverageSharing::kShared}, {"per-worker", AverageSharing::kPerWorker}},
-                             "optimiser state of --agreement hogwild [shared]");
-  add_choice<Schedule>(command, "--schedule", c.schedule,
-                       {{"lock-step", Schedule::kLockStep},
-                        {"pipelined", Schedule::kPipelined},
-                        {"free-running", Schedule::kFreeRunning},
-                        {"sync", Schedule::kLockStep},
-                        {"async", Schedule::kFreeRunning}},
-                       "synchronous, one round ahead, or asynchronous [sync]")
-      ->type_name("sync|pipelined|async");
-  add_value(command, "--queue-depth", c.queue_depth, kWhole, "rollouts that an asynchronous worker may queue");
-  add_value(command, "--spawn-actors", c.spawn.actors, "true|false",
-            "start asynchronous MPI actors as jobs of their own, so that one that dies is replaced; they use TCP");
-  add_value(command, "--lag", c.lag, kWhole, "fixed policy lag in rounds, in a synchronous run");
-  add_value(command, "--publish-weights", c.publish_weights, "true|false",
-            "false: rollout workers never get new weights");
-  add_value(command, "--threads-per-worker", c.threads_per_worker, kWhole,
-            "threads in each worker process or MPI rank");
-  add_value(command, "--learner-threads", c.learner_threads, kWhole, "threads of the central learner");
-  add_value(command, "--shards", o.shards, kWhole,
-            "parts of each minibatch; runs with equal shards are bitwise identical [learner threads; workers with "
-            "all-reduce]");
-  add_value(command, "--reset-cost", o.reset_cost, "COST", "time added to each reset, like --step-cost");
-  add_value(command, "--slow-worker", o.slow_worker, "I:K",
-            "make worker I a straggler with K times the added time, like 1:4");
-  add_value(command, "--grain", c.grain, kWhole,
-            "work stealing: environments that a thread takes at a time; 0 for none");
-  add_choice<Balance>(command, "--balance", c.balance, {{"none", Balance::kNone}, {"speed", Balance::kSpeed}},
-                      "move environments to faster workers between rounds; results are unchanged [none]");
-  add_value(command, "--cut-stragglers", c.cut_stragglers, "X",
-            "pre-empt slow workers once this share of workers has finished (DD-PPO: 0.6); each takes at least a "
-            "quarter of its steps");
+  for (const ModeField& field : mode_fields_of(c)) {
+    if (field.name == "graph") break;  // add_shared_options() adds the rest
+    if (field.name == "codec") {
+      add_value(command, "--codec", o.codec, "CODEC", field.description);
+    } else {
+      add_mode_field(command, field);
+    }
+    if (field.name == "workers") {
+      add_value(command, "--envs", c.environments, kWhole, "environments of all workers together");
+      add_value(command, "--stagger-resets", c.stagger_resets, "true|false",
+                "truncate the first episodes at different lengths, so that environments do not run in phase");
+    } else if (field.name == "learner_threads") {
+      add_value(command, "--shards", o.shards, kWhole,
+                "parts of each minibatch; runs with equal shards are bitwise identical [learner threads; workers with "
+                "all-reduce]");
+      add_value(command, "--reset-cost", o.reset_cost, "COST", "time added to each reset, like --step-cost");
+      add_value(command, "--slow-worker", o.slow_worker, "I:K",
+                "make worker I a straggler with K times the added time, like 1:4");
+    }
+  }
   add_value(command, "--cost-rounds", o.cost_rounds, "ROUNDS", "rounds that have the step cost, like 1,50,100 [all]");
 }
 
@@ -244,12 +186,9 @@ void set_length(const TrainOptions& options, RulePreset preset, const Environmen
 
 void fit_network(RunConfiguration& c) {
   const auto fit = descriptor_of(c.rule).fit_network;
-  try {
-    // Validation says why an algorithm cannot take these actions.
-    if (fit != nullptr && why_not(c.algorithm(), c.network.action_kind).empty()) fit(c.rule, c.network);
-  } catch (const std::invalid_argument& error) {
-    throw UsageError(error.what());
-  }
+  // Validation says why an algorithm cannot take these actions.
+  if (fit == nullptr || !why_not(c.algorithm(), c.network.action_kind).empty()) return;
+  as_usage_error([&] { fit(c.rule, c.network); });
 }
 
 template <typename Value>
@@ -384,17 +323,12 @@ RunConfiguration configure(const TrainOptions& typed) {
   fit_network(c);
   warn_of_unused_layers(options, c);
   set_length(options, preset, info, c);
-  const bool split = c.agreement == Agreement::kAllReduce;
-  if (split && c.collect == CollectMode::kThreads) c.learner_threads = c.workers;
-  c.shards = options.shards.value_or(split ? c.workers : c.learner_threads);
+  const ModeDescriptor mode = mode_of(c);
+  c.learner_threads = mode.learner_threads;
+  c.shards = options.shards.value_or(mode.default_shards);
   c.step_cost = parse_option("--step-cost", options.step_cost, parse_step_cost);
   c.reset_cost = parse_option("--reset-cost", options.reset_cost, parse_step_cost);
-  try {
-    c.codec = parse_codec(options.codec);
-  } catch (const std::invalid_argument& error) {
-    throw UsageError(error.what());
-  }
-
+  as_usage_error([&] { c.codec = parse_codec(options.codec); });
   if (options.slow_worker) set_slow_worker(*options.slow_worker, c);
   if (options.cost_rounds) c.cost_rounds = parse_rounds(*options.cost_rounds);
   validate(c);

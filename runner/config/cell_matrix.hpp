@@ -8,14 +8,6 @@
 
 namespace prl {
 
-// How a rule is run.
-struct ParallelMode {
-  CollectMode collect = CollectMode::kSerial;
-  InferencePlace inference = InferencePlace::kWorkers;
-  Agreement agreement = Agreement::kNone;
-  Schedule schedule = Schedule::kLockStep;
-};
-
 struct Cell {
   std::string algorithm;
   ParallelMode mode;
@@ -23,8 +15,11 @@ struct Cell {
   std::string reason;  // of an unavailable cell: why, and what to use
 };
 
-// As help and errors call it. name_of() gives the released value, which records have.
-std::string term_of(Schedule schedule);
+// The rows of the table of modes (launch/mode_table.cpp), in the order of `prl list`. Their `collect` has no meaning.
+std::vector<ParallelMode> listed_modes();
+
+// A configuration of the algorithm's default settings in that mode.
+RunConfiguration configuration_in(const ParallelMode& mode, std::string_view algorithm);
 
 // All cells of all rules.
 std::vector<Cell> all_cells();

@@ -33,7 +33,8 @@ void validate_environment(const RunConfiguration& c) {
     require(obstacle.empty(), obstacle);
   }
   const EnvironmentInfo info = environment_of(c).info();
-  if (c.collect == CollectMode::kGpu) {
+  const ModeDescriptor mode = mode_of(c);
+  if (mode.collects_on_gpu) {
     require(info.built_in && info.name != "CartPole-v0",
             fmt::format("--collect gpu compiles the environment into a CUDA kernel, and {} runs only on a CPU: "
                         "give --collect serial, threads, processes or mpi",
@@ -51,7 +52,7 @@ void validate_environment(const RunConfiguration& c) {
     require(static_cast<bool>(info.image),
             fmt::format("--device cuda is for convolutional networks, and {} gives no images: omit it{}", c.environment,
                         info.built_in ? ", or give --collect gpu" : ""));
-    require(c.collect != CollectMode::kProcesses || c.agreement == Agreement::kNone,
+    require(!mode.forks_workers || mode.central_learner,
             "--device cuda: learners in forked processes cannot use CUDA; give --collect threads or mpi");
   }
   require(c.balance == Balance::kNone || info.state_bytes > 0,
@@ -64,7 +65,8 @@ void validate_round_size(const RunConfiguration& c) {
   const EnvironmentInfo info = environment_of(c).info();
   // The transport would refuse it too, but once in every rank.
   const double round_bytes = static_cast<double>(segment_layout(c).block_bytes()) * c.environments;
-  const bool sends_rounds = info.image && c.collect == CollectMode::kMpi && c.agreement == Agreement::kNone;
+  const ModeDescriptor mode = mode_of(c);
+  const bool sends_rounds = info.image && mode.uses_mpi && mode.central_learner;
   require(!sends_rounds || round_bytes <= std::numeric_limits<int>::max(),
           fmt::format(
               "the images of a round take {:.3g} GB, and an MPI message holds 2 GiB: give a smaller --steps-per-round",

@@ -32,12 +32,13 @@ SegmentLayout segment_layout(const RunConfiguration& c) {
   }
   layout.action_values = needs_of(c.rule).action_values;
   layout.whole_episodes = c.episodes_per_round() > 0;
+  const ModeDescriptor mode = mode_of(c);
   const bool moves = c.balance == Balance::kSpeed;
-  const bool keeps = !c.checkpoint.file.empty() && !c.free_running();
+  const bool keeps = !c.checkpoint.file.empty() && !mode.loses_episodes;
   if ((moves || keeps) && !layout.whole_episodes) {
     layout.state_bytes = info.state_bytes;
   }
-  layout.notes_restarts = c.free_running() && is_hosted(c.environment);
+  layout.notes_restarts = mode.asynchronous && is_hosted(c.environment);
   return layout;
 }
 

@@ -22,6 +22,7 @@
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/transport/codec/codec_setting.hpp"
 #include "runner/config/environment_choice.hpp"
+#include "runner/config/mode_descriptor.hpp"
 
 namespace prl {
 
@@ -47,6 +48,14 @@ enum class Balance { kNone, kSpeed };
 // Whether actors and learner wait for each other every round, work beside each other on two rounds, or run beside each
 // other with queues between.
 enum class Schedule { kLockStep, kPipelined, kFreeRunning };
+
+// The four choices that select a parallel mode.
+struct ParallelMode {
+  CollectMode collect = CollectMode::kSerial;
+  InferencePlace inference = InferencePlace::kWorkers;
+  Agreement agreement = Agreement::kNone;
+  Schedule schedule = Schedule::kLockStep;
+};
 
 // What free-running workers send to a parameter server.
 enum class ServerTakes { kParameters, kGradients };
@@ -151,33 +160,25 @@ struct RunConfiguration {
   std::string_view algorithm() const { return name_of(rule); }
   int steps_per_environment() const { return steps_per_round / environments; }
   // What is learned from at a time: a round, or one worker's part of it where workers run freely or learn by themselves.
-  int steps_per_segment() const { return learns_from_parts() ? steps_per_round / workers : steps_per_round; }
-  bool learns_from_parts() const { return free_running() || meets_on_parameters(); }
+  int steps_per_segment() const { return steps_per_round / mode_of(*this).batches_per_round; }
   // Whole episodes a round, all environments together; 0 for rules whose rounds are a fixed number of steps.
   int episodes_per_round() const { return needs_of(rule).episodes; }
   long steps() const { return rounds * steps_per_round; }
   // Counted rounds after which the run ends.
   long rounds_to_run() const { return checkpoint.stop_after > 0 ? checkpoint.stop_after : rounds; }
-  // Whether every worker learns by itself, and what they agree on are parameters.
-  bool meets_on_parameters() const { return agreement == Agreement::kServer || gossips(); }
-  // Whether workers hold different parameters after a meeting: what is evaluated is then the average of all.
-  bool gossips() const { return agreement == Agreement::kGossip; }
   double merge_rate_or_mean() const { return merge_rate.value_or(1.0 / workers); }
-  // Whether the environments are all with the learner.
-  bool has_one_worker() const { return collect == CollectMode::kSerial || collect == CollectMode::kGpu; }
-  bool needs_gpu() const { return collect == CollectMode::kGpu && gpu_kernels == GpuKernels::kDevice; }
+  // Questions about the mode, for the table of modes and for programs of earlier releases. Other code reads mode_of().
+  bool learns_from_parts() const { return free_running() || meets_on_parameters(); }
+  bool meets_on_parameters() const { return agreement == Agreement::kServer || gossips(); }
+  bool gossips() const { return agreement == Agreement::kGossip; }
+  bool has_one_worker() const { return mode_of(*this).one_worker; }
+  bool needs_gpu() const { return mode_of(*this).needs_gpu; }
   bool free_running() const { return schedule == Schedule::kFreeRunning; }
   bool pipelined() const { return schedule == Schedule::kPipelined; }
   bool central_learner_runs_free() const { return free_running() && agreement == Agreement::kNone; }
-  // Whether a central learner works beside all workers.
-  bool learner_beside_workers() const { return pipelined() || central_learner_runs_free(); }
-  // Of an MPI job: one a worker, and those that serve parameters, or the learner's where it works beside workers that run
-  // freely; the learner's alone where it starts the workers itself.
-  int ranks() const { return spawn.actors ? 1 : workers + serving_ranks() + (central_learner_runs_free() ? 1 : 0); }
-  // Ranks of an MPI job that serve parameters and do nothing else; in lock-step workers serve beside their own work.
-  int serving_ranks() const {
-    return collect == CollectMode::kMpi && free_running() && agreement == Agreement::kServer ? server_shards : 0;
-  }
+  bool learner_beside_workers() const { return mode_of(*this).learner_beside_workers; }
+  int ranks() const { return mode_of(*this).ranks; }
+  int serving_ranks() const { return mode_of(*this).serving_ranks; }
   // `round` counts from 0, warm-up rounds included.
   bool pays_step_cost(long round) const;
   // Whether there is an evaluation on the curve after `round`, counted likewise.
@@ -226,6 +227,8 @@ std::string name_of(AllReduce all_reduce);
 std::string name_of(Broadcast broadcast);
 std::string name_of(ServerTakes takes);
 std::string name_of(Schedule schedule);
+// The name that help and errors use. name_of() gives the one that records have.
+std::string term_of(Schedule schedule);
 std::string name_of(AverageSharing averages);
 std::string name_of(Balance balance);
 

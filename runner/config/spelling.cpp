@@ -62,6 +62,12 @@ bool consists_of(const std::string& text, const char* characters) {
 
 }  // namespace
 
+std::string option_name(std::string_view setting) {
+  std::string option = fmt::format("--{}", setting);
+  std::replace(option.begin(), option.end(), '_', '-');
+  return option;
+}
+
 std::string known_spelling(std::string_view word, const std::vector<std::string>& known) {
   const std::string wanted = folded(word);
   const auto found = std::find_if(known.begin(), known.end(), [&](const auto& name) { return folded(name) == wanted; });

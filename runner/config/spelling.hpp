@@ -8,6 +8,9 @@
 
 namespace prl {
 
+// The option of a setting: --learning-rate for learning_rate.
+std::string option_name(std::string_view setting);
+
 // The one of `known` that `word` spells: in any letter case, with or without - and _, with -ize for -ise, or as a
 // usual short form such as lr or async, or by Stable-Baselines3's name.
 std::string known_spelling(std::string_view word, const std::vector<std::string>& known);

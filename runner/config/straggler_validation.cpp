@@ -2,6 +2,7 @@
 
 #include "algorithms/descriptor.hpp"
 #include "core/rollouts/early_cut.hpp"
+#include "runner/config/mode_fields.hpp"
 #include "runner/config/validation_parts.hpp"
 
 namespace prl {
@@ -23,22 +24,19 @@ void validate_costs(const RunConfiguration& c) {
   require(costs_something(c), "--slow-worker multiplies a step cost, and there is none: give --step-cost");
 }
 
-void validate_grain(const RunConfiguration& c) {
+void validate_grain(const RunConfiguration& c, const FieldErrors& misplaced) {
   if (c.grain == 0) return;
   require(c.grain >= 1 && c.grain <= c.environments,
           fmt::format("--grain {} of {} environments: give a number from 1 to that", c.grain, c.environments));
-  require(c.collect == CollectMode::kThreads && !c.free_running(),
-          "--grain divides the environments among synchronous threads: give --collect threads with it, and no "
-          "--schedule async");
+  refuse_fields(misplaced, {"grain"});
 }
 
-void validate_balance(const RunConfiguration& c) {
+void validate_balance(const RunConfiguration& c, const ModeDescriptor& mode, const FieldErrors& misplaced) {
   if (c.balance == Balance::kNone) return;
-  require(!c.has_one_worker(),
+  require(!mode.one_worker,
           "--balance moves environments between workers, and there is one: give --collect threads, processes or mpi");
-  require(c.schedule == Schedule::kLockStep && c.agreement == Agreement::kNone,
-          "--balance is for a synchronous central learner: omit --schedule and --agreement");
-  require(c.inference == InferencePlace::kWorkers && c.threads_per_worker == 1 && c.grain == 0,
+  refuse_fields(misplaced, {"balance"});
+  require(!mode.central_inference && c.threads_per_worker == 1 && c.grain == 0,
           "--balance is for rollout workers with a range of environments each: omit --inference, --threads-per-worker "
           "and --grain");
   require(
@@ -47,18 +45,15 @@ void validate_balance(const RunConfiguration& c) {
                   c.algorithm()));
 }
 
-void validate_early_cut(const RunConfiguration& c) {
+void validate_early_cut(const RunConfiguration& c, const ModeDescriptor& mode, const FieldErrors& misplaced) {
   if (!c.cut_stragglers) return;
   require(*c.cut_stragglers > 0.0 && *c.cut_stragglers <= 1.0,
           fmt::format("--cut-stragglers is {}: give a share of the workers above 0, at most 1", *c.cut_stragglers));
   require(
-      !c.has_one_worker(),
+      !mode.one_worker,
       "--cut-stragglers ends the rounds of slow workers, and there is one: give --collect threads, processes or mpi");
-  require(
-      c.schedule == Schedule::kLockStep && (c.agreement == Agreement::kNone || c.agreement == Agreement::kAllReduce),
-      "--cut-stragglers is for synchronous modes with one batch: omit --schedule, and give --agreement none or "
-      "all-reduce");
-  require(c.inference == InferencePlace::kWorkers && c.grain == 0 && c.balance == Balance::kNone,
+  refuse_fields(misplaced, {"cut_stragglers"});
+  require(!mode.central_inference && c.grain == 0 && c.balance == Balance::kNone,
           "--cut-stragglers is for rollout workers with a range of environments each: omit --inference, --grain and "
           "--balance");
   const std::string_view reason = descriptor_of(c.rule).capabilities.why_not_partial_rounds;
@@ -81,10 +76,10 @@ void validate_early_cut(const RunConfiguration& c) {
                   least));
 }
 
-void validate_cost_rounds(const RunConfiguration& c) {
+void validate_cost_rounds(const RunConfiguration& c, const ModeDescriptor& mode) {
   if (c.cost_rounds.empty()) return;
   require(costs_something(c), "--cost-rounds selects the rounds with a step cost, and there is none: give --step-cost");
-  require(!c.free_running(), "--cost-rounds is for --schedule sync: asynchronous workers have no common rounds");
+  require(!mode.asynchronous, "--cost-rounds is for --schedule sync: asynchronous workers have no common rounds");
   const int last = c.cost_rounds.back();
   require(last <= c.rounds,
           fmt::format("--cost-rounds names round {} of {}: give rounds that there are", last, c.rounds));
@@ -97,11 +92,13 @@ bool costs_something(const RunConfiguration& c) {
 }
 
 void validate_stragglers(const RunConfiguration& c) {
+  const ModeDescriptor mode = mode_of(c);
+  const FieldErrors misplaced = misplaced_options(c);
   validate_costs(c);
-  validate_grain(c);
-  validate_balance(c);
-  validate_early_cut(c);
-  validate_cost_rounds(c);
+  validate_grain(c, misplaced);
+  validate_balance(c, mode, misplaced);
+  validate_early_cut(c, mode, misplaced);
+  validate_cost_rounds(c, mode);
 }
 
 }  // namespace prl

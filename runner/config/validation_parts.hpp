@@ -12,6 +12,20 @@ inline void require(bool holds, const std::string& message) {
   if (!holds) throw UsageError(message);
 }
 
+// Runs `work`, and turns the std::invalid_argument of a library that knows no options into a UsageError.
+template <typename Work>
+void as_usage_error(const Work& work) {
+  try {
+    work();
+  } catch (const std::invalid_argument& error) {
+    throw UsageError(error.what());
+  }
+}
+
+// Tabular algorithms share these two checks, which throw UsageError.
+void require_undirected(GossipTopology graph);
+void require_merge_rate(double rate);
+
 // Whether a step or a reset costs something beside its own time.
 bool costs_something(const RunConfiguration& configuration);
 

@@ -9,9 +9,10 @@
 #include <utility>
 
 #include "parallel/schedule/delayed_parameters.hpp"
+#include "runner/config/mode_fields.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/io/measured_progress.hpp"
 #include "runner/io/run_record.hpp"
-#include "runner/trainers/free_learner_plan.hpp"
 
 namespace prl {
 namespace {
@@ -43,28 +44,17 @@ const std::filesystem::path& path_for(CheckpointUse use, const RunConfiguration&
 
 const char* option_of(CheckpointUse use) { return use == CheckpointUse::kResume ? "--resume" : "--learner-from"; }
 
-// What the bits of workers that learn by themselves, or of gradients that are not added up in the order of the shards,
-// depend on; of all others "none". As the options that choose it.
-std::string agreement_of_bits(const RunConfiguration& c) {
-  if (c.free_running()) {
-    std::string options = fmt::format("{} --schedule async --workers {}", name_of(c.agreement), c.workers);
-    if (c.agreement == Agreement::kServer) {
-      options += " --server-takes " + name_of(c.server_takes);
-      if (!learns_on_own(c) && loses_averages(c)) options += " --collect mpi";
-    }
-    if (c.agreement == Agreement::kHogwild) options += " --averages " + name_of(c.averages);
-    return options;
+// The options of the mode that the result depends on, like "server --workers 2 --agree-every 1", or "none".
+std::string agreement_of_bits(RunConfiguration c) {
+  const ModeDescriptor mode = mode_of(c);
+  if (mode.defining_options.empty()) return "none";
+  const std::vector<ModeField> fields = mode_fields_of(c);
+  std::string options = name_of(c.agreement);
+  for (const std::string_view name : mode.defining_options) {
+    const auto field = std::ranges::find(fields, name, &ModeField::name);
+    options += fmt::format(" {} {}", option_name(name), name == "schedule" ? term_of(c.schedule) : field->text());
   }
-  if (c.meets_on_parameters()) {
-    std::string options =
-        fmt::format("{} --workers {} --agree-every {}", name_of(c.agreement), c.workers, c.agree_every);
-    if (c.gossips()) options += fmt::format(" --graph {}", name_of(c.graph));
-    return options;
-  }
-  if (c.codec.kind != CodecKind::kNone) return "all-reduce --codec " + to_string(c.codec);
-  const bool in_rank_order = c.all_reduce == AllReduce::kDirect || c.all_reduce == AllReduce::kSharedMemory;
-  if (!in_rank_order) return "all-reduce --all-reduce " + name_of(c.all_reduce);
-  return "none";
+  return options;
 }
 
 // What a run's bits depend on: not who collects or learns, and not what its steps cost.
@@ -89,7 +79,7 @@ Json defining_settings(const RunConfiguration& c) {
   defining["images"] = info.images_choice == "whole" ? Json(nullptr) : Json(info.images_choice);
   defining["ignore_keys"] =
       c.environment_options.ignored_keys.empty() ? Json(nullptr) : Json(c.environment_options.ignored_keys);
-  defining["lag"] = c.pipelined() ? 1 : c.lag;
+  defining["lag"] = mode_of(c).lag;
   defining["agreement"] = agreement_of_bits(c);
   return defining.flatten();
 }
@@ -239,7 +229,7 @@ RunConfiguration going_on(RunConfiguration c) {
 RunStart reached_before(const RunConfiguration& c) {
   if (!c.checkpoint.resumed) return {};
   RunStart reached = c.checkpoint.resumed->reached();
-  if (loses_averages(c)) reached.so_far.learners_begun_anew += learns_on_own(c) ? c.workers : c.server_shards;
+  reached.so_far.learners_begun_anew += mode_of(c).optimisers_lost;
   return reached;
 }
 

@@ -55,15 +55,17 @@ bool overloads_a_host(const std::function<int(int rank)>& busy_threads) {
 }
 
 bool RunConfiguration::oversubscribed(const Machine& machine) const {
+  const ModeDescriptor mode = mode_of(*this);
   const bool workers_wait = step_cost.kind == StepCost::Kind::kWait && reset_cost.kind != StepCost::Kind::kBusy;
   if (learner_threads > machine.cores_of_process) return true;
-  if (workers_wait && agreement == Agreement::kNone) return false;
-  const int beside = learner_beside_workers() ? 1 : 0;
+  if (workers_wait && mode.central_learner) return false;
+  const int beside = mode.learner_beside_workers ? 1 : 0;
   const int threads = workers_wait ? 1 : threads_per_worker;
   if (!ranks_span_hosts()) return workers * threads + beside > machine.cores_of_job;
   return overloads_a_host([&](int rank) {
-    if (rank == 0) return central_learner_runs_free() ? 1 : threads + beside;
-    return rank < ranks() - serving_ranks() ? threads : 0;
+    if (rank < mode.first_acting_rank) return 1;
+    if (rank == 0) return threads + beside;
+    return rank < mode.ranks - mode.serving_ranks ? threads : 0;
   });
 }
 

@@ -10,10 +10,10 @@
 #include "algorithms/networks/network_setting.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
+#include "runner/config/mode_fields.hpp"
 #include "runner/io/build_description.hpp"
 #include "runner/io/placement.hpp"
 #include "runner/process/mpi_job.hpp"
-#include "runner/trainers/resident_rounds.hpp"
 
 namespace prl {
 namespace {
@@ -28,6 +28,15 @@ Json value_json(const SettingField& field) {
   if (auto* const* widths = std::get_if<std::vector<int>*>(&field.value)) return **widths;
   const auto& choice = std::get<ChoiceField>(field.value);
   return std::string(choice.names[choice.index()]);
+}
+
+Json value_json(const ModeField& field) {
+  if (auto* const* count = std::get_if<int*>(&field.value)) return **count;
+  if (auto* const* truth = std::get_if<bool*>(&field.value)) return **truth;
+  if (auto* const* number = std::get_if<std::optional<double>*>(&field.value)) {
+    return **number ? Json(***number) : Json(nullptr);
+  }
+  return field.text();
 }
 
 Json communication_json(const CommunicationLedger& ledger) {
@@ -84,15 +93,15 @@ Json first_episode_json(double solved_return, const std::optional<FirstEpisodeAb
 }
 
 // What collected on --collect gpu; the device's fields are null where the processor ran its kernels.
-Json collecting_gpu_json(const RunConfiguration& c, const TrainingResult& result) {
+Json collecting_gpu_json(const RunConfiguration& c, const ModeDescriptor& mode, const TrainingResult& result) {
   Json json = {{"device", nullptr}, {"capability", nullptr}, {"driver", nullptr}};
-  if (const CudaDeviceAnswer answer = c.needs_gpu() ? find_cuda_device() : CudaDeviceAnswer{}; answer.device) {
+  if (const CudaDeviceAnswer answer = mode.needs_gpu ? find_cuda_device() : CudaDeviceAnswer{}; answer.device) {
     json = {
         {"device", answer.device->name}, {"capability", answer.device->capability}, {"driver", answer.device->driver}};
   }
   json["arithmetic"] = rollout_arithmetic(c.network.hidden.front());
   json["kernel_seconds"] = result.kernel_seconds;
-  json["learner"] = c.gpu_learner == GpuLearner::kKernels ? "kernels" : learns_in_place(c) ? "in-place" : "processor";
+  json["learner"] = mode.gpu_learner(c);
   return json;
 }
 
@@ -186,37 +195,25 @@ Json settings_json(RuleSetting rule, NetworkSpec network) {
   return json;
 }
 
+Json mode_options_json(RunConfiguration c) {
+  Json json;
+  for (const ModeField& field : mode_fields_of(c)) {
+    if (field.recorded) json[std::string(field.name)] = value_json(field);
+  }
+  return json;
+}
+
 Json configuration_json(const RunConfiguration& c) {
-  return {{"algorithm", std::string(c.algorithm())},
-          {"environment", c.environment},
-          {"environment_arguments", c.environment_options.keyword_arguments()},
-          {"max_episode_steps",
-           c.environment_options.max_episode_steps > 0 ? Json(c.environment_options.max_episode_steps) : Json(nullptr)},
-          {"preset", c.preset},
-          {"collect", name_of(c.collect)},
-          {"gpu_kernels",
-           c.collect == CollectMode::kGpu || c.device == Device::kCuda ? Json(name_of(c.gpu_kernels)) : Json(nullptr)},
-          {"device", c.device == Device::kCuda ? "cuda" : "cpu"},
-          {"workers", c.workers},
-          {"inference", name_of(c.inference)},
-          {"agreement", name_of(c.agreement)},
-          {"all_reduce", name_of(c.all_reduce)},
-          {"broadcast", name_of(c.broadcast)},
-          {"agree_every", c.agree_every},
-          {"server_shards", c.server_shards},
-          {"server_takes", name_of(c.server_takes)},
-          {"merge_rate", c.merge_rate_or_mean()},
-          {"refresh_after_merge", c.refresh_after_merge},
-          {"codec", to_string(c.codec)},
-          {"graph", name_of(c.graph)},
-          {"schedule", name_of(c.schedule)},
-          {"spawn_actors", c.spawn.actors},
-          {"queue_depth", c.queue_depth},
-          {"lag", c.lag},
-          {"publish_weights", c.publish_weights},
-          {"averages", name_of(c.averages)},
-          {"threads_per_worker", c.threads_per_worker},
-          {"learner_threads", c.learner_threads},
+  const int most_steps = c.environment_options.max_episode_steps;
+  Json json = {{"algorithm", std::string(c.algorithm())},
+               {"environment", c.environment},
+               {"environment_arguments", c.environment_options.keyword_arguments()},
+               {"max_episode_steps", most_steps > 0 ? Json(most_steps) : Json(nullptr)},
+               {"preset", c.preset}};
+  json.update(mode_options_json(c));
+  if (!mode_of(c).takes("gpu_kernels")) json["gpu_kernels"] = nullptr;
+  json["merge_rate"] = c.merge_rate_or_mean();
+  json.update(Json{
           {"evaluation_threads", c.evaluation.threads},
           {"shards", c.shards},
           {"environments", c.environments},
@@ -230,9 +227,6 @@ Json configuration_json(const RunConfiguration& c) {
           {"reset_cost", to_string(c.reset_cost)},
           {"slow_worker", c.slow_worker < 0 ? Json(nullptr) : Json(c.slow_worker)},
           {"slow_factor", c.slow_factor},
-          {"grain", c.grain},
-          {"balance", name_of(c.balance)},
-          {"cut_stragglers", c.cut_stragglers ? Json(*c.cut_stragglers) : Json(nullptr)},
           {"cost_rounds", c.cost_rounds},
           {"solved_return", c.solved_return ? Json(*c.solved_return) : Json(nullptr)},
           {"hyperparameters", settings_json(c.rule, c.network)},
@@ -240,7 +234,8 @@ Json configuration_json(const RunConfiguration& c) {
            {{"every_rounds", c.evaluation.every_rounds},
             {"episodes", c.evaluation.episodes},
             {"final_episodes", c.evaluation.final_episodes},
-            {"action", name_of(c.evaluation.action)}}}};
+            {"action", name_of(c.evaluation.action)}}}});
+  return json;
 }
 
 Json warnings_json(bool oversubscribed, int workers, const Machine& machine) {
@@ -265,7 +260,8 @@ Json record_header(const std::string& command, Json configuration, const Machine
 Json record_json(const std::string& command, const RunConfiguration& c, const Machine& machine,
                  const TrainingResult& result) {
   Json json = record_header(command, configuration_json(c), machine);
-  add_placement(json, c.collect == CollectMode::kMpi);
+  const ModeDescriptor mode = mode_of(c);
+  add_placement(json, mode.uses_mpi);
   if (c.network.masked) json["configuration"]["action_masks"] = true;
   if (!c.environment_options.ignored_keys.empty())
     json["configuration"]["ignore_keys"] = c.environment_options.ignored_keys;
@@ -282,14 +278,14 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   json["steps_per_second"] = result.steps_per_second();
   json["seconds"] = seconds_json(result);
   json["communication"] = communication_json(result.communication);
-  if (c.collect == CollectMode::kGpu) json["gpu"] = collecting_gpu_json(c, result);
+  if (mode.collects_on_gpu) json["gpu"] = collecting_gpu_json(c, mode, result);
   json["staleness"] = staleness_json(result);
   if (!result.divisions.empty()) json["divisions"] = divisions_json(result);
   if (c.solved_return) json["first_episode_above"] = first_episode_json(*c.solved_return, result.first_episode_above);
   if (result.replay) json["replay"] = replay_json(*result.replay, result.sum().total());
   if (result.faults) json["faults"] = faults_json(*result.faults);
   json["curve"] = curve_json(result.curve);
-  if (c.gossips() && !result.disagreement_includes_statistics) json["disagreement_of"] = "weights";
+  if (mode.evaluates_average && !result.disagreement_includes_statistics) json["disagreement_of"] = "weights";
   json["diagnostics"] = result.diagnostics.json();
   if (result.final_evaluation) {
     json["final_evaluation"] = {{"episodes", result.final_evaluation->returns.size()},

@@ -25,6 +25,8 @@ inline std::string text_of(const Json& record) {
 Json build_json();
 Json machine_json(const Machine& machine);
 Json configuration_json(const RunConfiguration& configuration);
+// The recorded fields of config/mode_fields.hpp by name.
+Json mode_options_json(RunConfiguration configuration);
 // All settings of rule and network by name.
 Json settings_json(RuleSetting rule, NetworkSpec network);
 

@@ -4,16 +4,11 @@
 // another library's threads.
 #pragma once
 
-#include <functional>
-
 #include "envs/registry.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/loop/round_runner.hpp"
 
 namespace prl {
-
-// What worker 0 does with the assembled rounds. Other workers never call it.
-using LearnerMain = std::function<void(RoundRunner&)>;
 
 // Runs `learner_main` on worker 0 while the other workers serve, and returns when all are done. Returns true on worker
 // 0, false on an MPI rank that served. Throws WorkerDied, std::runtime_error; an MPI rank that fails says so on standard

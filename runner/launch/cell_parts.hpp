@@ -8,6 +8,7 @@
 #include "core/stepping/step_cost.hpp"
 #include "envs/registry.hpp"
 #include "parallel/collect/collection_plan.hpp"
+#include "parallel/schedule/companions.hpp"
 #include "runner/config/run_configuration.hpp"
 
 namespace prl {
@@ -19,6 +20,14 @@ struct CellParts {
   EnvironmentBatchFactory batches;
   CollectionPlan plan;
 };
+
+// Throws std::runtime_error unless this process may have as many threads as it is going to start. oneTBB would make do
+// with fewer, or end the program.
+void require_threads(const RunConfiguration& configuration);
+
+inline CompanionPlace place_of_workers(const RunConfiguration& configuration) {
+  return mode_of(configuration).forks_workers ? CompanionPlace::kProcesses : CompanionPlace::kThreads;
+}
 
 // The actor of a worker's environments, made on the thread that is going to act with it.
 inline std::unique_ptr<Actor> make_own_actor(const CellParts& parts, int worker) {

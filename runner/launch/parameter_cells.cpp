@@ -3,10 +3,11 @@
 #include <utility>
 
 #include "core/stepping/step_cost.hpp"
-#include "parallel/schedule/companions.hpp"
 #include "parallel/transport/core_share.hpp"
+#include "parallel/transport/mpi/mpi_transport.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"
 #include "runner/process/interrupt.hpp"
+#include "runner/trainers/free_learner_rounds.hpp"
 #include "runner/trainers/joined_rounds.hpp"
 #include "runner/trainers/parameter_rounds.hpp"
 
@@ -34,11 +35,10 @@ void meet_beside_companions(const RunConfiguration& c, const NetworkLayout& layo
       // Worker 0 says why.
     }
   };
-  Companions others(c.collect == CollectMode::kThreads ? CompanionPlace::kThreads : CompanionPlace::kProcesses,
-                    c.workers, serve, [&end] {
-                      end.given_up.store(true);
-                      end.stop.store(true);
-                    });
+  Companions others(place_of_workers(c), c.workers, serve, [&end] {
+    end.given_up.store(true);
+    end.stop.store(true);
+  });
   work(0, [&others, &end] {
     others.check();
     pass_on_stop(end.stop);
@@ -53,6 +53,35 @@ void meet_as_member(const RunConfiguration& c, const NetworkLayout& layout, Tran
   } else {
     serve_rounds(c, rounds, shared_stop);
   }
+}
+
+void synchronise_replicas(const CellParts& parts, const LearnerMain& learner_main) {
+  require_threads(parts.configuration);
+  meet_beside_companions(parts.configuration, parts.layout, parts.actors, learner_main);
+}
+
+void synchronise_replicas_as_rank(const CellParts& parts, MpiSession& session, const LearnerMain& learner_main) {
+  MpiTransport transport(session);
+  meet_as_member(parts.configuration, parts.layout, transport, make_own_actor(parts, session.rank()), session.stop(),
+                 learner_main);
+}
+
+void learn_freely(const CellParts& parts, const LearnerMain& learner_main) {
+  const RunConfiguration& c = parts.configuration;
+  require_threads(c);
+  FreeLearnerBoard board(c, parts.layout.parameter_count);
+  const auto serve = [&](int worker) {
+    request_precise_sleep();
+    const CoreShare share(worker, c.workers);
+    FreeLearnerMember member(c, parts.layout, board, worker, make_own_actor(parts, worker), waiter_for(c.workers));
+    member.worker().serve(board.tickets(), waiter_for(c.workers));
+  };
+  Companions others(
+      place_of_workers(c), c.workers, serve, [&board] { board.tickets().end(); },
+      [&board](int worker) { return board.recover(worker); });
+  const CoreShare share(0, c.workers);
+  FreeLearnerRounds rounds(c, parts.layout, board, make_own_actor(parts, 0), others);
+  learner_main(rounds);
 }
 
 }  // namespace prl

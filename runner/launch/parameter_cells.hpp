@@ -8,6 +8,7 @@
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/transport/transport.hpp"
 #include "runner/launch/cell_assembly.hpp"
+#include "runner/launch/cell_parts.hpp"
 
 namespace prl {
 
@@ -19,5 +20,12 @@ void meet_beside_companions(const RunConfiguration& configuration, const Network
 // One of the members of `transport`, whose rank 0 runs `learner_main`.
 void meet_as_member(const RunConfiguration& configuration, const NetworkLayout& layout, Transport& transport,
                     std::unique_ptr<Actor> actor, std::atomic<bool>& shared_stop, const LearnerMain& learner_main);
+
+// The factories of a synchronous server and of synchronous gossip.
+void synchronise_replicas(const CellParts& parts, const LearnerMain& learner_main);
+void synchronise_replicas_as_rank(const CellParts& parts, MpiSession& session, const LearnerMain& learner_main);
+
+// The factory of asynchronous learners in shared memory.
+void learn_freely(const CellParts& parts, const LearnerMain& learner_main);
 
 }  // namespace prl

@@ -110,8 +110,8 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     result.failure = std::current_exception();
     result.interrupted = true;
     // A central learner that waited for a dead worker's rollouts has lost nothing.
-    result.learner_lost = dynamic_cast<const WorkerDied*>(&error) == nullptr || c.agreement != Agreement::kNone ||
-                          c.schedule != Schedule::kLockStep || result.diverged_round > 0;
+    result.learner_lost = dynamic_cast<const WorkerDied*>(&error) == nullptr ||
+                          !mode_of(c).learner_outlives_workers || result.diverged_round > 0;
   }
   result.parameters_digest = digest_of(result.parameters);
   return result;

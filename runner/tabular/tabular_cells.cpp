@@ -1,44 +1,126 @@
 #include "runner/tabular/tabular_cells.hpp"
 
+#include "runner/tabular/tabular_free_ranks.hpp"
+#include "runner/tabular/tabular_pairs.hpp"
+#include "runner/tabular/tabular_rounds.hpp"
+#include "runner/tabular/tabular_servers.hpp"
+
 namespace prl {
 namespace {
 
 // Empty if the combination makes sense.
-std::string why_not(TabularRule rule, CollectMode collect, Experience experience, TableAgreement agreement) {
-  if (collect == CollectMode::kGpu) {
+std::string why_not(const TabularConfiguration& c) {
+  if (c.collect == CollectMode::kGpu) {
     return "kernels on tables have a program of their own, experiments/gpu.sh; use threads or processes";
   }
-  if (agreement == TableAgreement::kAllReduce) {
+  if (c.agreement == TableAgreement::kAllReduce) {
     return "a batch's updates from the values before it are added up by partition, each where its row lies; use that";
   }
-  const bool draws = agreement >= TableAgreement::kGossip;
-  if (collect == CollectMode::kMpi && !draws) {
+  const bool draws = c.gossips() || c.has_server();
+  if (c.collect == CollectMode::kMpi && !draws) {
     return "ranks share no memory for one table; use server, gossip, experience or gradients, or threads or processes";
   }
-  if (rule == TabularRule::kSarsa && experience != Experience::kAgents) {
+  if (c.setting.rule == TabularRule::kSarsa && c.experience != Experience::kAgents) {
     return "SARSA learns from the actions that its own policy takes; use agents";
   }
-  const bool serial = collect == CollectMode::kSerial;
-  if (serial && (draws || agreement == TableAgreement::kShared)) {
+  const bool serial = c.collect == CollectMode::kSerial;
+  if (serial && (draws || c.agreement == TableAgreement::kShared)) {
     return "sharing a table needs several workers; use none";
   }
-  if (!serial && agreement == TableAgreement::kNone)
+  if (!serial && c.agreement == TableAgreement::kNone)
     return "several workers need a way to share the table; use partition or shared";
-  if (draws && experience == Experience::kAgents) {
+  if (draws && c.experience == Experience::kAgents) {
     return "servers and gossip learn from sampled transitions; use model or pool";
   }
-  if (experience == Experience::kAgents && agreement == TableAgreement::kPartition) {
+  if (c.experience == Experience::kAgents && c.agreement == TableAgreement::kPartition) {
     return "agents act on the newest values, a sweep reads those before it; use shared";
   }
   return "";
 }
 
+// The workers draw batches together, so the result does not depend on their number.
+void describe_batches(const TabularConfiguration& c, TabularMode& mode) {
+  mode.exact = true;
+  mode.batch = c.batch;
+  mode.steps_at_once = static_cast<std::uint64_t>(c.batch);
+  mode.defining_options = {"batch"};
+  if (c.has_server()) {
+    mode.learn = {run_with_server, run_with_server};
+  } else {
+    mode.learn = {run_in_sweeps, run_in_sweeps};
+  }
+}
+
+// Every worker has a table of its own, and synchronises with a server or with neighbours.
+void describe_local_tables(const TabularConfiguration& c, TabularMode& mode) {
+  mode.local_parameters = true;
+  mode.has_both_schedules = c.agreement != TableAgreement::kGradients;
+  mode.options = {"local_updates"};
+  if (c.gossips()) mode.options.emplace_back("graph");
+  if (mode.asynchronous && c.agreement == TableAgreement::kServer) mode.options.emplace_back("refresh_after_merge");
+  if (!mode.asynchronous) {
+    mode.steps_at_once = c.steps_of_round();
+    mode.defining_options = {"workers", "local_updates"};
+    if (c.gossips()) mode.defining_options.emplace_back("graph");
+    mode.learn = {run_in_rounds, run_in_rounds};
+  } else if (mode.uses_mpi) {
+    // Beside each worker that gossips, a thread answers its neighbours.
+    mode.concurrent_mpi_calls = c.gossips();
+    mode.learn = {run_free_ranks, run_free_ranks};
+  } else if (c.gossips()) {
+    mode.learn = {run_in_pairs, run_in_pairs};
+  } else {
+    mode.learn = {run_with_server, run_with_server};
+  }
+}
+
 }  // namespace
 
+TabularMode mode_of(const TabularConfiguration& c) {
+  TabularMode mode;
+  mode.why_not = why_not(c);
+  mode.one_worker = c.collect == CollectMode::kSerial;
+  mode.forks_workers = c.collect == CollectMode::kProcesses;
+  mode.uses_mpi = c.collect == CollectMode::kMpi;
+  mode.serving_ranks = c.serving_ranks();
+  mode.asynchronous = c.schedule == Schedule::kFreeRunning;
+  mode.has_checkpoints = !mode.asynchronous || c.agreement == TableAgreement::kShared;
+  if (c.in_batches()) {
+    describe_batches(c, mode);
+  } else if (c.gossips() || c.has_server()) {
+    describe_local_tables(c, mode);
+  } else {
+    mode.exact = mode.one_worker;
+    if (!mode.one_worker) mode.defining_options = {"workers"};
+    mode.learn = {run_on_one_table, run_on_one_table};
+  }
+  return mode;
+}
+
+TableAgreement usual_agreement(const TabularConfiguration& c) {
+  if (c.collect == CollectMode::kSerial) return TableAgreement::kNone;
+  if (c.collect == CollectMode::kMpi) return TableAgreement::kServer;
+  return c.experience == Experience::kAgents ? TableAgreement::kShared : TableAgreement::kPartition;
+}
+
+Schedule usual_schedule(TableAgreement agreement) {
+  const bool free = agreement == TableAgreement::kShared || agreement == TableAgreement::kGradients;
+  return free ? Schedule::kFreeRunning : Schedule::kLockStep;
+}
+
+TeamPlace place_of(CollectMode mode) {
+  if (mode == CollectMode::kSerial) return TeamPlace::kSerial;
+  return mode == CollectMode::kThreads ? TeamPlace::kThreads : TeamPlace::kProcesses;
+}
+
 TabularCell find_cell(TabularRule rule, CollectMode collect, Experience experience, TableAgreement agreement) {
-  TabularCell cell{rule, collect, experience, agreement, true, why_not(rule, collect, experience, agreement)};
-  cell.available = cell.reason.empty();
-  return cell;
+  TabularConfiguration c;
+  c.setting.rule = rule;
+  c.collect = collect;
+  c.experience = experience;
+  c.agreement = agreement;
+  const std::string reason = why_not(c);
+  return {rule, collect, experience, agreement, reason.empty(), reason};
 }
 
 std::vector<TabularCell> all_tabular_cells() {
@@ -46,9 +128,7 @@ std::vector<TabularCell> all_tabular_cells() {
   for (const auto rule : {TabularRule::kQLearning, TabularRule::kSarsa}) {
     for (const CollectMode collect : kCollectModes) {
       for (const auto experience : {Experience::kAgents, Experience::kModel, Experience::kPool}) {
-        for (const auto agreement : {TableAgreement::kNone, TableAgreement::kPartition, TableAgreement::kShared,
-                                     TableAgreement::kAllReduce, TableAgreement::kGossip, TableAgreement::kServer,
-                                     TableAgreement::kExperience, TableAgreement::kGradients}) {
+        for (const TableAgreement agreement : kTableAgreements) {
           cells.push_back(find_cell(rule, collect, experience, agreement));
         }
       }

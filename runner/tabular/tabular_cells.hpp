@@ -1,13 +1,36 @@
-// The matrix of the tabular rules: rule x collection x experience x agreement.
+// The table of the parallel modes of tabular algorithms, and their matrix: rule x collection x experience x agreement.
 #pragma once
 
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "algorithms/tabular/transition_source.hpp"
+#include "envs/tabular/transition_table.hpp"
 #include "runner/tabular/tabular_configuration.hpp"
 
 namespace prl {
+
+struct TabularParts;
+
+// All that the runner knows of a tabular mode. The fields of ModeDescriptor that have no meaning for tables keep their
+// defaults, and `options` and `defining_options` name tabular options.
+struct TabularMode : ModeDescriptor {
+  bool has_both_schedules = false;
+  bool has_checkpoints = false;
+  std::uint64_t steps_at_once = 1;  // the run's steps are a multiple of it
+  int batch = 1;                    // transitions that the workers draw together
+  // The factories for sampled transitions. Agents always learn on one table.
+  struct {
+    void (*from_model)(const TabularParts&, const ModelSource<TransitionTable>&) = nullptr;
+    void (*from_pool)(const TabularParts&, const PoolSource&) = nullptr;
+  } learn;
+};
+
+TabularMode mode_of(const TabularConfiguration& configuration);
+
+// The agreement where --agreement is not given.
+TableAgreement usual_agreement(const TabularConfiguration& configuration);
 
 struct TabularCell {
   TabularRule rule = TabularRule::kQLearning;

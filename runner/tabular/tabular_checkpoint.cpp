@@ -7,20 +7,22 @@
 #include <utility>
 #include <vector>
 
+#include "runner/config/spelling.hpp"
 #include "runner/tabular/tabular_record.hpp"
 
 namespace prl {
 namespace {
 
-// What the bits depend on of how workers agree, as the options that choose it.
+// The options of the mode that the result depends on, like "server --workers 2 --local-updates 1".
 std::string agreement_of_bits(const TabularConfiguration& c) {
-  const std::string agreement = name_of(c.agreement);
-  if (c.in_batches()) return fmt::format("{} --batch {}", agreement, c.batch);
-  if (c.agreement == TableAgreement::kNone) return agreement;
-  const std::string options = fmt::format("{} --workers {}", agreement, c.workers);
-  if (!c.meets_in_rounds()) return options;
-  const std::string graph = c.gossips() ? fmt::format(" --graph {}", name_of(c.graph)) : "";
-  return fmt::format("{} --local-updates {}{}", options, c.local_updates, graph);
+  const Json all = tabular_configuration_json(c);
+  const TabularMode mode = mode_of(c);
+  std::string options = name_of(c.agreement);
+  for (const std::string_view name : mode.defining_options) {
+    const Json& value = all.at(std::string(name));
+    options += fmt::format(" {} {}", option_name(name), value.is_string() ? value.get<std::string>() : value.dump());
+  }
+  return options;
 }
 
 Json defining_settings(const TabularConfiguration& c) {
@@ -97,7 +99,7 @@ void save_shared_table(const TabularParts& parts, const std::function<void(RunSt
   RunState state;
   state.add("values", std::span(values));
   state.add("visits", std::span(visits));
-  if (parts.configuration.schedule == Schedule::kFreeRunning) state.add("steps", std::span(steps));
+  if (mode_of(parts.configuration).asynchronous) state.add("steps", std::span(steps));
   if (add_more) add_more(state);
   save(parts, state);
 }
@@ -145,7 +147,7 @@ void restore_shared_table(const TabularParts& parts) {
   RunState state;
   state.add("values", storage.q);
   state.add("visits", storage.visits);
-  if (c.schedule == Schedule::kFreeRunning) state.add("steps", std::span(steps));
+  if (mode_of(c).asynchronous) state.add("steps", std::span(steps));
   restore_state(c, state);
   std::copy(storage.q.begin(), storage.q.end(), storage.after_sweep.begin());
   for (std::size_t worker = 0; worker < steps.size(); ++worker) storage.steps[worker].steps.store(steps[worker]);

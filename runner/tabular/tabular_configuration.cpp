@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "envs/tabular/registry.hpp"
-#include "runner/config/cell_matrix.hpp"
+#include "runner/config/validation_parts.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
@@ -12,39 +12,30 @@ namespace {
 // Tables, pools and bins of more would not fit the counters or the memory.
 constexpr int kMostTransitions = 100'000'000;
 
-void require(bool holds, const std::string& message) {
-  if (!holds) throw UsageError(message);
-}
-
 void require_between(const char* option, long value, long low, long high) {
   require(value >= low && value <= high,
           fmt::format("--{} is {}: give a whole number from {} to {}", option, value, low, high));
 }
 
-void validate_server(const TabularConfiguration& c) {
+void validate_server(const TabularConfiguration& c, const TabularMode& mode) {
   const std::string agreement = name_of(c.agreement);
-  const bool server = c.agreement == TableAgreement::kServer;
-  require(server || c.gossips() || c.schedule == usual_schedule(c.agreement),
+  require(mode.has_both_schedules || c.schedule == usual_schedule(c.agreement),
           fmt::format("--schedule {} with --agreement {}: it is always {}; only server and gossip have both",
                       term_of(c.schedule), agreement, term_of(usual_schedule(c.agreement))));
   require_between("local-updates", c.local_updates, 1, 1'000'000);
-  require(c.local_updates == 1 || server || c.gossips() || c.agreement == TableAgreement::kGradients,
+  require(c.local_updates == 1 || mode.takes("local_updates"),
           fmt::format("--local-updates with --agreement {}: no worker has a table of its own; use server, gossip or "
                       "gradients",
                       agreement));
-  require(c.graph == GossipTopology::kRing || c.gossips(),
+  require(c.graph == GossipTopology::kRing || mode.takes("graph"),
           fmt::format("--graph {} is the topology of a gossip: give --agreement gossip with it", name_of(c.graph)));
-  require(c.schedule == Schedule::kLockStep || is_symmetric(c.graph),
-          fmt::format("--graph {} is directed, and asynchronous gossip needs an undirected graph: give --graph ring, "
-                      "hypercube or random-pairs, or --schedule sync",
-                      name_of(c.graph)));
+  if (mode.asynchronous) require_undirected(c.graph);
   require_between("server-shards", c.server_shards, 1, 64);
-  require(c.server_shards == 1 || c.serving_ranks() > 0,
+  require(c.server_shards == 1 || mode.serving_ranks > 0,
           "--server-shards are ranks that serve a range of the table each: give --collect mpi --schedule async "
           "with it");
-  require(c.merge_rate > 0.0 && c.merge_rate <= 1.0,
-          fmt::format("--merge-rate is {}: give a number above 0, at most 1", c.merge_rate));
-  require(c.refresh_after_merge || (server && c.schedule == Schedule::kFreeRunning),
+  require_merge_rate(c.merge_rate);
+  require(c.refresh_after_merge || mode.takes("refresh_after_merge"),
           "--refresh-after-merge false without merges: give --agreement server --schedule async");
 }
 
@@ -72,13 +63,13 @@ void validate_agents(const TabularConfiguration& c) {
                   setting.replay_capacity));
 }
 
-void validate_checkpoints(const TabularConfiguration& c) {
+void validate_checkpoints(const TabularConfiguration& c, const TabularMode& mode) {
   const TabularCheckpointSetting& checkpoint = c.checkpoint;
   require(checkpoint.every_looks >= 0, "--checkpoint-every is negative: give 0 (none) or a number of evaluations");
   require(!checkpoint.file.empty() || checkpoint.every_looks == 0,
           "--checkpoint-every needs a file: give --checkpoint");
   if (checkpoint.file.empty() && checkpoint.resume.empty()) return;
-  require(c.schedule == Schedule::kLockStep || c.agreement == TableAgreement::kShared,
+  require(mode.has_checkpoints,
           fmt::format("{}: asynchronous workers with their own tables do not support checkpoints: give --schedule "
                       "sync, or --agreement shared",
                       checkpoint.file.empty() ? "--resume" : "--checkpoint"));
@@ -87,10 +78,10 @@ void validate_checkpoints(const TabularConfiguration& c) {
 }  // namespace
 
 void validate(const TabularConfiguration& c) {
-  const TabularCell cell = find_cell(c.setting.rule, c.collect, c.experience, c.agreement);
-  require(cell.available,
+  const TabularMode mode = mode_of(c);
+  require(mode.why_not.empty(),
           fmt::format("--algorithm {} --collect {} --experience {} --agreement {}: {}", name_of(c.setting.rule),
-                      name_of(c.collect), name_of(c.experience), name_of(c.agreement), cell.reason));
+                      name_of(c.collect), name_of(c.experience), name_of(c.agreement), mode.why_not));
   require(is_table_name(c.environment),
           fmt::format("--env '{}' is no table: {}", c.environment,
                       "give one of those that prl list calls tables, or "
@@ -98,7 +89,7 @@ void validate(const TabularConfiguration& c) {
                       "at most 100000 pairs of state and action"));
   require_between("workers", c.workers, 1, 1024);
   require(
-      c.collect != CollectMode::kSerial || c.workers == 1,
+      !mode.one_worker || c.workers == 1,
       fmt::format("--collect serial has one worker, not {}: choose threads or processes, or --workers 1", c.workers));
   require_between("batch", c.batch, 1, kMostTransitions);
   require_between("pool", c.pool, 1, kMostTransitions);
@@ -108,14 +99,9 @@ void validate(const TabularConfiguration& c) {
       fmt::format("--gamma is {}: Q* is found by value iteration; give a number from 0 to below 1", c.setting.gamma));
   require(c.stop_at_error >= 0.0, fmt::format("--stop-at-error is {}: give 0 (never) or more", c.stop_at_error));
   require(c.setting.walk.episode_limit >= 0, "--episode-limit is negative: give 0 (none) or a number of steps");
-  validate_server(c);
+  validate_server(c, mode);
   validate_agents(c);
-  validate_checkpoints(c);
-}
-
-Schedule usual_schedule(TableAgreement agreement) {
-  const bool free = agreement == TableAgreement::kShared || agreement == TableAgreement::kGradients;
-  return free ? Schedule::kFreeRunning : Schedule::kLockStep;
+  validate_checkpoints(c, mode);
 }
 
 std::string name_of(TabularRule rule) { return rule == TabularRule::kQLearning ? "q-learning" : "sarsa"; }
@@ -126,25 +112,9 @@ std::string name_of(Experience experience) {
 }
 
 std::string name_of(TableAgreement agreement) {
-  switch (agreement) {
-    case TableAgreement::kNone:
-      return "none";
-    case TableAgreement::kPartition:
-      return "partition";
-    case TableAgreement::kShared:
-      return "shared";
-    case TableAgreement::kAllReduce:
-      return "all-reduce";
-    case TableAgreement::kGossip:
-      return "gossip";
-    case TableAgreement::kServer:
-      return "server";
-    case TableAgreement::kExperience:
-      return "experience";
-    case TableAgreement::kGradients:
-      return "gradients";
-  }
-  return "";
+  constexpr std::array kNames = {"none",   "partition", "shared",     "all-reduce",
+                                 "gossip", "server",    "experience", "gradients"};
+  return kNames.at(static_cast<std::size_t>(agreement));
 }
 
 }  // namespace prl

@@ -21,6 +21,9 @@ enum class Experience { kAgents, kModel, kPool };
 // neighbours' in a graph; a server that averages or merges the workers' own tables, that learns from experience that
 // they send, or that adds up the gradients that they send.
 enum class TableAgreement { kNone, kPartition, kShared, kAllReduce, kGossip, kServer, kExperience, kGradients };
+inline constexpr std::array kTableAgreements = {
+    TableAgreement::kNone,   TableAgreement::kPartition, TableAgreement::kShared,     TableAgreement::kAllReduce,
+    TableAgreement::kGossip, TableAgreement::kServer,    TableAgreement::kExperience, TableAgreement::kGradients};
 
 class TabularCheckpoint;
 
@@ -71,7 +74,10 @@ struct TabularConfiguration {
   std::uint64_t steps_of_round() const {
     return static_cast<std::uint64_t>(workers) * static_cast<std::uint64_t>(local_updates);
   }
-  bool has_server() const { return agreement >= TableAgreement::kServer; }
+  bool has_server() const {
+    return agreement == TableAgreement::kServer || agreement == TableAgreement::kExperience ||
+           agreement == TableAgreement::kGradients;
+  }
   // Whether workers are ranks that wait for nobody.
   bool has_free_ranks() const { return collect == CollectMode::kMpi && schedule == Schedule::kFreeRunning; }
   // Of them, those beside the workers that only serve the table.

@@ -10,14 +10,12 @@
 #include "envs/tabular/transition_table.hpp"
 #include "parallel/tabular/table_storage.hpp"
 #include "runner/loop/curve_limit.hpp"
+#include "runner/tabular/tabular_cells.hpp"
 #include "runner/tabular/tabular_run.hpp"
 
 namespace prl {
 
-inline TeamPlace place_of(CollectMode mode) {
-  if (mode == CollectMode::kSerial) return TeamPlace::kSerial;
-  return mode == CollectMode::kThreads ? TeamPlace::kThreads : TeamPlace::kProcesses;
-}
+TeamPlace place_of(CollectMode mode);
 
 // Worker 0's looks at the table.
 class TableLooker {
@@ -84,5 +82,11 @@ struct TabularParts {
     return {table.actions(), configuration.setting.gamma, configuration.setting.subsets};
   }
 };
+
+// These factories let all workers update one table: in sweeps over a partition of its rows, or else alone or without locks.
+void run_in_sweeps(const TabularParts& parts, const ModelSource<TransitionTable>& source);
+void run_in_sweeps(const TabularParts& parts, const PoolSource& source);
+void run_on_one_table(const TabularParts& parts, const ModelSource<TransitionTable>& source);
+void run_on_one_table(const TabularParts& parts, const PoolSource& source);
 
 }  // namespace prl

@@ -1,6 +1,7 @@
 #include "runner/tabular/tabular_record.hpp"
 
 #include "runner/io/placement.hpp"
+#include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
 namespace {
@@ -88,7 +89,7 @@ Json tabular_record_json(const std::string& command, const TabularConfiguration&
   if (result.faults) json["faults"] = {{"ended", result.faults->ended}, {"replaced", result.faults->replaced}};
   json["reached"] = result.reached;
   json["values_digest"] = result.values_digest;
-  add_placement(json, c.collect == CollectMode::kMpi);
+  add_placement(json, mode_of(c).uses_mpi);
   const auto busy_threads = [&](int rank) {
     return rank < c.workers && c.step_cost.kind != StepCost::Kind::kWait ? 1 : 0;
   };

@@ -16,11 +16,7 @@
 #include "runner/process/mpi_job.hpp"
 #include "runner/process/rank_errors.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
-#include "runner/tabular/tabular_free_ranks.hpp"
-#include "runner/tabular/tabular_pairs.hpp"
 #include "runner/tabular/tabular_parts.hpp"
-#include "runner/tabular/tabular_rounds.hpp"
-#include "runner/tabular/tabular_servers.hpp"
 
 namespace prl {
 namespace {
@@ -121,29 +117,9 @@ void run_shared(const TabularParts& parts, const Step& step, const StandIn& stan
 }
 
 template <typename Source>
-void run_draws(const TabularParts& parts, const Source& source) {
+void run_one_table(const TabularParts& parts, const Source& source) {
   const TabularConfiguration& c = parts.configuration;
-  if (c.agreement == TableAgreement::kPartition) {
-    run_sweeps(parts, source);
-    return;
-  }
-  if (c.meets_in_rounds()) {
-    run_in_rounds(parts, source);
-    return;
-  }
-  if (c.has_free_ranks()) {
-    run_free_ranks(parts, source);
-    return;
-  }
-  if (c.gossips()) {
-    run_in_pairs(parts, source);
-    return;
-  }
-  if (c.has_server()) {
-    run_with_server(parts, source);
-    return;
-  }
-  if (c.agreement == TableAgreement::kNone) {
+  if (mode_of(c).one_worker) {
     const SingleLearner<Source> learner(source, parts.bootstrap(), c.setting.step_size, parts.storage.q,
                                         parts.storage.visits);
     run_alone(parts, learner, [&](std::uint64_t looks) { keep_shared_table(parts, looks); });
@@ -173,7 +149,7 @@ void run_agents(const TabularParts& parts) {
     std::uint64_t& updates = parts.storage.counts[index % workers].updates;
     RelaxedCells::store(updates, updates + agent.updates() - before);
   };
-  if (c.agreement == TableAgreement::kNone) {
+  if (mode_of(c).one_worker) {
     const auto add_agents = [&](RunState& state) {
       for (auto& agent : agents) agent.add_state(state, count);
     };
@@ -198,13 +174,13 @@ void run_agents(const TabularParts& parts) {
   parts.take_counts();
 }
 
-void run_experience(const TabularParts& parts) {
+void run_experience(const TabularParts& parts, const TabularMode& mode) {
   const TabularConfiguration& c = parts.configuration;
   if (c.experience == Experience::kModel) {
-    run_draws(parts, ModelSource<TransitionTable>(parts.table, c.setting.seed));
+    mode.learn.from_model(parts, ModelSource<TransitionTable>(parts.table, c.setting.seed));
   } else if (c.experience == Experience::kPool) {
-    run_draws(parts, PoolSource(parts.pool, c.setting.seed));
-  } else if (c.agreement == TableAgreement::kNone) {
+    mode.learn.from_pool(parts, PoolSource(parts.pool, c.setting.seed));
+  } else if (mode.one_worker) {
     run_agents<PlainCells>(parts);
   } else {
     run_agents<RelaxedCells>(parts);
@@ -224,6 +200,7 @@ std::vector<TabularTransition> gather_pool(const TabularConfiguration& c, const 
 TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& stop, const LookListener& listener,
                        MpiSession* session) {
   const double begin = monotonic_seconds();
+  const TabularMode mode = mode_of(c);
   const bool looks = session == nullptr || session->rank() == 0;
   TabularResult result = reached_before(c);
   const double seconds_before = result.seconds;
@@ -231,16 +208,15 @@ TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& s
   const TransitionTable table = transition_table(c.environment);
   if (looks) result.goal = goal_of(c, table);
   const std::vector<TabularTransition> pool = gather_pool(c, table);
-  TableStorage storage(table.pairs(), c.workers, c.in_batches() ? c.batch : 1);
+  TableStorage storage(table.pairs(), c.workers, mode.batch);
   TableLooker looker(c, listener, storage.q, result);
   result.start_up_seconds = monotonic_seconds() - begin;
   const TabularParts parts{c, table, pool, stop, storage, looker, result, session};
-  if (!c.meets_in_rounds()) restore_shared_table(parts);
-  run_experience(parts);
+  if (!mode.local_parameters) restore_shared_table(parts);
+  run_experience(parts, mode);
   if (!looks) return result;
   // Serial agents and workers with tables of their own have more state, and have saved it.
-  const bool saved =
-      c.meets_in_rounds() || (c.experience == Experience::kAgents && c.agreement == TableAgreement::kNone);
+  const bool saved = mode.local_parameters || (c.experience == Experience::kAgents && mode.one_worker);
   if (!saved) keep_last_shared_table(parts);
   result.seconds += seconds_before;
   result.error = largest_error(storage.q, result.goal.optimum.q, result.goal.pairs);
@@ -253,6 +229,16 @@ TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& s
 
 }  // namespace
 
+void run_in_sweeps(const TabularParts& parts, const ModelSource<TransitionTable>& source) { run_sweeps(parts, source); }
+
+void run_in_sweeps(const TabularParts& parts, const PoolSource& source) { run_sweeps(parts, source); }
+
+void run_on_one_table(const TabularParts& parts, const ModelSource<TransitionTable>& source) {
+  run_one_table(parts, source);
+}
+
+void run_on_one_table(const TabularParts& parts, const PoolSource& source) { run_one_table(parts, source); }
+
 void limit_curve(TabularResult& result, int limit) {
   const long stride = stride_of(result.looks(), limit);
   keep_last_of_strides(result.curve, &TabularPoint::look, stride, stride != stride_of(result.looks() - 1, limit));
@@ -261,14 +247,13 @@ void limit_curve(TabularResult& result, int limit) {
 std::optional<TabularResult> run_tabular(const TabularConfiguration& c, const std::atomic<bool>& stop,
                                          const LookListener& listener, const ResultListener& keep) {
   std::optional<TabularResult> result;
-  if (c.collect != CollectMode::kMpi) {
+  const TabularMode mode = mode_of(c);
+  if (!mode.uses_mpi) {
     result = run_here(c, stop, listener, nullptr);
     keep(*result);
     return result;
   }
-  // Where workers average in pairs, a thread beside each answers.
-  const bool answers = c.gossips() && c.has_free_ranks();
-  MpiSession session(std::nullopt, answers ? RankThreads::kTogether : RankThreads::kInTurn);
+  MpiSession session(std::nullopt, mode.concurrent_mpi_calls ? RankThreads::kTogether : RankThreads::kInTurn);
   tell_errors_of_rank(session.rank(), [&] {
     check_joined_ranks(session.size());
     result = run_here(c, stop, listener, &session);

@@ -52,7 +52,7 @@ void run_merges(const TabularParts& parts, const Source& source) {
         // Before it asks for locks that the dead one may hold.
         if (member.stands_in()) tables.server().recover(worker, c.merge_rate, member.waiter());
         // Only a process can die at its merge.
-        const std::optional<int> kept = c.collect == CollectMode::kProcesses ? std::optional(worker) : std::nullopt;
+        const std::optional<int> kept = mode_of(c).forks_workers ? std::optional(worker) : std::nullopt;
         MergingMember<double> server(tables.server(), {c.merge_rate, c.refresh_after_merge}, member.waiter(), kept);
         const TableSpans own = tables.of(worker);
         const std::span<const double> received = c.refresh_after_merge ? own.own : server.received();

@@ -9,15 +9,16 @@ namespace prl {
 
 AsynchronousRounds::AsynchronousRounds(const RunConfiguration& configuration)
     : configuration_(configuration),
+      evaluates_average_(mode_of(configuration).evaluates_average),
       first_round_(static_cast<std::uint64_t>(rounds_done_before(configuration))),
       round_(first_round_),
       statistics_(statistics_range(NetworkLayout(configuration.network))) {}
 
 void AsynchronousRounds::begin_with(const Learner& learner, std::span<const float> parameters) {
   learner_ = &learner;
-  counts_ = std::make_unique<SegmentCounts>(configuration_.workers, parameters.size_bytes(),
-                                            learns_on_own(configuration_) ? Purpose::kWeights : Purpose::kGradients,
-                                            learner.replay_counts());
+  const Purpose pushed = mode_of(configuration_).local_parameters ? Purpose::kWeights : Purpose::kGradients;
+  counts_ =
+      std::make_unique<SegmentCounts>(configuration_.workers, parameters.size_bytes(), pushed, learner.replay_counts());
   seen_ = AlignedBuffer<float>(parameters.size());
   std::copy(parameters.begin(), parameters.end(), seen_.data());
 }
@@ -41,7 +42,7 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
   }
   ++round_;
   outcome.seconds.collect = clock_.lap() - outcome.seconds.learn;
-  if (configuration_.gossips() && configuration_.looks_after(static_cast<long>(round_) - 1)) {
+  if (evaluates_average_ && configuration_.looks_after(static_cast<long>(round_) - 1)) {
     // The average is of all finished segments, and the bytes are those of the reports that were taken.
     outcome.members = {rest_and_average(),
                        weight_bytes_before(configuration_) + counts_->ledger().of(Purpose::kWeights).bytes};
@@ -56,7 +57,7 @@ void AsynchronousRounds::pause() {
 
 double AsynchronousRounds::rest_and_average() {
   pause();
-  return configuration_.gossips() ? average_copies() : 0.0;
+  return evaluates_average_ ? average_copies() : 0.0;
 }
 
 void AsynchronousRounds::add_state(RunState& state) {

@@ -58,6 +58,7 @@ class AsynchronousRounds : public RoundRunner {
   double rest_and_average();
 
   const RunConfiguration& configuration_;
+  bool evaluates_average_;
   const Learner* learner_ = nullptr;
   std::unique_ptr<SegmentCounts> counts_;
   AlignedBuffer<float> seen_;

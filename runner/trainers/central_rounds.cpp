@@ -46,10 +46,10 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
                              std::unique_ptr<Collector> collector)
     : workers_(c.workers),
       collector_(std::move(collector)),
-      lag_(c.pipelined() ? 1 : c.lag),
-      pipelined_(c.pipelined()),
+      lag_(mode_of(c).lag),
+      pipelined_(mode_of(c).learner_beside_workers),
       publish_(c.publish_weights),
-      times_steady_rounds_(c.pipelined() && c.warmup_rounds > 0),
+      times_steady_rounds_(pipelined_ && c.warmup_rounds > 0),
       learner_parameters_(acts_with_others(c) || layout.acting_count < layout.parameter_count ? layout.parameter_count
                                                                                               : 0),
       episodes_(c.environments, c.solved_return, c.stagger_resets),

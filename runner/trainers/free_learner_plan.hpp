@@ -19,10 +19,8 @@ inline bool merges_parameters(const RunConfiguration& c) {
   return c.agreement == Agreement::kServer && c.server_takes == ServerTakes::kParameters;
 }
 
-// Whether every worker learns on parameters of its own.
-inline bool learns_on_own(const RunConfiguration& c) {
-  return merges_parameters(c) || c.agreement == Agreement::kGossip;
-}
+inline bool learns_on_own(const RunConfiguration& c) { return mode_of(c).local_parameters; }
+inline bool loses_averages(const RunConfiguration& c) { return mode_of(c).optimisers_lost > 0; }
 
 // A worker learns from its own segments, one at a time. Steps are annealed over the segments of all workers, which count
 // together, however they are shared out. `start`: how often another took the worker's place.
@@ -35,14 +33,7 @@ inline LearnerPlan plan_of_segments(const RunConfiguration& c, int worker, std::
           segment_layout(c).cut_rows,
           false,
           0,
-          learns_on_own(c)};
-}
-
-// Whether optimisers' averages and replays stay with those who have them when the run is kept: they are in nobody else's
-// memory.
-inline bool loses_averages(const RunConfiguration& c) {
-  return c.free_running() &&
-         (learns_on_own(c) || (c.agreement == Agreement::kServer && c.collect == CollectMode::kMpi));
+          mode_of(c).local_parameters};
 }
 
 inline SegmentView segment_of(const RunConfiguration& c, int worker, std::byte* blocks) {

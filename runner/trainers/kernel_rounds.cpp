@@ -19,7 +19,7 @@ std::string why_not_in_kernels(const RunConfiguration& c) {
 }
 
 KernelRounds::KernelRounds(const RunConfiguration& configuration, const NetworkLayout& layout)
-    : configuration_(configuration), parameters_(layout.parameter_count) {
+    : configuration_(configuration), on_device_(mode_of(configuration).needs_gpu), parameters_(layout.parameter_count) {
   const auto& ppo = std::get<PpoSetting>(configuration.rule);
   const LearnerPlan plan = learner_plan(configuration, {1, 0, 1});
   const PpoTrainingSetting setting{.environment = configuration.environment,
@@ -43,8 +43,8 @@ KernelRounds::KernelRounds(const RunConfiguration& configuration, const NetworkL
                                    .stagger_resets = configuration.stagger_resets};
   updates_ = ppo.epochs * ((configuration.steps_per_round - 1) / ppo.minibatch + 1);
   start_parameters(configuration, layout, parameters_.span());
-  training_ = configuration.needs_gpu() ? ppo_training_on_device(setting, layout, parameters_.data())
-                                        : ppo_training_on_host(setting, layout, parameters_.data());
+  training_ = on_device_ ? ppo_training_on_device(setting, layout, parameters_.data())
+                         : ppo_training_on_host(setting, layout, parameters_.data());
 }
 
 bool KernelRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
@@ -55,7 +55,7 @@ bool KernelRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcom
   const EndedEpisodes episodes = training_->episodes();
   const double between = monotonic_seconds();
   std::ranges::copy(training_->parameters(), parameters_.data());
-  if (configuration_.needs_gpu()) {
+  if (on_device_) {
     const double end = monotonic_seconds();
     ledger_.add_message(Purpose::kControl, area(configuration_.environments, EndedEpisodes::kBytesOfEnvironment));
     ledger_.add_transfer(Purpose::kControl, between - begin);

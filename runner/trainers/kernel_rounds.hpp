@@ -34,6 +34,7 @@ class KernelRounds final : public RoundRunner {
 
  private:
   const RunConfiguration& configuration_;
+  bool on_device_;
   AlignedBuffer<float> parameters_;  // on the host, as of the last round
   std::unique_ptr<PpoTrainingRun> training_;
   int updates_ = 0;

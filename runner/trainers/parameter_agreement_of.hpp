@@ -11,7 +11,7 @@
 namespace prl {
 
 // `initial` are the parameters that all members start from. `transport` must outlive the agreement. Throws
-// std::logic_error unless configuration.meets_on_parameters().
+// std::logic_error if the mode has neither a server nor gossip.
 std::unique_ptr<ParameterAgreement<float>> make_parameter_agreement(const RunConfiguration& configuration,
                                                                     Transport& transport,
                                                                     std::span<const float> initial);

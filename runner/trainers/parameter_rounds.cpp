@@ -51,7 +51,7 @@ ParameterRounds::ParameterRounds(const RunConfiguration& c, const NetworkLayout&
   share_parameters(transport, agreed_.span());
   std::copy_n(agreed_.data(), agreed_.size(), own_.data());
   agreement_ = make_parameter_agreement(c, transport, agreed_.span());
-  if (c.gossips()) average_.emplace(transport, layout.parameter_count, statistics_range(layout));
+  if (mode_of(c).evaluates_average) average_.emplace(transport, layout.parameter_count, statistics_range(layout));
   learner_ = make_learner(rule_of_part(c.rule, c.workers), layout, plan_of_own_part(c, transport.rank()),
                           {own_.span(), {gradient_.span()}});
   RunState state;

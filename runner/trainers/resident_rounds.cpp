@@ -8,7 +8,8 @@ namespace prl {
 
 std::string why_not_resident(const RunConfiguration& c) {
   if (const std::string_view reason = why_not_on_tensors(c.rule); !reason.empty()) return std::string(reason);
-  if (c.schedule != Schedule::kLockStep || c.lag > 0 || !c.publish_weights) {
+  const ModeDescriptor mode = mode_of(c);
+  if (mode.asynchronous || mode.lag > 0 || !c.publish_weights) {
     return "the next round is written where the learner reads: omit --schedule, --lag and --publish-weights";
   }
   if (c.shards > 1 || c.learner_threads > 1) {
@@ -26,8 +27,8 @@ std::string why_not_resident(const RunConfiguration& c) {
 
 bool learns_in_place(const RunConfiguration& c) {
   if (c.gpu_learner == GpuLearner::kProcessor || c.gpu_learner == GpuLearner::kKernels) return false;
-  if (c.gpu_learner == GpuLearner::kAuto) return c.needs_gpu() && why_not_resident(c).empty() && torch_has_gpu();
-  if (c.needs_gpu() && !torch_has_gpu()) {
+  if (c.gpu_learner == GpuLearner::kAuto) return mode_of(c).needs_gpu && why_not_resident(c).empty() && torch_has_gpu();
+  if (mode_of(c).needs_gpu && !torch_has_gpu()) {
     throw DeviceError(
         "--gpu-learner in-place: the LibTorch of this build is for CPUs only, or sees no GPU; build with one for CUDA "
         "(requirements-torch.txt), or give --gpu-learner processor");

@@ -202,7 +202,7 @@ class StudyReader {
     if (evaluation.every_rounds == 0 && evaluation.final_episodes == 0) {
       refuse("its trials are never evaluated: give train.evaluate_every or train.final_episodes");
     }
-    if (options.base.collect == CollectMode::kMpi) {
+    if (mode_of(options.base).uses_mpi) {
       refuse(
           "train.collect is mpi: trials start ranks of their own beside each other; use threads or processes in a "
           "trial");

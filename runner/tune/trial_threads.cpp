@@ -27,7 +27,8 @@ int train(const std::vector<std::string>& words) {
   std::vector<std::string> reversed(words.rbegin(),
                                     words.rend() - 1);  // without "train"; CLI11 takes them from the back
   app.parse(reversed);
-  if (without_shorthand(options).base.collect != CollectMode::kSerial) {
+  const ModeDescriptor mode = mode_of(without_shorthand(options).base);
+  if (!mode.one_worker || mode.collects_on_gpu) {
     throw UsageError("--place threads has trials that collect serially: omit --collect, or use --place processes");
   }
   return run_train(options, words);

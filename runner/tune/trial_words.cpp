@@ -8,7 +8,6 @@
 
 #include "runner/cli/train_options.hpp"
 #include "runner/config/spelling.hpp"
-#include "runner/trainers/free_learner_plan.hpp"
 #include "runner/tune/successive_halving.hpp"
 
 namespace prl {
@@ -31,7 +30,7 @@ bool goes_on_whole(std::vector<std::string> words) {
   std::reverse(words.begin(), words.end());  // CLI11 takes them from the back.
   try {
     app.parse(words);
-    return !loses_averages(configure(options));
+    return mode_of(configure(options)).optimisers_lost == 0;
   } catch (const CLI::ParseError&) {
     return false;
   } catch (const UsageError&) {

@@ -29,8 +29,28 @@ def test_a_layer_uses_only_those_below(tmp_path, file, text, allowed):
     assert (faults(tmp_path) == []) == allowed
 
 
-def released(pattern):
-    files = subprocess.check_output(["git", "ls-tree", "-r", "--name-only", "f21396c9"], cwd=ROOT, text=True).split()
+@pytest.mark.parametrize(
+    ("file", "header", "allowed"),
+    [
+        ("runner/cli/a.cpp", "runner/config/b.hpp", True),
+        ("runner/cli/a.cpp", "runner/cli/b.hpp", True),
+        ("runner/a.cpp", "runner/cli/b.hpp", True),
+        ("runner/config/a.cpp", "runner/cli/b.hpp", False),
+        ("runner/cli/a.cpp", "runner/b.hpp", False),
+        ("runner/cli/a.cpp", "runner/config/forwarded.hpp", False),
+        ("runner/unknown/a.cpp", "runner/config/b.hpp", False),
+    ],
+)
+def test_a_folder_of_the_runner_includes_only_those_below(tmp_path, file, header, allowed):
+    for name in (file, "runner/b.hpp", "runner/cli/b.hpp", "runner/config/b.hpp"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).touch()
+    (tmp_path / file).write_text(f'#include "{header}"')
+    assert (faults(tmp_path) == []) == allowed
+
+
+def released(pattern, release="f21396c9"):
+    files = subprocess.check_output(["git", "ls-tree", "-r", "--name-only", release], cwd=ROOT, text=True).split()
     return [name for name in files if re.fullmatch(pattern, name) and not re.search("tests/|peers/|__main__", name)]
 
 
@@ -45,11 +65,15 @@ def test_a_moved_entry_point_runs():
     assert ended.returncode == 0 and b"--prl" in ended.stdout
 
 
-def test_every_released_header_is_there_or_forwarded(tmp_path):
+@pytest.mark.parametrize("release", ["f21396c9", "1ba96ee3", "6e872db0", "4d877aed", "96d99820"])
+def test_every_released_header_is_there_or_forwarded(tmp_path, release):
     script = tmp_path / "forward.cmake"
     module = (ROOT / "cmake/ReleasedHeaders.cmake").read_text()
     script.write_text(re.sub(r"target_include_directories.*", "", module))
     subprocess.run(["cmake", "-P", script], cwd=tmp_path, check=True)
-    for name in released(r"(core|envs|device|algorithms|parallel|runner|benchmarks)/.*\.hpp"):
+    for name in released(r"(core|envs|device|algorithms|parallel|runner|benchmarks)/.*\.hpp", release):
         forwarded = tmp_path / "released" / name
-        assert (ROOT / (forwarded.read_text().split('"')[1] if forwarded.exists() else name)).is_file(), name
+        targets = re.findall('"(.*)"', forwarded.read_text()) if forwarded.exists() else [name]
+        assert targets and all((ROOT / target).is_file() for target in targets), name
+        # An installation puts both in one folder, where one would overwrite the other.
+        assert not (forwarded.exists() and (ROOT / name).exists()), name

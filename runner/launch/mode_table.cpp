@@ -1,0 +1,368 @@
+// The table of the parallel modes of networks. A function for each mode fills in its descriptor: why it cannot run, which
+// options it takes, its ranks and threads, what a checkpoint loses, and its factories.
+#include <fmt/format.h>
+
+#include <limits>
+
+#include "algorithms/descriptor.hpp"
+#include "device/rollouts/rollout_network.hpp"
+#include "parallel/agree/gossip/parameter_gossip.hpp"
+#include "parallel/agree/server/server_average.hpp"
+#include "parallel/agree/thread_update.hpp"
+#include "runner/config/cell_matrix.hpp"
+#include "runner/config/validation_parts.hpp"
+#include "runner/launch/central_cells.hpp"
+#include "runner/launch/mpi_learner_cells.hpp"
+#include "runner/launch/parameter_cells.hpp"
+#include "runner/launch/split_cells.hpp"
+#include "runner/trainers/kernel_rounds.hpp"
+#include "runner/trainers/resident_rounds.hpp"
+
+namespace prl {
+namespace {
+
+constexpr std::string_view kNeedsSeveralWorkers =
+    "synchronisation needs several workers; use threads, processes or mpi";
+constexpr std::string_view kLearnersRunPolicy =
+    "data-parallel learners run the policy themselves; use --inference workers";
+constexpr std::string_view kPipelineNeedsWorkers =
+    "a pipeline needs rollout workers beside the learner; use threads, processes or mpi";
+constexpr std::string_view kPipelineNeedsCentralLearner = "a pipeline needs a central learner; use --agreement none";
+
+// The first reason that applies is the one that the user sees.
+void refuse_if(bool applies, std::string_view reason, ModeDescriptor& mode) {
+  if (applies && mode.why_not.empty()) mode.why_not = reason;
+}
+
+// `prl list` knows no hyperparameters, so an algorithm is judged by its default ones.
+void refuse_algorithm(const RunConfiguration& c, std::string_view Capabilities::*why_not, std::string_view remedy,
+                      ModeDescriptor& mode) {
+  const std::string_view reason = descriptor_of(default_setting(c.algorithm())).capabilities.*why_not;
+  refuse_if(!reason.empty(), fmt::format("{}; use {}", reason, remedy), mode);
+}
+
+void take(std::initializer_list<std::string_view> options, ModeDescriptor& mode) {
+  mode.options.insert(mode.options.end(), options);
+}
+
+// The counts may not have been validated yet.
+int ranks_beside_workers(const RunConfiguration& c, long further_ranks) {
+  return static_cast<int>(std::clamp<long>(c.workers + further_ranks, 0, std::numeric_limits<int>::max()));
+}
+
+void require_equal_parts(const RunConfiguration& c) {
+  require(c.environments % c.workers == 0,
+          fmt::format("--agreement {} needs the same number of environments in every worker, and {} does not divide "
+                      "{}: give a multiple of the workers as --envs",
+                      name_of(c.agreement), c.workers, c.environments));
+}
+
+// The part of a descriptor that follows from --collect, --inference and --schedule, whatever the mode.
+void describe_workers(const RunConfiguration& c, ModeDescriptor& mode) {
+  const bool threads = c.collect == CollectMode::kThreads;
+  mode.forks_workers = c.collect == CollectMode::kProcesses;
+  mode.uses_mpi = c.collect == CollectMode::kMpi;
+  mode.collects_on_gpu = c.collect == CollectMode::kGpu;
+  mode.one_worker = c.collect == CollectMode::kSerial || mode.collects_on_gpu;
+  mode.ranks = c.workers;
+  mode.learner_threads = mode.default_shards = c.learner_threads;
+  mode.added_threads = c.learner_threads - 1L;
+  if (threads) mode.added_threads += c.workers - 1L;
+  mode.central_inference = c.inference == InferencePlace::kLearner;
+  mode.asynchronous = mode.loses_episodes = c.free_running();
+  if (mode.asynchronous) {
+    mode.batches_per_round = c.workers;
+    mode.defining_options = {"schedule", "workers"};
+  }
+  if (threads && !mode.asynchronous) take({"grain"}, mode);
+  if (mode.collects_on_gpu || c.device == Device::kCuda) take({"gpu_kernels"}, mode);
+  if (mode.collects_on_gpu) {
+    refuse_if(mode.central_inference,
+              "the kernel steps the environments with the policy inside; use --inference workers", mode);
+    refuse_if(c.agreement != Agreement::kNone, "GPU collection has one learner; use --agreement none", mode);
+    refuse_if(mode.asynchronous,
+              "a launch collects a whole round of all environments; use --schedule sync or pipelined", mode);
+  }
+  refuse_if(mode.central_inference && !mode.forks_workers && !mode.uses_mpi,
+            "central inference needs workers in other processes; use processes or mpi", mode);
+}
+
+// A central learner.
+
+void check_learner_threads(const RunConfiguration& c) {
+  const int each = threads_of_a_part(c.learner_threads, gradient_parts_of(c.rule, c.network));
+  require(c.shards % each == 0,
+          fmt::format("{} learner threads cannot share {} shards evenly: give a multiple of {} as --shards",
+                      c.learner_threads, c.shards, each));
+}
+
+void check_gpu_kernels(const RunConfiguration& c) {
+  require(!costs_something(c), "--collect gpu cannot add a cost to steps: omit --step-cost and --reset-cost");
+  if (c.gpu_learner == GpuLearner::kInPlace) {
+    const std::string reason = why_not_resident(c);
+    require(reason.empty(), "--gpu-learner in-place: " + reason + ", or give --gpu-learner processor");
+  }
+  if (c.gpu_learner == GpuLearner::kKernels) {
+    const std::string reason = why_not_in_kernels(c);
+    require(reason.empty(), "--gpu-learner kernels: " + reason + ", or give --gpu-learner processor");
+  }
+  as_usage_error([&] { rollout_network(NetworkLayout{c.network}); });
+}
+
+void describe_gpu(const RunConfiguration& c, ModeDescriptor& mode) {
+  const RuleSetting rule = default_setting(c.algorithm());
+  refuse_algorithm(c, &Capabilities::why_not_gpu_rollouts, "--collect threads", mode);
+  refuse_if(needs_of(rule).episodes > 0,
+            "the kernel takes a fixed number of steps, not whole episodes; use --collect threads", mode);
+  refuse_if(exploration_of(rule, 1).kind != Exploration::kSampled,
+            "the kernel draws actions from a distribution, not by action values; use --collect threads", mode);
+  take({"gpu_learner"}, mode);
+  mode.check_kernels = check_gpu_kernels;
+  mode.needs_gpu = c.gpu_kernels == GpuKernels::kDevice;
+  mode.exact = c.gpu_learner == GpuLearner::kProcessor || (c.gpu_learner == GpuLearner::kAuto && !mode.needs_gpu);
+  mode.run = learn_from_gpu;
+  mode.gpu_learner = name_of_gpu_learner;
+}
+
+// The learner takes whole rounds, whether it waits for them or works one round behind.
+void describe_whole_rounds(const RunConfiguration& c, ModeDescriptor& mode) {
+  mode.check_division = check_learner_threads;
+  mode.central_learner = true;
+  mode.exact = !c.cut_stragglers;
+  if (mode.central_inference) {
+    mode.run = infer_for_processes;
+    mode.run_as_rank = infer_for_ranks;
+    return;
+  }
+  take({"publish_weights", "broadcast"}, mode);
+  mode.run = mode.forks_workers ? learn_from_processes : learn_from_threads;
+  mode.run_as_rank = learn_from_ranks;
+  if (mode.one_worker) mode.run = learn_serially;
+  if (mode.collects_on_gpu) describe_gpu(c, mode);
+}
+
+void describe_synchronous(const RunConfiguration& c, ModeDescriptor& mode) {
+  describe_whole_rounds(c, mode);
+  take({"lag", "balance", "cut_stragglers", "learner_from"}, mode);
+  mode.lag = c.lag;
+  mode.learner_outlives_workers = true;
+}
+
+void describe_pipelined(const RunConfiguration& c, ModeDescriptor& mode) {
+  refuse_if(c.collect == CollectMode::kSerial, kPipelineNeedsWorkers, mode);
+  describe_whole_rounds(c, mode);
+  mode.lag = 1;
+  mode.learner_beside_workers = true;
+  ++mode.added_threads;  // collects the next round
+}
+
+void describe_asynchronous(const RunConfiguration& c, ModeDescriptor& mode) {
+  refuse_if(mode.one_worker,
+            "an asynchronous schedule needs rollout workers beside the learner; use threads, processes or mpi", mode);
+  refuse_if(mode.central_inference, "central inference is synchronous; use --inference workers", mode);
+  take({"publish_weights", "queue_depth"}, mode);
+  if (mode.uses_mpi) take({"spawn_actors"}, mode);
+  mode.check_division = check_learner_threads;
+  mode.ranks = c.spawn.actors ? 1 : ranks_beside_workers(c, 1);
+  mode.first_acting_rank = 1;
+  // With threads the added one is worker 0, and with MPI it is the learner's progress thread.
+  if (!mode.forks_workers) ++mode.added_threads;
+  mode.central_learner = mode.learner_beside_workers = true;
+  mode.run = learn_beside_actors;
+  mode.run_as_rank = learn_beside_actor_ranks;
+}
+
+// Data-parallel learners that sum their gradients.
+
+void check_shard_of_each_worker(const RunConfiguration& c) {
+  require_equal_parts(c);
+  require(c.shards == c.workers,
+          fmt::format("--agreement all-reduce has one shard a worker: {} shards for {} workers; omit --shards",
+                      c.shards, c.workers));
+}
+
+void describe_all_reduce(const RunConfiguration& c, ModeDescriptor& mode) {
+  refuse_if(mode.one_worker, kNeedsSeveralWorkers, mode);
+  refuse_if(mode.central_inference, kLearnersRunPolicy, mode);
+  refuse_if(c.pipelined(), kPipelineNeedsCentralLearner, mode);
+  refuse_if(mode.asynchronous, "all-reduce is synchronous; use --agreement none or hogwild", mode);
+  take({"cut_stragglers"}, mode);
+  if (mode.uses_mpi) take({"all_reduce"}, mode);
+  mode.check_division = check_shard_of_each_worker;
+  mode.default_shards = c.workers;
+  const bool in_rank_order = c.all_reduce == AllReduce::kDirect || c.all_reduce == AllReduce::kSharedMemory;
+  if (!in_rank_order) mode.defining_options = {"all_reduce"};
+  if (c.codec.kind != CodecKind::kNone) mode.defining_options = {"codec"};
+  mode.exact = mode.defining_options.empty() && !c.cut_stragglers;
+  if (c.collect == CollectMode::kThreads) {
+    // Threads that sum their gradients are one learner with a thread and a shard for each worker.
+    if (c.schedule == Schedule::kLockStep) take({"learner_from"}, mode);
+    mode.learner_threads = c.workers;
+    mode.run = learn_from_threads;
+  } else {
+    take({"codec"}, mode);
+    mode.run = learn_split_in_processes;
+    mode.run_as_rank = learn_split_as_rank;
+  }
+}
+
+// Replicas: every worker learns by itself, and they synchronise through a server or by gossip.
+
+void check_learner_in_each_worker(const RunConfiguration& c) {
+  require_equal_parts(c);
+  require(c.shards == 1 && c.learner_threads == 1,
+          fmt::format("--agreement {} has a learner in each worker: omit --shards and --learner-threads",
+                      name_of(c.agreement)));
+}
+
+void describe_replicas(const RunConfiguration& c, ModeDescriptor& mode) {
+  refuse_if(c.pipelined(), mode.one_worker ? kPipelineNeedsWorkers : kPipelineNeedsCentralLearner, mode);
+  refuse_if(mode.one_worker, kNeedsSeveralWorkers, mode);
+  refuse_if(mode.central_inference, kLearnersRunPolicy, mode);
+  refuse_algorithm(c, &Capabilities::why_not_averaged, "--agreement none or all-reduce", mode);
+  take({"agree_every"}, mode);
+  mode.check_division = check_learner_in_each_worker;
+  mode.local_parameters = true;
+  mode.replicas = mode.batches_per_round = c.workers;
+  if (mode.asynchronous) {
+    mode.optimisers_lost = c.workers;
+    mode.run = learn_freely;
+    mode.run_as_rank = learn_freely_as_rank;
+  } else {
+    mode.defining_options = {"workers", "agree_every"};
+    mode.run = synchronise_replicas;
+    mode.run_as_rank = synchronise_replicas_as_rank;
+  }
+}
+
+void check_server_shards(const RunConfiguration& c) {
+  require(c.server_shards <= c.workers,
+          fmt::format("--server-shards {} are served by workers, and there are {}: give at most as many",
+                      c.server_shards, c.workers));
+}
+
+void describe_server(const RunConfiguration& c, ModeDescriptor& mode) {
+  describe_replicas(c, mode);
+  take({"server_shards"}, mode);
+  mode.check_options = check_server_shards;
+  mode.make_agreement = [](const RunConfiguration& run, Transport& transport,
+                           std::span<const float> initial) -> std::unique_ptr<ParameterAgreement<float>> {
+    return std::make_unique<ServerAverage<float>>(transport, initial, run.server_shards);
+  };
+}
+
+void check_asynchronous_server(const RunConfiguration& c) {
+  if (c.server_takes == ServerTakes::kGradients) {
+    require(c.agree_every == 1,
+            "--agree-every is for learners that synchronise parameters: omit it or --server-takes gradients");
+    const std::string_view reason = descriptor_of(c.rule).capabilities.why_not_shared_parameters;
+    require(reason.empty(), fmt::format("--server-takes gradients with {}: {}; omit it", c.algorithm(), reason));
+  }
+  require(c.server_shards == 1 || c.collect == CollectMode::kMpi,
+          "--server-shards: an asynchronous server in shared memory is in one place; omit it, or give --collect mpi");
+}
+
+void describe_asynchronous_server(const RunConfiguration& c, ModeDescriptor& mode) {
+  describe_server(c, mode);
+  take({"server_takes"}, mode);
+  mode.check_options = check_asynchronous_server;
+  if (mode.uses_mpi) mode.serving_ranks = c.server_shards;
+  mode.ranks = ranks_beside_workers(c, mode.serving_ranks);
+  mode.defining_options.emplace_back("server_takes");
+  if (c.server_takes == ServerTakes::kParameters) {
+    take({"merge_rate", "refresh_after_merge"}, mode);
+  } else {
+    // The server has the optimiser, which worker 0 can save only from shared memory.
+    mode.local_parameters = false;
+    mode.optimisers_lost = mode.serving_ranks;
+    if (mode.uses_mpi) mode.defining_options.emplace_back("collect");
+  }
+}
+
+void describe_gossip(const RunConfiguration& c, ModeDescriptor& mode) {
+  describe_replicas(c, mode);
+  take({"graph"}, mode);
+  mode.evaluates_average = true;
+  // Beside each asynchronous worker, a thread answers its neighbours.
+  mode.concurrent_mpi_calls = mode.asynchronous;
+  if (!mode.asynchronous) mode.defining_options.emplace_back("graph");
+  mode.make_agreement = [](const RunConfiguration& run, Transport& transport, std::span<const float> initial) {
+    return make_gossip<float>(transport, run.graph, run.seed, initial.size());
+  };
+}
+
+// Hogwild: every worker applies its gradients to shared parameters, without locks.
+
+void check_gradient_of_each_worker(const RunConfiguration& c) {
+  require(c.shards == 1 && c.learner_threads == 1,
+          "--agreement hogwild has a gradient of each worker alone: omit --shards and --learner-threads");
+}
+
+void describe_hogwild(const RunConfiguration& c, ModeDescriptor& mode) {
+  refuse_if(mode.one_worker, "Hogwild needs several workers; use threads or processes", mode);
+  refuse_if(mode.uses_mpi, "Hogwild needs shared memory; use threads or processes", mode);
+  refuse_if(mode.central_inference, kLearnersRunPolicy, mode);
+  refuse_if(!mode.asynchronous, "Hogwild is asynchronous; use --schedule async", mode);
+  refuse_algorithm(c, &Capabilities::why_not_shared_parameters, "--agreement none", mode);
+  take({"averages"}, mode);
+  mode.check_division = check_gradient_of_each_worker;
+  mode.defining_options.emplace_back("averages");
+  mode.run = learn_freely;
+}
+
+struct ModeRow {
+  std::string_view name;
+  ParallelMode choices;  // but for --collect
+  void (*describe)(const RunConfiguration&, ModeDescriptor&);
+};
+
+constexpr Schedule kAsync = Schedule::kFreeRunning;
+constexpr ModeRow kModeRows[] = {
+    {"central learner", {}, describe_synchronous},
+    {"central inference", {.inference = InferencePlace::kLearner}, describe_synchronous},
+    {"pipelined", {.schedule = Schedule::kPipelined}, describe_pipelined},
+    {"async", {.schedule = kAsync}, describe_asynchronous},
+    {"all-reduce", {.agreement = Agreement::kAllReduce}, describe_all_reduce},
+    {"server", {.agreement = Agreement::kServer}, describe_server},
+    {"server, async", {.agreement = Agreement::kServer, .schedule = kAsync}, describe_asynchronous_server},
+    {"gossip", {.agreement = Agreement::kGossip}, describe_gossip},
+    {"gossip, async", {.agreement = Agreement::kGossip, .schedule = kAsync}, describe_gossip},
+    {"hogwild, async", {.agreement = Agreement::kHogwild, .schedule = kAsync}, describe_hogwild}};
+
+// A combination without a row of its own gets the first row of its --agreement, which then refuses it.
+const ModeRow& row_of(const RunConfiguration& c) {
+  const ModeRow* found = nullptr;
+  for (const ModeRow& row : kModeRows) {
+    if (row.choices.agreement != c.agreement) continue;
+    const bool inference_fits =
+        row.choices.inference == c.inference || row.choices.inference == InferencePlace::kWorkers;
+    if (found == nullptr || (row.choices.schedule == c.schedule && inference_fits)) found = &row;
+  }
+  if (found == nullptr) throw std::logic_error("the table of modes has no row for --agreement " + name_of(c.agreement));
+  return *found;
+}
+
+}  // namespace
+
+ModeDescriptor mode_of(const RunConfiguration& c) {
+  const ModeRow& row = row_of(c);
+  ModeDescriptor mode;
+  mode.name = row.name;
+  describe_workers(c, mode);
+  row.describe(c, mode);
+  if (c.episodes_per_round() > 0) {
+    refuse_if(mode.central_inference, "central inference does not collect whole episodes; use --inference workers",
+              mode);
+    refuse_if(mode.asynchronous, "an update takes all episodes of a round, played by one policy; use --schedule sync",
+              mode);
+  }
+  return mode;
+}
+
+std::vector<ParallelMode> listed_modes() {
+  std::vector<ParallelMode> modes;
+  for (const ModeRow& row : kModeRows) modes.push_back(row.choices);
+  return modes;
+}
+
+}  // namespace prl
