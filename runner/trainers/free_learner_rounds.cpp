@@ -58,7 +58,7 @@ FaultCounts FreeLearnerBoard::counts() const {
 
 FreeLearnerMember::FreeLearnerMember(const RunConfiguration& c, const NetworkLayout& layout, FreeLearnerBoard& board,
                                      int worker, std::unique_ptr<Actor> actor, Waiter waiter)
-    : LocalLearner(c, layout, worker, std::move(actor), board.model().storage_of(worker)) {
+    : AsynchronousLearner(c, layout, worker, std::move(actor), board.model().storage_of(worker)) {
   SharedModel& model = board.model();
   const std::uint32_t start = board.tickets().starts(worker);
   if (start > 0) model.finish_recovery(worker, waiter);

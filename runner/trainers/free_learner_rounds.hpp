@@ -48,7 +48,7 @@ class FreeLearnerBoard {
   std::unique_ptr<SharedModel> model_;
 };
 
-class FreeLearnerMember : public LocalLearner {
+class FreeLearnerMember : public AsynchronousLearner {
  public:
   // `waiter` is how it waits for its turn at the server or at a copy.
   FreeLearnerMember(const RunConfiguration& configuration, const NetworkLayout& layout, FreeLearnerBoard& board,

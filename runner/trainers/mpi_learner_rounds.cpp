@@ -5,7 +5,7 @@ namespace prl {
 MpiLearnerMember::MpiLearnerMember(const RunConfiguration& c, const NetworkLayout& layout, const MpiSession& session,
                                    const MpiServerRanks& ranks, std::unique_ptr<Actor> actor,
                                    std::span<const float> start)
-    : LocalLearner(c, layout, session.rank(), std::move(actor)), segments_(session, ranks) {
+    : AsynchronousLearner(c, layout, session.rank(), std::move(actor)), segments_(session, ranks) {
   std::ranges::copy(start, parameters().begin());
   start_learner(c, layout);
   if (c.gossips()) {

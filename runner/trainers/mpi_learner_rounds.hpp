@@ -9,7 +9,7 @@
 namespace prl {
 
 // A rank that works, with the segments and whom it agrees with as it sees them.
-class MpiLearnerMember : public LocalLearner {
+class MpiLearnerMember : public AsynchronousLearner {
  public:
   // `start`: the parameters that all ranks start from.
   MpiLearnerMember(const RunConfiguration& configuration, const NetworkLayout& layout, const MpiSession& session,

@@ -8,7 +8,7 @@
 #include "parallel/schedule/pair_worker.hpp"
 #include "parallel/schedule/pushing_worker.hpp"
 #include "parallel/schedule/server_worker.hpp"
-#include "runner/trainers/local_learner.hpp"
+#include "runner/trainers/asynchronous_learner.hpp"
 
 namespace prl {
 
@@ -42,7 +42,7 @@ struct ServerRanks : MpiPeers {
 // Servers that take gradients (Gorila): a push and a pull are a call each.
 struct GradientServerRanks final : ServerRanks {
   GradientServerRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks,
-                      LocalLearner& local)
+                      AsynchronousLearner& local)
       : ServerRanks(c, session, ranks) {
     local.make_worker<PushingWorker>(c, servers, c.solved_return);
   }
@@ -52,7 +52,7 @@ struct GradientServerRanks final : ServerRanks {
 // Servers that take parameters: the answer to a push is the pull.
 struct MergingServerRanks final : ServerRanks {
   MergingServerRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks,
-                     LocalLearner& local)
+                     AsynchronousLearner& local)
       : ServerRanks(c, session, ranks) {
     local.make_worker<ServerWorker>(c, servers, c.agree_every, c.solved_return);
   }
@@ -61,7 +61,7 @@ struct MergingServerRanks final : ServerRanks {
 
 // Gossip (AD-PSGD) has no server to hand out segments, so the thread that answers for rank 0's copy does it.
 struct GossipRanks final : MpiPeers {
-  GossipRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks, LocalLearner& local)
+  GossipRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks, AsynchronousLearner& local)
       : desk(session.rank() == ranks.desk() ? std::make_unique<MpiSegmentDesk>(session, ranks) : nullptr),
         pairs(session, c.graph, local.own(), c.seed, [this] { return desk && desk->poll(); }) {
     local.make_worker<PairWorker>(c, pairs, c.agree_every, c.solved_return);

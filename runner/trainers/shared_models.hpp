@@ -8,7 +8,7 @@
 #include "parallel/schedule/hogwild_worker.hpp"
 #include "parallel/schedule/pair_worker.hpp"
 #include "parallel/schedule/server_worker.hpp"
-#include "runner/trainers/local_learner.hpp"
+#include "runner/trainers/asynchronous_learner.hpp"
 
 namespace prl {
 
@@ -18,7 +18,7 @@ using ModelLink = std::unique_ptr<ParameterAgreement<float>>;
 struct SharedModel {
   virtual ~SharedModel() = default;
   // Gives `local` this method's loop. A learner that `stands_in` replaces one that died after the run began.
-  virtual ModelLink join(const RunConfiguration& c, LocalLearner& local, bool stands_in, Waiter waiter) = 0;
+  virtual ModelLink join(const RunConfiguration& c, AsynchronousLearner& local, bool stands_in, Waiter waiter) = 0;
   virtual void store(std::span<const float> from) = 0;
   // Copies the central parameters. Gossip has none and leaves `to` as it is.
   virtual void load(std::span<float> /*to*/, const Waiter& /*waiter*/) {}
@@ -44,7 +44,7 @@ struct HogwildModel : SharedModel {
     restore_state(c, state);
     parameters.restore(resumed);
   }
-  ModelLink join(const RunConfiguration& c, LocalLearner& local, bool /*stands_in*/, Waiter waiter) override {
+  ModelLink join(const RunConfiguration& c, AsynchronousLearner& local, bool /*stands_in*/, Waiter waiter) override {
     RunState state;
     local.learner().add_state(state);
     restore_state(c, state);
@@ -82,7 +82,7 @@ struct GradientServerModel final : HogwildModel {
 struct MergingServerModel final : SharedModel {
   MergingServerModel(const RunConfiguration& c, std::size_t count, int pieces, SharedRegion& region)
       : server(region, count, pieces, c.workers), merging{c.merge_rate_or_mean(), c.refresh_after_merge} {}
-  ModelLink join(const RunConfiguration& c, LocalLearner& local, bool /*stands_in*/, Waiter waiter) override {
+  ModelLink join(const RunConfiguration& c, AsynchronousLearner& local, bool /*stands_in*/, Waiter waiter) override {
     auto link = std::make_unique<MergingMember<float>>(server, merging, std::move(waiter), local.index());
     local.make_worker<ServerWorker>(c, *link, c.agree_every, c.solved_return);
     return link;
@@ -100,7 +100,7 @@ struct MergingServerModel final : SharedModel {
 struct GossipModel final : SharedModel {
   GossipModel(const RunConfiguration& c, std::size_t count, int pieces, SharedRegion& region)
       : copies(region, c.workers, count, pieces) {}
-  ModelLink join(const RunConfiguration& c, LocalLearner& local, bool stands_in, Waiter waiter) override {
+  ModelLink join(const RunConfiguration& c, AsynchronousLearner& local, bool stands_in, Waiter waiter) override {
     auto link = std::make_unique<PairAveraging<float>>(copies, c.graph, local.index(), local.own(), c.seed, waiter);
     // A replacement has learned nothing yet, so publishing takes its copy as the others have left it.
     if (stands_in) link->publish(local.parameters());

@@ -7,7 +7,7 @@
 
 namespace prl {
 
-class LocalLearner {
+class AsynchronousLearner {
  public:
   int index() const { return index_; }
   FreeWorker& worker() { return *worker_; }
@@ -28,7 +28,7 @@ class LocalLearner {
 
  protected:
   // The parameters lie in `storage`, or in a buffer of this object's if `storage` is empty.
-  LocalLearner(const RunConfiguration& c, const NetworkLayout& layout, int index, std::unique_ptr<Actor> actor,
+  AsynchronousLearner(const RunConfiguration& c, const NetworkLayout& layout, int index, std::unique_ptr<Actor> actor,
                std::span<float> storage = {})
       : index_(index),
         actor_(std::move(actor)),
