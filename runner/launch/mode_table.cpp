@@ -1,13 +1,13 @@
 // The table of the parallel modes of networks. A function for each mode fills in its descriptor: why it cannot run, which
 // options it takes, its ranks and threads, what a checkpoint loses, and its factories.
+//
+// This file is hardly optimised, so code that runs in rounds must not be instantiated here.
 #include <fmt/format.h>
 
 #include <limits>
 
 #include "algorithms/descriptor.hpp"
 #include "device/rollouts/rollout_network.hpp"
-#include "parallel/agree/gossip/parameter_gossip.hpp"
-#include "parallel/agree/server/server_average.hpp"
 #include "parallel/agree/thread_update.hpp"
 #include "runner/config/cell_matrix.hpp"
 #include "runner/config/validation_parts.hpp"
@@ -16,6 +16,7 @@
 #include "runner/launch/parameter_cells.hpp"
 #include "runner/launch/split_cells.hpp"
 #include "runner/trainers/kernel_rounds.hpp"
+#include "runner/trainers/parameter_agreement_of.hpp"
 #include "runner/trainers/resident_rounds.hpp"
 
 namespace prl {
@@ -245,10 +246,7 @@ void describe_server(const RunConfiguration& c, ModeDescriptor& mode) {
   describe_replicas(c, mode);
   take({"server_shards"}, mode);
   mode.check_options = check_server_shards;
-  mode.make_agreement = [](const RunConfiguration& run, Transport& transport,
-                           std::span<const float> initial) -> std::unique_ptr<ParameterAgreement<float>> {
-    return std::make_unique<ServerAverage<float>>(transport, initial, run.server_shards);
-  };
+  mode.make_agreement = make_server_agreement;
 }
 
 void check_asynchronous_server(const RunConfiguration& c) {
@@ -286,9 +284,7 @@ void describe_gossip(const RunConfiguration& c, ModeDescriptor& mode) {
   // Beside each asynchronous worker, a thread answers its neighbours.
   mode.concurrent_mpi_calls = mode.asynchronous;
   if (!mode.asynchronous) mode.defining_options.emplace_back("graph");
-  mode.make_agreement = [](const RunConfiguration& run, Transport& transport, std::span<const float> initial) {
-    return make_gossip<float>(transport, run.graph, run.seed, initial.size());
-  };
+  mode.make_agreement = make_gossip_agreement;
 }
 
 // Hogwild: every worker applies its gradients to shared parameters, without locks.

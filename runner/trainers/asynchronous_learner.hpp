@@ -29,7 +29,7 @@ class AsynchronousLearner {
  protected:
   // The parameters lie in `storage`, or in a buffer of this object's if `storage` is empty.
   AsynchronousLearner(const RunConfiguration& c, const NetworkLayout& layout, int index, std::unique_ptr<Actor> actor,
-               std::span<float> storage = {})
+                      std::span<float> storage = {})
       : index_(index),
         actor_(std::move(actor)),
         blocks_(segment_of(c, index, nullptr).size_bytes()),

@@ -19,6 +19,7 @@ inline bool merges_parameters(const RunConfiguration& c) {
   return c.agreement == Agreement::kServer && c.server_takes == ServerTakes::kParameters;
 }
 
+// Programs of earlier releases call these two.
 inline bool learns_on_own(const RunConfiguration& c) { return mode_of(c).local_parameters; }
 inline bool loses_averages(const RunConfiguration& c) { return mode_of(c).optimisers_lost > 0; }
 

@@ -61,7 +61,8 @@ struct MergingServerRanks final : ServerRanks {
 
 // Gossip (AD-PSGD) has no server to hand out segments, so the thread that answers for rank 0's copy does it.
 struct GossipRanks final : MpiPeers {
-  GossipRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks, AsynchronousLearner& local)
+  GossipRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks,
+              AsynchronousLearner& local)
       : desk(session.rank() == ranks.desk() ? std::make_unique<MpiSegmentDesk>(session, ranks) : nullptr),
         pairs(session, c.graph, local.own(), c.seed, [this] { return desk && desk->poll(); }) {
     local.make_worker<PairWorker>(c, pairs, c.agree_every, c.solved_return);

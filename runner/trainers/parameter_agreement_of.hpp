@@ -16,4 +16,10 @@ std::unique_ptr<ParameterAgreement<float>> make_parameter_agreement(const RunCon
                                                                     Transport& transport,
                                                                     std::span<const float> initial);
 
+// The table of modes chooses between these two.
+std::unique_ptr<ParameterAgreement<float>> make_server_agreement(const RunConfiguration& c, Transport& transport,
+                                                                 std::span<const float> initial);
+std::unique_ptr<ParameterAgreement<float>> make_gossip_agreement(const RunConfiguration& c, Transport& transport,
+                                                                 std::span<const float> initial);
+
 }  // namespace prl
