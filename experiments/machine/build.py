@@ -26,6 +26,7 @@ class Build:
     cells: tuple[dict[str, Any], ...]
     gpu_reason: str = "the runner says nothing of a GPU"  # why kernels cannot run on a device; empty if they can
     gpu_learner_reason: str = "the runner says nothing of LibTorch on a GPU"  # why that cannot learn there; empty if it can
+    modes: tuple[dict[str, Any], ...] = ()  # the rows of the runner's table; earlier releases list none
 
     @property
     def usable_cores(self) -> int:
@@ -102,7 +103,9 @@ def describe_build(program: Path) -> Build:
             raise BuildError(f"{program} speaks schema {data['schema_version']}, expected {SCHEMA_VERSION}: rebuild it")
         gpu = data.get("gpu", {})
         reasons = gpu.get("reason", Build.gpu_reason), gpu.get("learner_reason", Build.gpu_learner_reason)
-        build = Build(program.resolve(), data["build"], data["machine"], tuple(data.get("cells", ())), *reasons)
+        cells = tuple(data.get("cells", ()))
+        modes = tuple(data.get("modes", ()))
+        build = Build(program.resolve(), data["build"], data["machine"], cells, *reasons, modes)
         build.identity()
     except (OSError, subprocess.SubprocessError, ValueError, KeyError) as error:
         raise BuildError(f"`{program} list --json` gave no description of its build ({error!r}): rebuild it") from error

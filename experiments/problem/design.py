@@ -130,7 +130,7 @@ class Design:
     def groups(self, counts: Sequence[int]) -> list[Group]:
         """The study's groups. Raises ValueError if no parallel mode can run the problem, and OutOfTime."""
         environments = self._probe.workload.environments
-        modes = candidates(environments, self._build.physical_cores, self._mpi_cores, counts)
+        modes = candidates(environments, self._build.physical_cores, self._mpi_cores, counts, self._build.modes)
         for mode in modes:
             options = {"algorithm": self._probe.configuration["algorithm"], **mode.options}
             if reason := self._build.reason_refused(options) or missing_software(options):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -21,6 +22,8 @@ RARER_FORMS = {
     Form("server", "--agreement server", "a server averages the learners' parameters"): "mpi",
     Form("gossip", "--agreement gossip", "neighbours average their parameters"): "mpi",
 }
+_NOT_TRIED = ("server, async", "gossip, async")
+_USUAL = {"inference": "workers", "agreement": "none", "schedule": "lock-step"}
 _MPI_START_SECONDS = 0.5
 _BESIDE_A_LEARNER = (PIPELINED, ASYNCHRONOUS)
 _WORDS = {"mpi": "MPI", "hogwild": "Hogwild", "server": "parameter server", "central-inference": "central inference"}
@@ -98,11 +101,30 @@ def _counts_of(form: Form, cores: int, environments: int) -> list[int]:
     return [*(count for count in counts if count < most), most]
 
 
-def candidates(environments: int, cores: int, mpi_cores: int, counts: Sequence[int] = ()) -> list[Mode]:
+def _rarer_forms(listed: Sequence[Record]) -> dict[Form, str]:
+    """The modes of `prl list` beyond FORMS, each with the one place in which it is tried."""
+    if not listed:
+        return RARER_FORMS
+    known = {form.options: form for form in (*FORMS, *RARER_FORMS)}
+    rarer = {}
+    for mode in listed:
+        options = " ".join(f"--{choice} {mode[choice]}" for choice, usual in _USUAL.items() if mode[choice] != usual)
+        form = known.get(options, Form(re.sub(r"\W+", "-", mode["name"]), options, mode["name"]))
+        places = [place for place in PLACES if place in mode["collect"]]
+        if places and form not in FORMS and mode["name"] not in _NOT_TRIED:
+            rarer[form] = RARER_FORMS.get(form, places[0])
+    return rarer
+
+
+def candidates(
+    environments: int, cores: int, mpi_cores: int, counts: Sequence[int] = (), listed: Sequence[Record] = ()
+) -> list[Mode]:
+    """The modes to try. `listed` are the modes of `prl list --json`; without them, those of the releases are tried."""
+    rarer = _rarer_forms(listed)
     modes = []
     for place in PLACES:
         there = mpi_cores if place == "mpi" else cores
-        for form in (*FORMS, *(form for form in RARER_FORMS if RARER_FORMS[form] == place)):
+        for form in (*FORMS, *(form for form in rarer if rarer[form] == place)):
             strong_counts = counts or _counts_of(form, there, environments)
             modes += [Mode(place, form, workers, cores=there) for workers in strong_counts]
         for form in (SYNCHRONOUS, ALL_REDUCE):

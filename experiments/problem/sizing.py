@@ -9,10 +9,10 @@ from dataclasses import dataclass, replace
 from experiments.planning.cells import REPLICATES
 from experiments.planning.configuration import whole_number
 from experiments.planning.runner_check import EVALUATION_EPISODES, evaluation_options
-from experiments.problem.modes import RARER_FORMS, Mode, with_most_workers
+from experiments.problem.modes import Mode, with_most_workers
 from experiments.problem.probe import Probe
 from experiments.problem.study_text import Options, words_of
-from prl.modes import ALL_REDUCE, ASYNCHRONOUS, FEWEST_LAUNCHES, PIPELINED, SYNCHRONOUS
+from prl.modes import ALL_REDUCE, ASYNCHRONOUS, FEWEST_LAUNCHES, FORMS, PIPELINED, SYNCHRONOUS
 from prl.options import given
 
 _TIMED_SECONDS = 0.4
@@ -67,7 +67,7 @@ def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float
     largest = with_most_workers(modes)
     # Each cut is made if there is time for fewer launches than it names.
     cuts: list[tuple[int, Callable[[Mode], bool]]] = [
-        (REPLICATES, lambda mode: mode.form in RARER_FORMS),
+        (REPLICATES, lambda mode: mode.form not in FORMS),
         (REPLICATES, lambda mode: mode.place != main_place and mode.weak),
         (REPLICATES, lambda mode: mode.place != main_place and mode not in largest),
         (REPLICATES, lambda mode: mode.place != main_place and mode.form in (PIPELINED, ASYNCHRONOUS)),

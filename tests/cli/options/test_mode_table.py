@@ -1,0 +1,76 @@
+"""What the table of modes says of a mode is what a run shows, and Python and the schema agree with the table."""
+
+import json
+import subprocess
+
+import pytest
+from program import PRL, ROOT, digest, read_json, run, serial_digest, train
+from record_schema import SCHEMA
+
+from experiments.planning.study import load_study
+from experiments.problem.modes import candidates
+from experiments.running.field_types import wrong_field
+from prl.advice.candidates import Candidate
+from prl.modes import FORMS, PLACES
+from prl.options import given
+
+LISTED = json.loads(subprocess.check_output([PRL, "list", "--json"]))
+CHOICES = ("inference", "agreement", "schedule")
+IN_PROCESSES = [mode for mode in LISTED["modes"] if "processes" in mode["collect"]]
+
+
+def options_of(mode):
+    return "--collect processes --workers 2 " + " ".join(f"--{choice} {mode[choice]}" for choice in CHOICES)
+
+
+@pytest.mark.parametrize("mode", IN_PROCESSES, ids=lambda mode: mode["name"])
+def test_a_mode_is_exact_if_it_ends_like_the_serial_run(tmp_path, mode):
+    record = train(tmp_path, options_of(mode), "--rounds 3")
+    lag = 1 if mode["schedule"] == "pipelined" else 0
+    serial = serial_digest(tmp_path, f"--rounds 3 --lag {lag} --shards {record['configuration']['shards']}")
+    assert (record["parameters_digest"] == serial) == mode["collect"]["processes"]["exact"]
+
+
+@pytest.mark.parametrize("mode", IN_PROCESSES, ids=lambda mode: mode["name"])
+def test_a_checkpoint_loses_what_the_table_says(tmp_path, mode):
+    row = mode["collect"]["processes"]
+    train(tmp_path, options_of(mode), "--rounds 4 --stop-after 2 --checkpoint kept")
+    assert run(["train", "--resume", "kept", "--record", "resumed.json"], tmp_path).status == 0
+    resumed = read_json(tmp_path / "resumed.json")
+    assert (resumed["counts"]["learners_begun_anew"] > 0) == row["checkpoint_loses_optimisers"]
+    whole = digest(tmp_path, options_of(mode), "--rounds 4")
+    assert (resumed["parameters_digest"] != whole) == row["checkpoint_loses_episodes"]
+
+
+def test_the_schema_and_the_report_know_the_type_of_every_option():
+    described = SCHEMA["$defs"]["train"]["properties"]["configuration"]["properties"]
+    types = {bool: "boolean", int: "integer", str: "string", type(None): "number"}  # an optional number is null
+    assert LISTED["mode_options"]
+    for name, default in LISTED["mode_options"].items():
+        assert types[type(default)] in described[name]["type"], name
+        value = 0.5 if default is None else default
+        assert wrong_field({"configuration": {name: value}}, "train") == ""
+
+
+@pytest.mark.parametrize("choice", ["collect", *CHOICES])
+def test_a_study_file_may_name_every_listed_mode(choice):
+    for value in {cell[choice] for cell in LISTED["cells"]}:
+        text = f'[groups.speed.cells]\nonly = {{ {choice} = "{value}", steps = 800 }}'
+        assert load_study(ROOT / "mine.toml", outside=True, source=text).cells[0].option(choice) == value
+
+
+def test_advice_tries_only_listed_modes_and_calls_no_other_exact():
+    for form in FORMS:
+        chosen = given(form.options.split())
+        wanted = [chosen.get(f"--{choice}", LISTED["mode_options"][choice]) for choice in CHOICES]
+        (mode,) = [mode for mode in LISTED["modes"] if [mode[choice] for choice in CHOICES] == wanted]
+        for place in PLACES:
+            assert mode["collect"][place]["exact"] or not Candidate(place, 2, form).exact
+
+
+def test_a_problem_is_tried_in_a_mode_that_only_the_list_knows():
+    usual = candidates(8, 2, 2, listed=LISTED["modes"])
+    assert set(candidates(8, 2, 2)) <= set(usual)
+    new = {"name": "vote", "inference": "workers", "agreement": "vote", "schedule": "lock-step", "collect": {"mpi": {}}}
+    (added,) = set(candidates(8, 2, 2, listed=[*LISTED["modes"], new])) - set(usual)
+    assert added.options == {"collect": "mpi", "agreement": "vote"}
