@@ -3,7 +3,7 @@
 
 namespace prl {
 
-// Prints errors and returns the exit status.
+// Runs the command that the arguments name, prints its errors and returns the exit status.
 int run_program(int argc, char** argv);
 
 }  // namespace prl

@@ -12,7 +12,8 @@ namespace prl {
 
 std::vector<std::string> actor_command(const std::vector<std::string>& parsed_words);
 
-// In an actor, removes the words before "train", adopts the descriptions and returns the place. Otherwise it returns "".
+// If this process is an actor, removes the words before "train", adopts the descriptions and returns the actor's place.
+// In any other process it returns "".
 std::string take_actor_words(std::vector<std::string>& arguments);
 
 }  // namespace prl

@@ -12,8 +12,8 @@ struct NamedFile {
   std::filesystem::path path;
 };
 
-// Links and other paths to one file count as that file. A checkpoint may replace the checkpoint that a run starts from,
-// and a policy the policy. Of an output that is named twice, the last counts. Throws UsageError.
+// Throws UsageError if an output is another of the files, also through a link. A checkpoint or a policy may replace the
+// one that the run starts from. If an output option is given twice, only its last value counts.
 void require_distinct_files(const std::vector<NamedFile>& files);
 
 }  // namespace prl

@@ -9,7 +9,7 @@ class App;
 
 namespace prl {
 
-// Values land in `options`, which must outlive `command`.
+// Adds the options to `command`. Their values land in `options`, which must outlive `command`.
 void add_environment_options(CLI::App& command, EnvironmentOptions& options);
 
 }  // namespace prl

@@ -9,7 +9,7 @@
 namespace prl {
 namespace {
 
-// Fewer environments end together by chance.
+// With fewer environments than this, episodes end together by chance.
 constexpr int kFewestInPhase = 4;
 constexpr double kShareInPhase = 0.9;
 constexpr long kFewestRoundsOfEpisode = 4;
@@ -53,13 +53,13 @@ std::optional<std::string> EpisodePhaseWatch::after_round(const TrainingResult& 
   const double share_ended = static_cast<double>(so_far.episodes - episodes_before_lap_) / c.environments;
   const bool any_ended = so_far.episodes > episodes_seen_;
   episodes_seen_ = so_far.episodes;
-  // A few may end early, as those that staggering has reached.
+  // A few episodes may end early, such as those that staggering has shortened.
   if (any_ended && share_ended > 1.0 - kShareInPhase) ++rounds_with_ends_;
   if (share_ended < kShareInPhase) return std::nullopt;
 
   const long rounds_with_ends = std::exchange(rounds_with_ends_, 0);
   long rounds_of_episode = round - round_before_lap_;
-  // Staggered first episodes are not counted, so that lap has two.
+  // Staggered first episodes are not counted, so the first lap spans two episodes.
   if (c.stagger_resets && round_before_lap_ == 0) rounds_of_episode /= 2;
   --laps_to_watch_;
   round_before_lap_ = round;

@@ -14,7 +14,7 @@ class EpisodePhaseWatch {
  public:
   explicit EpisodePhaseWatch(const RunConfiguration& configuration);
 
-  // Call it after every round. It returns a warning at most once, when the first episodes have ended.
+  // Takes note of a finished round. Returns a warning at most once, when the first episodes have ended.
   std::optional<std::string> after_round(const TrainingResult& so_far);
 
  private:

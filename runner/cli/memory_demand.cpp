@@ -31,7 +31,7 @@ Demand advise_on_largest(std::initializer_list<Demand> demands) {
   return largest;
 }
 
-// The machine's, or less in a container or a scheduler's job.
+// The memory that the run may use: the machine's, or less in a container or a scheduler's job.
 double memory_bytes() {
   struct sysinfo machine {};
   double bytes = std::numeric_limits<double>::infinity();

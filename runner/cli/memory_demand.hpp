@@ -1,4 +1,4 @@
-// Which option is responsible for most of a run's memory.
+// Finds the option that is responsible for most of a run's memory.
 #pragma once
 
 #include "runner/config/run_configuration.hpp"
@@ -6,8 +6,8 @@
 
 namespace prl {
 
-// Makes a later "memory ran out" of this thread name that option. Throws std::bad_alloc at once if it alone exceeds the
-// machine's memory: the kernel might grant it in parts, and kill the run when they are filled.
+// Makes a later out-of-memory error of this thread name that option. Throws std::bad_alloc at once if the option's
+// demand alone exceeds the machine's memory, since the kernel might grant it in parts and kill the run as they fill.
 void expect_memory(const RunConfiguration& configuration);
 void expect_memory(const TabularConfiguration& configuration);
 

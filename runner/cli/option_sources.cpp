@@ -23,14 +23,14 @@ Words with_known_names(Words words, const Words& known) {
     if (word == "--") break;
     const std::string name = name_in(word);
     if (!name.starts_with("--")) continue;
-    // The one name that both have: Stable-Baselines3's is of all actions together, and --target-entropy of each.
+    // Both programs have this name. Stable-Baselines3's value is for all actions together, and prl's for each action.
     word =
         known_spelling(name == "--target_entropy" ? "--total-target-entropy" : name, known) + word.substr(name.size());
   }
   return words;
 }
 
-// Each option with what follows it.
+// Pairs each option with the value that follows it.
 std::vector<std::pair<std::string, std::string>> options_in(const Words& words) {
   std::vector<std::pair<std::string, std::string>> options;
   for (std::size_t i = 0; i < words.size(); ++i) {
@@ -50,7 +50,7 @@ void append_source(Words& words, std::span<const std::string> later) {
   words.insert(words.end(), later.begin(), later.end());
 }
 
-// --record= as the two words that it means: CLI11 would take the next option for its value.
+// Splits an empty value like --record= into two words, or CLI11 would take the next option for the value.
 Words with_empty_values(const Words& words) {
   Words split;
   for (const std::string& word : words) {
@@ -61,7 +61,7 @@ Words with_empty_values(const Words& words) {
   return split;
 }
 
-// One setting from the command line or a --config file, before it is known which others there are.
+// Reads one setting from the command line or a --config file, before the command's options are known.
 std::string early_value(const Words& arguments, const std::string& setting) {
   std::string typed;
   std::string of_file;

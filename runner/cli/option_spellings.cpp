@@ -23,7 +23,7 @@ constexpr std::array kShorthands = {Shorthand{"a3c", "a2c", "stable", Agreement:
                                     Shorthand{"impala", "vtrace", "stable", Agreement::kNone},
                                     Shorthand{"ape-x", "dqn", "apex-stable", Agreement::kNone}};
 
-// sb3-contrib's variants of PPO.
+// The names of sb3-contrib's variants of PPO.
 constexpr const char* kRecurrentPpo = "recurrent-ppo";
 constexpr const char* kMaskablePpo = "maskable-ppo";
 

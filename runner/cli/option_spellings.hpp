@@ -8,14 +8,14 @@
 
 namespace prl {
 
-// Call it once all options are added. The form follows from the type that --help shows.
+// Lets each option that `command` has so far take the usual spellings of the type that --help shows for it.
 void accept_usual_spellings(CLI::App& command);
 
 // The names that --algorithm takes.
 std::vector<std::string> algorithm_names();
 
-// With --algorithm a3c, impala or ape-x replaced by its algorithm and parallel mode, and recurrent-ppo or maskable-ppo by
-// PPO with sb3-contrib's settings. Throws UsageError where another option contradicts the name.
+// Replaces --algorithm a3c, impala or ape-x by its algorithm and parallel mode, and recurrent-ppo or maskable-ppo by PPO
+// with sb3-contrib's settings. Throws UsageError where another option contradicts the name.
 TrainOptions without_shorthand(TrainOptions options);
 
 }  // namespace prl

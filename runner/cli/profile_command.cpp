@@ -41,7 +41,7 @@ void add_core_seconds(pid_t process, CoreSeconds& sum) {
   sum.queued += 1e-9 * queued_nanoseconds;
 }
 
-// Of this process and its children, among which is a Python environment's interpreter.
+// The CPU times of this process and its children, which include a Python environment's interpreter.
 CoreSeconds core_seconds() {
   CoreSeconds sum;
   add_core_seconds(getpid(), sum);
@@ -89,7 +89,7 @@ int run_profile(const TrainOptions& options) {
   const std::array<std::uint32_t, 1> number = {0};
   std::vector<double> inferences;
   std::vector<double> steps;
-  std::vector<double> last_steps;  // of episodes, which include the reset
+  std::vector<double> last_steps;  // the seconds of steps that end an episode, which include the reset
   const auto step = [&](std::uint64_t t) {
     const double begin = monotonic_seconds();
     batch->observe(observation.data());
@@ -99,7 +99,7 @@ int run_profile(const TrainOptions& options) {
       if (stop_requested().load()) throw EnvironmentStopped();
       throw std::runtime_error(fmt::format("{} failed: {}", c.environment, environment.failure()));
     }
-    if (t == 0) return;  // it starts the simulator
+    if (t == 0) return;  // the first step starts the simulator
     (batch->ends()[0] != 0 ? last_steps : steps).push_back(monotonic_seconds() - decided);
     inferences.push_back(decided - begin);
   };

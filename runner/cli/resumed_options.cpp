@@ -21,7 +21,7 @@ constexpr std::array kDefining = {
     "solved_return",   "max_episode_steps", "lag",    "experience",      "agents",        "pool",
     "rescale_actions", "stagger_resets"};
 
-// These are resumed together with the fields of the mode.
+// These options are taken from the checkpoint together with the fields of the mode.
 constexpr std::array kBesideMode = {"preset",      "evaluation_threads", "step_cost",     "reset_cost",
                                     "slow_worker", "cost_rounds",        "local_updates", "batch",
                                     "steps",       "look_every",         "stop_at_error", "record_points"};
@@ -53,7 +53,7 @@ Options hyperparameters_of(const Json& settings) {
   return options;
 }
 
-// The run's own preset stands for the values that it had then, also where the preset has been corrected since.
+// The options that define the result. Naming the run's preset means the saved values, even if the preset has changed.
 Options defining_options(const Json& settings, const std::string& preset, const Options& typed) {
   const bool other_preset = typed.contains("--preset") && plain_words(typed.at("--preset")) != preset;
   Options options = other_preset ? Options() : hyperparameters_of(settings);
@@ -104,7 +104,7 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
   if (typed.contains("--checkpoint")) take(mode, "checkpoint_every", "--checkpoint-every", options);
   take(settings, "/steps", "--steps", options);
   if (typed.contains("--rounds")) options.erase("--steps");
-  // What the environment was found to have stays as it was found then. Earlier releases looked for neither.
+  // Action masks and images stay as the saved run found them. Checkpoints without these settings had neither.
   if (is_python_environment(settings.at("/environment").get<std::string>())) {
     options["--action-masks"] = settings.value("/action_masks", false) ? "true" : "false";
     options["--images"] = "whole";

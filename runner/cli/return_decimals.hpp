@@ -9,7 +9,7 @@
 
 namespace prl {
 
-// Enough for three significant digits, and at least `fewest`.
+// The number of decimals that shows three significant digits, but at least `fewest`.
 inline int return_decimals(double value, int fewest = 1) {
   constexpr int kMost = 12;
   if (!std::isnormal(value)) return fewest;

@@ -11,7 +11,7 @@
 namespace prl {
 namespace {
 
-// The file knows it better than the checkpoint, which may be older.
+// The best return before the run was resumed. It is read from the policy file, since the checkpoint may be older.
 std::optional<double> best_return_before(const std::filesystem::path& file, const RunConfiguration& c) {
   if (file.empty() || !c.checkpoint.resumed) return std::nullopt;
   try {

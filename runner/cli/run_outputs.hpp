@@ -15,13 +15,13 @@ namespace prl {
 
 class RunOutputs {
  public:
-  // Both must outlive it. `command` is for the record.
+  // The options and the configuration must outlive this object. `command` is the command line for the record.
   RunOutputs(const TrainOptions& options, const RunConfiguration& configuration, std::string command);
 
   // Throws std::runtime_error for a file that could not be written, so that no run is spent on it.
   void check() const;
 
-  // Prints it, and adds it to the record.
+  // Prints a warning and adds it to the record.
   void warn(const std::string& text);
 
   void after_evaluation(const Evaluation& evaluation, std::span<const float> parameters);
@@ -29,7 +29,7 @@ class RunOutputs {
   void after_round(long rounds_done, const TrainingResult& so_far, RoundRunner& rounds);
   // `error` says why the run failed; empty if it did not.
   void finish(const TrainingResult& result, RoundRunner& rounds, const std::string& error);
-  // Once other ranks have handed over their warnings: writes the record again if it has changed.
+  // Writes the record again if the error or the warnings of other ranks have changed it.
   void complete_record(const std::string& error);
 
   OutputErrors& errors() { return errors_; }
@@ -46,7 +46,7 @@ class RunOutputs {
   Json record_;
   bool record_written_ = false;
   long rounds_done_;
-  std::optional<long> checkpoint_round_;  // of the last one that this process has written
+  std::optional<long> checkpoint_round_;  // the round of the last checkpoint that this process wrote
   std::optional<double> best_return_;
   std::optional<Policy> unsaved_best_;
 };

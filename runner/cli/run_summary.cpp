@@ -8,7 +8,7 @@
 namespace prl {
 namespace {
 
-// As a shell reads it back: an argument of an environment may hold any character.
+// Quotes a word for a shell, since an argument of an environment may hold any character.
 std::string shell_word(const std::string& word) {
   if (!word.empty() && word.find_first_of(" \t\n\r\"'\\$`|&;<>()[]{}*?!#~") == std::string::npos) return word;
   std::string quoted = "'";

@@ -1,4 +1,4 @@
-// What a finished run says of itself.
+// The summary that is printed at the end of a run.
 #pragma once
 
 #include <filesystem>
@@ -14,10 +14,10 @@ std::string command_text(const std::vector<std::string>& arguments);
 
 void print_summary(const RunConfiguration& configuration, const TrainingResult& result);
 
-// Those of `files` that were named and exist.
+// Prints the names of the output files that were asked for and exist.
 void print_files(const std::vector<std::filesystem::path>& files);
 
-// ", KEY MEAN" for each key of --log-info.
+// The text ", KEY MEAN" for each key of --log-info.
 std::string info_text(const Evaluation& evaluation);
 
 }  // namespace prl

@@ -37,7 +37,7 @@ float number_in(std::string_view text, const std::string& given) {
   throw UsageError(fmt::format("--ent-coef cannot be '{}': give a number, or for sac also auto or auto_0.1", given));
 }
 
-// Empty if the option was not given.
+// The value of one of prl's own settings, or nothing if the option was not given.
 template <typename Value>
 std::optional<std::string> taken_text(std::optional<Value>& option) {
   const std::optional<Value> value = std::exchange(option, std::nullopt);
@@ -133,7 +133,7 @@ class Translation {
     if (sb3_.n_envs) set("--n-envs", "--envs", environments, checked("--n-envs", *sb3_.n_envs));
     if (environments) options_.given.insert("--envs");
     options_.base.environments = environments.value_or(preset_environments);
-    // There, n_steps is the length of the returns.
+    // For algorithms with a replay buffer, n_steps is the length of the n-step returns.
     if (sb3_.n_steps && replays()) set("--n-steps", setting_of("n_steps", "n_step"), *sb3_.n_steps);
     const char* const name = replays() ? "--train-freq" : "--n-steps";
     const std::optional<int> each = replays() ? sb3_.train_freq : sb3_.n_steps;
@@ -248,9 +248,9 @@ class Translation {
           updates, steps));
     }
     if (updates > 0 && (!every || sb3_.gradient_steps)) set("--gradient-steps", "train_every", steps / updates);
-    const int between = std::max(1, every.value_or(preset.train_every));  // validation refuses less
+    const int between = std::max(1, every.value_or(preset.train_every));  // validation refuses values below 1
     if (sb3_.target_update_interval || (updates > 0 && !options_.given.contains("--target-interval"))) {
-      // Its target network changes after whole steps of all environments, and at most once a round.
+      // Stable-Baselines3 copies the target network after whole steps of all environments, and at most once a round.
       const int target = checked("--target-update-interval",
                                  sb3_.target_update_interval.value_or(preset.target_interval * preset.train_every));
       const int period = std::max(target - target % std::max(1, options_.base.environments), steps);

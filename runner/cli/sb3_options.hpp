@@ -35,8 +35,9 @@ struct Sb3Options {
 
 void add_sb3_options(CLI::App& command, Sb3Options& options);
 
-// Sets prl's own options from them. One that was given stays, with a warning if they disagree. What prl cannot do exactly
-// is named in a warning too. The preset's network must have the environment's sizes. Throws UsageError.
+// Sets prl's own options from Stable-Baselines3's. An option that was given stays, with a warning if the two disagree.
+// What prl cannot do exactly gets a warning too. The preset's network must have the environment's sizes.
+// Throws UsageError.
 void translate_sb3_options(const RulePreset& preset, TrainOptions& options, std::vector<std::string>& warnings);
 
 }  // namespace prl

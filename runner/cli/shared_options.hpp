@@ -39,7 +39,7 @@ inline void add_mode_field(CLI::App& command, const ModeField& field) {
   }
 }
 
-// Adds them to the groups that `command` has. `Options` is TrainOptions or TabularOptions.
+// Adds the shared options to the groups that `command` has. `Options` is TrainOptions or TabularOptions.
 template <typename Options>
 void add_shared_options(CLI::App& command, Options& options, std::uint64_t& seed, std::optional<double>& merge_rate) {
   auto& run = options.base;

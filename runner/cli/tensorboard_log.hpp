@@ -1,4 +1,4 @@
-// What --tensorboard writes during a run: at each evaluation, and at the rounds whose diagnostics are recorded.
+// The log of --tensorboard, which is written at each evaluation and at the rounds whose diagnostics are recorded.
 #pragma once
 
 #include "runner/io/event_file.hpp"

@@ -25,7 +25,7 @@ std::string trimmed(const std::string& text) {
   return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(' ') - first + 1);
 }
 
-// Otherwise the run would fail at its end, when they are written to the policy.
+// Policy files are JSON, so without this check a run with other bytes would fail only at its end.
 void require_utf8(const std::string& name, const std::vector<std::string>& arguments) {
   try {
     nlohmann::json::array({name, arguments}).dump();
@@ -139,7 +139,7 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
   }
   EnvironmentOptions passed = options;
   if (options.max_episode_steps > 0 && (name.starts_with("gym:") || is_atari_game(name))) {
-    // Or the registered limit would still end episodes before a longer one.
+    // Without this argument, the registered time limit would still end episodes before a longer one.
     passed.arguments.push_back(fmt::format("max_episode_steps={}", options.max_episode_steps));
   }
   SimulatorBackend backend = backend_of(name, passed);

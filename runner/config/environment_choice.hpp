@@ -1,4 +1,4 @@
-// From --env and its options to the environment: built in, MuJoCo or Python.
+// Opens the environment that --env and its options name: a built-in, MuJoCo or Python one.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace prl {
 
-// Runs side by side begin their environments' `worker_index` so far apart.
+// The distance between the first `worker_index` values of runs that work side by side.
 inline constexpr int kIndicesOfRun = 1000;
 
 // The one option that may be given several times.
@@ -26,13 +26,13 @@ struct EnvironmentOptions {
   std::vector<std::string> info_keys = {};
   int first_worker_index = 0;
   int describing_index = 0;  // envs/external/python_request.hpp
-  bool action_masks = true;  // where the environment has them
+  bool action_masks = true;  // masks are used if the environment has them
   std::string images = "auto";
   std::string ignored_keys = {};
   std::string observation_order = {};  // envs/external/python_request.hpp
   std::string autoreset = "auto";
-  int evaluation_instances = 0;  // in one interpreter; 0: no more than in training
-  std::uint64_t seed = 0;        // of the run
+  int evaluation_instances = 0;  // the most in one interpreter; 0: no more than in training
+  std::uint64_t seed = 0;        // the run's seed
 
   // The arguments sorted by key, with the last value of each. Throws UsageError.
   std::vector<std::string> keyword_arguments() const;

@@ -63,7 +63,7 @@ void validate_environment(const RunConfiguration& c) {
 
 void validate_round_size(const RunConfiguration& c) {
   const EnvironmentInfo info = environment_of(c).info();
-  // The transport would refuse it too, but once in every rank.
+  // The transport would refuse such a message too, but with one error from every rank.
   const double round_bytes = static_cast<double>(segment_layout(c).block_bytes()) * c.environments;
   const ModeDescriptor mode = mode_of(c);
   const bool sends_rounds = info.image && mode.uses_mpi && mode.central_learner;

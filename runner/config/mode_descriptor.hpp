@@ -26,27 +26,27 @@ class Transport;
 using LearnerMain = std::function<void(RoundRunner&)>;
 
 struct ModeDescriptor {
-  std::string_view name;  // as `prl list` prints it
+  std::string_view name;  // the title of its row in `prl list`
 
   // Why the mode cannot run.
-  std::string why_not;                    // with this algorithm and --collect; empty if it can
-  std::vector<std::string_view> options;  // that only some modes take, and this one does, named as in records
+  std::string why_not;                    // the reason for this algorithm and --collect; empty if it can run
+  std::vector<std::string_view> options;  // the options that this mode takes and others refuse, named as in records
   // The checks throw UsageError, and may be null. Validation calls them in this order, with general checks between them.
   void (*check_options)(const RunConfiguration&) = nullptr;
-  void (*check_division)(const RunConfiguration&) = nullptr;  // of environments and shards among the workers
+  void (*check_division)(const RunConfiguration&) = nullptr;  // checks environments and shards
   void (*check_kernels)(const RunConfiguration&) = nullptr;
 
   // Ranks and threads.
   bool one_worker = false;  // the learner has all the environments
   bool forks_workers = false;
   bool uses_mpi = false;
-  int ranks = 1;                        // that a launcher must start, if the mode uses MPI
+  int ranks = 1;                        // the size of the job, if the mode uses MPI
   int serving_ranks = 0;                // the last ranks, which only serve parameters
   int first_acting_rank = 0;            // the ranks before it only learn
   bool concurrent_mpi_calls = false;    // several threads of a rank call MPI at the same time
   bool learner_beside_workers = false;  // the learner needs a core while all workers act
   int learner_threads = 1;
-  long added_threads = 0;  // that worker 0's process starts
+  long added_threads = 0;  // the threads that worker 0's process starts
   bool collects_on_gpu = false;
   bool needs_gpu = false;  // false if the CPU emulates the kernels
 
@@ -63,8 +63,8 @@ struct ModeDescriptor {
   int lag = 0;  // rounds by which the acting policy is behind, where that is fixed
 
   // What a checkpoint loses.
-  bool loses_episodes = false;                     // those under way begin anew
-  int optimisers_lost = 0;                         // begin anew, with their replay buffers
+  bool loses_episodes = false;                     // the episodes under way begin anew
+  int optimisers_lost = 0;                         // so many begin anew, with their replay buffers
   bool learner_outlives_workers = false;           // the learner's state is whole after a worker has died
   std::vector<std::string_view> defining_options;  // a resumed run must repeat them, and --agreement
 

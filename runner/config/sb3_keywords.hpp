@@ -20,10 +20,10 @@ struct Sb3Keyword {
 
 const std::vector<Sb3Keyword>& sb3_keywords();
 
-// Null if that algorithm has no such keyword there.
+// The keyword of that name, or null if Stable-Baselines3's version of the algorithm does not have it.
 const Sb3Keyword* find_sb3_keyword(std::string_view algorithm, std::string_view name);
 
-// Each is a list of widths like "64,64", or "none".
+// The layers of a net_arch. Each member is a list of widths like "64,64", or "none".
 struct NetArch {
   std::string shared = "none";
   std::string policy = "none";

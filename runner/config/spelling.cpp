@@ -15,7 +15,7 @@
 namespace prl {
 namespace {
 
-// std::regex recurses for each character, so it never sees longer text.
+// std::regex recurses for each character, so longer text is never passed to it.
 constexpr std::size_t kLongestText = 256;
 
 std::string without_separators(std::string_view word) {
@@ -42,7 +42,7 @@ std::string folded(std::string_view word) {
   return meaning == meanings.end() ? text : meaning->second;
 }
 
-// Levenshtein's.
+// The Levenshtein distance.
 std::size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<std::size_t> row(b.size() + 1);
   std::iota(row.begin(), row.end(), 0);

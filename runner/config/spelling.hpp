@@ -11,23 +11,23 @@ namespace prl {
 // The option of a setting: --learning-rate for learning_rate.
 std::string option_name(std::string_view setting);
 
-// The one of `known` that `word` spells: in any letter case, with or without - and _, with -ize for -ise, or as a
-// usual short form such as lr or async, or by Stable-Baselines3's name.
+// The known name that `word` spells: in any letter case, with or without - and _, with -ize for -ise, as a usual short
+// form such as lr or async, or by Stable-Baselines3's name.
 std::string known_spelling(std::string_view word, const std::vector<std::string>& known);
 
-// "did you mean X?" for the nearest of `known`, or `otherwise` if none is near.
+// The hint "did you mean X?" with the nearest known name, or `otherwise` if none is near.
 std::string suggestion(std::string_view word, const std::vector<std::string>& known, const std::string& otherwise);
 
-// The error for an option's value that is none of `known`: the nearest one, or else all.
+// The error message for an unknown value of an option. It names the nearest known value, or else all of them.
 std::string unknown_name(std::string_view option, std::string_view word, const std::vector<std::string>& known);
 
-// 1e6, 100k, 2.5M and 10_000 in plain digits. The arithmetic is exact, and fractions are not rounded.
+// Writes counts like 1e6, 100k, 2.5M and 10_000 in plain digits. The arithmetic is exact, and fractions are not rounded.
 std::string plain_count(const std::string& text);
 
-// 64x64, [64, 64], (64,) and "64 64" with commas alone.
+// Writes lists like 64x64, [64, 64], (64,) and "64 64" with commas alone.
 std::string plain_list(const std::string& text);
 
-// "Wait: 1 ms" as wait:1ms.
+// Writes text like "Wait: 1 ms" in lower case and without spaces, as wait:1ms.
 std::string plain_words(const std::string& text);
 
 }  // namespace prl

@@ -16,9 +16,9 @@ class EventFile {
   // Makes the folder, and a new file in it. Throws std::runtime_error.
   explicit EventFile(const std::filesystem::path& folder);
 
-  // Visible to readers at once. A failure is warned of once and costs the run nothing else.
+  // Writes scalars, which readers see at once. A failure gives one warning and does not end the run.
   void write(long step, const Scalars& scalars);
-  // Readers drop what earlier files of the folder have from this step on.
+  // Tells readers to drop what earlier files of the folder hold from this step on.
   void mark_restart(long step);
 
  private:

@@ -1,4 +1,4 @@
-// An output that cannot be written costs neither another output nor the run.
+// Collects the errors of writing outputs, so that one that fails loses neither the other outputs nor the run.
 #pragma once
 
 #include <exception>
@@ -13,7 +13,7 @@ namespace prl {
 
 class OutputErrors {
  public:
-  // Of what is written again later. The first failure is warned of. Returns whether it was written.
+  // Writes an output that will be written again later, and returns whether it succeeded. The first failure is a warning.
   template <typename Write>
   bool attempt_for_now(const Write& write) {
     const std::string error = error_of_writing(write);
@@ -21,13 +21,13 @@ class OutputErrors {
     return error.empty();
   }
 
-  // Of what is written for the last time.
+  // Writes an output for the last time. A failure is added to text().
   template <typename Write>
   void attempt(const Write& write) {
     if (const std::string error = error_of_writing(write); !error.empty()) text_ += (text_.empty() ? "" : "; ") + error;
   }
 
-  // All that attempt() could not write, in one line; empty if nothing failed.
+  // The errors of attempt() in one line, or "" if nothing failed.
   const std::string& text() const { return text_; }
   void throw_if_any() const {
     if (!text_.empty()) throw std::runtime_error(text_);

@@ -1,4 +1,4 @@
-// What a record says of the hosts that its run used.
+// The hosts that a run used, for its record.
 #pragma once
 
 #include <functional>
@@ -7,7 +7,7 @@
 
 namespace prl {
 
-// Adds `hosts`, and for an MPI run `ranks`.
+// Adds the field `hosts` to the record, and for an MPI run the field `ranks`.
 void add_placement(Json& record, bool with_ranks);
 
 bool ranks_span_hosts();

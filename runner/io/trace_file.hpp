@@ -9,7 +9,7 @@
 
 namespace prl {
 
-// Of all ranks together. With the waits between them, the file stays below 10 MB.
+// The most events that all ranks together may trace. With the waits between them, the file stays below 10 MB.
 inline constexpr std::size_t kMostTraceEvents = 50'000;
 
 struct Trace {
@@ -17,7 +17,7 @@ struct Trace {
   std::uint64_t dropped = 0;
 };
 
-// One track a thread. What lies between a thread's events is written as waiting.
+// Writes one track for each thread. The time between a thread's events is written as waiting.
 void save_trace(const std::filesystem::path& path, const Trace& trace);
 
 }  // namespace prl

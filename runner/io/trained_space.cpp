@@ -20,7 +20,7 @@ std::string images_choice_of(const NetworkSpec& network) {
   return std::ranges::all_of(network.images(), is_large) ? "large" : "all";
 }
 
-// A file may hold anything here, and copying or printing JSON recurses.
+// Parses JSON to a limited depth, since a file may hold anything and copying or printing JSON recurses.
 Json parsed(const std::string& text) {
   const auto shallow = [](int depth, Json::parse_event_t, const Json&) { return depth < 32; };
   return Json::parse(text, shallow, false);
@@ -32,7 +32,7 @@ std::string name_of_part(const Json& part) {
   return name;
 }
 
-// The first of `properties` that differs, in words; empty if none does.
+// A phrase that names the first property that differs, or "" if none does.
 std::string changed(const Json& trained, const Json& found, std::initializer_list<const char*> properties) {
   constexpr std::size_t kLongestValue = 60;
   for (const char* property : properties) {
@@ -59,7 +59,7 @@ std::string first_difference(const Json& trained, const Json& found, std::initia
   return "";
 }
 
-// Of a Dict action space, also a nested one. Their order is that of the policy's outputs.
+// The keys of a Dict action space, also a nested one, in the order of the policy's outputs.
 Json keys_of_actions(const Json& space) {
   Json keys = space.value("keys", Json::array());
   for (const Json& part : space.value("parts", Json::array())) {
@@ -104,7 +104,7 @@ std::vector<std::string> TrainedSpace::check(const EnvironmentInfo& environment,
     if (difference.empty() && keys != keys_now) {
       difference = fmt::format("its actions had the keys {}, and now have {}", keys.dump(), keys_now.dump());
     }
-    // Files without types are of releases that accepted any observation of the same size.
+    // Files without types come from releases that accepted any observation of the same size.
     if (!difference.empty() && trained.at(0).contains("dtype")) {
       throw UsageError(fmt::format("{} was trained on other spaces than {} has: {}; give the same --env and --env-arg",
                                    source, environment.name, difference));

@@ -13,14 +13,14 @@
 namespace prl {
 
 struct TrainedSpace {
-  // JSON (python/prl/env_host/fields.py and actions.py), or empty where the file does not say.
+  // The spaces as JSON (python/prl/env_host/fields.py and actions.py), or empty where the file does not hold them.
   std::string observation_parts;
   std::string action_space;
-  // What --images and --ignore-keys were.
+  // The values of --images and --ignore-keys in training.
   std::string images;
   std::string ignored_keys;
 
-  // Makes an environment lay its observations out as they were then, whatever the order of its keys.
+  // Makes an environment lay its observations out as in training, whatever the order of its keys.
   void impose_on(EnvironmentOptions& options) const;
 
   // Throws UsageError, which names the first difference, if the network's inputs or outputs would mean something else in
@@ -30,8 +30,8 @@ struct TrainedSpace {
 
 TrainedSpace trained_space_of(const Policy& policy);
 
-// Of the files that a run starts from, by the option that names each: --resume, --learner-from, --initial-policy. One
-// that cannot be read is left out, and is reported where the run opens it.
+// The spaces of the files that a run starts from, each with the option that names it: --resume, --learner-from or
+// --initial-policy. A file that cannot be read is left out here, and is reported where the run opens it.
 std::vector<std::pair<std::string, TrainedSpace>> trained_spaces_of(const RunConfiguration& configuration);
 
 }  // namespace prl

@@ -154,7 +154,7 @@ void describe_pipelined(const RunConfiguration& c, ModeDescriptor& mode) {
   describe_whole_rounds(c, mode);
   mode.lag = 1;
   mode.learner_beside_workers = true;
-  ++mode.added_threads;  // collects the next round
+  ++mode.added_threads;  // this thread collects the next round
 }
 
 void describe_asynchronous(const RunConfiguration& c, ModeDescriptor& mode) {
@@ -308,7 +308,7 @@ void describe_hogwild(const RunConfiguration& c, ModeDescriptor& mode) {
 
 struct ModeRow {
   std::string_view name;
-  ParallelMode choices;  // but for --collect
+  ParallelMode choices;  // a row holds for every --collect
   void (*describe)(const RunConfiguration&, ModeDescriptor&);
 };
 

@@ -1,4 +1,4 @@
-// What mpirun writes to standard error.
+// Filters what mpirun writes to standard error.
 #pragma once
 
 #include <string>
@@ -8,13 +8,13 @@ namespace prl {
 
 class MpirunOutput {
  public:
-  // Returns what the user should see of it.
+  // Takes the next piece of mpirun's output, and returns the part that the user should see.
   std::string read(std::string_view text);
 
   // After a requested stop mpirun would describe rank 0's exit status as a failure, between two rows of dashes.
   void hide_notices() { hiding_ = true; }
 
-  // "rank 1 was killed by signal 9 (Killed)", or empty.
+  // A phrase like "rank 1 was killed by signal 9 (Killed)", or "" if no rank was killed.
   const std::string& killed_by() const { return killed_by_; }
 
  private:

@@ -30,7 +30,7 @@ bool contains_any(std::string_view text, std::initializer_list<std::string_view>
   return std::ranges::any_of(words, [text](std::string_view word) { return text.find(word) != std::string::npos; });
 }
 
-// Without comments and blanks. A missing file has none.
+// The lines of a configuration file, without comments and blanks. A missing file has no lines.
 std::vector<std::string> entries_of(const std::filesystem::path& path) {
   std::vector<std::string> entries;
   std::ifstream file(path);
@@ -123,7 +123,8 @@ void set_one_host_defaults(int open_mpi_major) {
   ::setenv("OMPI_MCA_pml", "ob1", 0);
   const std::string shared_memory = open_mpi_major < 5 ? "vader" : "sm";
   ::setenv("OMPI_MCA_btl", ("self,tcp," + shared_memory).c_str(), 0);
-  // A longer message costs a handshake and a system call. This holds half the gradient of two 64x64 networks.
+  // A message above the eager limit costs a handshake and a system call. 32 KiB holds half the gradient of two 64x64
+  // networks.
   ::setenv(("OMPI_MCA_btl_" + shared_memory + "_eager_limit").c_str(), "32768", 0);
   skip_search_for_devices();
 }

@@ -16,8 +16,8 @@ namespace {
 
 constexpr const char* kDaemonCommand = "mpi-daemon";
 
-// The tasks of an srun that is typed into such a shell inherit SLURM_PTY_PORT too, but have no terminal. And only an
-// interactive shell gives its commands process groups of their own.
+// Whether this command was typed into `srun --pty bash`. The tasks of an srun that is typed there inherit SLURM_PTY_PORT
+// too, but have no terminal, and only an interactive shell gives its commands process groups of their own.
 bool typed_into_srun_shell() {
   if (std::getenv("SLURM_PTY_PORT") == nullptr || std::getenv("OMPI_COMM_WORLD_SIZE") != nullptr) return false;
   const char* const task = std::getenv("SLURM_TASK_PID");

@@ -1,4 +1,4 @@
-// What starting MPI ranks needs inside a Slurm job.
+// The preparations for starting MPI ranks inside a Slurm job.
 #pragma once
 
 #include <string>

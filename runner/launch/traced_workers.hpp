@@ -9,15 +9,16 @@ namespace prl {
 
 class MpiSession;
 
-// Without a trace, the factories as they are.
+// These wrap a factory so that its workers' collecting is traced. Without a trace, they return it unchanged.
 ActorFactory traced(ActorFactory actors);
 EnvironmentBatchFactory traced(EnvironmentBatchFactory batches);
 
 // Starts the trace. Each of the ranks gets an equal share of its events.
 void trace_into(const std::filesystem::path& file, int ranks);
-// The events of this process and its children.
+// Writes the events of this process and its children to the trace file.
 void write_trace();
-// Collective. It comes before MPI ends, since a launcher that got a signal kills all ranks once one has exited.
+// Gathers and writes the events of all ranks, which all call it. It must come before MPI ends, since a launcher that got
+// a signal kills all ranks once one has exited.
 void write_trace(const MpiSession& session);
 
 }  // namespace prl

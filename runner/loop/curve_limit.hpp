@@ -11,8 +11,8 @@
 
 namespace prl {
 
-// Call it after each new point; a `limit` of 0 keeps all. Seconds, episodes and returns of merged rounds are summed. An
-// evaluation always ends a point, so none is lost.
+// Keeps the curve within `limit` points after a point was added; 0 keeps all. The seconds, episodes and returns of merged
+// rounds are summed. An evaluation always ends a point, so none is lost.
 void limit_curve(TrainingResult& result, int limit);
 
 // The number of rounds that one point stands for, in a run of `count` rounds.
@@ -22,8 +22,8 @@ inline long stride_of(long count, int limit) {
   return stride;
 }
 
-// Calls absorb(a, b) where element b continues a, and move(a, b) to close gaps; returns the new size. Unless `all` are
-// due, only the last two are looked at.
+// Calls absorb(a, b) where element b continues element a, and move(a, b) to close the gaps. Returns the new size.
+// Only the last two elements are examined, unless `all` is set.
 template <typename Continues, typename Absorb, typename Move>
 std::size_t merge_neighbours(std::size_t size, bool all, const Continues& continues, const Absorb& absorb,
                              const Move& move) {

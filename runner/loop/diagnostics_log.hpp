@@ -10,13 +10,13 @@ namespace prl {
 
 class DiagnosticsLog {
  public:
-  // A longer run logs evenly spaced rounds, and its last one.
+  // A run of more rounds than this logs evenly spaced rounds, and its last one.
   static constexpr long kMostPoints = 500;
 
   DiagnosticsLog() = default;
   explicit DiagnosticsLog(const nlohmann::ordered_json& json);
 
-  // Whether `round`, from 1, of a run of `rounds` is logged.
+  // Whether this round, counted from 1, is logged in a run of `rounds` rounds.
   static bool due(long round, long rounds) { return (rounds - round) % ((rounds - 1) / kMostPoints + 1) == 0; }
 
   // Rounds without an update are left out.

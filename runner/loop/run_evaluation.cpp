@@ -40,11 +40,11 @@ std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, co
                                                               c.seed ^ salt, c.evaluation.action, stop);
   };
   {
-    // Threads of its own: those of a pool would go on looking for work beside the round that comes next.
+    // The evaluation starts its own threads, since a pool's would keep spinning for work during the next round.
     std::vector<std::jthread> threads;
     for (int part = 1; part < parts; ++part) {
       threads.emplace_back([&evaluate_part, part] {
-        leave_core_share();  // which is this worker's, while the others wait
+        leave_core_share();  // the other workers wait, so their cores are free
         evaluate_part(part);
       });
     }

@@ -11,12 +11,12 @@ enum class EvaluationPurpose : std::uint8_t { kCurve, kFinal };
 // more than it has in training, since some libraries keep one world in a process.
 int evaluation_instances(const RunConfiguration& configuration);
 
-// Empty if the run was stopped or an environment failed.
+// Evaluates the parameters. Returns nothing if the run was stopped or an environment failed.
 std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, const NetworkLayout& layout,
                                        const EnvironmentEntry& environment, std::span<const float> parameters,
                                        EvaluationPurpose purpose, const std::atomic<bool>& stop);
 
-// The parts in order, with the mean of each of `keys`. Empty if a part is.
+// Joins the parts' returns in order, and averages the info of each of `keys`. Returns nothing if a part is empty.
 std::optional<Evaluation> joined_evaluation(std::span<const PlayedEpisodes> parts,
                                             const std::vector<std::string>& keys);
 

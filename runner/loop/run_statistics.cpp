@@ -7,7 +7,7 @@ namespace {
 
 void take_round(long round, const RoundOutcome& outcome, TrainingResult& result) {
   result.rounds.push_back(outcome.seconds);
-  // A run that goes on may have other workers than it began with.
+  // A resumed run may have another number of workers than it began with.
   result.worker_collect_seconds.resize(
       std::max(result.worker_collect_seconds.size(), outcome.worker_collect_seconds.size()), 0.0);
   for (std::size_t w = 0; w < outcome.worker_collect_seconds.size(); ++w) {

@@ -7,7 +7,7 @@ namespace prl {
 
 class RunStatistics {
  public:
-  // All must outlive this.
+  // The configuration, the rounds and the result must outlive this object.
   RunStatistics(const RunConfiguration& configuration, RoundRunner& rounds, TrainingResult& result, long first_round);
 
   // `round` counts from 0, warm-up rounds included. A counted round adds a point to the curve.
@@ -25,7 +25,7 @@ class RunStatistics {
   std::optional<FaultCounts> faults_before_;
   std::optional<ReplayCounts> replay_before_;
   RoundSeconds counted_seconds_;
-  double begin_seconds_;  // as if one process had run it all
+  double begin_seconds_;  // when the run would have begun if it had never been interrupted
 };
 
 }  // namespace prl

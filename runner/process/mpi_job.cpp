@@ -31,8 +31,8 @@ LaunchedJob launched_job() {
       {"OMPI_COMM_WORLD_SIZE", "OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_LOCAL_SIZE", "OMPI_COMM_WORLD_LOCAL_RANK"},
       {"PMI_SIZE", "PMI_RANK", "MPI_LOCALNRANKS", "MPI_LOCALRANKID"},
       {"MV2_COMM_WORLD_SIZE", "MV2_COMM_WORLD_RANK", "MV2_COMM_WORLD_LOCAL_SIZE", "MV2_COMM_WORLD_LOCAL_RANK"},
-      // Under srun only a step that was started for MPI has the first two. The third one is a list, '4(x2),3', of which rank
-      // 0's host comes first.
+      // Under srun, only a step that was started for MPI has the first two variables. The third is a list like '4(x2),3',
+      // in which rank 0's host comes first.
       {"SLURM_NTASKS", "PMIX_RANK", "SLURM_STEP_TASKS_PER_NODE", "SLURM_LOCALID"}};
   for (const LauncherNames& names : kLaunchers) {
     const char* ranks = std::getenv(names.ranks);

@@ -32,7 +32,7 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
       counts_->take(outcome, report);
       ++taken;
     } else if (stop.load() || failed()) {
-      // The others leave, so that the parameters stay as they are.
+      // The other workers leave, so that the parameters stay as they are.
       end();
       rest_and_average();
       return false;
@@ -43,7 +43,7 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
   ++round_;
   outcome.seconds.collect = clock_.lap() - outcome.seconds.learn;
   if (evaluates_average_ && configuration_.looks_after(static_cast<long>(round_) - 1)) {
-    // The average is of all finished segments, and the bytes are those of the reports that were taken.
+    // The average includes all finished segments, but the bytes only those whose reports were taken.
     outcome.members = {rest_and_average(),
                        weight_bytes_before(configuration_) + counts_->ledger().of(Purpose::kWeights).bytes};
   }

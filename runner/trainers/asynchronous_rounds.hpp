@@ -19,10 +19,10 @@ namespace prl {
 
 class AsynchronousRounds : public RoundRunner {
  public:
-  // RoundSeconds::learn is worker 0's own; collect is all the rest.
+  // RoundSeconds::learn is worker 0's own learning, and RoundSeconds::collect is the rest of the round.
   bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) final;
   void pause() final;
-  // The parameters, once nobody works.
+  // Waits until no worker is busy, and adds the parameters.
   void add_state(RunState& state) override;
   int updates_of_round() const final { return counts_->updates(); }
   Diagnostics diagnostics() const final { return learner_->diagnostics(); }
@@ -32,7 +32,7 @@ class AsynchronousRounds : public RoundRunner {
 
  protected:
   explicit AsynchronousRounds(const RunConfiguration& configuration);
-  // Once worker 0's learner exists.
+  // A subclass calls this once it has made worker 0's learner.
   void begin_with(const Learner& learner, std::span<const float> parameters);
 
   const RunConfiguration& configuration() const { return configuration_; }
@@ -41,18 +41,18 @@ class AsynchronousRounds : public RoundRunner {
   UnmeasuredRange statistics() const { return statistics_; }
 
  private:
-  // Segments below `limit` may be begun.
+  // Lets workers begin the segments whose numbers are below `limit`.
   virtual void open_until(std::uint64_t limit) = 0;
-  // The report of a finished segment, if there is one. Adds what handing it out has sent to `ledger`.
+  // Takes the report of a finished segment, if there is one, and adds the segment's control messages to `ledger`.
   virtual bool take(SegmentReport& report, CommunicationLedger& ledger) = 0;
   virtual bool failed() const = 0;
   // Works on one segment, or waits for news if none may be begun. Returns the seconds spent learning.
   virtual double work(const std::atomic<bool>& stop) = 0;
-  // Returns once nobody works.
+  // Waits until no worker is busy with a segment.
   virtual void await_rest() = 0;
-  // No segment is begun any more.
+  // Lets no worker begin another segment.
   virtual void end() = 0;
-  // Of a gossip: writes the average of the workers' parameters to seen() and returns their disagreement.
+  // With gossip, writes the average of the workers' parameters to seen() and returns their disagreement.
   virtual double average_copies() = 0;
 
   double rest_and_average();
@@ -62,7 +62,7 @@ class AsynchronousRounds : public RoundRunner {
   const Learner* learner_ = nullptr;
   std::unique_ptr<SegmentCounts> counts_;
   AlignedBuffer<float> seen_;
-  std::uint64_t first_round_;  // of this process
+  std::uint64_t first_round_;  // where this process began; above 0 in a resumed run
   std::uint64_t round_;
   UnmeasuredRange statistics_;
   RoundClock clock_;

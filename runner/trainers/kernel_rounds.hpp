@@ -1,8 +1,8 @@
 // Rounds of PPO wholly in our own GPU kernels (device/learning/ppo_training.hpp). They have not run on a device yet.
 //
-// What is counted, for P parameters and N environments, where the kernels are on the device:
-//   weights   4 P    a message from it: parameters are looked at after every round
-//   control   12 N   a message from it: returns of episodes
+// On a device, each round counts these bytes, for P parameters and N environments:
+//   weights   4 P    from the device, since the parameters are checked after every round
+//   control   12 N   from the device, for the returns of episodes
 #pragma once
 
 #include <memory>
@@ -15,7 +15,7 @@
 
 namespace prl {
 
-// Why such rounds cannot be the run's; empty if they can, given a device.
+// The reason why the kernels cannot learn this run, or "" if they can, given a device.
 std::string why_not_in_kernels(const RunConfiguration& configuration);
 
 class KernelRounds final : public RoundRunner {
@@ -24,7 +24,7 @@ class KernelRounds final : public RoundRunner {
   KernelRounds(const RunConfiguration& configuration, const NetworkLayout& layout);
 
   std::span<float> parameters() override { return parameters_.span(); }
-  // `stop` is seen between rounds. Seconds are by the device's events. Throws DeviceError.
+  // `stop` is checked only between rounds. The seconds are measured by the device's events. Throws DeviceError.
   bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) override;
   void charge_step_cost(bool /*charge*/) override {}
   int updates_of_round() const override { return updates_; }
@@ -35,7 +35,7 @@ class KernelRounds final : public RoundRunner {
  private:
   const RunConfiguration& configuration_;
   bool on_device_;
-  AlignedBuffer<float> parameters_;  // on the host, as of the last round
+  AlignedBuffer<float> parameters_;  // the host's copy, as of the last round
   std::unique_ptr<PpoTrainingRun> training_;
   int updates_ = 0;
   CommunicationLedger ledger_;

@@ -16,11 +16,11 @@ class RoundBoundary {
  public:
   RoundBoundary(const RunConfiguration& configuration, EnvironmentRange own);
 
-  // After a whole round. Does not allocate.
+  // Copies the environments' states and returns after a whole round, without allocating.
   void mark(const SegmentView& segment, EpisodeReturns& episodes);
   // Takes the rewards of an interrupted round out of the episodes under way.
   void rewind(EpisodeReturns& episodes) const;
-  // Before the first round there is nothing to add: the seed defines the start.
+  // Adds the copied states to a checkpoint. Before the first round there are none, since the seed defines the start.
   void add_to(RunState& state) const;
 
  private:

@@ -10,19 +10,19 @@ namespace prl {
 
 class RoundClock {
  public:
-  // Before workers may begin. Does nothing if the clock is running.
+  // Starts the clock before the workers may begin. Does nothing if the clock is running.
   void start() {
     advance();
     running_ = true;
   }
 
-  // Once nobody works. The time since the last lap goes to the next one.
+  // Stops the clock once no worker is busy. The time since the last lap goes to the next lap.
   void stop() {
     advance();
     running_ = false;
   }
 
-  // The seconds for which it has run since the last lap.
+  // The seconds for which the clock has run since the last lap.
   double lap() {
     advance();
     return std::exchange(lap_seconds_, 0.0);
