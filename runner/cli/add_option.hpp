@@ -71,7 +71,8 @@ CLI::Option* add_action_option(CLI::App& command, const std::string& option, Tar
   return add_choice<EvaluationAction>(
       command, option, action,
       {{name_of(kMean), kMean}, {name_of(kSampled), kSampled}, {name_of(kEpsilonGreedy), kEpsilonGreedy}},
-      "the most likely action, a sample, or 1 % random ones [mean; on Atari sampled, for DQN epsilon-greedy]");
+      "take the most likely action, a sampled one, or a random one in 1 % of the steps [mean; on Atari sampled, for "
+      "DQN epsilon-greedy]");
 }
 
 inline CLI::Option* add_graph_option(CLI::App& command, GossipTopology& graph, const std::string& description) {

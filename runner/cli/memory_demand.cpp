@@ -26,7 +26,7 @@ struct Demand {
 
 Demand advise_on_largest(std::initializer_list<Demand> demands) {
   const Demand largest = std::max(demands, [](const Demand& a, const Demand& b) { return a.bytes < b.bytes; });
-  memory_advice() = fmt::format("most is for {}, at least {:.3g} GB: give a smaller {}", largest.what,
+  memory_advice() = fmt::format("the largest part is for {}, at least {:.3g} GB: give a smaller {}", largest.what,
                                 largest.bytes / 1e9, largest.options);
   return largest;
 }

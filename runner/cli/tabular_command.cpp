@@ -27,7 +27,8 @@ void print_summary(const TabularConfiguration& c, const TabularResult& result) {
       name_of(c.setting.rule), c.environment, name_of(c.collect), c.workers, name_of(c.experience),
       name_of(c.agreement), result.updates, result.updates_per_second(), result.error, result.goal.largest_value);
   if (c.setting.subsets > 1) {
-    fmt::print(", own equation {:.3g} off Q*, {:.3g} from it", result.goal.own_bias, result.own_error);
+    fmt::print("; the subsets' fixed point is {:.3g} from Q*, and Q is {:.3g} from that point", result.goal.own_bias,
+               result.own_error);
   }
   if (result.disagreement) fmt::print(", tables {:.3g} apart", *result.disagreement);
   fmt::print("\n");

@@ -61,7 +61,8 @@ void add_update_options(CLI::App& command, TabularOptions& o) {
             "constant:A, power:W (1/n^W by visits n), vanishing (power:2) or lingering (power:0.4)");
   add_value(command, "--epsilon", o.epsilon, "SCHEDULE", "constant:E or linear:A:B:STEPS by an agent's steps");
   add_value(command, "--subsets", setting.subsets, kCount,
-            "subsets of actions, each maximising over its own only; 1 is Q-learning");
+            "split the actions into N subsets, and take an update's maximum only within the action's subset; 1 is "
+            "Q-learning");
   add_value(command, "--replay", setting.replay_capacity, kCount, "transitions of each agent's replay; 0 for none");
   add_value(command, "--replay-batch", setting.replay_batch, kCount, "updates per step from the replay");
   add_value(command, "--episode-limit", o.episode_limit, kCount,
@@ -89,7 +90,7 @@ void check_subsets(const TabularConfiguration& c) {
                                  actions, c.environment));
   }
   if (subsets > 1 && c.setting.rule == TabularRule::kSarsa) {
-    throw UsageError("--subsets with sarsa: it maximises over nothing; use q-learning");
+    throw UsageError("--subsets with sarsa: its update takes no maximum over actions; use q-learning");
   }
 }
 

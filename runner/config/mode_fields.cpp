@@ -60,7 +60,7 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
        .description = "learner of --collect gpu: LibTorch on the device without a copy (in-place), the CPU "
                       "(processor), or PPO in our own kernels; none has run on a device yet; auto takes the first "
                       "where it can [auto]",
-       .misplaced = "--gpu-learner says who learns from what --collect gpu collects: give both or none",
+       .misplaced = "--gpu-learner chooses the learner of --collect gpu: give both or none",
        .recorded = false},
       {"device", choice_of(c.device, kDeviceNames),
        "where a convolutional network learns and does central inference; cuda is untested [cpu]"},
@@ -78,7 +78,7 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
        "--agreement all-reduce"},
       {"all_reduce", choice_of(c.all_reduce, kAllReduceNames),
        "all-reduce algorithm of MPI ranks; shared-memory needs one host [direct]",
-       "--all-reduce {} is a way for MPI ranks to add gradients up, and others add them in shared memory: give "
+       "--all-reduce {} is for MPI ranks, while threads and processes sum gradients in shared memory: give "
        "--collect mpi --agreement all-reduce with it"},
       {"broadcast", choice_of(c.broadcast, kBroadcastNames),
        "send weights to every MPI rank, or once to each host [ranks]",
@@ -86,7 +86,8 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
        "--inference and --schedule async"},
       {"codec", &c.codec,
        "gradient compression: none, fp16, bf16, int8, top-k:F, random-k:F (F a fraction) or power-sgd:R (R a rank)",
-       "--codec {} is for gradients that cross as messages, and here none do: give --collect processes or mpi and "
+       "--codec {} compresses gradients that are sent as messages, and this mode sends none: give --collect processes "
+       "or mpi and "
        "--agreement all-reduce with it"},
       {"averages", choice_of(c.averages, kAveragesNames), "optimiser state of --agreement hogwild [shared]",
        "--averages is for --agreement hogwild: omit it"},
@@ -128,7 +129,7 @@ std::vector<ModeField> server_and_gossip_fields(GossipTopology& graph, int& serv
   ChoiceNames graphs;
   for (const GossipTopology known : kGossipTopologies) graphs.push_back(name_of(known));
   return {{"graph", choice_of(graph, graphs), graph_description(),
-           "--graph {} is the topology of a gossip: give --agreement gossip with it"},
+           "--graph {} is the topology of gossip: give --agreement gossip with it"},
           count_of("server_shards", server_shards,
                    "shards of a parameter server: workers if synchronous, extra MPI ranks if asynchronous",
                    "--server-shards {} is for a parameter server: give --agreement server with it"),

@@ -71,9 +71,9 @@ void validate_settings(RunConfiguration c) {
 
 void validate_schedule(const RunConfiguration& c, const ModeDescriptor& mode, const FieldErrors& misplaced) {
   refuse_fields(misplaced, {"lag", "publish_weights"});
-  require(c.publish_weights || c.lag == 0,
-          fmt::format("--publish-weights false and --lag {}: parameters that never come have no lag; give one of them",
-                      c.lag));
+  require(c.publish_weights || c.lag == 0, fmt::format("--publish-weights false and --lag {}: workers that never get "
+                                                       "new weights have no fixed lag; give one of them",
+                                                       c.lag));
   refuse_fields(misplaced, {"queue_depth", "spawn_actors", "averages"});
   require(!mode.asynchronous || c.environments % c.workers == 0,
           fmt::format("--schedule async learns from one worker's segment at a time, and {} workers do not divide "
@@ -90,7 +90,7 @@ void validate_actions(const RunConfiguration& c, const ModeDescriptor& mode) {
   require(!c.network.sde || !mode.collects_on_gpu,
           "--collect gpu has no state-dependent exploration: give --sde false");
   const std::string_view reason = why_not(c.algorithm(), c.network.action_kind);
-  require(reason.empty(), fmt::format("there is no {} on {}: {}; give an --env with those (see prl list)",
+  require(reason.empty(), fmt::format("there is no {} on {}: {}; give an --env with such actions (see prl list)",
                                       c.algorithm(), c.environment, reason));
   require(c.evaluation.action != EvaluationAction::kEpsilonGreedy ||
               (c.network.action_kind == ActionKind::kDiscrete && c.network.agents == 0),
@@ -129,13 +129,14 @@ void validate_agreement(const RunConfiguration& c, const ModeDescriptor& mode, c
     require(can.why_not_compressed.empty(),
             fmt::format("--codec with {}: {}; omit it", c.algorithm(), can.why_not_compressed));
     refuse_fields(misplaced, {"codec"});
-    require(c.all_reduce == AllReduce::kDirect,
-            fmt::format("--all-reduce {} adds gradients on their way, and encoded ones have to be decoded first: "
-                        "omit it or --codec",
-                        name_of(c.all_reduce)));
+    require(
+        c.all_reduce == AllReduce::kDirect,
+        fmt::format("--all-reduce {} sums gradients while it passes them on, which compressed gradients do not allow: "
+                    "omit it or --codec",
+                    name_of(c.all_reduce)));
   }
   require(c.broadcast == Broadcast::kToRanks || mode.uses_mpi,
-          "--broadcast hosts is a way for MPI ranks to get weights, and others read them in place anyway: give "
+          "--broadcast hosts is for MPI ranks, while threads and processes read the weights in shared memory: give "
           "--collect mpi with it");
   refuse_fields(misplaced, {"broadcast"});
 }
@@ -147,7 +148,7 @@ void validate_threads_per_worker(const RunConfiguration& c, const ModeDescriptor
                       "--collect threads --workers {}",
                       c.threads_per_worker, name_of(c.collect), c.threads_per_worker * c.workers));
   require(!mode.central_inference,
-          "--threads-per-worker divides acting as well as stepping: use --inference workers");
+          "--threads-per-worker needs workers that run the policy themselves: use --inference workers");
   require(c.workers * c.threads_per_worker <= c.environments,
           fmt::format("{} workers of {} threads cannot share {} environments: give at least one environment a thread "
                       "(--envs {})",
@@ -160,10 +161,10 @@ void validate_checkpoints(const RunConfiguration& c, const ModeDescriptor& mode)
   require(!checkpoint.file.empty() || checkpoint.every_rounds == 0,
           "--checkpoint-every needs a file: give --checkpoint");
   require(checkpoint.stop_after >= 0 && checkpoint.stop_after <= c.rounds,
-          fmt::format("--stop-after is {}: give a round of the run's {}, or 0 to run all", checkpoint.stop_after,
+          fmt::format("--stop-after is {}: give one of the run's {} rounds, or 0 to run all", checkpoint.stop_after,
                       c.rounds));
   require(checkpoint.learner_from.empty() || mode.takes("learner_from"),
-          "--learner-from gives one learner the state of another: omit --schedule and --agreement");
+          "--learner-from is for a synchronous central learner: omit --schedule and --agreement");
 }
 
 void validate_division(const RunConfiguration& c, const ModeDescriptor& mode) {

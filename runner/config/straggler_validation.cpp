@@ -13,13 +13,16 @@ void validate_costs(const RunConfiguration& c) {
           "--reset-cost has no spread: leave :pareto or :lognormal to --step-cost");
   require(c.episodes_per_round() == 0 ||
               (c.reset_cost.kind == StepCost::Kind::kNone && c.step_cost.spread == StepCost::Spread::kNone),
-          fmt::format("{} starts all episodes anew every round, and steps environments that idle: give --step-cost "
-                      "without a spread, and no --reset-cost",
-                      c.algorithm()));
+          fmt::format(
+              "{} resets all environments every round, and also steps those whose episode has ended: give --step-cost "
+              "without a spread, and no --reset-cost",
+              c.algorithm()));
   if (c.slow_worker < 0) return;
-  require(c.slow_worker < c.workers && c.workers > 1,
-          fmt::format("--slow-worker {} of {} workers: give one of two workers or more, counted from 0", c.slow_worker,
-                      c.workers));
+  require(
+      c.slow_worker < c.workers && c.workers > 1,
+      fmt::format(
+          "--slow-worker {} of {} workers: give a worker's index, counted from 0, in a run with at least two workers",
+          c.slow_worker, c.workers));
   require(c.threads_per_worker == 1, "--slow-worker is for workers with one thread: omit --threads-per-worker");
   require(costs_something(c), "--slow-worker multiplies a step cost, and there is none: give --step-cost");
 }
@@ -27,14 +30,15 @@ void validate_costs(const RunConfiguration& c) {
 void validate_grain(const RunConfiguration& c, const FieldErrors& misplaced) {
   if (c.grain == 0) return;
   require(c.grain >= 1 && c.grain <= c.environments,
-          fmt::format("--grain {} of {} environments: give a number from 1 to that", c.grain, c.environments));
+          fmt::format("--grain {} of {} environments: give a number from 1 to --envs", c.grain, c.environments));
   refuse_fields(misplaced, {"grain"});
 }
 
 void validate_balance(const RunConfiguration& c, const ModeDescriptor& mode, const FieldErrors& misplaced) {
   if (c.balance == Balance::kNone) return;
   require(!mode.one_worker,
-          "--balance moves environments between workers, and there is one: give --collect threads, processes or mpi");
+          "--balance moves environments between workers, and this run has only one: give --collect threads, processes "
+          "or mpi");
   refuse_fields(misplaced, {"balance"});
   require(!mode.central_inference && c.threads_per_worker == 1 && c.grain == 0,
           "--balance is for rollout workers with a range of environments each: omit --inference, --threads-per-worker "
@@ -49,9 +53,9 @@ void validate_early_cut(const RunConfiguration& c, const ModeDescriptor& mode, c
   if (!c.cut_stragglers) return;
   require(*c.cut_stragglers > 0.0 && *c.cut_stragglers <= 1.0,
           fmt::format("--cut-stragglers is {}: give a share of the workers above 0, at most 1", *c.cut_stragglers));
-  require(
-      !mode.one_worker,
-      "--cut-stragglers ends the rounds of slow workers, and there is one: give --collect threads, processes or mpi");
+  require(!mode.one_worker,
+          "--cut-stragglers ends the rounds of slow workers, and this run has only one worker: give --collect threads, "
+          "processes or mpi");
   refuse_fields(misplaced, {"cut_stragglers"});
   require(!mode.central_inference && c.grain == 0 && c.balance == Balance::kNone,
           "--cut-stragglers is for rollout workers with a range of environments each: omit --inference, --grain and "
@@ -82,7 +86,7 @@ void validate_cost_rounds(const RunConfiguration& c, const ModeDescriptor& mode)
   require(!mode.asynchronous, "--cost-rounds is for --schedule sync: asynchronous workers have no common rounds");
   const int last = c.cost_rounds.back();
   require(last <= c.rounds,
-          fmt::format("--cost-rounds names round {} of {}: give rounds that there are", last, c.rounds));
+          fmt::format("--cost-rounds names round {} of {}: give rounds within the run", last, c.rounds));
 }
 
 }  // namespace

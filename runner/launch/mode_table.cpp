@@ -82,7 +82,7 @@ void describe_workers(const RunConfiguration& c, ModeDescriptor& mode) {
               "the kernel steps the environments with the policy inside; use --inference workers", mode);
     refuse_if(c.agreement != Agreement::kNone, "GPU collection has one learner; use --agreement none", mode);
     refuse_if(mode.asynchronous,
-              "a launch collects a whole round of all environments; use --schedule sync or pipelined", mode);
+              "one kernel launch collects a whole round of all environments; use --schedule sync or pipelined", mode);
   }
   refuse_if(mode.central_inference && !mode.forks_workers && !mode.uses_mpi,
             "central inference needs workers in other processes; use processes or mpi", mode);
@@ -115,8 +115,10 @@ void describe_gpu(const RunConfiguration& c, ModeDescriptor& mode) {
   refuse_algorithm(c, &Capabilities::why_not_gpu_rollouts, "--collect threads", mode);
   refuse_if(needs_of(rule).episodes > 0,
             "the kernel takes a fixed number of steps, not whole episodes; use --collect threads", mode);
-  refuse_if(exploration_of(rule, 1).kind != Exploration::kSampled,
-            "the kernel draws actions from a distribution, not by action values; use --collect threads", mode);
+  refuse_if(
+      exploration_of(rule, 1).kind != Exploration::kSampled,
+      "the kernel samples actions from a distribution, and this algorithm acts by action values; use --collect threads",
+      mode);
   take({"gpu_learner"}, mode);
   mode.check_kernels = check_gpu_kernels;
   mode.needs_gpu = c.gpu_kernels == GpuKernels::kDevice;
@@ -237,9 +239,10 @@ void describe_replicas(const RunConfiguration& c, ModeDescriptor& mode) {
 }
 
 void check_server_shards(const RunConfiguration& c) {
-  require(c.server_shards <= c.workers,
-          fmt::format("--server-shards {} are served by workers, and there are {}: give at most as many",
-                      c.server_shards, c.workers));
+  require(
+      c.server_shards <= c.workers,
+      fmt::format("--server-shards {} needs a worker for each shard, and --workers is {}: give at most as many shards",
+                  c.server_shards, c.workers));
 }
 
 void describe_server(const RunConfiguration& c, ModeDescriptor& mode) {
@@ -256,8 +259,9 @@ void check_asynchronous_server(const RunConfiguration& c) {
     const std::string_view reason = descriptor_of(c.rule).capabilities.why_not_shared_parameters;
     require(reason.empty(), fmt::format("--server-takes gradients with {}: {}; omit it", c.algorithm(), reason));
   }
-  require(c.server_shards == 1 || c.collect == CollectMode::kMpi,
-          "--server-shards: an asynchronous server in shared memory is in one place; omit it, or give --collect mpi");
+  require(
+      c.server_shards == 1 || c.collect == CollectMode::kMpi,
+      "--server-shards: an asynchronous server in shared memory has only one shard; omit it, or give --collect mpi");
 }
 
 void describe_asynchronous_server(const RunConfiguration& c, ModeDescriptor& mode) {
@@ -291,7 +295,7 @@ void describe_gossip(const RunConfiguration& c, ModeDescriptor& mode) {
 
 void check_gradient_of_each_worker(const RunConfiguration& c) {
   require(c.shards == 1 && c.learner_threads == 1,
-          "--agreement hogwild has a gradient of each worker alone: omit --shards and --learner-threads");
+          "--agreement hogwild applies each worker's gradient by itself: omit --shards and --learner-threads");
 }
 
 void describe_hogwild(const RunConfiguration& c, ModeDescriptor& mode) {

@@ -29,7 +29,7 @@ constexpr int kEndsMpirun = SIGINT;
 struct Pipe {
   Pipe() {
     if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
-      throw std::runtime_error(fmt::format("no pipe to mpirun can be had: {}", std::strerror(errno)));
+      throw std::runtime_error(fmt::format("cannot open a pipe to mpirun: {}", std::strerror(errno)));
     }
   }
   ~Pipe() {

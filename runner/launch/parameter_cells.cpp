@@ -16,7 +16,7 @@ namespace prl {
 void meet_beside_companions(const RunConfiguration& c, const NetworkLayout& layout, const ActorFactory& actors,
                             const LearnerMain& learner_main) {
   SharedMailboxes mailboxes(c.workers);
-  SharedRegion region("the words that end a run", SharedRegion::bytes_for<EndWords>(1));
+  SharedRegion region("the flags that end a run", SharedRegion::bytes_for<EndWords>(1));
   EndWords& end = region.make<EndWords>();
   const auto work = [&](int worker, std::function<void()> watch) {
     request_precise_sleep();

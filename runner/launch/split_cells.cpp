@@ -38,7 +38,7 @@ using SplitLinkFactory = std::function<SplitLink(int member, std::function<void(
 void learn_split_in_linked_processes(const CellParts& parts, const SplitLinkFactory& link_of,
                                      const LearnerMain& learner_main) {
   const RunConfiguration& c = parts.configuration;
-  SharedRegion region("the words that end a run", SharedRegion::bytes_for<EndWords>(1));
+  SharedRegion region("the flags that end a run", SharedRegion::bytes_for<EndWords>(1));
   EndWords& end = region.make<EndWords>();
   const auto make_rounds = [&](int member, std::function<void()> watch) {
     SplitLink link = link_of(member, std::move(watch));

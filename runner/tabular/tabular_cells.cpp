@@ -11,29 +11,33 @@ namespace {
 // Empty if the combination makes sense.
 std::string why_not(const TabularConfiguration& c) {
   if (c.collect == CollectMode::kGpu) {
-    return "kernels on tables have a program of their own, experiments/gpu.sh; use threads or processes";
+    return "prl train has no GPU mode for tables, whose kernels experiments/gpu.sh runs; use --collect threads or "
+           "processes";
   }
   if (c.agreement == TableAgreement::kAllReduce) {
-    return "a batch's updates from the values before it are added up by partition, each where its row lies; use that";
+    return "tables have no all-reduce, since partition already sums a batch's updates at the worker that owns each "
+           "row; use --agreement partition";
   }
   const bool draws = c.gossips() || c.has_server();
   if (c.collect == CollectMode::kMpi && !draws) {
-    return "ranks share no memory for one table; use server, gossip, experience or gradients, or threads or processes";
+    return "MPI ranks share no memory for one table; use --agreement server, gossip, experience or gradients, or "
+           "--collect threads or processes";
   }
   if (c.setting.rule == TabularRule::kSarsa && c.experience != Experience::kAgents) {
-    return "SARSA learns from the actions that its own policy takes; use agents";
+    return "SARSA learns from the actions that its own policy takes; use --experience agents";
   }
   const bool serial = c.collect == CollectMode::kSerial;
   if (serial && (draws || c.agreement == TableAgreement::kShared)) {
-    return "sharing a table needs several workers; use none";
+    return "sharing a table needs several workers; use --agreement none";
   }
   if (!serial && c.agreement == TableAgreement::kNone)
-    return "several workers need a way to share the table; use partition or shared";
+    return "several workers need a way to share the table; use --agreement partition or shared";
   if (draws && c.experience == Experience::kAgents) {
-    return "servers and gossip learn from sampled transitions; use model or pool";
+    return "servers and gossip learn from sampled transitions; use --experience model or pool";
   }
   if (c.experience == Experience::kAgents && c.agreement == TableAgreement::kPartition) {
-    return "agents act on the newest values, a sweep reads those before it; use shared";
+    return "agents act on the newest values, but partition updates the table only after each batch; use --agreement "
+           "shared";
   }
   return "";
 }

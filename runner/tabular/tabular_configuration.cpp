@@ -28,27 +28,30 @@ void validate_server(const TabularConfiguration& c, const TabularMode& mode) {
                       "gradients",
                       agreement));
   require(c.graph == GossipTopology::kRing || mode.takes("graph"),
-          fmt::format("--graph {} is the topology of a gossip: give --agreement gossip with it", name_of(c.graph)));
+          fmt::format("--graph {} is the topology of gossip: give --agreement gossip with it", name_of(c.graph)));
   if (mode.asynchronous) require_undirected(c.graph);
   require_between("server-shards", c.server_shards, 1, 64);
   require(c.server_shards == 1 || mode.serving_ranks > 0,
-          "--server-shards are ranks that serve a range of the table each: give --collect mpi --schedule async "
+          "--server-shards is for an asynchronous server whose MPI ranks each hold a part of the table: give --collect "
+          "mpi --schedule async "
           "with it");
   require_merge_rate(c.merge_rate);
   require(c.refresh_after_merge || mode.takes("refresh_after_merge"),
-          "--refresh-after-merge false without merges: give --agreement server --schedule async");
+          "--refresh-after-merge is for an asynchronous parameter server: give --agreement server --schedule async");
 }
 
 void validate_agents(const TabularConfiguration& c) {
   const TabularAgentSetting& setting = c.setting;
   if (c.experience != Experience::kAgents) {
     require(c.step_cost.kind == StepCost::Kind::kNone,
-            "--step-cost is of agents' steps: give --experience agents, or no step cost");
+            "--step-cost adds time to the steps of agents, and this run has none: give --experience agents, or no step "
+            "cost");
     require(setting.replay_capacity == 0,
-            "--replay belongs to agents: give --experience agents, or pool for draws from one");
+            "--replay belongs to agents: give --experience agents, or --experience pool to sample from a fixed buffer");
     return;
   }
-  require(c.step_cost.spread == StepCost::Spread::kNone, "--step-cost of agents has no spread: omit it");
+  require(c.step_cost.spread == StepCost::Spread::kNone,
+          "--step-cost has no spread with a tabular algorithm: omit :pareto or :lognormal");
   require_between("agents", c.agents, 1, 10000);
   require(c.agents % c.workers == 0,
           fmt::format("--agents {} is no multiple of --workers {}: every worker has the same number of agents; give a "

@@ -10,17 +10,19 @@ std::string why_not_resident(const RunConfiguration& c) {
   if (const std::string_view reason = why_not_on_tensors(c.rule); !reason.empty()) return std::string(reason);
   const ModeDescriptor mode = mode_of(c);
   if (mode.asynchronous || mode.lag > 0 || !c.publish_weights) {
-    return "the next round is written where the learner reads: omit --schedule, --lag and --publish-weights";
+    return "the next round's rollouts would overwrite those that the learner reads: omit --schedule, --lag and "
+           "--publish-weights";
   }
   if (c.shards > 1 || c.learner_threads > 1) {
     return "one learner takes whole minibatches: omit --shards and --learner-threads";
   }
-  if (!c.checkpoint.learner_from.empty()) return "it has no state that another run could give: omit --learner-from";
+  if (!c.checkpoint.learner_from.empty())
+    return "this learner cannot take over another run's state: omit --learner-from";
   if (!c.checkpoint.file.empty() || !c.checkpoint.resume.empty()) {
-    return "its optimiser's state stays on the device: omit --checkpoint and --resume";
+    return "this learner cannot save its optimiser's state, which stays on the device: omit --checkpoint and --resume";
   }
   if (c.network.normalise_observations || c.network.normalise_rewards) {
-    return "it does not normalise: give --normalise-observations false --normalise-rewards false";
+    return "this learner does not normalise: give --normalise-observations false --normalise-rewards false";
   }
   return "";
 }

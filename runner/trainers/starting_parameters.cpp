@@ -28,11 +28,13 @@ Policy initial_policy(const RunConfiguration& c) {
   if (!same_environment(policy.environment, c.environment) ||
       policy.rescaled_actions != c.environment_options.rescale_actions || policy.action_values == samples_actions(c) ||
       !same_network(policy.network, c.network)) {
-    throw UsageError(fmt::format(
-        "--initial-policy {}: it is of another environment, kind of policy or network than this run; give one with the "
-        "same --env, --hidden, --policy-hidden, --value-hidden, --activation, --trunk, --recurrent, --sde, rescaling and "
-        "normalisation, by an algorithm of the same kind",
-        c.initial_policy));
+    throw UsageError(
+        fmt::format("--initial-policy {}: the policy has another environment, kind of output or network than this run; "
+                    "give one with the "
+                    "same --env, --hidden, --policy-hidden, --value-hidden, --activation, --trunk, --recurrent, --sde, "
+                    "rescaling and "
+                    "normalisation, by an algorithm of the same kind",
+                    c.initial_policy));
   }
   if (policy.dueling && *policy.dueling != exploration_of(c.rule, c.environments).dueling) {
     throw UsageError(fmt::format("--initial-policy {}: its outputs would mean other action values in this run: give "

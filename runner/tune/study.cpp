@@ -122,7 +122,8 @@ class StudyReader {
 
   void read_space() {
     const toml::table* space = file_["space"].as_table();
-    if (space == nullptr || space->empty()) refuse("it draws nothing: give a table like [space.learning_rate]");
+    if (space == nullptr || space->empty())
+      refuse("the study has no search space: give a table like [space.learning_rate]");
     const std::vector<std::string> known = known_options();
     for (const auto& [key, node] : *space) {
       Dimension dimension;
@@ -174,7 +175,7 @@ class StudyReader {
     dimension.high = whole_numbers ? static_cast<double>(whole(table, "high", 0, -1'000'000'000, 1'000'000'000))
                                    : number(table, "high", 0.0, -1e300, 1e300);
     if (!(dimension.low < dimension.high))
-      refuse("{} has low {:g} and high {:g}: give a high above", name, dimension.low, dimension.high);
+      refuse("{} has low {:g} and high {:g}: give a high above the low", name, dimension.low, dimension.high);
     if (dimension.law == SpaceLaw::kLogUniform && dimension.low <= 0.0) {
       refuse("{} has low {:g}: give a low above 0 for a logarithm", name, dimension.low);
     }
@@ -204,7 +205,8 @@ class StudyReader {
     }
     if (mode_of(options.base).uses_mpi) {
       refuse(
-          "train.collect is mpi: trials start ranks of their own beside each other; use threads or processes in a "
+          "train.collect is mpi: trials that run side by side cannot each start MPI ranks; use threads or processes in "
+          "a "
           "trial");
     }
     if (!draws_choice) configure(options);

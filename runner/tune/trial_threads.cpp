@@ -29,7 +29,7 @@ int train(const std::vector<std::string>& words) {
   app.parse(reversed);
   const ModeDescriptor mode = mode_of(without_shorthand(options).base);
   if (!mode.one_worker || mode.collects_on_gpu) {
-    throw UsageError("--place threads has trials that collect serially: omit --collect, or use --place processes");
+    throw UsageError("--place threads needs trials that collect serially: omit --collect, or use --place processes");
   }
   return run_train(options, words);
 }

@@ -83,7 +83,7 @@ void check(const TuneOptions& options) {
   require(options.workers >= 1 && options.workers <= kMostWorkers,
           fmt::format("--workers is {}: give a whole number from 1 to {}", options.workers, kMostWorkers));
   require(options.search != SearchKind::kPopulation || trials >= 2,
-          "--search pbt has members that take over from each other: give at least 2 --trials");
+          "--search pbt needs a population whose members copy each other: give at least 2 --trials");
   const int ranks = launched_ranks();
   require(
       options.place == TunePlace::kMpi || ranks <= 1,

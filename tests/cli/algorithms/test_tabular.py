@@ -253,7 +253,7 @@ def test_a_file_can_name_the_rule(tmp_path: Path) -> None:
         ("--algorithm q-learning --steps 0", "give a whole number from 1 to"),
         ("--algorithm q-learning --look-every 0", "--look-every is 0"),
         ("--algorithm q-learning --subsets 3", "give a number that divides them"),
-        ("--algorithm sarsa --subsets 2", "maximises over nothing"),
+        ("--algorithm sarsa --subsets 2", "takes no maximum over actions"),
         ("--algorithm sarsa --replay 10", "use q-learning"),
         ("--algorithm q-learning --replay 10 --replay-batch 11", "from 1 to --replay, 10"),
         ("--algorithm q-learning --workers 2", "--collect serial has one worker"),

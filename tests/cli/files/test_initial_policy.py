@@ -42,7 +42,7 @@ def test_split_gradients_start_with_them_too(tmp_path: Path, policy: Path) -> No
 @pytest.mark.parametrize("other", ["--hidden 17,16", "--activation relu", "--trunk separate", "--env Pendulum-v1"])
 def test_others_are_refused(tmp_path: Path, policy: Path, other: str) -> None:
     words = f"train {BASE} --hidden 16,16 --steps-per-round 256 --envs 8 {other} --initial-policy {policy}".split()
-    expect_usage_error(run(words, tmp_path), "is of another environment, kind of policy or network")
+    expect_usage_error(run(words, tmp_path), "has another environment, kind of output or network")
 
 
 def test_one_that_is_not_there_is_named(tmp_path: Path) -> None:

@@ -257,7 +257,7 @@ def test_a_study_that_is_killed_or_interrupted_resumes(
         ("", "rounds = 8\nsynchronous = 1", "", RATES, "synchronous must be true or false"),
         ("", "rounds = 8", "gamma = 2.0\n", RATES, "--gamma is 2: give a number from 0 to 1"),
         ("", "rounds = 8", 'collect = "mpi"\nworkers = 2\n', RATES, "use threads or processes in a trial"),
-        ("", "rounds = 8", "", "", "it draws nothing"),
+        ("", "rounds = 8", "", "", "has no search space"),
         ("", "rounds = 8", "", RATES.replace("1e-2", "1.0"), "give a high above"),
         ("", "rounds = 8", "", RATES.replace("1e-2", "0.0"), "give a low above 0 for a logarithm"),
         ("", "rounds = 8", "", RATES.replace("log-uniform", "normal"), "give uniform, log-uniform, int or choice"),

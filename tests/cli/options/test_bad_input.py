@@ -24,7 +24,7 @@ REFUSED = [
     ("--collect gpu --hidden 64,64 --step-cost wait:1ms", "--step-cost and --reset-cost"),
     ("--collect gpu --hidden 64,64 --gpu-learner in-place --checkpoint c --checkpoint-every 1", "omit --checkpoint"),
     ("--collect threads --gpu-kernels host", "--gpu-kernels says where the kernels of --collect gpu run"),
-    ("--collect threads --gpu-learner processor", "--gpu-learner says who learns from what --collect gpu collects"),
+    ("--collect threads --gpu-learner processor", "--gpu-learner chooses the learner of --collect gpu"),
     ("--collect gpu --hidden 64,64 --gpu-learner in-place --lag 1", "--schedule, --lag and --publish-weights"),
     ("--collect gpu --hidden 64,64 --gpu-learner in-place --shards 2", "--shards and --learner-threads"),
     ("--collect gpu --hidden 64,64 --gpu-learner tpu", "'tpu' is unknown: give one of auto, in-place, processor"),
@@ -116,7 +116,7 @@ REFUSED = [
     ("--collect processes --workers 2 --inference learner --agreement server", "use --inference workers"),
     ("--collect threads --workers 3 --agreement server", "3 does not divide 8"),
     ("--collect threads --workers 2 --agreement server --shards 2", "--shards and"),
-    ("--collect threads --workers 2 --agreement server --server-shards 3", "there are 2: give at most as many"),
+    ("--collect threads --workers 2 --agreement server --server-shards 3", "--workers is 2: give at most as many"),
     ("--collect threads --workers 2 --server-shards 2", "give --agreement server with it"),
     ("--collect threads --workers 2 --agreement all-reduce --agree-every 2", "give --agreement server or gossip with it"),
     ("--collect threads --workers 2 --agreement server --agree-every 0", "--agree-every is 0"),
@@ -131,7 +131,7 @@ REFUSED = [
     ("--collect mpi --workers 2 --broadcast hosts --agreement all-reduce", "the same weights of a central learner"),
     ("--collect mpi --workers 2 --broadcast hosts --inference learner", "the same weights of a central learner"),
     ("--collect mpi --workers 2 --broadcast hosts --schedule free-running", "the same weights of a central learner"),
-    ("--balance speed", "between workers, and there is one"),
+    ("--balance speed", "between workers, and this run has only one"),
     ("--collect threads --workers 2 --balance load", "'load' is unknown: give one of none, speed"),
     ("--collect threads --workers 2 --schedule pipelined --balance speed", "--balance"),
     ("--collect processes --workers 2 --agreement all-reduce --balance speed", "--schedule and --agreement"),
@@ -139,7 +139,7 @@ REFUSED = [
     ("--collect mpi --workers 2 --spawn-actors true", "give --collect mpi --schedule async with it"),
     ("--collect processes --workers 2 --schedule free-running --spawn-actors true", "--spawn-actors is for MPI ranks"),
     ("--collect threads --workers 2 --agreement gossip --schedule free-running --graph one-peer", "give --graph ring, hypercube"),
-    ("--cut-stragglers 0.5", "of slow workers, and there is one"),
+    ("--cut-stragglers 0.5", "of slow workers, and this run has only one"),
     ("--collect threads --workers 2 --cut-stragglers 0", "--cut-stragglers is 0: give a share"),
     ("--collect threads --workers 2 --cut-stragglers nan", "--cut-stragglers is nan: give a share"),
     ("--collect threads --workers 2 --cut-stragglers 0.5 --schedule pipelined", "--schedule"),
@@ -153,7 +153,7 @@ REFUSED = [
     ("--collect threads --workers 2 --agreement server --server-takes gradients", "is for --agreement server --schedule async"),
     ("--collect threads --workers 2 --agreement server --merge-rate 0.25", "give --agreement server --schedule async with them"),
     ("--collect threads --workers 2 --agreement server --schedule free-running --merge-rate 0", "--merge-rate is 0"),
-    ("--collect threads --workers 2 --agreement server --schedule free-running --server-shards 2", "in one place"),
+    ("--collect threads --workers 2 --agreement server --schedule free-running --server-shards 2", "only one shard"),
     ("--steps-per-round 100", "--steps-per-round 100 is no multiple of --envs 8"),
     ("--learner-threads 2 --shards 3", "2 learner threads cannot share 3 shards"),
     ("--collect threads --workers 2 --threads-per-worker 2", "with --collect threads give --collect threads --workers 4"),
@@ -248,7 +248,7 @@ def test_a_missing_mpirun(tmp_path: Path) -> None:
 
 def test_a_missing_gpu(tmp_path: Path) -> None:
     if not missing_gpu():
-        pytest.skip("there is one")
+        pytest.skip("this run has only one")
     options = ["train", *SMALL, "--collect", "gpu", "--hidden", "64,64", "--record", "record.json"]
     outcome = run(options, tmp_path)
     assert (outcome.status, outcome.output) == (1, "")
