@@ -68,7 +68,7 @@ struct LearnerStorage {
   std::vector<std::span<float>> gradients;
   // Where other learners step the same parameters without waiting: `parameters` are then this learner's copy, from which
   // it computes, and apply_gradient() steps these. Copying is left to the caller. Must outlive the learner. Rules whose
-  // learners cannot be several on the same parameters ignore it (runner/config/cell_matrix.cpp refuses them).
+  // learners cannot be several on the same parameters ignore it (runner/launch/mode_table.cpp refuses them).
   const SharedParameters* shared = nullptr;
 };
 

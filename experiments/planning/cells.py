@@ -19,7 +19,7 @@ _TAKEN_AS_GIVEN = (
     *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds"),
 )
 # These values are checked here, since the runner's matrix would only drop a misspelt mode from the plan.
-# Study files are also read where no program is built, so a test holds these lists equal to `prl list`.
+# Study files are also read where no program is built, so a test checks that they have all of `prl list`.
 _MODES = {
     "collect": ("serial", "threads", "processes", "mpi", "gpu"),
     "inference": ("workers", "learner"),

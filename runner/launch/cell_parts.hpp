@@ -8,6 +8,7 @@
 #include "core/stepping/step_cost.hpp"
 #include "envs/registry.hpp"
 #include "parallel/collect/collection_plan.hpp"
+#include "parallel/collect/collector.hpp"
 #include "parallel/schedule/companions.hpp"
 #include "runner/config/run_configuration.hpp"
 

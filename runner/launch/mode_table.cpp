@@ -38,8 +38,9 @@ void refuse_if(bool applies, std::string_view reason, ModeDescriptor& mode) {
 // `prl list` knows no hyperparameters, so an algorithm is judged by its default ones.
 void refuse_algorithm(const RunConfiguration& c, std::string_view Capabilities::*why_not, std::string_view remedy,
                       ModeDescriptor& mode) {
+  if (!mode.why_not.empty()) return;
   const std::string_view reason = descriptor_of(default_setting(c.algorithm())).capabilities.*why_not;
-  refuse_if(!reason.empty(), fmt::format("{}; use {}", reason, remedy), mode);
+  if (!reason.empty()) mode.why_not = fmt::format("{}; use {}", reason, remedy);
 }
 
 void take(std::initializer_list<std::string_view> options, ModeDescriptor& mode) {

@@ -26,6 +26,8 @@ struct LauncherNames {
   const char* rank_on_host;
 };
 
+int number_in(const char* text) { return static_cast<int>(std::strtol(text, nullptr, 10)); }
+
 LaunchedJob launched_job() {
   constexpr LauncherNames kLaunchers[] = {
       {"OMPI_COMM_WORLD_SIZE", "OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_LOCAL_SIZE", "OMPI_COMM_WORLD_LOCAL_RANK"},
@@ -40,8 +42,8 @@ LaunchedJob launched_job() {
     if (ranks == nullptr || rank == nullptr) continue;
     const char* on_host = std::getenv(names.ranks_on_host);
     const char* rank_on_host = std::getenv(names.rank_on_host);
-    return {std::atoi(ranks), std::atoi(rank), std::atoi(on_host != nullptr ? on_host : ranks),
-            std::atoi(rank_on_host != nullptr ? rank_on_host : rank)};
+    return {number_in(ranks), number_in(rank), number_in(on_host != nullptr ? on_host : ranks),
+            number_in(rank_on_host != nullptr ? rank_on_host : rank)};
   }
   return {};
 }
