@@ -11,7 +11,6 @@
 #include "algorithms/presets/cleanrl.hpp"
 #include "algorithms/presets/stable.hpp"
 #include "algorithms/presets/zoo.hpp"
-#include "algorithms/traced_learner.hpp"
 
 namespace prl {
 namespace {
@@ -137,7 +136,7 @@ std::unique_ptr<Learner> make_learner(const RuleSetting& setting, const NetworkL
   if (layout.buffers.size() > 0 && !descriptor_of(setting).normalises)
     learner = with_normalisation(std::move(learner), layout, plan, discount_of(setting), shared);
   if (layout.spec.clip_rewards) learner = std::make_unique<RewardClippingLearner>(std::move(learner), plan);
-  return tracing ? std::make_unique<TracedLearner>(std::move(learner)) : std::move(learner);
+  return learner;
 }
 
 }  // namespace prl

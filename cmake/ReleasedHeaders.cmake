@@ -58,6 +58,7 @@ prl_moved_headers(parallel/agree parallel/agree/server gradient_server merging_s
 prl_moved_headers(parallel/collect parallel/collect/mpi mpi_collector mpi_messages mpi_step_link mpi_weights)
 prl_moved_headers(parallel/schedule parallel/schedule/mpi mpi_actor_link mpi_actor_places mpi_actors mpi_segment_desk
   mpi_segments)
+prl_moved_headers(parallel/transport core/process interval_clock)
 prl_moved_headers(parallel/transport parallel/transport/mpi mpi_c mpi_error mpi_leaks mpi_session mpi_shared_region
   mpi_spawner mpi_transport mpi_waiting)
 prl_moved_headers(runner runner/cli add_option commands help_format option_values progress rule_options train_options)

@@ -7,15 +7,16 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
-#include <chrono>
 #include <new>
 #include <system_error>
+
+#include "core/accounting/run_accounts.hpp"
+#include "core/process/interval_clock.hpp"
 
 namespace prl {
 namespace {
 
-// Spans of one activity that follow each other this closely are one event.
-constexpr double kShortestGap = 20e-6;
+constexpr std::size_t kMostThreads = 256;
 
 std::atomic<std::size_t>* offered = nullptr;
 std::span<TraceEvent> events;
@@ -34,18 +35,19 @@ void start_trace(std::size_t capacity) {
   events = {static_cast<TraceEvent*>(shared_zeros(capacity * sizeof(TraceEvent))), capacity};
   pthread_atfork(nullptr, nullptr, [] { last = nullptr; });
   tracing = true;
+  start_accounts(kMostThreads, false);
 }
 
-double trace_seconds() {
-  return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
-}
+double trace_seconds() { return monotonic_seconds(); }
 
-void trace_since(Activity activity, double begin) {
-  const double now = trace_seconds();
+void trace_since(Activity activity, double begin) { trace_between(activity, begin, trace_seconds()); }
+
+void trace_between(Activity activity, double begin, double end) {
   if (last != nullptr) {
     begin = std::max(begin, last->end);
-    if (last->activity == activity && begin - last->end < kShortestGap) {
-      last->end = now;
+    if (end <= begin) return;
+    if (last->activity == activity && begin == last->end) {
+      last->end = end;
       return;
     }
   }
@@ -55,7 +57,7 @@ void trace_since(Activity activity, double begin) {
     return;
   }
   events[place] = {
-      begin, now, 0, last != nullptr ? last->process : getpid(), last != nullptr ? last->thread : gettid(), activity};
+      begin, end, 0, last != nullptr ? last->process : getpid(), last != nullptr ? last->thread : gettid(), activity};
   last = &events[place];
 }
 

@@ -21,11 +21,14 @@ struct TraceEvent {
 // Whether a trace is being recorded. It is set once, before any worker starts.
 inline bool tracing = false;
 
-// Starts recording. Events beyond the first `capacity` are counted and dropped. Throws std::system_error.
+// Starts recording, and the time accounts whose switches make the events (core/accounting/time_account.hpp).
+// Events beyond the first `capacity` are counted and dropped. Throws std::system_error.
 void start_trace(std::size_t capacity);
 double trace_seconds();
 // Records that the calling thread did `activity` from `begin` until now, leaving out time that is already recorded.
 void trace_since(Activity activity, double begin);
+// The same until `end`. An event that continues the thread's last one extends it.
+void trace_between(Activity activity, double begin, double end);
 // The recorded events. Call this only after the workers have ended.
 std::span<const TraceEvent> traced_events();
 std::size_t dropped_trace_events();

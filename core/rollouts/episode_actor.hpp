@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstdint>
 
+#include "core/accounting/time_account.hpp"
 #include "core/actor.hpp"
 #include "core/rollouts/episode_recorder.hpp"
 #include "core/rollouts/rollout_actor.hpp"
@@ -28,16 +29,25 @@ class BasicEpisodeActor final : public Actor {
         first_step_(setting.states != nullptr ? setting.states->steps : 0) {}
 
   bool collect(const float* parameters, const SegmentView& out, const std::atomic<bool>& stop) override {
+    RolloutClock clock(charge_);
+    switch_to(TimePart::kResets);
     environments_.restart(first_step_);
+    switch_to(TimePart::kRollout);
     recorder_.begin(first_step_);
     first_step_ += static_cast<std::uint64_t>(out.layout().steps);
     for (int t = 0; recorder_.live() > 0; ++t) {
       if (stop.load(std::memory_order_relaxed)) return false;
+      clock.begin_step();
       environments_.observe(observations_.data());
+      const float* const actions = recorder_.act(parameters, observations_.data(), t, out);
+      clock.after_inference();
       // Idle environments are stepped along: a lane of the vectorised loop is cheaper than leaving it out.
-      environments_.step(recorder_.act(parameters, observations_.data(), t, out));
+      environments_.step(actions);
       if (charge_) pay_step_cost(cost_, recorder_.live(), stop);
+      clock.after_environments(environments_.finished());
       recorder_.record(environments_.rewards(), environments_.ends(), t, out);
+      clock.after_inference();
+      clock.end_step();
     }
     return true;
   }

@@ -8,6 +8,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "core/actor.hpp"
 #include "core/actor_setting.hpp"
 #include "core/environment.hpp"
@@ -57,6 +58,7 @@ class BasicRolloutActor final : public Actor {
   }
 
   bool collect(const float* parameters, const SegmentView& out, const std::atomic<bool>& stop) override {
+    RolloutClock clock(cost_.charged());
     const int steps = out.layout().steps;
     if constexpr (requires { &Source::Environments::act_inside; }) {
       // An early cut must be able to end the rollout after any step.
@@ -66,12 +68,18 @@ class BasicRolloutActor final : public Actor {
     int t = 0;
     for (bool last = false; !last; ++t) {
       if (stop.load(std::memory_order_relaxed)) return false;
-      environments_.step(recorder_.act(parameters, observations_.data(), t, out));
+      clock.begin_step();
+      const float* const actions = recorder_.act(parameters, observations_.data(), t, out);
+      clock.after_inference();
+      environments_.step(actions);
       cost_.pay(environments_.finished(), stop);
       environments_.observe(observations_.data());
+      clock.after_environments(environments_.finished());
       last = t == steps - 1 || (cut_ != nullptr && cut_->due(t + 1));
       recorder_.record(parameters, environments_.rewards(), environments_.ends(), environments_.final_observations(),
                        observations_.data(), t, last, out);
+      clock.after_inference();
+      clock.end_step();
     }
     if (t < steps) leave_out(t, out);
     if (out.layout().state_bytes > 0) {
@@ -81,6 +89,7 @@ class BasicRolloutActor final : public Actor {
   }
 
   void take_over(const SegmentView& kept) override {
+    const PartScope transfer(TimePart::kTransfer);
     const std::uint64_t steps = recorder_.step();
     environments_ = source_.make(setting_.seed, kept.first(), kept.count());
     recorder_ = RolloutRecorder(setting_.layout, setting_.seed, kept.first(), kept.count(), setting_.exploration);
@@ -145,8 +154,12 @@ class BasicRemoteEnvironments final : public EnvironmentBatch {
   void observe(float* observations) const override { environments_.observe(observations); }
 
   bool step(const float* actions, const std::atomic<bool>& stop) override {
+    RolloutClock clock(cost_.charged());
+    clock.begin_step();
     environments_.step(actions);
     cost_.pay(environments_.finished(), stop);
+    clock.after_environments(environments_.finished());
+    clock.end_step();
     return !stop.load(std::memory_order_relaxed);
   }
 

@@ -18,6 +18,7 @@ class CostPayer {
 
   // Steps that are not charged are counted: the next ones have multiples of their own.
   void charge(bool charge) { charge_ = charge; }
+  bool charged() const { return charge_; }
 
   // From now on the multiples are those of that step of the run and the next ones.
   void continue_at(std::uint64_t step) { steps_ = step; }
@@ -32,7 +33,7 @@ class CostPayer {
   void pay(int resets, const std::atomic<bool>& stop) {
     if (charge_) {
       pay_step_cost(step_, steps_to_pay(), stop);
-      pay_step_cost(reset_, resets, stop);
+      pay_reset_cost(reset_, resets, stop);
     }
     ++steps_;
   }

@@ -11,6 +11,7 @@
 #include <stdexcept>
 #include <system_error>
 
+#include "core/accounting/time_account.hpp"
 #include "core/numerics/random.hpp"
 
 namespace prl {
@@ -188,6 +189,12 @@ void pay_step_cost(const StepCost& cost, double steps, const std::atomic<bool>& 
   } else {
     block(nanoseconds, stop);
   }
+}
+
+void pay_reset_cost(const StepCost& cost, int resets, const std::atomic<bool>& stop) {
+  if (cost.kind == StepCost::Kind::kNone || resets == 0) return;
+  const PartScope resetting(TimePart::kResets);
+  pay_step_cost(cost, resets, stop);
 }
 
 void request_precise_sleep() { prctl(PR_SET_TIMERSLACK, 1UL); }

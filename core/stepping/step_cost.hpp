@@ -47,6 +47,9 @@ double cost_multiple(const StepCost& cost, std::uint64_t seed, std::uint32_t env
 // some microseconds late: the thread's next payment is shorter by that, by 0.1 ms at most.
 void pay_step_cost(const StepCost& cost, double steps, const std::atomic<bool>& stop);
 
+// The same for resets, which the thread's time account counts apart from steps.
+void pay_reset_cost(const StepCost& cost, int resets, const std::atomic<bool>& stop);
+
 // From now on the calling thread pays `factor` times as much: a slow worker.
 void slow_down_this_thread(double factor);
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/accounting/time_account.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/numerics/random.hpp"
 #include "core/rollouts/episode_end.hpp"
@@ -41,6 +42,7 @@ class MujocoSimulator final : public Simulator {
   SimulatorArrays arrays() override { return arrays_.view(); }
 
   void run(const std::atomic<bool>& /*stop*/) override {
+    note_timed_resets();
     for (int i = 0; i < count(); ++i) {
       const auto n = static_cast<std::size_t>(i);
       if (arrays_.commands[n] == SimulatorCommand::kIdle) continue;
@@ -74,6 +76,7 @@ class MujocoSimulator final : public Simulator {
   double x() const { return task_.tracks_torso ? data_->xpos[3] : data_->qpos[0]; }
 
   void reset(MujocoEpisode& episode) {
+    const PartScope resetting(TimePart::kResets);
     Rng rng(episode.seed, RandomPurpose::kReset, 0, episode.resets++);
     const double noise = task_.reset_noise;
     api_.reset_data(model_.get(), data_.get());

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/agree/gradient_agreement.hpp"
 #include "parallel/agree/gradient_reduction.hpp"
 #include "parallel/transport/core_share.hpp"
@@ -116,6 +117,20 @@ void ThreadUpdate::divide_by_parts() {
   }
 }
 
+std::size_t ThreadUpdate::exchanged_bytes() const {
+  if (threads_ == 1) return 0;
+  std::size_t floats = 0;
+  for (const Share& share : shares_) {
+    const auto foreign_shards = static_cast<std::size_t>(shards_ - (share.shards.end - share.shards.begin));
+    for (const std::size_t block : share.blocks) floats += blocks_[block].size() * foreign_shards;
+    for (const ParameterRange range : share.ranges) floats += range.size() * static_cast<std::size_t>(rows_ - 1);
+  }
+  // Whichever thread comes last reads the joint blocks, so they count whole.
+  const std::size_t copies = one_barrier_ ? 1 : static_cast<std::size_t>(shards_);
+  for (const std::size_t block : joint_blocks_) floats += blocks_[block].size() * copies;
+  return floats * sizeof(float) + blocks_.size() * sizeof(double);
+}
+
 void ThreadUpdate::serve(int thread) {
   for (std::uint32_t turn = 0;;) {
     turn = turns_.await_turn(turn, waiter_);
@@ -151,13 +166,19 @@ void ThreadUpdate::guard(const Phase& phase) {
 }
 
 void ThreadUpdate::run_updates(int thread) {
+  take_role(ThreadRole::kLearner);
+  const PartScope learning(TimePart::kOther);
   if (threads_ > 1) keep_to_core_share(thread, threads_);  // one thread stays where its caller has it
   Share& share = shares_[static_cast<std::size_t>(thread)];
   const std::span<const float> gradient = summed_gradient(share);
   for (int update = 0; update < learner_.updates_due() && !leave_; ++update) {
+    switch_to(TimePart::kGradients);
     guard([&] { compute_gradients(update, share); });
+    // Threads of one column read each other's gradients.
+    switch_to(rows_ > 1 ? TimePart::kTransfer : TimePart::kOptimiser);
     if (rows_ > 1) barrier_.arrive_and_wait(waiter_);
     guard([&] { sum_share(share); });
+    switch_to(TimePart::kOptimiser);
     barrier_.arrive_and_wait(waiter_, [&] {
       guard([&] { finish_sums(share); });
       if (one_barrier_ && update > 0) finish_update();
@@ -195,7 +216,6 @@ void ThreadUpdate::sum_range(ParameterRange range, Share& share) {
 }
 
 void ThreadUpdate::sum_share(Share& share) {
-  const TraceSpan span(Activity::kLearn);
   for (const ParameterRange piece : share.pieces) sum_range(piece, share);
   const std::span<const float> gradient = summed_gradient(share);
   for (const std::size_t block : share.blocks) {

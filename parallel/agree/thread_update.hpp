@@ -48,6 +48,9 @@ class ThreadUpdate {
   // learner throws in any thread; the learner is then not to be used any more.
   void run();
 
+  // The bytes that threads read of what other threads wrote in one update: gradients, their square sums and parameters.
+  std::size_t exchanged_bytes() const;
+
  private:
   struct IndexRange {
     int begin = 0;

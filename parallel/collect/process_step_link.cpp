@@ -1,5 +1,6 @@
 #include "parallel/collect/process_step_link.hpp"
 
+#include "core/accounting/time_account.hpp"
 #include "core/stepping/step_cost.hpp"
 #include "parallel/transport/core_share.hpp"
 
@@ -55,6 +56,7 @@ void ProcessStepLink::run_worker(int worker, const EnvironmentBatchFactory& make
   request_precise_sleep();
   keep_to_core_share(plan_.core_share_of(worker), plan_.working_together());
   slow_down_this_thread(plan_.slowness_of(worker));
+  take_role(ThreadRole::kActor);
   const EnvironmentRange range = environments_of(worker, plan_.workers, plan_.environments);
   const std::unique_ptr<EnvironmentBatch> batch = make_batch(range.first, range.count);
   const int observation_size = plan_.layout.observation_size;
@@ -66,10 +68,11 @@ void ProcessStepLink::run_worker(int worker, const EnvironmentBatchFactory& make
   for (std::uint32_t turn = 0;;) {
     turn = step_.gate.await_turn(turn, waiter);
     if (step_.end.load()) return;
-    const double start_seconds = monotonic_seconds();
+    const double start_seconds = clock_.seconds();
     if (++turns == 1) {
       batch->observe(rows_.observations + range.first * observation_size);
     } else {
+      const PartScope stepping(TimePart::kRollout);
       batch->charge_step_cost(step_.command.flag != 0);
       batch->step(actions, step_.stop);
       take_outcomes(*batch, range.first, range.count, observation_size, rows_);
@@ -78,7 +81,7 @@ void ProcessStepLink::run_worker(int worker, const EnvironmentBatchFactory& make
         batch->keep(rows_.states + state_bytes_of(plan_.layout, range.first));
       }
     }
-    seconds += monotonic_seconds() - start_seconds;
+    seconds += clock_.seconds() - start_seconds;
     step_.gate.report();
   }
 }
@@ -104,10 +107,10 @@ void ProcessStepLink::begin_round(bool charge_step_cost, const std::atomic<bool>
 
 void ProcessStepLink::start_step(const float* actions) {
   if (plan_.workers == 1) return;
-  const double start_seconds = monotonic_seconds();
+  const double start_seconds = clock_.seconds();
   std::copy_n(actions, actions_.size(), actions_.data());
   step_.gate.start();
-  ledger_.add_transfer(Purpose::kTrajectories, monotonic_seconds() - start_seconds);
+  ledger_.add_transfer(Purpose::kTrajectories, clock_.seconds() - start_seconds);
   for (int worker = 1; worker < plan_.workers; ++worker) {
     const int count = environments_of(worker, plan_.workers, plan_.environments).count;
     ledger_.add_message(Purpose::kTrajectories, action_bytes(count, plan_.layout.action_size));
@@ -129,12 +132,12 @@ void ProcessStepLink::await_workers(const std::atomic<bool>& stop) {
     if (stop.load()) step_.stop.store(true);
   };
   pass_stop_on();
-  const double start_seconds = monotonic_seconds();
+  const double start_seconds = clock_.seconds();
   step_.gate.await_followers(waiter_for(plan_.working_together(), [&] {
     pass_stop_on();
     processes_->check_alive();
   }));
-  ledger_.add_waiting(Purpose::kTrajectories, monotonic_seconds() - start_seconds);
+  ledger_.add_waiting(Purpose::kTrajectories, clock_.seconds() - start_seconds);
 }
 
 void ProcessStepLink::end_round() {

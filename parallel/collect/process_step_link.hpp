@@ -46,6 +46,7 @@ class ProcessStepLink final : public StepLink {
   void await_workers(const std::atomic<bool>& stop);
   void tell_to_stop();
 
+  IntervalClock clock_;
   CollectionPlan plan_;
   SharedRegion region_;
   std::span<float> actions_;

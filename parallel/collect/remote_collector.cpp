@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "core/stepping/step_cost.hpp"
 
 namespace prl {
@@ -40,9 +41,11 @@ bool RemoteCollector::collect(const std::atomic<bool>& stop) {
   slow_down_this_thread(slowness_);
   batch_->charge_step_cost(charge_);
   link_->begin_round(charge_, stop);
-  for (int t = 0; t < segment_.layout().steps; ++t) {
-    if (!step(t, stop)) return false;
-  }
+  const TimePart before = switch_to(TimePart::kInference);
+  bool complete = true;
+  for (int t = 0; complete && t < segment_.layout().steps; ++t) complete = step(t, stop);
+  switch_to(before);
+  if (!complete) return false;
   link_->end_round();
   if (segment_.layout().state_bytes > 0) keep_states();
   return true;
@@ -60,16 +63,20 @@ void RemoteCollector::keep_states() {
 bool RemoteCollector::step(int t, const std::atomic<bool>& stop) {
   if (stop.load(std::memory_order_relaxed)) return false;
   const OutcomeRows& rows = link_->rows();
-  const double act_seconds = monotonic_seconds();
+  const double act_seconds = clock_.seconds();
   const float* actions = recorder_.act(parameters_.data(), rows.observations, t, segment_);
-  const double start_seconds = monotonic_seconds();
+  const double start_seconds = clock_.seconds();
+  switch_to(TimePart::kTransfer);
   link_->start_step(actions);
-  const double step_seconds = monotonic_seconds();
+  switch_to(TimePart::kRollout);
+  const double step_seconds = clock_.seconds();
   bool complete = batch_->step(actions, stop);
   take_outcomes(*batch_, 0, own_environments_, segment_.layout().observation_size, rows);
-  const double finish_seconds = monotonic_seconds();
+  const double finish_seconds = clock_.seconds();
+  switch_to(TimePart::kWaiting);
   link_->finish_step(stop);
-  const double record_seconds = monotonic_seconds();
+  switch_to(TimePart::kInference);
+  const double record_seconds = clock_.seconds();
   const bool failed = present_steps(rows.ends, segment_.count()) < segment_.count();
   complete = complete && !failed && !stop.load(std::memory_order_relaxed);
   if (complete) {
@@ -77,7 +84,7 @@ bool RemoteCollector::step(int t, const std::atomic<bool>& stop) {
                      segment_);
   }
   collecting_seconds_ +=
-      (start_seconds - act_seconds) + (finish_seconds - step_seconds) + (monotonic_seconds() - record_seconds);
+      (start_seconds - act_seconds) + (finish_seconds - step_seconds) + (clock_.seconds() - record_seconds);
   return complete;
 }
 

@@ -49,6 +49,7 @@ class RemoteCollector final : public Collector {
   double slowness_;
   std::unique_ptr<EnvironmentBatch> batch_;
   bool charge_ = true;
+  IntervalClock clock_;
   double collecting_seconds_ = 0.0;
 };
 

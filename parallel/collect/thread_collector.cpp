@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <future>
 
+#include "core/accounting/time_account.hpp"
 #include "core/rollouts/episode_returns.hpp"
 #include "core/stepping/step_cost.hpp"
 #include "parallel/collect/run_task.hpp"
@@ -61,6 +62,7 @@ ThreadCollector::ThreadCollector(const CollectionPlan& plan, const ActorFactory&
 ThreadCollector::~ThreadCollector() { leave_core_share(); }
 
 void ThreadCollector::collect_part(Part& part, const std::atomic<bool>& stop) {
+  take_role(ThreadRole::kActor);
   if (plan_.grain > 0) part.worker = tbb::this_task_arena::current_thread_index();
   keep_to_core_share(plan_.core_share_of(part.worker), plan_.working_together());
   slow_down_this_thread(plan_.slowness_of(part.worker));
@@ -76,6 +78,7 @@ void ThreadCollector::collect_part(Part& part, const std::atomic<bool>& stop) {
 bool ThreadCollector::collect(const std::atomic<bool>& stop) {
   const double start_seconds = monotonic_seconds();
   double started_seconds = start_seconds;
+  const TimePart before = switch_to(TimePart::kWaiting);
   arena_.execute([&] {
     tbb::task_group tasks;
     for (std::size_t p = 1; p < parts_.size(); ++p) {
@@ -84,6 +87,7 @@ bool ThreadCollector::collect(const std::atomic<bool>& stop) {
     started_seconds = monotonic_seconds();
     tasks.run_and_wait([this, &stop] { collect_part(parts_[0], stop); });
   });
+  switch_to(before);
   count_parts();
   if (plan_.workers > 1) {
     ledger_.add_transfer(Purpose::kControl, started_seconds - start_seconds);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "core/stepping/step_cost.hpp"
 #include "parallel/collect/taken_steps.hpp"
 #include "parallel/transport/core_share.hpp"
@@ -33,6 +34,7 @@ CollectingAhead::~CollectingAhead() {
 }
 
 void CollectingAhead::run() {
+  take_role(ThreadRole::kActor);
   request_precise_sleep();
   keep_to_core_share(plan_.core_share_of(0), plan_.working_together());
   const Waiter waiter = waiter_for(plan_.working_together());
@@ -74,6 +76,7 @@ void CollectingAhead::continue_at(long round, std::span<const float> parameters)
 }
 
 void CollectingAhead::begin() {
+  const PartScope transfer(TimePart::kTransfer);
   const double start_seconds = monotonic_seconds();
   if (!first_ || !continued_) {
     std::copy_n(parameters_.data(), parameters_.size(), collector_->parameters().begin());
@@ -97,6 +100,7 @@ void CollectingAhead::await() {
 }
 
 void CollectingAhead::take() {
+  const PartScope transfer(TimePart::kTransfer);
   const double start_seconds = monotonic_seconds();
   const SegmentView collected = collector_->segment();
   std::copy_n(collected.bytes(), collected.size_bytes(), blocks_.data());

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "core/rollouts/successor_steps.hpp"
 #include "core/stepping/step_cost.hpp"
 #include "parallel/transport/core_share.hpp"
@@ -42,6 +43,7 @@ void FreeActors::run_actor(int actor, const ActorFactory& make_actor) {
   request_precise_sleep();
   keep_to_core_share(actor + 1, plan_.workers + 1);
   slow_down_this_thread(plan_.slowness_of(actor));
+  take_role(ThreadRole::kActor);
   const EnvironmentRange range = environments_of(actor, plan_.workers, plan_.environments);
   const std::unique_ptr<Actor> environments = make_actor(range.first, range.count);
   Account& account = accounts_[static_cast<std::size_t>(actor)];
@@ -108,6 +110,7 @@ std::optional<FaultCounts> FreeActors::faults() const {
 }
 
 void FreeActors::publish(std::span<const float> parameters) {
+  const PartScope transfer(TimePart::kTransfer);
   const double start_seconds = monotonic_seconds();
   versions_.publish(parameters);
   account_.ledger().add_transfer(Purpose::kWeights, monotonic_seconds() - start_seconds);

@@ -3,6 +3,7 @@
 #include <numeric>
 #include <vector>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/transport/communication.hpp"
 
 namespace prl {
@@ -12,6 +13,8 @@ FreeWorker::FreeWorker(int worker, Actor& actor, Learner& learner, const Segment
     : worker_(worker), actor_(actor), learner_(learner), segment_(segment), episodes_(segment.count(), solved_return) {}
 
 bool FreeWorker::work(const std::atomic<bool>& stop, SegmentReport& report) {
+  take_role(ThreadRole::kLearner);
+  const PartScope working(TimePart::kOther);
   report = {};
   report.worker = worker_;
   prepare(report);
@@ -37,6 +40,8 @@ bool FreeWorker::work(const std::atomic<bool>& stop, SegmentReport& report) {
 }
 
 void FreeWorker::serve(SegmentTickets& tickets, const Waiter& waiter) {
+  take_role(ThreadRole::kActor);
+  take_role(ThreadRole::kLearner);
   while (tickets.await_begin(worker_, waiter)) {
     actor_.charge_step_cost(tickets.charged());
     pass_to_segment(tickets.ticket_of(worker_));

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/schedule/own_updates.hpp"
 #include "parallel/transport/communication.hpp"
 
@@ -27,6 +28,7 @@ void HogwildWorker::learn(SegmentReport& report) {
 }
 
 std::uint64_t HogwildWorker::pull(SegmentReport& report) {
+  const PartScope transfer(TimePart::kTransfer);
   const double start_seconds = monotonic_seconds();
   std::optional<SharedLockHold> held;
   lock_into(held);

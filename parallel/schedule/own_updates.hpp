@@ -1,6 +1,7 @@
 // The update loop of a learner with one shard. parallel/agree/thread_update.hpp has that of several threads.
 #pragma once
 
+#include "core/accounting/time_account.hpp"
 #include "core/learner.hpp"
 
 namespace prl {
@@ -9,11 +10,16 @@ namespace prl {
 // finish_update().
 template <typename Before, typename Apply>
 void take_updates(Learner& learner, const Before& before, const Apply& apply) {
+  take_role(ThreadRole::kLearner);
+  const PartScope learning(TimePart::kOther);
   for (int update = 0; update < learner.updates_due(); ++update) {
     before(update);
+    switch_to(TimePart::kGradients);
     learner.compute_gradient(update, 0);
+    switch_to(TimePart::kOptimiser);
     apply(update);
   }
+  switch_to(TimePart::kOther);
   learner.finish_round();
 }
 

@@ -1,5 +1,6 @@
 #include "parallel/schedule/pair_worker.hpp"
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/schedule/own_updates.hpp"
 #include "parallel/transport/communication.hpp"
 
@@ -13,6 +14,7 @@ PairWorker::PairWorker(PairMember<float>& pairs, int worker, Actor& actor, Learn
 
 void PairWorker::learn(SegmentReport& report) {
   take_own_updates(learner());
+  const PartScope transfer(TimePart::kTransfer);
   const bool meets = ++segments_ % segments_between_meetings_ == 0;
   if (!meets || !pairs_.has_neighbours()) {
     pairs_.publish(learner().parameters());
@@ -23,6 +25,7 @@ void PairWorker::learn(SegmentReport& report) {
     report.pushes = 1;
     report.pulls = 1;
   }
+  switch_to(TimePart::kOther);
   if (meets) learner().take_agreed();
 }
 

@@ -1,5 +1,6 @@
 #include "parallel/schedule/pushing_worker.hpp"
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/schedule/own_updates.hpp"
 #include "parallel/transport/communication.hpp"
 
@@ -21,6 +22,7 @@ void PushingWorker::learn(SegmentReport& report) {
 }
 
 void PushingWorker::pull(SegmentReport& report) {
+  const PartScope transfer(TimePart::kTransfer);
   const double start_seconds = monotonic_seconds();
   server_.pull(learner().parameters());
   report.pulling_seconds += monotonic_seconds() - start_seconds;
@@ -32,6 +34,7 @@ long PushingWorker::push(bool segment_ends, SegmentReport& report) {
   const std::span<const float> gradient = learner().gradient(0);
   const double gradient_square_sum = square_sum(gradient);
   learner().attach_buffers();
+  const PartScope transfer(TimePart::kTransfer);
   const long lag = server_.push(gradient, gradient_square_sum, segment_ends).lag;
   report.pushing_seconds += monotonic_seconds() - start_seconds;
   ++report.pushes;

@@ -1,5 +1,6 @@
 #include "parallel/schedule/server_worker.hpp"
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/schedule/own_updates.hpp"
 #include "parallel/transport/communication.hpp"
 
@@ -15,9 +16,11 @@ ServerWorker::ServerWorker(ParameterAgreement<float>& agreement, int worker, Act
 void ServerWorker::learn(SegmentReport& report) {
   take_own_updates(learner());
   if (++segments_ % segments_between_meetings_ != 0) return;
+  const PartScope transfer(TimePart::kTransfer);
   const double start_seconds = monotonic_seconds();
   report.lag = agreement_.meet(learner().parameters()).lag;
   report.pushing_seconds = monotonic_seconds() - start_seconds;
+  switch_to(TimePart::kOther);
   learner().take_agreed();
   report.pushes = 1;
   report.pulls = 1;

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "core/process/interval_clock.hpp"
 #include "core/process/trace.hpp"
 
 namespace prl {
@@ -38,11 +39,7 @@ class CommunicationLedger {
     count.bytes += bytes;
     ++count.messages;
   }
-  void add_transfer(Purpose purpose, double seconds) {
-    at(purpose).transfer_seconds += seconds;
-    if (tracing) [[unlikely]]
-      trace_since(Activity::kTransfer, trace_seconds() - std::max(seconds, 0.0));
-  }
+  void add_transfer(Purpose purpose, double seconds) { at(purpose).transfer_seconds += seconds; }
   void add_waiting(Purpose purpose, double seconds) { at(purpose).waiting_seconds += seconds; }
   void add(const CommunicationLedger& other) {
     for (std::size_t p = 0; p < counts_.size(); ++p) {
@@ -66,10 +63,5 @@ class CommunicationLedger {
   CommunicationCount& at(Purpose purpose) { return counts_[static_cast<std::size_t>(purpose)]; }
   std::array<CommunicationCount, kPurposeCount> counts_{};
 };
-
-// Seconds on the monotonic clock.
-inline double monotonic_seconds() {
-  return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
-}
 
 }  // namespace prl

@@ -13,6 +13,7 @@
 #include <atomic>
 #include <cstdint>
 
+#include "core/accounting/time_account.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/waiting.hpp"
 
@@ -22,6 +23,7 @@ class alignas(kCacheLineBytes) Doorbell {
  public:
   void ring() {
     if (sleepers_.load() == 0) return;
+    const PartScope waking(TimePart::kWaiting);
     rings_.fetch_add(1);
     futex_wake_all(rings_);
   }
@@ -29,7 +31,9 @@ class alignas(kCacheLineBytes) Doorbell {
   // The same after stores that were not sequentially consistent, such as those of a library that passes messages.
   void ring_after_any_store() {
     rings_.fetch_add(1);  // orders the stores before the load that follows
-    if (sleepers_.load() != 0) futex_wake_all(rings_);
+    if (sleepers_.load() == 0) return;
+    const PartScope waking(TimePart::kWaiting);
+    futex_wake_all(rings_);
   }
 
   // Where those that may be asleep here have died.
@@ -38,6 +42,8 @@ class alignas(kCacheLineBytes) Doorbell {
   // Returns once condition() holds, or throws what the waiter's watch throws.
   template <typename Condition>
   void wait(const Condition& condition, const Waiter& waiter) {
+    if (condition()) return;
+    const PartScope waiting(TimePart::kWaiting);
     if (spin_until(condition, waiter.spin_seconds)) return;
     while (!sleep_until(condition, waiter.sleep_seconds())) {
       if (waiter.watch) waiter.watch();

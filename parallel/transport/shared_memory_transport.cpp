@@ -45,6 +45,7 @@ SharedMemoryTransport::SharedMemoryTransport(SharedMailboxes& mailboxes, int ran
 }
 
 void SharedMemoryTransport::exchange_all(std::span<const Outgoing> out, std::span<const Incoming> in, Purpose purpose) {
+  const PartScope exchanging(part_of(purpose));
   const double start_seconds = clock_.seconds();
   double waiting_seconds = 0.0;
   sending_.clear();

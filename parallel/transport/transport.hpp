@@ -7,8 +7,9 @@
 #include <cstddef>
 #include <span>
 
+#include "core/accounting/time_account.hpp"
+#include "core/process/interval_clock.hpp"
 #include "parallel/transport/communication.hpp"
-#include "parallel/transport/interval_clock.hpp"
 
 namespace prl {
 
@@ -51,6 +52,11 @@ class Transport {
   CommunicationLedger& ledger() { return ledger_; }
 
  protected:
+  // An exchange of a few control values is a barrier.
+  static TimePart part_of(Purpose purpose) {
+    return purpose == Purpose::kControl ? TimePart::kWaiting : TimePart::kTransfer;
+  }
+
   CommunicationLedger ledger_;
   IntervalClock clock_;  // of the ledger's seconds
 };

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/accounting/time_account.hpp"
+
 namespace prl {
 
 CompressedGradients::CompressedGradients(Transport& transport, std::size_t parameter_count,
@@ -15,6 +17,7 @@ CompressedGradients::CompressedGradients(Transport& transport, std::size_t param
 }
 
 void CompressedGradients::update(Learner& learner) {
+  const PartScope transfer(TimePart::kTransfer);
   const auto bytes_of = [this](int member) { return encoded_[static_cast<std::size_t>(member)].span(); };
   const double start_seconds = monotonic_seconds();
   codec_->encode(learner.gradient(0), updates_, bytes_of(transport_.rank()));
@@ -28,6 +31,7 @@ void CompressedGradients::update(Learner& learner) {
   ledger().add_transfer(Purpose::kGradients, monotonic_seconds() - received_seconds);
   ++updates_;
   const std::span<const float> gradient = gradient_sum_.span();
+  switch_to(TimePart::kOptimiser);
   learner.apply_gradient({0, gradient.size()}, gradient, square_sum(gradient));
   learner.finish_update();
 }

@@ -1,5 +1,6 @@
 #include "parallel/agree/all_reduce/power_sgd_gradients.hpp"
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/agree/gradient_reduction.hpp"
 
 namespace prl {
@@ -35,12 +36,14 @@ void PowerSgdGradients::sum_over_members(Factors& factors) {
 }
 
 void PowerSgdGradients::update(Learner& learner) {
+  const PartScope transfer(TimePart::kTransfer);
   timed([&] { power_sgd_.write_left(learner.gradient(0), own(left_)); });
   sum_over_members(left_);
   timed([&] { power_sgd_.write_right(left_.sum.span(), own(right_)); });
   sum_over_members(right_);
   timed([&] { power_sgd_.decode(left_.sum.span(), right_.sum.span(), gradient_sum_.span()); });
   const std::span<const float> gradient = gradient_sum_.span();
+  switch_to(TimePart::kOptimiser);
   learner.apply_gradient({0, gradient.size()}, gradient, square_sum(gradient));
   learner.finish_update();
 }

@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/agree/gradient_reduction.hpp"
 
 namespace prl {
@@ -70,6 +71,7 @@ ParameterRange SharedGradients::range_of_member(int member) const {
 }
 
 std::span<const float> SharedGradients::sum_own_ranges() {
+  const PartScope transfer(TimePart::kTransfer);
   // Two terms have the same sum in either order. Adding in place spares the cache a third buffer, and is safe since no
   // other member reads this range of this member's gradient.
   if (board_.members() == 2 && board_.shards() == 2) {

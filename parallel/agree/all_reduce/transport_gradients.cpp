@@ -3,6 +3,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/agree/gradient_reduction.hpp"
 
 namespace prl {
@@ -33,11 +34,15 @@ TransportGradients::TransportGradients(Transport& transport, std::size_t paramet
 
 void TransportGradients::update(Learner& learner) {
   const ParameterRange own = collective_->own_range();
+  const PartScope transfer(TimePart::kTransfer);
   const std::span<const float> gradient = collective_->reduce_scatter(own_gradient(learner));
+  switch_to(TimePart::kOptimiser);
   double gradient_square_sum = square_sum(gradient.subspan(own.begin, own.size()));
   sum(std::span(&gradient_square_sum, 1));
   learner.apply_gradient(own, gradient, gradient_square_sum);
+  switch_to(TimePart::kTransfer);
   collective_->all_gather(learner.parameters());
+  switch_to(TimePart::kOptimiser);
   learner.finish_update();
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
@@ -173,6 +174,7 @@ void MpiPairAveraging<Scalar>::wait_until(const Done& done) const {
 template <typename Scalar>
 void MpiPairAveraging<Scalar>::answer_calls() {
   leave_core_share();
+  take_role(ThreadRole::kProgress);
   try {
     while (!ending_.load()) {
       session_.waiting().until([this] {
@@ -192,6 +194,7 @@ bool MpiPairAveraging<Scalar>::answer_call() {
   MPI_Status status;
   check_mpi(MPI_Iprobe(MPI_ANY_SOURCE, kCallTag, session_.communicator(), &arrived, &status), "look for a call");
   if (arrived == 0) return false;
+  const PartScope transfer(TimePart::kTransfer);
   const int caller = status.MPI_SOURCE;
   PairRequest request = PairRequest::kLook;
   check_mpi(MPI_Recv(&request, static_cast<int>(sizeof(request)), MPI_BYTE, caller, kCallTag, session_.communicator(),

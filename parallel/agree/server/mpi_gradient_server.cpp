@@ -1,14 +1,18 @@
 #include "parallel/agree/server/mpi_gradient_server.hpp"
 
+#include "core/accounting/time_account.hpp"
+
 namespace prl {
 
 void MpiGradientServer::take_push(int worker, const ServerCall& call) {
   const std::span<float> gradient = stepped_.gradient(0);
   receive_values(worker, gradient);
   await_arrivals();
+  switch_to(TimePart::kOptimiser);
   stepped_.apply_gradient(range(), gradient, call.gradient_square_sum);
   stepped_.finish_update();
   if (call.segment_ends != 0) stepped_.finish_round();
+  switch_to(TimePart::kTransfer);
   answer_change(worker);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
 
 namespace prl {
@@ -25,6 +26,8 @@ bool MpiParameterServer<Scalar>::poll() {
   MPI_Status status;
   check_mpi(MPI_Iprobe(MPI_ANY_SOURCE, kServerCallTag, session_.communicator(), &arrived, &status), "look for a call");
   if (arrived == 0) return false;
+  take_role(ThreadRole::kProgress);
+  const PartScope transfer(TimePart::kTransfer);
   const int worker = status.MPI_SOURCE;
   ServerCall call;
   check_mpi(MPI_Recv(&call, static_cast<int>(sizeof(call)), MPI_BYTE, worker, kServerCallTag, session_.communicator(),

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "core/accounting/time_account.hpp"
 #include "core/stepping/step_cost.hpp"
 #include "parallel/collect/mpi/mpi_messages.hpp"
 #include "parallel/collect/taken_steps.hpp"
@@ -120,6 +121,7 @@ void MpiCollector::post_receives() {
 }
 
 void MpiCollector::send_weights() {
+  const PartScope transfer(TimePart::kTransfer);
   const double start_seconds = monotonic_seconds();
   command_.flag = charge_ ? 1 : 0;
   other_command_.flag = command_.flag;
@@ -156,6 +158,7 @@ bool MpiCollector::transfer_under_way() const {
 }
 
 void MpiCollector::receive_trajectories(const std::atomic<bool>& stop) {
+  const PartScope transfer(TimePart::kTransfer);
   double waiting_seconds = 0.0;
   double transfer_seconds = 0.0;
   double last_seconds = monotonic_seconds();
@@ -185,6 +188,7 @@ void MpiCollector::receive_trajectories(const std::atomic<bool>& stop) {
     spend(under_way || count > 0);
     return std::all_of(requests_.begin(), requests_.end(), [](MPI_Request r) { return r == MPI_REQUEST_NULL; });
   });
+  reassign(TimePart::kWaiting, waiting_seconds);
   finish_all(session_, sends_, [] {});
   // While they are on their way rank 0 may wait for answers, unless the ranks take them from its own memory.
   const double on_their_way_seconds = std::max(slowest_receipt_seconds() - handing_over_seconds_, 0.0);
@@ -226,11 +230,13 @@ void serve_mpi_collector(const CollectionPlan& plan, const ActorFactory& make_ac
   const std::unique_ptr<Actor> actor = make_actor(range.first, range.count);
   CutRounds rounds(plan.cut_share, plan.workers, plan.layout.steps, session.left_rounds(), *actor);
   slow_down_this_thread(plan.slowness_of(session.rank()));
+  take_role(ThreadRole::kActor);
   while (true) {
     RoundHeader command;
     receive(session, 0, kHeaderTag, std::span(&command, 1));
     if (command.command == RoundCommand::kEnd) return;
     const double arrival_seconds = monotonic_seconds();
+    switch_to(TimePart::kTransfer);
     if (command.command == RoundCommand::kCollectOthers) {
       blocks = receive_change(plan, session, part);
       actor->take_over(part);
@@ -246,6 +252,8 @@ void serve_mpi_collector(const CollectionPlan& plan, const ActorFactory& make_ac
                                    : std::span<const std::byte>(blocks.data(), part.size_bytes());
     MPI_Request sends[] = {start_send(session, 0, kHeaderTag, one(answer)),
                            start_send(session, 0, kTrajectoriesTag, trajectories)};
+    // Rank 0 takes them only after its own rollout, and counts their transfer.
+    switch_to(TimePart::kWaiting);
     finish_all(session, sends, [] {});
   }
 }

@@ -2,6 +2,7 @@
 
 #include <exception>
 
+#include "core/accounting/time_account.hpp"
 #include "core/stepping/step_cost.hpp"
 #include "parallel/collect/mpi/mpi_messages.hpp"
 
@@ -87,7 +88,9 @@ void MpiStepLink::start_step(const float* actions) {
 }
 
 void MpiStepLink::finish_step(const std::atomic<bool>& stop) {
+  const PartScope waiting(TimePart::kWaiting);
   await_ranks(stop);
+  switch_to(TimePart::kTransfer);
   const double start_seconds = monotonic_seconds();
   for (int rank = 1; rank < plan_.workers; ++rank) {
     const EnvironmentRange range = environments_of(rank, plan_.workers, plan_.environments);
@@ -167,12 +170,15 @@ class StepServer {
   }
 
   void step() {
+    const PartScope transfer(TimePart::kTransfer);
     receive(session_, 0, kActionsTag, actions_.span());
     const double start_seconds = monotonic_seconds();
     batch_->step(actions_.data(), session_.stop());
     const std::span<const std::byte> message = outcomes_.pack(*batch_);
     collecting_seconds_ += monotonic_seconds() - start_seconds;
-    send(session_, 0, kOutcomesTag, message);
+    MPI_Request sending = start_send(session_, 0, kOutcomesTag, message);
+    switch_to(TimePart::kWaiting);
+    finish(session_, sending);
     if (--steps_left_ > 0) return;
     const RoundHeader answer{RoundCommand::kCollect, 1, 0.0F, collecting_seconds_};
     send(session_, 0, kHeaderTag, std::span<const RoundHeader>(&answer, 1));
@@ -200,6 +206,7 @@ void serve_mpi_steps(const CollectionPlan& plan, const EnvironmentBatchFactory& 
   check_mpi_plan(plan, session);
   const EnvironmentRange range = environments_of(session.rank(), plan.workers, plan.environments);
   slow_down_this_thread(plan.slowness_of(session.rank()));
+  take_role(ThreadRole::kActor);
   StepServer server(plan, range, make_batch, session);
   while (true) {
     MPI_Status status;

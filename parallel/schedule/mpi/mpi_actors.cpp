@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "core/rollouts/successor_steps.hpp"
 #include "core/stepping/step_cost.hpp"
 #include "parallel/collect/collector.hpp"
@@ -71,6 +72,7 @@ MpiActors::~MpiActors() {
 }
 
 void MpiActors::publish(std::span<const float> parameters) {
+  const PartScope transfer(TimePart::kTransfer);
   const double start_seconds = monotonic_seconds();
   versions_.publish(parameters);
   ledger().add_transfer(Purpose::kWeights, monotonic_seconds() - start_seconds);
@@ -122,6 +124,7 @@ void MpiActors::release(const Arrival& arrival) {
 }
 
 void MpiActors::carry() {
+  take_role(ThreadRole::kProgress);
   leave_core_share();
   try {
     while (!all_ended()) {
@@ -145,6 +148,7 @@ bool MpiActors::any_acting() const {
 }
 
 bool MpiActors::look() {
+  const double start_seconds = monotonic_seconds();
   const bool paused = paused_.load();
   bool moved = places_ != nullptr && places_->tend(links_, ending_.load());
   for (const auto& link : links_) {
@@ -162,6 +166,8 @@ bool MpiActors::look() {
     resting_.store(true);
     rest_.ring();
   }
+  // Only a look that has moved something was a transfer.
+  if (moved) reassign_last(TimePart::kTransfer, monotonic_seconds() - start_seconds);
   return moved;
 }
 
@@ -190,6 +196,7 @@ void act_at(const ActorPost& post, const CollectionPlan& plan, const ActorFactor
   const std::unique_ptr<Actor> environments = make_actor(range.first, range.count);
   if (post.start > 0) environments->start_anew(first_step_of_start(post.start));
   slow_down_this_thread(plan.slowness_of(post.actor));
+  take_role(ThreadRole::kActor);
   bool joined = post.learner.communicator == session.communicator();
   while (true) {
     RoundHeader permit;
@@ -197,6 +204,7 @@ void act_at(const ActorPost& post, const CollectionPlan& plan, const ActorFactor
     if (permit.command == RoundCommand::kEnd) return;
     if (!std::exchange(joined, true)) prctl(PR_SET_NAME, kJoinedName);
     const double arrival_seconds = monotonic_seconds();
+    const PartScope transfer(TimePart::kTransfer);
     if ((permit.flag & kPermitWeightsFollow) != 0) receive(session, post.learner, kWeightsTag, parameters.span());
     environments->charge_step_cost((permit.flag & kPermitCharged) != 0);
     const double start_seconds = monotonic_seconds();

@@ -2,6 +2,7 @@
 
 #include <type_traits>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
 
 namespace prl {
@@ -87,6 +88,8 @@ bool MpiSegments::has_answer() {
 bool MpiSegments::has_report() const { return arrived(session_, MPI_ANY_SOURCE, kSegmentReportTag); }
 
 void serve_segments(MpiSegments& segments, FreeWorker& worker, Actor& actor, const std::atomic<bool>& stop) {
+  take_role(ThreadRole::kActor);
+  take_role(ThreadRole::kLearner);
   while (segments.await_begin()) {
     actor.charge_step_cost(segments.charged());
     worker.pass_to_segment(segments.segment());

@@ -23,11 +23,13 @@ int count_of(std::size_t bytes) {
 // in which no message that has come is on its way in is waiting. A long message is moved only once its receive is
 // posted, so nothing is copied twice.
 void MpiTransport::exchange_all(std::span<const Outgoing> out, std::span<const Incoming> in, Purpose purpose) {
+  const PartScope exchanging(part_of(purpose));
   const double start_seconds = clock_.seconds();
   post_sends(out, purpose);
   receives_.assign(in.size(), MPI_REQUEST_NULL);
   expected_.assign(in.begin(), in.end());
   std::erase_if(expected_, [](const Incoming& message) { return message.bytes.empty(); });
+  const bool only_sends = expected_.empty();
   double waiting_seconds = 0.0;
   double last_seconds = clock_.seconds();
   session_.waiting().until([&] {
@@ -38,6 +40,9 @@ void MpiTransport::exchange_all(std::span<const Outgoing> out, std::span<const I
     last_seconds = now_seconds;
     return expected_.empty() && all_finished(receives_);
   });
+  reassign(TimePart::kWaiting, waiting_seconds);
+  // Nothing says that the receiver is ready, so the time for which it takes the message is its own transfer alone.
+  if (only_sends) switch_to(TimePart::kWaiting);
   session_.waiting().until([this] { return all_finished(sends_); });
   for (const Incoming& message : in) {
     if (!message.bytes.empty()) session_.ring(message.from);

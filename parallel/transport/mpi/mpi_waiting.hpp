@@ -7,6 +7,7 @@
 #include <functional>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/transport/doorbell.hpp"
 
 namespace prl {
@@ -20,9 +21,11 @@ class MpiWaiting {
   // Called now and then while this rank sleeps.
   void watch_with(std::function<void()> watch) { watch_ = std::move(watch); }
 
-  // Returns once done() does. done() must make a call that lets MPI progress.
+  // Returns once done() does. done() must make a call that lets MPI progress. Within a transfer the data is on its
+  // way meanwhile, so the time does not count as waiting.
   template <typename Done>
   void until(const Done& done) const {
+    const PartScope waiting(current_part() == TimePart::kTransfer ? TimePart::kTransfer : TimePart::kWaiting);
     if (spin_until(done, spin_seconds_)) return;
     const auto looked_well = [&done] {
       for (int look = 0; look < kLooksPerWaking; ++look) {

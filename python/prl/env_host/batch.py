@@ -6,6 +6,7 @@ import functools
 import operator
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from time import perf_counter
 from typing import Any
 
 from gymnasium.spaces import Box
@@ -123,7 +124,9 @@ class Batch:
                 if (command := commands[i]) < STEP:
                     if command == RESET:
                         # Many simulators take no larger seed than a C int.
+                        began = perf_counter()
                         self._seed(i, shared.seeds[i] & LARGEST_INT)
+                        shared.reset_seconds[0] += perf_counter() - began
                     continue
                 try:
                     result = seeded[i].step(choices[chosen[i]] if actions is None else actions[i])
@@ -189,7 +192,9 @@ class Batch:
             if self._info_keys:
                 shared.infos[i] = [number_of(info, key) for key in self._info_keys]
             shared.progress[0] = len(self._seeded) + i + 1
+            began = perf_counter()
             self._begin(i, self._seeded[i].reset())
+            shared.reset_seconds[0] += perf_counter() - began
 
     def _seed(self, i: int, seed: int) -> None:
         environment = self._environments[i]

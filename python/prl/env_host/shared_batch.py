@@ -19,6 +19,7 @@ class SharedBatch:
         self._memory = mmap.mmap(descriptor, 0)
         self._used = 0
         self.progress = self._place(np.uint64, 1).data
+        self.reset_seconds: Any = self._place(np.float64, 1).data
         self.seeds = self._place(np.uint64, count).data
         self.infos = self._place(np.float64, count, infos)
         self.actions = self._place(np.float32, count, action_size)

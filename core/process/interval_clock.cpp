@@ -1,4 +1,4 @@
-#include "parallel/transport/interval_clock.hpp"
+#include "core/process/interval_clock.hpp"
 
 #include <fstream>
 #include <limits>

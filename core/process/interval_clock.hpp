@@ -1,4 +1,4 @@
-// A clock for timing single messages. The monotonic clock lets the processor finish all that it has begun before it is read,
+// A clock for timing single messages and steps. The monotonic clock lets the processor finish all that it has begun before it is read,
 // which made up a third of a short message's time. This one reads the processor's time-stamp counter without that, so a
 // reading may be some ten nanoseconds early or late.
 //
@@ -6,11 +6,15 @@
 // Elsewhere this is the monotonic clock.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 
-#include "parallel/transport/communication.hpp"
-
 namespace prl {
+
+// Seconds on the monotonic clock.
+inline double monotonic_seconds() {
+  return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
+}
 
 class IntervalClock {
  public:
