@@ -16,6 +16,7 @@ prl_group(files io/*.cpp loop/curve_limit.cpp loop/diagnostics_log.cpp cli/tabul
   tabular/tabular_record.cpp)
 prl_group(parsers cli/help_format.cpp cli/option_spellings.cpp cli/option_values.cpp cli/*_options.cpp program.cpp
   tune/study.cpp tune/trial_threads.cpp tune/trial_words.cpp tune/tune_command.cpp)
+prl_group(accounting loop/loss_split.cpp loop/timed_window.cpp launch/rank_accounts.cpp launch/run_accounting.cpp)
 # It changes with every commit.
 set_source_files_properties(io/build_description.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 

@@ -18,7 +18,8 @@
 //   _free        nobody waits for anybody; a round is then as many segments as there are workers
 //
 // A round begins and ends at worker 0, whose time is therefore that of the slowest worker where they wait for each other.
-// `communication` is the share of the time spent on moving data, without waiting for it. MPI jobs that have more ranks
+// `communication` is the share of the time spent on moving data, without waiting for it. The counters share_work,
+// share_serial, share_uneven, share_transfer and share_synchronisation cover all threads. MPI jobs that have more ranks
 // than workers, which serve parameters or learn, say so: ranks:N. round_matrix.cpp has the other algorithms, and the GPU.
 #include <algorithm>
 #include <string>

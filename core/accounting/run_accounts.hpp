@@ -1,6 +1,7 @@
 // The time accounts (time_account.hpp) of a run's threads, in memory that forked workers share with their parent.
 //
 // Only its own thread writes an account, and the accounts are read after the workers have ended, so they need no locks.
+// time_account.cpp implements this header too, since both work on the same memory.
 #pragma once
 
 #include <cstddef>

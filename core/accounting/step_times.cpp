@@ -9,15 +9,14 @@ namespace prl {
 
 // The leading bits of a positive double, its exponent and the start of its fraction, grow with its logarithm.
 std::size_t StepTimes::bin_of(double seconds) {
-  constexpr int kFractionBits = 52;
-  constexpr std::int64_t kExponentBias = 1023;
-  const std::int64_t leading_bits = std::bit_cast<std::int64_t>(seconds) >> (kFractionBits - kBinBits);
-  const std::int64_t bin = leading_bits - ((kExponentBias + kLeastExponent) << kBinBits);
-  return static_cast<std::size_t>(std::clamp<std::int64_t>(bin, 0, kBins - 1));
+  constexpr std::uint64_t kBitsOfOctave = std::uint64_t{1} << 52U;
+  constexpr int kExponentBias = 1023;
+  constexpr std::size_t kFirst = static_cast<std::size_t>(kExponentBias + kLeastExponent) * kBinsOfOctave;
+  const std::size_t leading_bits = std::bit_cast<std::uint64_t>(std::abs(seconds)) / (kBitsOfOctave / kBinsOfOctave);
+  return std::clamp(leading_bits, kFirst, kFirst + kBins - 1) - kFirst;
 }
 
 double StepTimes::middle_of(std::size_t bin) {
-  constexpr std::size_t kBinsOfOctave = 1U << kBinBits;
   const double fraction = (static_cast<double>(bin % kBinsOfOctave) + 0.5) / kBinsOfOctave;
   return std::ldexp(1.0 + fraction, static_cast<int>(bin / kBinsOfOctave) + kLeastExponent);
 }

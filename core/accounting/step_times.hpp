@@ -25,10 +25,10 @@ class StepTimes {
   static double expected_maximum(std::span<const StepTimes> workers);
 
  private:
-  static constexpr int kBinBits = 4;           // 16 bins for each power of two
+  static constexpr std::size_t kBinsOfOctave = 16;
   static constexpr int kLeastExponent = -30;   // a nanosecond
   static constexpr std::size_t kOctaves = 44;  // up to four hours
-  static constexpr std::size_t kBins = kOctaves << kBinBits;
+  static constexpr std::size_t kBins = kOctaves * kBinsOfOctave;
 
   static std::size_t bin_of(double seconds);
   static double middle_of(std::size_t bin);

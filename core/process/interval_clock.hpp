@@ -1,5 +1,5 @@
-// A clock for timing single messages and steps. The monotonic clock lets the processor finish all that it has begun before it is read,
-// which made up a third of a short message's time. This one reads the processor's time-stamp counter without that, so a
+// A clock for timing single messages and steps. The monotonic clock lets the processor finish all that it has begun before
+// it is read, which made up a third of a short message's time. This one reads the time-stamp counter without that, so a
 // reading may be some ten nanoseconds early or late.
 //
 // The counter is used only where the kernel keeps its own time by it, and so has found it steady and equal on all cores.

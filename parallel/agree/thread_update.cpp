@@ -46,6 +46,7 @@ ThreadUpdate::ThreadUpdate(Learner& learner, int shards, int threads)
       waiter_(waiter_for(threads)) {
   divide_blocks();
   if (one_barrier_) divide_by_parts();
+  exchanged_bytes_ = count_exchanged_bytes();
   try {
     for (int thread = 1; thread < threads; ++thread) workers_.emplace_back([this, thread] { serve(thread); });
   } catch (...) {
@@ -117,7 +118,7 @@ void ThreadUpdate::divide_by_parts() {
   }
 }
 
-std::size_t ThreadUpdate::exchanged_bytes() const {
+std::size_t ThreadUpdate::count_exchanged_bytes() const {
   if (threads_ == 1) return 0;
   std::size_t floats = 0;
   for (const Share& share : shares_) {

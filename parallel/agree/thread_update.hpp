@@ -49,7 +49,7 @@ class ThreadUpdate {
   void run();
 
   // The bytes that threads read of what other threads wrote in one update: gradients, their square sums and parameters.
-  std::size_t exchanged_bytes() const;
+  std::size_t exchanged_bytes() const { return exchanged_bytes_; }
 
  private:
   struct IndexRange {
@@ -69,6 +69,7 @@ class ThreadUpdate {
 
   void divide_blocks();
   void divide_by_parts();
+  std::size_t count_exchanged_bytes() const;
   void serve(int thread);
   void run_updates(int thread);
   void compute_gradients(int update, const Share& share);
@@ -87,6 +88,7 @@ class ThreadUpdate {
   int threads_;
   int rows_;  // threads that share a part
   bool one_barrier_;
+  std::size_t exchanged_bytes_ = 0;
   AlignedBuffer<float> sum_;
   std::vector<ParameterRange> blocks_;     // of all shards' ranges, in order
   std::vector<double> block_square_sums_;  // by block

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "envs/runtime/environment_warnings.hpp"
+#include "runner/io/accounting_record.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/loop/run_evaluation.hpp"
@@ -76,6 +78,7 @@ void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, Rou
   rounds_done_ = rounds_done;
   if (!c.checkpoint.periodic_after(rounds_done)) return;
   rounds.pause();
+  const UntimedScope saving;
   // Asynchronous learners have gone on since the round was checked.
   if (mode_of(c).asynchronous && !all_finite(rounds.parameters())) return;
   if (errors_.attempt_for_now([&] { save_checkpoint(c.checkpoint.file, c, {rounds_done, so_far}, rounds); })) {
@@ -111,6 +114,12 @@ void RunOutputs::finish(const TrainingResult& result, RoundRunner& rounds, const
     for (const std::string& warning : warnings_) record_["warnings"].push_back(warning);
   });
   complete_record(error);
+}
+
+void RunOutputs::add_accounting(const Accounting& accounting) {
+  if (record_.is_null()) return;
+  record_["accounting"] = accounting_json(accounting);
+  record_written_ = false;
 }
 
 void RunOutputs::complete_record(const std::string& error) {

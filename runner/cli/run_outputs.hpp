@@ -10,6 +10,7 @@
 #include "runner/io/output_errors.hpp"
 #include "runner/io/policy_file.hpp"
 #include "runner/io/run_record.hpp"
+#include "runner/loop/accounting.hpp"
 
 namespace prl {
 
@@ -29,6 +30,8 @@ class RunOutputs {
   void after_round(long rounds_done, const TrainingResult& so_far, RoundRunner& rounds);
   // `error` says why the run failed; empty if it did not.
   void finish(const TrainingResult& result, RoundRunner& rounds, const std::string& error);
+  // The accounts are known only after the workers have ended. complete_record() writes them.
+  void add_accounting(const Accounting& accounting);
   // Writes the record again if the error or the warnings of other ranks have changed it.
   void complete_record(const std::string& error);
 

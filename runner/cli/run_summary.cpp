@@ -80,6 +80,15 @@ void print_summary(const RunConfiguration& configuration, const TrainingResult& 
              result.evaluate_seconds, result.start_up_seconds);
 }
 
+void print_shares(const Accounting& accounting) {
+  const TimeShares& shares = accounting.shares;
+  fmt::print(
+      "  time        of {} thread{}: work {:.0f} %, serial {:.0f} %, uneven {:.0f} %, transfer {:.0f} %, "
+      "synchronisation {:.0f} %\n",
+      accounting.ideal_speedup, accounting.ideal_speedup == 1 ? "" : "s", 100 * shares.work, 100 * shares.serial,
+      100 * shares.uneven, 100 * shares.transfer, 100 * shares.synchronisation);
+}
+
 void print_files(const std::vector<std::filesystem::path>& files) {
   for (const std::filesystem::path& file : files) {
     std::error_code ignored;

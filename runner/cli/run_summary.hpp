@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "runner/loop/accounting.hpp"
 #include "runner/loop/training_run.hpp"
 
 namespace prl {
@@ -13,6 +14,9 @@ namespace prl {
 std::string command_text(const std::vector<std::string>& arguments);
 
 void print_summary(const RunConfiguration& configuration, const TrainingResult& result);
+
+// Prints the shares of the threads' time in one line.
+void print_shares(const Accounting& accounting);
 
 // Prints the names of the output files that were asked for and exist.
 void print_files(const std::vector<std::filesystem::path>& files);

@@ -28,6 +28,7 @@
 #include "runner/io/checkpoint.hpp"
 #include "runner/launch/cell_assembly.hpp"
 #include "runner/launch/mpi_launch.hpp"
+#include "runner/launch/run_accounting.hpp"
 #include "runner/launch/traced_workers.hpp"
 #include "runner/loop/training_run.hpp"
 #include "runner/process/interrupt.hpp"
@@ -199,6 +200,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   const auto save_own_trace = [&] {
     if (tracing && !mode.uses_mpi) outputs.errors().attempt([] { write_trace(); });
   };
+  begin_accounting(configuration);
   try {
     if (!run_cell(configuration, layout, environment, train)) return 0;
   } catch (const std::exception&) {
@@ -207,11 +209,14 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   }
   save_own_trace();
   const std::string error = why_failed(configuration, environment, result);
+  const std::optional<Accounting> accounting = finish_accounting(configuration, result.window);
+  if (accounting) outputs.add_accounting(*accounting);
   outputs.complete_record(error);
   if (!error.empty()) throw std::runtime_error(ending(error));
   outputs.errors().throw_if_any();
   if (options.progress != ProgressStyle::kNone) {
     print_summary(configuration, result);
+    if (accounting) print_shares(*accounting);
     print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,
                  options.trace, options.tensorboard});
   }

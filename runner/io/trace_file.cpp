@@ -16,7 +16,6 @@ namespace prl {
 
 void save_trace(const std::filesystem::path& path, const Trace& trace) {
   constexpr std::array kNames = {"collect", "learn", "transfer", "evaluate"};
-  constexpr double kShortestWait = 5e-6;
   std::map<std::array<int, 3>, std::vector<TraceEvent>> tracks;
   double start = std::numeric_limits<double>::infinity();
   for (const TraceEvent& event : trace.events) {
@@ -45,7 +44,7 @@ void save_trace(const std::filesystem::path& path, const Trace& trace) {
     };
     double idle_since = start;
     for (const TraceEvent& event : events) {
-      if (event.begin - idle_since > kShortestWait) add("wait", idle_since, event.begin);
+      if (event.begin > idle_since) add("wait", idle_since, event.begin);
       add(kNames.at(static_cast<std::size_t>(event.activity)), event.begin, event.end);
       idle_since = event.end;
     }

@@ -15,6 +15,7 @@
 #include "parallel/transport/mpi/mpi_session.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/launch/cell_parts.hpp"
+#include "runner/launch/rank_accounts.hpp"
 #include "runner/launch/rank_warnings.hpp"
 #include "runner/launch/traced_workers.hpp"
 #include "runner/process/interrupt.hpp"
@@ -48,8 +49,8 @@ CellParts parts_of(const RunConfiguration& c, const NetworkLayout& layout, const
                             .by_speed = c.balance == Balance::kSpeed,
                             .broadcast = c.broadcast,
                             .slow_start = is_hosted(c.environment)};
-  return {c, layout, with_threads(traced(environment.actors(setting)), c.threads_per_worker, c.workers),
-          traced(environment.batches(setting)), plan};
+  return {c, layout, with_threads(environment.actors(setting), c.threads_per_worker, c.workers),
+          environment.batches(setting), plan};
 }
 
 bool run_in_ranks(const CellParts& parts, const ModeDescriptor& mode, const LearnerMain& learner_main) {
@@ -75,6 +76,8 @@ bool run_in_ranks(const CellParts& parts, const ModeDescriptor& mode, const Lear
     if (session.rank() == 0 && !mode.central_learner) session.watch_with([&session] { pass_on_stop(session.stop()); });
     mode.run_as_rank(parts, session, learner_main);
     if (warnings != nullptr) gather_warnings(*warnings, session, mode.first_acting_rank);
+    // Spawned actors are jobs of their own, whose accounts do not reach the learner.
+    if (accounts_started() && !c.spawn.actors) gather_accounts(session);
     if (tracing) write_trace(session);
   });
   return session.rank() == 0;

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <utility>
 
 #include "parallel/transport/mpi/mpi_error.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
@@ -24,54 +23,7 @@ void save(const Trace& trace) {
   if (trace.dropped > 0) fmt::print(stderr, "prl: warning: the trace was full and holds only the start of the run\n");
 }
 
-class TracedActor final : public Actor {
- public:
-  explicit TracedActor(std::unique_ptr<Actor> actor) : actor_(std::move(actor)) {}
-
-  bool collect(const float* parameters, const SegmentView& out, const std::atomic<bool>& stop) override {
-    const TraceSpan span(Activity::kCollect);
-    return actor_->collect(parameters, out, stop);
-  }
-  void take_over(const SegmentView& kept) override { actor_->take_over(kept); }
-  void cut_early(const EarlyCut& cut) override { actor_->cut_early(cut); }
-  void charge_step_cost(bool charge) override { actor_->charge_step_cost(charge); }
-  void start_anew(std::uint64_t step) override { actor_->start_anew(step); }
-
- private:
-  std::unique_ptr<Actor> actor_;
-};
-
-class TracedBatch final : public EnvironmentBatch {
- public:
-  explicit TracedBatch(std::unique_ptr<EnvironmentBatch> batch) : batch_(std::move(batch)) {}
-
-  void observe(float* observations) const override { batch_->observe(observations); }
-  bool step(const float* actions, const std::atomic<bool>& stop) override {
-    const TraceSpan span(Activity::kCollect);
-    return batch_->step(actions, stop);
-  }
-  const float* rewards() const override { return batch_->rewards(); }
-  const std::uint8_t* ends() const override { return batch_->ends(); }
-  const float* final_observations() const override { return batch_->final_observations(); }
-  void keep(std::byte* states) const override { batch_->keep(states); }
-  void charge_step_cost(bool charge) override { batch_->charge_step_cost(charge); }
-
- private:
-  std::unique_ptr<EnvironmentBatch> batch_;
-};
-
 }  // namespace
-
-ActorFactory traced(ActorFactory actors) {
-  if (!tracing) return actors;
-  return [make = std::move(actors)](int first, int count) { return std::make_unique<TracedActor>(make(first, count)); };
-}
-
-EnvironmentBatchFactory traced(EnvironmentBatchFactory batches) {
-  if (!tracing) return batches;
-  return
-      [make = std::move(batches)](int first, int count) { return std::make_unique<TracedBatch>(make(first, count)); };
-}
 
 void trace_into(const std::filesystem::path& file, int ranks) {
   trace_file = file;

@@ -1,4 +1,4 @@
-// Rollout workers that note their work in the trace, and the gathering of all ranks' events.
+// The file of --trace, and the gathering of all ranks' events.
 #pragma once
 
 #include <filesystem>
@@ -9,9 +9,9 @@ namespace prl {
 
 class MpiSession;
 
-// These wrap a factory so that its workers' collecting is traced. Without a trace, they return it unchanged.
-ActorFactory traced(ActorFactory actors);
-EnvironmentBatchFactory traced(EnvironmentBatchFactory batches);
+// For programs written against earlier releases. Actors write their own events, so the factories stay as they are.
+inline ActorFactory traced(ActorFactory actors) { return actors; }
+inline EnvironmentBatchFactory traced(EnvironmentBatchFactory batches) { return batches; }
 
 // Starts the trace. Each of the ranks gets an equal share of its events.
 void trace_into(const std::filesystem::path& file, int ranks);

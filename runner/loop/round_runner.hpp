@@ -43,6 +43,7 @@ struct RoundOutcome {
   std::vector<long> lags;  // of the segments learned from: versions by which the acting parameters were behind
   std::optional<MemberAverage> members;  // where parameters() has become the average of what the workers hold
   long simulators_replaced = 0;
+  double seconds_of_next_round = 0.0;  // of a steady pipeline: the end of this call, which the next round counts
 };
 
 // Where the normaliser's statistics lie among the parameters.
@@ -76,6 +77,9 @@ class RoundRunner {
 
   // Optimiser updates of the last round.
   virtual int updates_of_round() const = 0;
+
+  // What the threads of worker 0's learner exchange in one update, which communication() leaves out.
+  virtual std::size_t thread_bytes_of_update() const { return 0; }
 
   // Of the last updates of worker 0's learner.
   virtual Diagnostics diagnostics() const { return {}; }

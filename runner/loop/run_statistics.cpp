@@ -49,6 +49,7 @@ RunStatistics::RunStatistics(const RunConfiguration& configuration, RoundRunner&
 }
 
 void RunStatistics::before_round(long round) {
+  if (round == first_round_) result_.window = TimedWindow::open();
   if (round == configuration_.warmup_rounds || round == first_round_) rounds_.reset_communication();
   if (round == configuration_.warmup_rounds) replay_before_ = rounds_.replay_counts();
 }
@@ -63,8 +64,10 @@ void RunStatistics::after_round(long round, const RoundOutcome& outcome) {
   const long counted = round - configuration_.warmup_rounds + 1;
   const long steps_before = result_.warmup_steps + result_.environment_steps;
   if (counted < 1) {
+    result_.window.skip_warm_up_round(outcome);
     result_.warmup_steps += outcome.environment_steps;
   } else {
+    result_.window.add_round(outcome, rounds_);
     take_round(counted, outcome, result_);
     counted_seconds_.add(outcome.seconds);
     result_.updates += rounds_.updates_of_round();
@@ -86,6 +89,7 @@ void RunStatistics::after_round(long round, const RoundOutcome& outcome) {
 void RunStatistics::refresh() {
   result_.total_seconds = monotonic_seconds() - begin_seconds_;
   result_.faults = rounds_.faults();
+  result_.window.worker_died = result_.faults && result_.faults->ended > 0;
   if (!result_.faults) {
     result_.faults = faults_before_;
   } else if (faults_before_) {

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <stdexcept>
 
+#include "core/accounting/time_account.hpp"
 #include "core/process/error_text.hpp"
 #include "envs/runtime/environment_warnings.hpp"
 #include "parallel/transport/worker_died.hpp"
@@ -59,7 +60,7 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     return result.diverged_round == 0;
   };
   const auto evaluate = [&](EvaluationPurpose purpose) {
-    const TraceSpan span(Activity::kEvaluate);
+    const UntimedScope evaluating(TimePart::kEvaluation);
     const double begin = monotonic_seconds();
     const std::span<const float> parameters = rounds.parameters();
     std::optional<Evaluation> evaluation = evaluate_run(c, layout, environment, parameters, purpose, stop);
@@ -113,6 +114,7 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     result.learner_lost = dynamic_cast<const WorkerDied*>(&error) == nullptr ||
                           !mode_of(c).learner_outlives_workers || result.diverged_round > 0;
   }
+  switch_to(TimePart::kUntimed);
   result.parameters_digest = digest_of(result.parameters);
   return result;
 }

@@ -14,6 +14,7 @@
 #include "runner/config/run_configuration.hpp"
 #include "runner/loop/diagnostics_log.hpp"
 #include "runner/loop/round_runner.hpp"
+#include "runner/loop/timed_window.hpp"
 
 namespace prl {
 
@@ -79,6 +80,7 @@ struct TrainingResult {
   bool learner_lost = false;        // the learner's state no longer goes with those parameters
   // Some points of the curve come from a checkpoint of a version that did not measure the weights alone.
   bool disagreement_includes_statistics = false;
+  TimedWindow window;  // checkpoints do not keep it
 
   long counted_rounds() const { return curve.empty() ? static_cast<long>(rounds.size()) : curve.back().round; }
   RoundSeconds sum() const;

@@ -108,7 +108,10 @@ bool CentralRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outco
   if (!pipelined_) clock_.stop();
   const double learn_seconds = clock_.lap();
   outcome.seconds = {collect_seconds, learn_seconds, std::min(collector_->seconds_ahead(), learn_seconds)};
-  if (times_steady_rounds_) outcome.seconds = steady_seconds(outcome.seconds, head_start_seconds);
+  if (times_steady_rounds_) {
+    outcome.seconds = steady_seconds(outcome.seconds, head_start_seconds);
+    outcome.seconds_of_next_round = head_start_seconds + learn_seconds;
+  }
   for (const WorkerSeconds& worker : collector_->worker_seconds()) {
     outcome.worker_collect_seconds.push_back(worker.collecting);
   }

@@ -31,6 +31,7 @@ class CentralRounds final : public RoundRunner {
   std::optional<ReplayCounts> replay_counts() const override { return learner_->replay_counts(); }
   void add_state(RunState& state) override;
   int updates_of_round() const override { return learner_->updates_due(); }
+  std::size_t thread_bytes_of_update() const override { return threads_ != nullptr ? threads_->exchanged_bytes() : 0; }
   Diagnostics diagnostics() const override { return learner_->diagnostics(); }
   CommunicationLedger communication() override { return collector_->ledger(); }
   void reset_communication() override { collector_->ledger().reset(); }

@@ -33,6 +33,7 @@ class FreeRounds final : public RoundRunner {
   // Environments are not kept: the actors have gone on to later segments.
   void add_state(RunState& state) override;
   int updates_of_round() const override { return updates_; }
+  std::size_t thread_bytes_of_update() const override { return threads_->exchanged_bytes(); }
   Diagnostics diagnostics() const override { return learner_->diagnostics(); }
   CommunicationLedger communication() override { return actors_->ledger(); }
   void reset_communication() override { actors_->ledger().reset(); }

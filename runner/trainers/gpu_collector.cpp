@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
+
 namespace prl {
 
 GpuCollector::GpuCollector(const CollectionPlan& plan, std::unique_ptr<PolicyRolloutRun> rollouts)
@@ -14,9 +16,12 @@ GpuCollector::GpuCollector(const CollectionPlan& plan, std::unique_ptr<PolicyRol
 
 bool GpuCollector::collect(const std::atomic<bool>& stop) {
   if (stop.load(std::memory_order_relaxed)) return false;
+  take_role(ThreadRole::kActor);
+  const PartScope transfer(TimePart::kTransfer);
   const double begin = monotonic_seconds();
   kernel_seconds_ = rollouts_->collect(parameters_.data());
   const double collected = monotonic_seconds();
+  reassign(TimePart::kEnvironments, kernel_seconds_);
   const TimeMajorSegment& rows = rollouts_->segment();
   const std::size_t state_bytes = area(segment_.count(), segment_.layout().state_bytes);
   if (state_bytes > 0) rollouts_->environments().write_to(segment_);

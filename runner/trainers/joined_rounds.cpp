@@ -4,6 +4,7 @@
 #include <numeric>
 #include <vector>
 
+#include "core/accounting/time_account.hpp"
 #include "runner/io/checkpoint.hpp"
 
 namespace prl {
@@ -52,6 +53,8 @@ bool join_reports(const WorkerReport& own, int worker, int workers, const SumOve
 }
 
 void serve_rounds(const RunConfiguration& c, RoundRunner& rounds, const std::atomic<bool>& shared_stop) {
+  take_role(ThreadRole::kLearner);
+  const PartScope serving(TimePart::kOther);
   for (long round = rounds_done_before(c); round < c.warmup_rounds + c.rounds; ++round) {
     rounds.charge_step_cost(c.pays_step_cost(round));
     RoundOutcome outcome;

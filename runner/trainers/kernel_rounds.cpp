@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/accounting/time_account.hpp"
 #include "device/rollouts/rollout_network.hpp"
 #include "runner/trainers/central_rounds.hpp"
 #include "runner/trainers/resident_rounds.hpp"
@@ -49,8 +50,13 @@ KernelRounds::KernelRounds(const RunConfiguration& configuration, const NetworkL
 
 bool KernelRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
   if (stop.load(std::memory_order_relaxed)) return false;
+  take_role(ThreadRole::kActor);
+  const PartScope collecting(TimePart::kEnvironments);
   outcome.kernel_seconds = training_->collect();
+  switch_to(TimePart::kGradients);
   outcome.seconds = {outcome.kernel_seconds, training_->learn(), 0.0};
+  // Without a device the copies are no part of the round.
+  switch_to(configuration_.needs_gpu() ? TimePart::kTransfer : TimePart::kOther);
   const double begin = monotonic_seconds();
   const EndedEpisodes episodes = training_->episodes();
   const double between = monotonic_seconds();

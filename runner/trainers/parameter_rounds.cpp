@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/agree/share_parameters.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/schedule/own_updates.hpp"
@@ -78,6 +79,7 @@ void ParameterRounds::add_own_state(RunState& state) {
 }
 
 void ParameterRounds::keep() {
+  const UntimedScope untimed;
   const CommunicationLedger before = transport_.ledger();
   weights_sent_ = weights_sent_before_ + before.of(Purpose::kWeights).bytes;
   RunState own;
@@ -125,6 +127,7 @@ bool ParameterRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& out
   join_replay_counts();
   ++rounds_done_;
   if (meeting_due()) {
+    const PartScope transfer(TimePart::kTransfer);
     agreement_->meet(own_.span());
     learner_->take_agreed();
     if (!average_) std::copy_n(own_.data(), own_.size(), agreed_.data());
@@ -148,6 +151,7 @@ void ParameterRounds::learn() {
 }
 
 void ParameterRounds::average_members(RoundOutcome& outcome) {
+  const UntimedScope untimed;
   outcome.members = average_->measure(own_.span(), weights_sent_before_);
   std::copy_n(average_->average().data(), agreed_.size(), agreed_.data());
 }

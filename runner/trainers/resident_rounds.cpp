@@ -1,5 +1,6 @@
 #include "runner/trainers/resident_rounds.hpp"
 
+#include "core/accounting/time_account.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "runner/trainers/central_rounds.hpp"
 #include "runner/trainers/starting_parameters.hpp"
@@ -71,12 +72,17 @@ EndedEpisodes ResidentRounds::take_episodes() {
 bool ResidentRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
   if (stop.load(std::memory_order_relaxed)) return false;
   const double begin = monotonic_seconds();
+  take_role(ThreadRole::kActor);
+  const PartScope collecting(TimePart::kEnvironments);
   outcome.kernel_seconds = rollouts_->collect_resident();
+  switch_to(TimePart::kTransfer);
   const EndedEpisodes episodes = take_episodes();
   const double collected = monotonic_seconds();
+  switch_to(TimePart::kGradients);
   learner_->learn();
   // Waits for the device.
   learner_->copy_parameters(parameters_.span());
+  switch_to(TimePart::kOther);
   outcome.seconds = {collected - begin, monotonic_seconds() - collected, 0.0};
   if (rollouts_->on_device()) {
     ledger_.add_message(Purpose::kWeights, parameters_.size() * sizeof(float));

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/collect/collector.hpp"
 #include "parallel/schedule/own_updates.hpp"
 #include "runner/io/checkpoint.hpp"
@@ -81,6 +82,7 @@ void SplitRounds::add_own_state(RunState& state) {
 }
 
 void SplitRounds::keep() {
+  const UntimedScope untimed;
   const CommunicationLedger before = member_.agreement->ledger();
   RunState own;
   add_own_state(own);

@@ -3,8 +3,11 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
+
+#include "runner/loop/loss_split.hpp"
 
 namespace prl {
 
@@ -14,6 +17,7 @@ struct RoundMeasurements {
   double communication_share = 0.0;
   long steps = 0;            // of all those rounds
   double cpu_seconds = 0.0;  // of the measuring process, in all those rounds
+  std::optional<TimeShares> shares = {};
 };
 
 // Forks, lets the child fill the seconds of `rounds` rounds, and calls `take` with them in this process. Throws

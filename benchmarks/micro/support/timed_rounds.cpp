@@ -10,6 +10,7 @@
 #include "runner/io/machine.hpp"
 #include "runner/launch/cell_assembly.hpp"
 #include "runner/launch/mpi_launch.hpp"
+#include "runner/launch/run_accounting.hpp"
 
 namespace prl {
 namespace {
@@ -32,24 +33,31 @@ RoundOutcome run_round(RoundRunner& rounds) {
 }
 
 // Warms up, times one round for each element of measurements.seconds, and finishes the run.
-void run_rounds(const RunConfiguration& configuration, RoundRunner& rounds, RoundMeasurements& measurements) {
+TimedWindow run_rounds(const RunConfiguration& configuration, RoundRunner& rounds, RoundMeasurements& measurements) {
+  TimedWindow window = TimedWindow::open();
   rounds.charge_step_cost(false);
-  for (int round = 0; round < configuration.warmup_rounds; ++round) run_round(rounds);
+  for (int round = 0; round < configuration.warmup_rounds; ++round) window.skip_warm_up_round(run_round(rounds));
   rounds.charge_step_cost(true);
   rounds.reset_communication();
-  double total_seconds = 0.0;
-  long steps = 0;
   const double cpu_seconds_before = process_cpu_seconds();
   for (double& seconds : measurements.seconds) {
     const RoundOutcome outcome = run_round(rounds);
     seconds = outcome.seconds.total();
-    total_seconds += seconds;
-    steps += outcome.environment_steps;
+    window.add_round(outcome, rounds);
   }
   measurements.cpu_seconds = process_cpu_seconds() - cpu_seconds_before;
-  measurements.communication_share = moving_seconds(rounds.communication()) / total_seconds;
-  measurements.steps = steps;
+  measurements.communication_share = moving_seconds(rounds.communication()) / window.seconds;
+  measurements.steps = window.environment_steps;
   if (configuration.rounds > std::ssize(measurements.seconds)) run_round(rounds);
+  return window;
+}
+
+void set_share_counters(benchmark::State& state, const TimeShares& shares) {
+  state.counters["share_work"] = shares.work;
+  state.counters["share_serial"] = shares.serial;
+  state.counters["share_uneven"] = shares.uneven;
+  state.counters["share_transfer"] = shares.transfer;
+  state.counters["share_synchronisation"] = shares.synchronisation;
 }
 
 // Changes the number of environments, keeping the steps or episodes per environment in a round.
@@ -101,6 +109,7 @@ bool time_iterations(benchmark::State& state, bool mpi, const std::function<void
     if (measurements.steps == 0) return;
     set_rate(state, "steps/s", static_cast<double>(measurements.steps));
     state.counters["communication"] = measurements.communication_share;
+    if (measurements.shares) set_share_counters(state, *measurements.shares);
   };
   const auto count = static_cast<std::size_t>(state.max_iterations);
   if (!mpi) {
@@ -124,8 +133,11 @@ bool time_rounds(benchmark::State& state, RunConfiguration configuration) {
   const NetworkLayout layout(configuration.network);
   if (configuration.oversubscribed(describe_machine())) state.SetLabel("oversubscribed");
   return time_iterations(state, configuration.collect == CollectMode::kMpi, [&](RoundMeasurements& measurements) {
+    TimedWindow window;
+    begin_accounting(configuration);
     run_cell(configuration, layout, environment_of(configuration),
-             [&](RoundRunner& rounds) { run_rounds(configuration, rounds, measurements); });
+             [&](RoundRunner& rounds) { window = run_rounds(configuration, rounds, measurements); });
+    if (const auto accounting = finish_accounting(configuration, window)) measurements.shares = accounting->shares;
   });
 }
 

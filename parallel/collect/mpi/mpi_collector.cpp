@@ -158,7 +158,7 @@ bool MpiCollector::transfer_under_way() const {
 }
 
 void MpiCollector::receive_trajectories(const std::atomic<bool>& stop) {
-  const PartScope transfer(TimePart::kTransfer);
+  const PartScope receiving(TimePart::kTransfer);
   double waiting_seconds = 0.0;
   double transfer_seconds = 0.0;
   double last_seconds = monotonic_seconds();

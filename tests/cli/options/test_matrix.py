@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from accounting_check import check_accounting
 from program import PRL, ROOT, expect_usage_error, run, small, train
 from record_schema import faults_of
 
@@ -38,6 +39,7 @@ def test_available_cells_run(tmp_path: Path, cell: dict[str, Any]) -> None:
     assert cell["reason"] == ""
     assert record["counts"]["updates"] > 0
     assert faults_of(record, "train") == []
+    check_accounting(record)
 
 
 # One of each rule and reason: several hundred cells are refused, by the code that fills the list.

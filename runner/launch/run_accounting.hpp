@@ -1,0 +1,17 @@
+// Starts the time accounts of a run's threads, and joins them once its workers have ended.
+#pragma once
+
+#include <optional>
+
+#include "runner/config/run_configuration.hpp"
+#include "runner/loop/accounting.hpp"
+
+namespace prl {
+
+// Every rank of the run calls this before run_cell().
+void begin_accounting(const RunConfiguration& configuration);
+
+// Worker 0 calls this after run_cell(). Returns nothing if the window is empty or a thread's account is missing.
+std::optional<Accounting> finish_accounting(const RunConfiguration& configuration, const TimedWindow& window);
+
+}  // namespace prl

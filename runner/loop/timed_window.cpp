@@ -1,0 +1,33 @@
+#include "runner/loop/timed_window.hpp"
+
+#include "core/accounting/time_account.hpp"
+
+namespace prl {
+
+TimedWindow TimedWindow::open() {
+  take_role(ThreadRole::kLeader);
+  take_role(ThreadRole::kLearner);
+  switch_to(TimePart::kOther);
+  const double now = account_seconds();
+  set_timed_span({now, now});
+  return {};
+}
+
+void TimedWindow::skip_warm_up_round(const RoundOutcome& outcome) {
+  after_warm_up = true;
+  const double begin = account_seconds() - outcome.seconds_of_next_round;
+  set_timed_span({begin, begin});
+}
+
+void TimedWindow::add_round(const RoundOutcome& outcome, const RoundRunner& runner) {
+  // A resumed pipeline has no round before its first, so its span is not shifted.
+  const double not_yet_timed = after_warm_up ? outcome.seconds_of_next_round : 0.0;
+  set_timed_span({timed_span().begin, account_seconds() - not_yet_timed});
+  seconds += outcome.seconds.total();
+  ++rounds;
+  environment_steps += outcome.environment_steps;
+  collect.add_round(outcome.worker_collect_seconds);
+  thread_gradient_bytes += runner.thread_bytes_of_update() * static_cast<std::uint64_t>(runner.updates_of_round());
+}
+
+}  // namespace prl
