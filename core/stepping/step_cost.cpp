@@ -11,6 +11,7 @@
 #include <stdexcept>
 #include <system_error>
 
+#include "core/accounting/time_account.hpp"
 #include "core/numerics/random.hpp"
 
 namespace prl {
@@ -40,7 +41,7 @@ constexpr std::array<Unit, 3> kUnits{{{"ms", -3}, {"us", -6}, {"s", 0}}};
   throw std::invalid_argument(
       "step cost '" + std::string(text) + "': " + std::string(reason) +
       "; expected none, busy:T or wait:T with T like 4.1ms, 250us or 0.004s, and :pareto:A or :lognormal:S after it "
-      "where it is spread; give, for example, wait:4.1ms, or none for no cost");
+      "for a random duration; give, for example, wait:4.1ms, or none for no cost");
 }
 
 // The number is read together with its unit as one decimal, so that 4.1ms is the double nearest to 0.0041.
@@ -188,6 +189,12 @@ void pay_step_cost(const StepCost& cost, double steps, const std::atomic<bool>& 
   } else {
     block(nanoseconds, stop);
   }
+}
+
+void pay_reset_cost(const StepCost& cost, int resets, const std::atomic<bool>& stop) {
+  if (cost.kind == StepCost::Kind::kNone || resets == 0) return;
+  const PartScope resetting(TimePart::kResets);
+  pay_step_cost(cost, resets, stop);
 }
 
 void request_precise_sleep() { prctl(PR_SET_TIMERSLACK, 1UL); }

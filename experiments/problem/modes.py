@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -14,13 +15,15 @@ from prl.modes import ALL_REDUCE, ASYNCHRONOUS, FORMS, PIPELINED, PLACES, SYNCHR
 from prl.options import given
 from prl.records import Record
 
-# Each is tried in one place only.
+# Each of these forms is tried in one place only.
 RARER_FORMS = {
     Form("central-inference", "--inference learner", "the learner chooses all actions"): "processes",
     Form("hogwild", "--agreement hogwild --schedule free-running", "learners share parameters"): "threads",
     Form("server", "--agreement server", "a server averages the learners' parameters"): "mpi",
     Form("gossip", "--agreement gossip", "neighbours average their parameters"): "mpi",
 }
+_NOT_TRIED = ("server, async", "gossip, async")
+_USUAL = {"inference": "workers", "agreement": "none", "schedule": "lock-step"}
 _MPI_START_SECONDS = 0.5
 _BESIDE_A_LEARNER = (PIPELINED, ASYNCHRONOUS)
 _WORDS = {"mpi": "MPI", "hogwild": "Hogwild", "server": "parameter server", "central-inference": "central inference"}
@@ -32,16 +35,16 @@ class Mode:
     form: Form = SYNCHRONOUS
     workers: int = 1
     weak: bool = False
-    cores: float = math.inf  # of its place
+    cores: float = math.inf  # the cores that the mode can use
 
     @property
     def words(self) -> list[str]:
-        """The parts of its label."""
+        """The parts of the mode's label."""
         parts = [self.place] if self.form == SYNCHRONOUS else [self.place, self.form.workers]
         return [_WORDS.get(part, part) for part in parts]
 
     def oversubscribed(self, workload: Workload) -> bool:
-        """As the runner judges it: workers with a waiting step cost need no core, unless they also learn."""
+        """Whether the mode lacks cores. As in the runner, workers that block need none, unless they also learn."""
         waits = workload.profile["configuration"].get("step_cost", "").startswith("wait")
         if waits and "agreement" not in self.options:
             return False
@@ -61,7 +64,7 @@ class Mode:
         return self.options.get("schedule") == "free-running"
 
     def seconds(self, workload: Workload, rounds: float) -> float:
-        """A cautious guess for a launch: W workers make what they share faster by the root of W."""
+        """A cautious guess at a launch's seconds: W workers speed up what they share by the square root of W."""
         gain = math.sqrt(self.workers)
         learning = workload.learn_seconds
         if "agreement" in self.options:
@@ -76,7 +79,7 @@ class Mode:
 
 
 def weak_scaling_options(profile: Record, options: Options) -> Options:
-    """Each worker gets the serial run's environments, by the scaling rule. `options` are the user's."""
+    """The options that give each worker the serial run's environments, by the scaling rule."""
     sizes = scaling_rule.growing_sizes(profile["configuration"])
     grown = {key: f"{{{size}*workers}}" for key, size in sizes.items()}
     return grown | scaling_rule.added_options(profile, given(words_of(options)))
@@ -98,11 +101,30 @@ def _counts_of(form: Form, cores: int, environments: int) -> list[int]:
     return [*(count for count in counts if count < most), most]
 
 
-def candidates(environments: int, cores: int, mpi_cores: int, counts: Sequence[int] = ()) -> list[Mode]:
+def _rarer_forms(listed: Sequence[Record]) -> dict[Form, str]:
+    """The modes of `prl list` beyond FORMS, each with the one place in which it is tried."""
+    if not listed:
+        return RARER_FORMS
+    known = {form.options: form for form in (*FORMS, *RARER_FORMS)}
+    rarer = {}
+    for mode in listed:
+        options = " ".join(f"--{choice} {mode[choice]}" for choice, usual in _USUAL.items() if mode[choice] != usual)
+        form = known.get(options, Form(re.sub(r"\W+", "-", mode["name"]), options, mode["name"]))
+        places = [place for place in PLACES if place in mode["collect"]]
+        if places and form not in FORMS and mode["name"] not in _NOT_TRIED:
+            rarer[form] = RARER_FORMS.get(form, places[0])
+    return rarer
+
+
+def candidates(
+    environments: int, cores: int, mpi_cores: int, counts: Sequence[int] = (), listed: Sequence[Record] = ()
+) -> list[Mode]:
+    """The modes to try. `listed` are the modes of `prl list --json`; without them, those of the releases are tried."""
+    rarer = _rarer_forms(listed)
     modes = []
     for place in PLACES:
         there = mpi_cores if place == "mpi" else cores
-        for form in (*FORMS, *(form for form in RARER_FORMS if RARER_FORMS[form] == place)):
+        for form in (*FORMS, *(form for form in rarer if rarer[form] == place)):
             strong_counts = counts or _counts_of(form, there, environments)
             modes += [Mode(place, form, workers, cores=there) for workers in strong_counts]
         for form in (SYNCHRONOUS, ALL_REDUCE):
@@ -111,5 +133,5 @@ def candidates(environments: int, cores: int, mpi_cores: int, counts: Sequence[i
 
 
 def with_most_workers(modes: Sequence[Mode]) -> list[Mode]:
-    """`modes` have rising worker counts."""
+    """Each mode at its largest worker count. `modes` must have rising worker counts."""
     return list({(mode.name, mode.weak): mode for mode in modes}.values())

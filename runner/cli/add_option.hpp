@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "runner/cli/option_values.hpp"
-#include "runner/cli/spelling.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/config/spelling.hpp"
 
 namespace prl {
 
@@ -33,6 +33,15 @@ CLI::Option* add_choice(CLI::App& command, const std::string& option, Target& ta
     throw UsageError(unknown_name(option, results.back(), names));
   };
   return command.add_option(option, assign, description)->type_name(fmt::format("{}", fmt::join(names, "|")));
+}
+
+// Throws UsageError if `name` is none of the choices of `option`.
+inline void choose_by_name(const ChoiceField& choice, const std::string& option, const std::string& name) {
+  const auto found = std::find(choice.names.begin(), choice.names.end(), name);
+  if (found == choice.names.end()) {
+    throw UsageError(unknown_name(option, name, {choice.names.begin(), choice.names.end()}));
+  }
+  choice.choose(static_cast<std::size_t>(found - choice.names.begin()));
 }
 
 template <typename Value>
@@ -62,7 +71,8 @@ CLI::Option* add_action_option(CLI::App& command, const std::string& option, Tar
   return add_choice<EvaluationAction>(
       command, option, action,
       {{name_of(kMean), kMean}, {name_of(kSampled), kSampled}, {name_of(kEpsilonGreedy), kEpsilonGreedy}},
-      "the most likely action, a sample, or 1 % random ones [mean; on Atari sampled, for DQN epsilon-greedy]");
+      "take the most likely action, a sampled one, or a random one in 1 % of the steps [mean; on Atari sampled, for "
+      "DQN epsilon-greedy]");
 }
 
 inline CLI::Option* add_graph_option(CLI::App& command, GossipTopology& graph, const std::string& description) {

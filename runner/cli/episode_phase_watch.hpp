@@ -6,7 +6,7 @@
 #include <string>
 
 #include "runner/config/run_configuration.hpp"
-#include "runner/trainers/training_run.hpp"
+#include "runner/loop/training_run.hpp"
 
 namespace prl {
 
@@ -14,7 +14,7 @@ class EpisodePhaseWatch {
  public:
   explicit EpisodePhaseWatch(const RunConfiguration& configuration);
 
-  // Call it after every round. It returns a warning at most once, when the first episodes have ended.
+  // Takes note of a finished round. Returns a warning at most once, when the first episodes have ended.
   std::optional<std::string> after_round(const TrainingResult& so_far);
 
  private:

@@ -3,15 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "envs/runtime/environment_warnings.hpp"
+#include "runner/io/accounting_record.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/trainers/run_evaluation.hpp"
+#include "runner/loop/run_evaluation.hpp"
 
 namespace prl {
 namespace {
 
-// The file knows it better than the checkpoint, which may be older.
+// The best return before the run was resumed. It is read from the policy file, since the checkpoint may be older.
 std::optional<double> best_return_before(const std::filesystem::path& file, const RunConfiguration& c) {
   if (file.empty() || !c.checkpoint.resumed) return std::nullopt;
   try {
@@ -76,8 +78,9 @@ void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, Rou
   rounds_done_ = rounds_done;
   if (!c.checkpoint.periodic_after(rounds_done)) return;
   rounds.pause();
+  const UntimedScope saving;
   // Asynchronous learners have gone on since the round was checked.
-  if (c.free_running() && !all_finite(rounds.parameters())) return;
+  if (mode_of(c).asynchronous && !all_finite(rounds.parameters())) return;
   if (errors_.attempt_for_now([&] { save_checkpoint(c.checkpoint.file, c, {rounds_done, so_far}, rounds); })) {
     checkpoint_round_ = rounds_done;
   }
@@ -111,6 +114,12 @@ void RunOutputs::finish(const TrainingResult& result, RoundRunner& rounds, const
     for (const std::string& warning : warnings_) record_["warnings"].push_back(warning);
   });
   complete_record(error);
+}
+
+void RunOutputs::add_accounting(const Accounting& accounting) {
+  if (record_.is_null()) return;
+  record_["accounting"] = accounting_json(accounting);
+  record_written_ = false;
 }
 
 void RunOutputs::complete_record(const std::string& error) {

@@ -8,7 +8,7 @@
 namespace prl {
 namespace {
 
-// As a shell reads it back: an argument of an environment may hold any character.
+// Quotes a word for a shell, since an argument of an environment may hold any character.
 std::string shell_word(const std::string& word) {
   if (!word.empty() && word.find_first_of(" \t\n\r\"'\\$`|&;<>()[]{}*?!#~") == std::string::npos) return word;
   std::string quoted = "'";
@@ -78,6 +78,15 @@ void print_summary(const RunConfiguration& configuration, const TrainingResult& 
              steps / (result.start_up_seconds + result.total_seconds));
   fmt::print("  seconds     collect {:.3f}, learn {:.3f}, evaluate {:.3f}, start-up {:.3f}\n", sum.collect, sum.learn,
              result.evaluate_seconds, result.start_up_seconds);
+}
+
+void print_shares(const Accounting& accounting) {
+  const TimeShares& shares = accounting.shares;
+  fmt::print(
+      "  time        of {} thread{}: work {:.0f} %, serial {:.0f} %, uneven {:.0f} %, transfer {:.0f} %, "
+      "synchronisation {:.0f} %\n",
+      accounting.ideal_speedup, accounting.ideal_speedup == 1 ? "" : "s", 100 * shares.work, 100 * shares.serial,
+      100 * shares.uneven, 100 * shares.transfer, 100 * shares.synchronisation);
 }
 
 void print_files(const std::vector<std::filesystem::path>& files) {

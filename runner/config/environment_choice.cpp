@@ -12,9 +12,10 @@
 #include "envs/mujoco/mujoco_backend.hpp"
 #include "envs/multi_agent/simple_spread.hpp"
 #include "envs/runtime/simulator_entry.hpp"
-#include "runner/cli/train_options.hpp"
+#include "envs/tabular/registry.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/config/validation_parts.hpp"
-#include "runner/launch/interrupt.hpp"
+#include "runner/process/interrupt.hpp"
 
 namespace prl {
 namespace {
@@ -24,7 +25,7 @@ std::string trimmed(const std::string& text) {
   return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(' ') - first + 1);
 }
 
-// Otherwise the run would fail at its end, when they are written to the policy.
+// Policy files are JSON, so without this check a run with other bytes would fail only at its end.
 void require_utf8(const std::string& name, const std::vector<std::string>& arguments) {
   try {
     nlohmann::json::array({name, arguments}).dump();
@@ -77,6 +78,27 @@ std::vector<std::string> EnvironmentOptions::keyword_arguments() const {
   return sorted;
 }
 
+std::vector<std::string> environment_names() {
+  std::vector<std::string> names;
+  for (const EnvironmentEntry* known : environments()) names.emplace_back(known->info().name);
+  for (const MujocoTask& task : mujoco_tasks()) names.emplace_back(task.name);
+  names.emplace_back(SimpleSpread::kName);
+  for (const TableInfo& table : tables()) names.push_back(table.name);
+  return names;
+}
+
+const EnvironmentEntry& known_environment(const std::string& name) {
+  const EnvironmentEntry* entry = find_environment(name);
+  if (entry != nullptr) return *entry;
+  if (is_table_name(name)) {
+    throw UsageError(fmt::format("--env {} needs a tabular algorithm: give --algorithm q-learning or sarsa", name));
+  }
+  throw UsageError(
+      fmt::format("--env '{}' is unknown: {}", name,
+                  suggestion(name, environment_names(),
+                             "give a name from prl list, ALE/GAME-v5, gym:ID or py:FILE_OR_MODULE:CALLABLE")));
+}
+
 bool same_environment(const std::string& a, const std::string& b) {
   if (a == b) return true;
   if (!a.starts_with("py:") || !b.starts_with("py:") || a.substr(a.rfind(':')) != b.substr(b.rfind(':'))) return false;
@@ -117,7 +139,7 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
   }
   EnvironmentOptions passed = options;
   if (options.max_episode_steps > 0 && (name.starts_with("gym:") || is_atari_game(name))) {
-    // Or the registered limit would still end episodes before a longer one.
+    // Without this argument, the registered time limit would still end episodes before a longer one.
     passed.arguments.push_back(fmt::format("max_episode_steps={}", options.max_episode_steps));
   }
   SimulatorBackend backend = backend_of(name, passed);

@@ -5,7 +5,7 @@
 
 #include "parallel/schedule/own_updates.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/launch/starting_parameters.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 namespace {
@@ -46,10 +46,10 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
                              std::unique_ptr<Collector> collector)
     : workers_(c.workers),
       collector_(std::move(collector)),
-      lag_(c.pipelined() ? 1 : c.lag),
-      pipelined_(c.pipelined()),
+      lag_(mode_of(c).lag),
+      pipelined_(mode_of(c).learner_beside_workers),
       publish_(c.publish_weights),
-      times_steady_rounds_(c.pipelined() && c.warmup_rounds > 0),
+      times_steady_rounds_(pipelined_ && c.warmup_rounds > 0),
       learner_parameters_(acts_with_others(c) || layout.acting_count < layout.parameter_count ? layout.parameter_count
                                                                                               : 0),
       episodes_(c.environments, c.solved_return, c.stagger_resets),
@@ -108,7 +108,10 @@ bool CentralRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outco
   if (!pipelined_) clock_.stop();
   const double learn_seconds = clock_.lap();
   outcome.seconds = {collect_seconds, learn_seconds, std::min(collector_->seconds_ahead(), learn_seconds)};
-  if (times_steady_rounds_) outcome.seconds = steady_seconds(outcome.seconds, head_start_seconds);
+  if (times_steady_rounds_) {
+    outcome.seconds = steady_seconds(outcome.seconds, head_start_seconds);
+    outcome.seconds_of_next_round = head_start_seconds + learn_seconds;
+  }
   for (const WorkerSeconds& worker : collector_->worker_seconds()) {
     outcome.worker_collect_seconds.push_back(worker.collecting);
   }

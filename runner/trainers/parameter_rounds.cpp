@@ -6,13 +6,14 @@
 #include <array>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/agree/share_parameters.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/schedule/own_updates.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/launch/parameter_agreement_of.hpp"
-#include "runner/launch/starting_parameters.hpp"
 #include "runner/trainers/joined_rounds.hpp"
+#include "runner/trainers/parameter_agreement_of.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 namespace {
@@ -51,7 +52,7 @@ ParameterRounds::ParameterRounds(const RunConfiguration& c, const NetworkLayout&
   share_parameters(transport, agreed_.span());
   std::copy_n(agreed_.data(), agreed_.size(), own_.data());
   agreement_ = make_parameter_agreement(c, transport, agreed_.span());
-  if (c.gossips()) average_.emplace(transport, layout.parameter_count, statistics_range(layout));
+  if (mode_of(c).evaluates_average) average_.emplace(transport, layout.parameter_count, statistics_range(layout));
   learner_ = make_learner(rule_of_part(c.rule, c.workers), layout, plan_of_own_part(c, transport.rank()),
                           {own_.span(), {gradient_.span()}});
   RunState state;
@@ -78,6 +79,7 @@ void ParameterRounds::add_own_state(RunState& state) {
 }
 
 void ParameterRounds::keep() {
+  const UntimedScope untimed;
   const CommunicationLedger before = transport_.ledger();
   weights_sent_ = weights_sent_before_ + before.of(Purpose::kWeights).bytes;
   RunState own;
@@ -125,6 +127,7 @@ bool ParameterRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& out
   join_replay_counts();
   ++rounds_done_;
   if (meeting_due()) {
+    const PartScope transfer(TimePart::kTransfer);
     agreement_->meet(own_.span());
     learner_->take_agreed();
     if (!average_) std::copy_n(own_.data(), own_.size(), agreed_.data());
@@ -148,6 +151,7 @@ void ParameterRounds::learn() {
 }
 
 void ParameterRounds::average_members(RoundOutcome& outcome) {
+  const UntimedScope untimed;
   outcome.members = average_->measure(own_.span(), weights_sent_before_);
   std::copy_n(average_->average().data(), agreed_.size(), agreed_.data());
 }

@@ -1,33 +1,37 @@
 #include "runner/trainers/resident_rounds.hpp"
 
+#include "core/accounting/time_account.hpp"
 #include "device/platform/cuda_device.hpp"
-#include "runner/launch/starting_parameters.hpp"
 #include "runner/trainers/central_rounds.hpp"
+#include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 
 std::string why_not_resident(const RunConfiguration& c) {
   if (const std::string_view reason = why_not_on_tensors(c.rule); !reason.empty()) return std::string(reason);
-  if (c.schedule != Schedule::kLockStep || c.lag > 0 || !c.publish_weights) {
-    return "the next round is written where the learner reads: omit --schedule, --lag and --publish-weights";
+  const ModeDescriptor mode = mode_of(c);
+  if (mode.asynchronous || mode.lag > 0 || !c.publish_weights) {
+    return "the next round's rollouts would overwrite those that the learner reads: omit --schedule, --lag and "
+           "--publish-weights";
   }
   if (c.shards > 1 || c.learner_threads > 1) {
     return "one learner takes whole minibatches: omit --shards and --learner-threads";
   }
-  if (!c.checkpoint.learner_from.empty()) return "it has no state that another run could give: omit --learner-from";
+  if (!c.checkpoint.learner_from.empty())
+    return "this learner cannot take over another run's state: omit --learner-from";
   if (!c.checkpoint.file.empty() || !c.checkpoint.resume.empty()) {
-    return "its optimiser's state stays on the device: omit --checkpoint and --resume";
+    return "this learner cannot save its optimiser's state, which stays on the device: omit --checkpoint and --resume";
   }
   if (c.network.normalise_observations || c.network.normalise_rewards) {
-    return "it does not normalise: give --normalise-observations false --normalise-rewards false";
+    return "this learner does not normalise: give --normalise-observations false --normalise-rewards false";
   }
   return "";
 }
 
 bool learns_in_place(const RunConfiguration& c) {
   if (c.gpu_learner == GpuLearner::kProcessor || c.gpu_learner == GpuLearner::kKernels) return false;
-  if (c.gpu_learner == GpuLearner::kAuto) return c.needs_gpu() && why_not_resident(c).empty() && torch_has_gpu();
-  if (c.needs_gpu() && !torch_has_gpu()) {
+  if (c.gpu_learner == GpuLearner::kAuto) return mode_of(c).needs_gpu && why_not_resident(c).empty() && torch_has_gpu();
+  if (mode_of(c).needs_gpu && !torch_has_gpu()) {
     throw DeviceError(
         "--gpu-learner in-place: the LibTorch of this build is for CPUs only, or sees no GPU; build with one for CUDA "
         "(requirements-torch.txt), or give --gpu-learner processor");
@@ -68,12 +72,17 @@ EndedEpisodes ResidentRounds::take_episodes() {
 bool ResidentRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
   if (stop.load(std::memory_order_relaxed)) return false;
   const double begin = monotonic_seconds();
+  take_role(ThreadRole::kActor);
+  const PartScope collecting(TimePart::kEnvironments);
   outcome.kernel_seconds = rollouts_->collect_resident();
+  switch_to(TimePart::kTransfer);
   const EndedEpisodes episodes = take_episodes();
   const double collected = monotonic_seconds();
+  switch_to(TimePart::kGradients);
   learner_->learn();
   // Waits for the device.
   learner_->copy_parameters(parameters_.span());
+  switch_to(TimePart::kOther);
   outcome.seconds = {collected - begin, monotonic_seconds() - collected, 0.0};
   if (rollouts_->on_device()) {
     ledger_.add_message(Purpose::kWeights, parameters_.size() * sizeof(float));

@@ -14,7 +14,7 @@
 #include "parallel/transport/core_share.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/option_spellings.hpp"
-#include "runner/launch/interrupt.hpp"
+#include "runner/process/interrupt.hpp"
 
 namespace prl {
 namespace {
@@ -27,8 +27,9 @@ int train(const std::vector<std::string>& words) {
   std::vector<std::string> reversed(words.rbegin(),
                                     words.rend() - 1);  // without "train"; CLI11 takes them from the back
   app.parse(reversed);
-  if (without_shorthand(options).base.collect != CollectMode::kSerial) {
-    throw UsageError("--place threads has trials that collect serially: omit --collect, or use --place processes");
+  const ModeDescriptor mode = mode_of(without_shorthand(options).base);
+  if (!mode.one_worker || mode.collects_on_gpu) {
+    throw UsageError("--place threads needs trials that collect serially: omit --collect, or use --place processes");
   }
   return run_train(options, words);
 }

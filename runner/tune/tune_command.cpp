@@ -12,10 +12,10 @@
 #include "runner/cli/option_values.hpp"
 #include "runner/cli/return_decimals.hpp"
 #include "runner/cli/shared_options.hpp"
-#include "runner/cli/spelling.hpp"
-#include "runner/launch/interrupt.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/launch/mpi_launch.hpp"
-#include "runner/launch/rank_errors.hpp"
+#include "runner/process/interrupt.hpp"
+#include "runner/process/rank_errors.hpp"
 #include "runner/tune/grid_search.hpp"
 #include "runner/tune/study_record.hpp"
 #include "runner/tune/trial_processes.hpp"
@@ -83,7 +83,7 @@ void check(const TuneOptions& options) {
   require(options.workers >= 1 && options.workers <= kMostWorkers,
           fmt::format("--workers is {}: give a whole number from 1 to {}", options.workers, kMostWorkers));
   require(options.search != SearchKind::kPopulation || trials >= 2,
-          "--search pbt has members that take over from each other: give at least 2 --trials");
+          "--search pbt needs a population whose members copy each other: give at least 2 --trials");
   const int ranks = launched_ranks();
   require(
       options.place == TunePlace::kMpi || ranks <= 1,

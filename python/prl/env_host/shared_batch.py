@@ -13,12 +13,13 @@ TERMINATED, TRUNCATED, GAME_GOES_ON, RESET_STEP = 1, 2, 8, 16
 
 
 class SharedBatch:
-    """Arrays of scalars are memoryviews, whose elements are several times faster to reach than NumPy's."""
+    """The shared arrays. Those of scalars are memoryviews, which index several times faster than NumPy's arrays."""
 
     def __init__(self, descriptor: int, count: int, observation_size: int, action_size: int, infos: int = 0) -> None:
         self._memory = mmap.mmap(descriptor, 0)
         self._used = 0
         self.progress = self._place(np.uint64, 1).data
+        self.reset_seconds: Any = self._place(np.float64, 1).data
         self.seeds = self._place(np.uint64, count).data
         self.infos = self._place(np.float64, count, infos)
         self.actions = self._place(np.float32, count, action_size)

@@ -38,8 +38,8 @@ from scipy import special
 from prl.statistics import ROUGH, Estimate
 
 LOOKS = (13, 26, 52, 104)
-FEWEST = 3  # replicates that decide anything
-_FEWEST_FOR_RANGE = 5  # whose range has a coverage worth naming
+FEWEST = 3  # the fewest replicates that decide anything
+_FEWEST_FOR_RANGE = 5  # the fewest values whose range has a coverage worth naming
 ERROR = 0.05
 _ERROR_OF_A_LOOK = 0.0025
 _FEWEST_FOR_CORRELATION = 8
@@ -105,7 +105,7 @@ def typical(values: Sequence[float], among: int = 1, error: float | None = None)
 
 
 def speedup(speeds: Sequence[float], baseline: Sequence[float], among: int = 1, error: float | None = None) -> Estimate:
-    """Element k of both is a pair. A single speed is compared with the whole baseline, and gets no interval."""
+    """The speedup in pairs of elements k. A single speed is compared with the whole baseline, without an interval."""
     pairs = min(len(speeds), len(baseline))
     below = np.median(baseline) if len(speeds) == 1 else np.asarray(baseline[:pairs], dtype=float)
     with np.errstate(divide="ignore", invalid="ignore"):
@@ -113,7 +113,7 @@ def speedup(speeds: Sequence[float], baseline: Sequence[float], among: int = 1, 
 
 
 def half_width(estimate: Estimate) -> float:
-    """Of a positive quantity's interval, as a share of its middle; not a number where there is none."""
+    """The half-width of a positive quantity's interval as a share of its middle, or NaN if there is none."""
     return math.sqrt(estimate.high / estimate.low) - 1 if estimate.low > 0 else math.nan
 
 
@@ -134,7 +134,7 @@ def log_speeds_without_drift(speeds: Mapping[Key, Mapping[int, float]]) -> tuple
 
 
 def choose(speeds: Mapping[Key, Sequence[float]], passes: int | None = None) -> tuple[Key, int]:
-    """The fastest, and how many first passes chose it. The best of several is lucky in those, so they are not reported.
+    """The fastest subject, and how many first passes chose it. Those flatter the winner, so they are not reported.
 
     Without `passes` they are those that all ran, if some went on, or else the first half. Too few passes cannot be
     divided: then all choose, and 0 is returned.

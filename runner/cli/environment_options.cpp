@@ -1,0 +1,44 @@
+#include "runner/cli/environment_options.hpp"
+
+#include "runner/cli/add_option.hpp"
+
+namespace prl {
+
+void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
+  const auto assign = [&options](const CLI::results_t& given) {
+    options.arguments = given;
+    return true;
+  };
+  command.add_option(kEnvironmentArgument, assign, "keyword argument of a Python environment")
+      ->type_name("KEY=VALUE")
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+  add_value(command, "--python", options.python, "PATH",
+            "interpreter of a Python environment [the active virtual environment's, else the project's]");
+  add_value(command, "--env-timeout", options.timeout_seconds, "X",
+            "seconds that one step or reset of a Python environment may take; 0 for no limit");
+  add_value(command, "--max-episode-steps", options.max_episode_steps, "N",
+            "truncate episodes of a Python or MuJoCo environment after N steps; 0 uses its own limit");
+  const auto assign_keys = [&options](const CLI::results_t& given) {
+    options.info_keys.clear();
+    for (const std::string& key : CLI::detail::split(given.back(), ',')) {
+      if (!CLI::detail::trim_copy(key).empty()) options.info_keys.push_back(CLI::detail::trim_copy(key));
+    }
+    return true;
+  };
+  command
+      .add_option("--log-info", assign_keys,
+                  "numbers in an episode's last info that evaluations average, like is_success,episode.l")
+      ->type_name("KEYS");
+  add_value(command, "--ignore-keys", options.ignored_keys, "KEYS",
+            "entries of a Dict or Tuple observation that the network does not get, like mission,state.name");
+  add_choice<std::string>(command, "--autoreset", options.autoreset,
+                          {{"auto", "auto"}, {"next-step", "next-step"}, {"same-step", "same-step"}},
+                          "when a vector environment restarts an episode that has ended [what it declares]");
+  add_value(command, "--evaluation-instances", options.evaluation_instances, "N",
+            "how many of an evaluation's 8 instances of a Python environment may share an interpreter; 0 for as many "
+            "as in training");
+  add_value(command, "--first-worker-index", options.first_worker_index, "N",
+            "the smallest worker_index that a factory with this parameter gets");
+}
+
+}  // namespace prl

@@ -1,0 +1,88 @@
+#include "runner/cli/tabular_command.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+
+#include "parallel/host/topology.hpp"
+#include "parallel/transport/worker_died.hpp"
+#include "runner/cli/commands.hpp"
+#include "runner/cli/memory_demand.hpp"
+#include "runner/cli/run_summary.hpp"
+#include "runner/io/atomic_file.hpp"
+#include "runner/launch/mpi_launch.hpp"
+#include "runner/process/interrupt.hpp"
+#include "runner/tabular/tabular_checkpoint.hpp"
+#include "runner/tabular/tabular_record.hpp"
+
+namespace prl {
+namespace {
+
+constexpr double kSecondsBetweenLines = 5.0;
+
+void print_summary(const TabularConfiguration& c, const TabularResult& result) {
+  fmt::print(
+      "{} {} {} W={} {} {}: {} updates\n  throughput  {:.0f} updates/s\n  error       ||Q - Q*|| {:.3g} (largest |Q*| "
+      "{:.3g})",
+      name_of(c.setting.rule), c.environment, name_of(c.collect), c.workers, name_of(c.experience),
+      name_of(c.agreement), result.updates, result.updates_per_second(), result.error, result.goal.largest_value);
+  if (c.setting.subsets > 1) {
+    fmt::print("; the subsets' fixed point is {:.3g} from Q*, and Q is {:.3g} from that point", result.goal.own_bias,
+               result.own_error);
+  }
+  if (result.disagreement) fmt::print(", tables {:.3g} apart", *result.disagreement);
+  fmt::print("\n");
+}
+
+void check_outputs(const TabularOptions& options) {
+  const std::filesystem::path& checkpoint = options.base.checkpoint.file;
+
+  if (!options.record.empty()) check_writable(options.record);
+  if (!checkpoint.empty()) check_writable(checkpoint);
+}
+
+}  // namespace
+
+int run_train_tabular(const TabularOptions& options, const std::vector<std::string>& arguments) {
+  const TabularConfiguration configuration = going_on(configure(options));
+  expect_memory(configuration);
+  host_topology();  // once, before workers start and clocks run
+  const TabularMode mode = mode_of(configuration);
+  const int ranks = configuration.workers + mode.serving_ranks;
+  check_launched_ranks(configuration.collect, configuration.workers, ranks);
+  if (launched_rank() == 0) check_outputs(options);
+  if (mode.uses_mpi && launched_ranks() == 0) start_under_mpirun(ranks, arguments, configuration.checkpoint.file);
+  double last_line_seconds = monotonic_seconds();
+  const auto tell = [&](const TabularPoint& point) {
+    if (options.progress == ProgressStyle::kNone || monotonic_seconds() - last_line_seconds < kSecondsBetweenLines) {
+      return;
+    }
+    last_line_seconds = monotonic_seconds();
+    const std::string line =
+        fmt::format("{} of {} steps  ||Q - Q*|| {:.3g}\n", point.steps, configuration.steps, point.error);
+    std::fputs(line.c_str(), stderr);
+  };
+  OutputErrors errors;
+  const auto keep = [&](const TabularResult& result) {
+    errors = result.output_errors;
+    if (options.record.empty()) return;
+    const Json record = tabular_record_json(command_text(arguments), configuration, describe_machine(), result);
+    errors.attempt([&] { write_file_atomically(options.record, text_of(record)); });
+  };
+  const CheckpointWatch kept(configuration.checkpoint.file);
+  std::optional<TabularResult> result;
+  try {
+    result = run_tabular(configuration, stop_requested(), tell, keep);
+  } catch (const WorkerDied& error) {
+    throw WorkerDied(error.what() + kept.way_to_go_on());
+  }
+  if (!result) return 0;
+  errors.throw_if_any();
+  if (options.progress != ProgressStyle::kNone) {
+    print_summary(configuration, *result);
+    print_files({options.record, configuration.checkpoint.file});
+  }
+  return result->interrupted ? kExitInterrupted : 0;
+}
+
+}  // namespace prl

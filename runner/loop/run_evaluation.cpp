@@ -1,0 +1,90 @@
+#include "runner/loop/run_evaluation.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+#include <thread>
+
+#include "envs/runtime/simulator_entry.hpp"
+#include "parallel/transport/core_share.hpp"
+
+namespace prl {
+
+// Evaluations draw from seeds of their own: the same start states at every point of a run's curve, others for the final
+// evaluation, so that it is not the set the curve was watched on.
+constexpr std::uint64_t kCurveEvaluationSalt = 0x5bd1e995;
+constexpr std::uint64_t kFinalEvaluationSalt = 0x9e3779b9;
+
+int evaluation_instances(const RunConfiguration& configuration) {
+  const RunConfiguration& c = configuration;
+  if (c.environment_options.evaluation_instances > 0) return c.environment_options.evaluation_instances;
+  if (!is_python_environment(c.environment)) return kEvaluationBatch;
+  const auto largest_share = [](int count, int parts) { return (count + parts - 1) / parts; };
+  const int of_worker = c.grain > 0 ? std::min(c.grain, c.environments) : largest_share(c.environments, c.workers);
+  return std::min(largest_share(of_worker, c.threads_per_worker), kEvaluationBatch);
+}
+
+std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, const NetworkLayout& layout,
+                                       const EnvironmentEntry& environment, std::span<const float> parameters,
+                                       EvaluationPurpose purpose, const std::atomic<bool>& stop) {
+  const RunConfiguration& c = configuration;
+  const bool final = purpose == EvaluationPurpose::kFinal;
+  const int episodes = final ? c.evaluation.final_episodes : c.evaluation.episodes;
+  const std::uint64_t salt = final ? kFinalEvaluationSalt : kCurveEvaluationSalt;
+  const int parts = std::min(c.evaluation.threads, episodes);
+  environment.set_evaluation_batch(evaluation_instances(c));
+  std::vector<PlayedEpisodes> played(static_cast<std::size_t>(parts));
+  const auto evaluate_part = [&](int part) {
+    const EnvironmentRange range = environments_of(part, parts, episodes);
+    played[static_cast<std::size_t>(part)] = environment.play(layout, parameters.data(), {range.first, range.count},
+                                                              c.seed ^ salt, c.evaluation.action, stop);
+  };
+  {
+    // The evaluation starts its own threads, since a pool's would keep spinning for work during the next round.
+    std::vector<std::jthread> threads;
+    for (int part = 1; part < parts; ++part) {
+      threads.emplace_back([&evaluate_part, part] {
+        leave_core_share();  // the other workers wait, so their cores are free
+        evaluate_part(part);
+      });
+    }
+    evaluate_part(0);
+  }
+  return joined_evaluation(played, environment.info().info_keys);
+}
+
+std::optional<Evaluation> joined_evaluation(std::span<const PlayedEpisodes> parts,
+                                            const std::vector<std::string>& keys) {
+  Evaluation evaluation;
+  std::vector<double> sums(keys.size());
+  std::vector<int> counts(keys.size());
+  for (const PlayedEpisodes& part : parts) {
+    if (part.returns.empty()) return std::nullopt;
+    evaluation.returns.insert(evaluation.returns.end(), part.returns.begin(), part.returns.end());
+    for (std::size_t i = 0; i < part.infos.size(); ++i) {
+      if (!std::isfinite(part.infos[i])) continue;
+      sums[i % keys.size()] += part.infos[i];
+      ++counts[i % keys.size()];
+    }
+  }
+  for (std::size_t key = 0; key < keys.size(); ++key) {
+    if (counts[key] > 0) evaluation.info[keys[key]] = sums[key] / counts[key];
+  }
+  return evaluation;
+}
+
+double Evaluation::mean() const {
+  return returns.empty() ? 0.0
+                         : std::accumulate(returns.begin(), returns.end(), 0.0) / static_cast<double>(returns.size());
+}
+
+double Evaluation::standard_error() const {
+  const auto count = static_cast<double>(returns.size());
+  if (count < 2.0) return 0.0;
+  const double centre = mean();
+  double squares = 0.0;
+  for (const double value : returns) squares += (value - centre) * (value - centre);
+  return std::sqrt(squares / (count - 1.0) / count);
+}
+
+}  // namespace prl

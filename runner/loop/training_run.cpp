@@ -1,0 +1,151 @@
+#include "runner/loop/training_run.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <stdexcept>
+
+#include "core/accounting/time_account.hpp"
+#include "core/process/error_text.hpp"
+#include "envs/runtime/environment_warnings.hpp"
+#include "parallel/transport/worker_died.hpp"
+#include "runner/loop/curve_limit.hpp"
+#include "runner/loop/run_evaluation.hpp"
+#include "runner/loop/run_statistics.hpp"
+
+namespace prl {
+namespace {
+
+// As `prl advise` and the studies count it.
+bool holds(const std::vector<CurvePoint>& curve, double target) {
+  constexpr int kInARow = 5;
+  int reached = 0;
+  for (auto point = curve.rbegin(); point != curve.rend() && reached < kInARow; ++point) {
+    if (!point->evaluation) continue;
+    if (!(point->evaluation->mean() >= target)) break;
+    ++reached;
+  }
+  return reached == kInARow;
+}
+
+// Workers wait for as many rounds as the run has: they learn that it ends before.
+void dismiss_workers(RoundRunner& rounds) {
+  const std::atomic<bool> stop{true};
+  RoundOutcome outcome;
+  try {
+    rounds.run_round(stop, outcome);
+  } catch (const WorkerDied&) {
+    // The run is complete without it.
+  }
+}
+
+}  // namespace
+
+bool all_finite(std::span<const float> parameters) {
+  return std::all_of(parameters.begin(), parameters.end(), [](float value) { return std::isfinite(value); });
+}
+
+TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& layout,
+                              const EnvironmentEntry& environment, RoundRunner& rounds, const std::atomic<bool>& stop,
+                              const RoundListener& listener, const EvaluationListener& evaluated, RunStart start) {
+  TrainingResult result = std::move(start.so_far);
+  RunStatistics statistics(c, rounds, result, start.rounds_done);
+  long rounds_done = start.rounds_done;
+  // No later round can mend a parameter that is infinite or no number.
+  const auto keep_if_finite = [&](long round) {
+    const std::span<const float> parameters = rounds.parameters();
+    if (!all_finite(parameters)) result.diverged_round = round;
+    if (result.diverged_round == 0) result.parameters.assign(parameters.begin(), parameters.end());
+    return result.diverged_round == 0;
+  };
+  const auto evaluate = [&](EvaluationPurpose purpose) {
+    const UntimedScope evaluating(TimePart::kEvaluation);
+    const double begin = monotonic_seconds();
+    const std::span<const float> parameters = rounds.parameters();
+    std::optional<Evaluation> evaluation = evaluate_run(c, layout, environment, parameters, purpose, stop);
+    if (evaluation && evaluated) evaluated(*evaluation, parameters);
+    result.evaluate_seconds += monotonic_seconds() - begin;
+    result.environment_failed = !evaluation && !stop.load();
+    return evaluation;
+  };
+  const auto evaluate_if_due = [&](long round) {
+    if (!c.evaluates_after(round) || result.curve.empty() || result.curve.back().evaluation) return;
+    rounds.pause();
+    result.curve.back().evaluation = evaluate(EvaluationPurpose::kCurve);
+  };
+  try {
+    keep_if_finite(rounds_done + 1);
+    evaluate_if_due(rounds_done - 1);  // the run may have been stopped during it
+    bool workers_wait = rounds_done < c.warmup_rounds + c.rounds;
+    while (rounds_done < c.warmup_rounds + c.rounds_to_run() && !result.environment_failed) {
+      const long round = rounds_done;
+      statistics.before_round(round);
+      rounds.charge_step_cost(c.pays_step_cost(round));
+      // Begun after a stop as well: it ends at once, and workers that were in it already learn of the stop.
+      RoundOutcome outcome;
+      const bool whole = rounds.run_round(stop, outcome);
+      workers_wait = whole && round + 1 < c.warmup_rounds + c.rounds;
+      result.environment_failed = !whole && !stop.load();
+      if (!whole || !keep_if_finite(round + 1)) break;
+      statistics.after_round(round, outcome);
+      evaluate_if_due(round);
+      limit_curve(result, c.record_points);
+      statistics.refresh();
+      listener(++rounds_done, result);
+      const std::optional<double>& target = c.evaluation.stop_at_return;
+      if (target && c.evaluates_after(round) && holds(result.curve, *target)) break;
+    }
+    const auto cut_short = [&] { return stop.load() || result.environment_failed || result.diverged_round > 0; };
+    if (!cut_short()) {
+      rounds.pause();  // of a run that is cut short the workers would go on
+      if (c.evaluation.final_episodes > 0) result.final_evaluation = evaluate(EvaluationPurpose::kFinal);
+    }
+    // Asynchronous learners have gone on since the last round, and an environment may have failed on their actions.
+    if (result.diverged_round == 0) keep_if_finite(rounds_done + 1);
+    result.interrupted = cut_short();
+    result.learner_lost = result.diverged_round > 0;
+    statistics.refresh();
+    if (workers_wait) dismiss_workers(rounds);
+  } catch (const std::exception& error) {
+    result.failure = std::current_exception();
+    result.interrupted = true;
+    // A central learner that waited for a dead worker's rollouts has lost nothing.
+    result.learner_lost = dynamic_cast<const WorkerDied*>(&error) == nullptr ||
+                          !mode_of(c).learner_outlives_workers || result.diverged_round > 0;
+  }
+  switch_to(TimePart::kUntimed);
+  result.parameters_digest = digest_of(result.parameters);
+  return result;
+}
+
+std::string why_failed(const RunConfiguration& c, const EnvironmentEntry& environment, const TrainingResult& result) {
+  try {
+    if (result.failure) std::rethrow_exception(result.failure);
+  } catch (const std::exception& error) {
+    return error_text(error);
+  }
+  if (result.diverged_round > 0) {
+    std::string cause = "lower --learning-rate, or limit --max-gradient-norm";
+    for (const auto kind : {WarningKind::kHugeObservation, WarningKind::kHugeReward, WarningKind::kOverflow}) {
+      const EnvironmentWarnings* const noticed = environment.warnings();
+      if (noticed != nullptr && !noticed->text_of(kind).empty()) cause = noticed->text_of(kind);
+    }
+    return fmt::format("parameters are no longer finite after round {}: {}", result.diverged_round, cause);
+  }
+  if (!result.environment_failed) return "";
+  const std::string cause = environment.failure();
+  return fmt::format("{} failed after {} of {} rounds: {}", c.environment, result.counted_rounds(), c.rounds_to_run(),
+                     cause.empty() ? "a worker has named the cause above" : cause);
+}
+
+TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layout, const EnvironmentEntry& environment,
+                            RoundRunner& rounds, const std::atomic<bool>& stop, const RoundListener& listener,
+                            RunStart start) {
+  TrainingResult result = run_to_any_end(c, layout, environment, rounds, stop, listener, {}, std::move(start));
+  if (result.failure) std::rethrow_exception(result.failure);
+  if (result.diverged_round > 0) throw std::runtime_error(why_failed(c, environment, result));
+  return result;
+}
+
+}  // namespace prl

@@ -1,0 +1,283 @@
+#include "runner/program.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <cstdio>
+#include <cstring>
+#include <exception>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "core/process/error_text.hpp"
+#include "core/simulator.hpp"
+#include "runner/cli/actor_command.hpp"
+#include "runner/cli/add_option.hpp"
+#include "runner/cli/commands.hpp"
+#include "runner/cli/distinct_files.hpp"
+#include "runner/cli/environment_options.hpp"
+#include "runner/cli/help_format.hpp"
+#include "runner/cli/option_sources.hpp"
+#include "runner/cli/option_spellings.hpp"
+#include "runner/cli/option_values.hpp"
+#include "runner/cli/python_commands.hpp"
+#include "runner/cli/tabular_command.hpp"
+#include "runner/config/run_configuration.hpp"
+#include "runner/config/spelling.hpp"
+#include "runner/io/machine.hpp"
+#include "runner/io/run_record.hpp"
+#include "runner/launch/mpi_launch.hpp"
+#include "runner/launch/slurm_job.hpp"
+#include "runner/process/interrupt.hpp"
+#include "runner/tune/tune_options.hpp"
+
+namespace prl {
+namespace {
+
+constexpr const char* kTrainExamples =
+    "Examples:\n"
+    "  prl train --env Pendulum-v1 --preset tuned --steps 200k --evaluate-every 10\n"
+    "  prl train --env py:my_env.py:MyEnv --collect processes --workers 4\n"
+    "  prl train --collect mpi --workers 4 --agreement all-reduce --record run.json\n"
+    "  prl train --algorithm q-learning --help     (tables have other options)\n"
+    "A round is one training iteration. Ctrl-C saves the finished rounds.";
+
+constexpr const char* kTabularExamples =
+    "Examples:\n"
+    "  prl train --algorithm sarsa --env CliffWalking-v1 --epsilon constant:0.2\n"
+    "  prl train --algorithm q-learning --env Taxi-v4 --collect threads --workers 2\n"
+    "  prl train --algorithm q-learning --env RandomMdp-S64-A8 --experience model\n"
+    "Ctrl-C stops a run and saves its record.";
+
+constexpr const char* kTuneExamples =
+    "Examples:\n"
+    "  prl tune --study study.toml --trials 16 --workers 2 --output found\n"
+    "  prl tune --study study.toml --trials 27 --search asha --output found\n"
+    "  prl tune --study study.toml --trials 8 --search pbt --place mpi --workers 4 \\\n"
+    "           --output found\n"
+    "Ctrl-C stops a study and saves its finished trials; --resume continues it.\n"
+    "docs/tuning.md has the file's form.";
+
+struct CommandLine {
+  CLI::App app{"Parallel reinforcement learning: any algorithm in any parallel mode, measured.", "prl"};
+  TrainOptions train_options;
+  TabularOptions tabular_options;
+  TuneOptions tune_options;
+  EvaluateOptions evaluate_options;
+  ListOptions list_options;
+  CLI::App* train = nullptr;
+  CLI::App* tune = nullptr;
+  CLI::App* evaluate = nullptr;
+  CLI::App* list = nullptr;
+
+  // Tabular rules have options of their own, which then are those of `train`.
+  explicit CommandLine(bool tabular) {
+    app.require_subcommand(1);
+    app.formatter(std::make_shared<HelpFormat>());  // inherited by the commands that are added after it
+
+    train = app.add_subcommand("train", "Train a policy and record its throughput and communication.");
+    tune = app.add_subcommand("tune", "Search hyperparameters with parallel training runs.");
+    evaluate = app.add_subcommand("evaluate", "Mean return of saved policies.");
+    list = app.add_subcommand("list", "List environments, presets, algorithms and parallel modes.");
+    // These are listed here, and run() handles them before parsing.
+    for (const PythonCommand& command : kPythonCommands) app.add_subcommand(command.name, command.description);
+    app.add_subcommand("profile", "Time single steps and resets, as JSON; takes the options of train.");
+    app.footer(
+        "prl COMMAND --help has each command's options; prl --version names the build.\n"
+        "Exit status: 0; 1 the run failed; 2 bad input; 130 after Ctrl-C.");
+    if (tabular) {
+      add_tabular_options(*train, tabular_options);
+    } else {
+      add_train_options(*train, train_options);
+    }
+    train->set_help_all_flag("--help-all", "show all options")->group("Run");
+    train->footer(tabular ? kTabularExamples : kTrainExamples);
+    add_tune_options(*tune, tune_options);
+    tune->footer(kTuneExamples);
+    add_evaluate_options();
+    accept_usual_spellings(*tune);
+    accept_usual_spellings(*evaluate);
+    list->add_flag("--reasons", list_options.reasons, "every combination, and why it is unavailable");
+    list->add_flag("--json", list_options.json, "as JSON, with build and machine");
+  }
+
+  void add_evaluate_options() {
+    EvaluateOptions& o = evaluate_options;
+    evaluate->add_option("--policy,policies", o.policies, "files written by prl train --save-policy")
+        ->required()
+        ->type_name("FILE")
+        ->check(file_name());
+    add_value(*evaluate, "--workers", o.workers, "N", "threads that share the episodes");
+    evaluate->add_option("--env", o.environment, "environment; a Python one must be named [the policy's own]")
+        ->type_name("NAME");
+    add_environment_options(*evaluate, o.environment_options);
+    add_value(*evaluate, "--episodes", o.episodes, "N", "episodes of each policy");
+    add_value(*evaluate, "--seed", o.seed, "N", "seed of start states and samples")->check(seed_number());
+    add_action_option(*evaluate, "--action", o.action)->each([&o](const std::string&) { o.action_given = true; });
+    evaluate->add_flag_callback(
+        "--sampled", [&o] { o.action = EvaluationAction::kSampled; }, "the same as --action sampled");
+    evaluate->add_option("--record", o.record, "write returns and means (JSON) here")
+        ->type_name("FILE")
+        ->check(file_name());
+  }
+};
+
+std::vector<std::string> option_names(const CLI::App& command) {
+  std::vector<std::string> names;
+  for (const CLI::Option* option : command.get_options()) names.push_back(option->get_name());
+  std::sort(names.begin(), names.end());
+  return names;
+}
+
+// The command that the first word names.
+const CLI::App& command_of(const CLI::App& app, const std::vector<std::string>& arguments) {
+  std::vector<std::string> names;
+  for (const CLI::App* command : app.get_subcommands({})) {
+    if (!arguments.empty() && command->get_name() == arguments.front()) return *command;
+    names.push_back(command->get_name());
+  }
+  const std::string what = arguments.empty() ? "no command" : fmt::format("'{}' is no command", arguments.front());
+  throw UsageError(fmt::format("{}: give one of {}; see prl --help", what, fmt::join(names, ", ")));
+}
+
+// A type of --help in words.
+std::string expected_value(const std::string& type) {
+  if (type == "N") return "a whole number that is not too large";
+  if (type == "X") return "a number";
+  return type;
+}
+
+// CLI11's errors as one line that says what was expected.
+std::string explain(const CLI::ParseError& error, const CLI::App& command, bool tabular) {
+  const std::string what = error.what();
+  const std::string name = command.get_name();
+  if (dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr && !command.remaining(true).empty()) {
+    const std::string word = command.remaining(true).front();
+    const std::string option = word.substr(0, word.find('='));
+    if (tabular && CommandLine(false).train->get_option_no_throw(option) != nullptr) {
+      return fmt::format(
+          "prl train has no option '{}' for a table: it belongs to the algorithms that train a network on rollouts", option);
+    }
+    return fmt::format("prl {} has no option '{}': {}", name, option,
+                       suggestion(option, option_names(command), fmt::format("see prl {} --help", name)));
+  }
+  for (const CLI::Option* option : command.get_options()) {
+    const std::string begin = fmt::format("Could not convert: {} = ", option->get_name());
+    if (what.rfind(begin, 0) == 0) {
+      return fmt::format("{} cannot be '{}': give {}", option->get_name(), what.substr(begin.size()),
+                         expected_value(option->get_type_name()));
+    }
+  }
+  return fmt::format("{}; see prl {} --help", what, name);
+}
+
+std::vector<NamedFile> files_of(const CLI::App& command) {
+  std::vector<NamedFile> files;
+  for (const CLI::Option* option : command.get_options()) {
+    for (const std::string& value : option->results()) {
+      if (option->get_type_name() == "FILE") files.push_back({option->get_name(), value});
+      if (option->get_name() == "--env" && value.starts_with("py:"))
+        files.push_back({"--env", value.substr(3, value.rfind(':') - 3)});
+    }
+  }
+  return files;
+}
+
+int run(std::vector<std::string> arguments) {
+  if (arguments.size() == 1 && arguments.front() == "--version") {
+    fmt::print("prl {} (commit {})\n", PRL_VERSION, build_json().at("commit").get<std::string>());
+    return 0;
+  }
+  hand_over_to_mpi_daemon(arguments);
+  leave_interactive_step();
+  hand_over_to_python(arguments);
+  const bool profiles = !arguments.empty() && arguments.front() == "profile";
+  if (profiles) arguments.front() = "train";
+  const std::string place = take_actor_words(arguments);
+  const bool tabular = place.empty() && asks_for_table(arguments);
+  CommandLine line(tabular);
+  const bool asks_for_help = !arguments.empty() && (arguments.front() == "-h" || arguments.front() == "--help");
+  std::vector<std::string> words = arguments;
+  const CLI::App& command = asks_for_help ? line.app : command_of(line.app, arguments);
+  if (!asks_for_help && place.empty()) words = from_all_sources(arguments, option_names(command));
+  line.train_options.parsed_words = words;
+  std::reverse(words.begin(), words.end());  // CLI11 takes them from the back.
+  try {
+    line.app.parse(words);
+  } catch (const CLI::Success& help) {
+    return line.app.exit(help);
+  } catch (const CLI::ParseError& error) {
+    throw UsageError(explain(error, command, tabular));
+  }
+  require_distinct_files(files_of(command));
+  for (const std::string& word : arguments) {
+    // The parser has seen it under another name, and the run says what this spelling means.
+    if (word.starts_with("--target_entropy")) line.train_options.given.insert("--target_entropy");
+  }
+  line.train_options.base.spawn.place = place;
+  handle_interrupts();
+  if (profiles && tabular) throw UsageError("a table has no steps to profile: give an algorithm with a network");
+  if (profiles) return run_profile(line.train_options);
+  if (tabular && line.train->parsed()) return run_train_tabular(line.tabular_options, arguments);
+  if (line.train->parsed()) return run_train(line.train_options, arguments);
+  if (line.tune->parsed()) return run_tune(line.tune_options, arguments);
+  if (line.evaluate->parsed()) return run_evaluate(line.evaluate_options);
+  return run_list(line.list_options);
+}
+
+// What was printed may only now meet a full disk.
+void flush_output() {
+  if (std::fflush(stdout) != 0) {
+    throw std::runtime_error(
+        fmt::format("cannot write to standard output: {}; make room, or send it elsewhere", std::strerror(errno)));
+  }
+}
+
+// Mostly all ranks have the error. The host's first one then tells it, and the launcher stops the others while they wait.
+void tell_error_of_some_ranks(const char* error) {
+  if (launched_rank_on_host() == 0) return fmt::print(stderr, "prl: {}\n", error);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(3);
+  while (std::chrono::steady_clock::now() < deadline) {
+    if (stop_requested().load()) return;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  fmt::print(stderr, "prl: rank {}: {}\n", launched_rank(), error);
+}
+
+}  // namespace
+
+int run_program(int argc, char** argv) {
+  try {
+    assumed_cores();  // a wrong value must not show only once the record is written
+    const int status = run({argv + 1, argv + argc});
+    flush_output();
+    return status;
+  } catch (const EnvironmentStopped&) {
+    return kExitInterrupted;
+  } catch (const UnusableEnvironment& error) {
+    tell_error_of_some_ranks(error.what());
+    let_other_ranks_start();
+    return kExitUsage;
+  } catch (const UsageError& error) {
+    // All ranks of a launcher's job have the same command line, and those of a host the same files: one of them says what is
+    // wrong.
+    if (launched_rank_on_host() == 0) fmt::print(stderr, "prl: {}\n", error.what());
+    let_other_ranks_start();
+    return kExitUsage;
+  } catch (const std::exception& error) {
+    // Whoever read the output has left, as `head` does.
+    if (errno == EPIPE && std::ferror(stdout) != 0) return kExitFailed;
+    fmt::print(stderr, "prl: {}\n", error_text(error));
+    let_other_ranks_start();
+    return kExitFailed;
+  }
+}
+
+}  // namespace prl

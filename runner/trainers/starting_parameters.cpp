@@ -1,0 +1,69 @@
+#include "runner/trainers/starting_parameters.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "algorithms/networks/initialisation.hpp"
+#include "core/simulator.hpp"
+#include "runner/io/checkpoint.hpp"
+#include "runner/io/policy_file.hpp"
+#include "runner/process/interrupt.hpp"
+
+namespace prl {
+namespace {
+
+bool same_network(const NetworkSpec& a, const NetworkSpec& b) {
+  return a.observation_size == b.observation_size && a.head_size == b.head_size && a.action_kind == b.action_kind &&
+         a.hidden == b.hidden && a.policy_hidden == b.policy_hidden && a.value_hidden == b.value_hidden &&
+         a.shared_trunk == b.shared_trunk && a.activation == b.activation &&
+         a.has_value_network() == b.has_value_network() && a.action_counts == b.action_counts &&
+         a.normalise_observations == b.normalise_observations && a.normalise_rewards == b.normalise_rewards &&
+         a.sde == b.sde && a.squashed == b.squashed && a.agents == b.agents && a.central_critic == b.central_critic &&
+         a.recurrent == b.recurrent && std::ranges::equal(a.images(), b.images(), &ImageShape::same_pixels);
+}
+
+Policy initial_policy(const RunConfiguration& c) {
+  Policy policy = load_policy(c.initial_policy);
+  if (!same_environment(policy.environment, c.environment) ||
+      policy.rescaled_actions != c.environment_options.rescale_actions || policy.action_values == samples_actions(c) ||
+      !same_network(policy.network, c.network)) {
+    throw UsageError(
+        fmt::format("--initial-policy {}: the policy has another environment, kind of output or network than this run; "
+                    "give one with the "
+                    "same --env, --hidden, --policy-hidden, --value-hidden, --activation, --trunk, --recurrent, --sde, "
+                    "rescaling and "
+                    "normalisation, by an algorithm of the same kind",
+                    c.initial_policy));
+  }
+  if (policy.dueling && *policy.dueling != exploration_of(c.rule, c.environments).dueling) {
+    throw UsageError(fmt::format("--initial-policy {}: its outputs would mean other action values in this run: give "
+                                 "--dueling {}, which it was trained with",
+                                 c.initial_policy, *policy.dueling));
+  }
+  return policy;
+}
+
+}  // namespace
+
+void check_initial_policy(const RunConfiguration& c) {
+  if (!c.initial_policy.empty()) initial_policy(c);
+}
+
+void start_parameters(const RunConfiguration& c, const NetworkLayout& layout, std::span<float> parameters) {
+  if (c.checkpoint.resumed != nullptr) {
+    RunState state;
+    state.add(kKeptParameters, parameters);
+    return restore_state(c, state);
+  }
+  const auto watch = [] {
+    if (stop_requested().load()) throw EnvironmentStopped();
+  };
+  // A policy file has no critics.
+  if (c.initial_policy.empty() || !layout.critics.empty()) initialise_parameters(layout, c.seed, parameters, watch);
+  if (c.initial_policy.empty()) return;
+  const Policy policy = initial_policy(c);
+  std::copy(policy.parameters.begin(), policy.parameters.end(), parameters.begin());
+}
+
+}  // namespace prl
