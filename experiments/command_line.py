@@ -126,6 +126,7 @@ def _suite_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]
         counts = (cell.count(amounts, sys.maxsize) for cell in study.cells for amounts in study.amounts.values())
         if study.name in only and not any(counts):
             raise ValueError(f"{study.path} plans no run: it has no cell with replicates in any profile")
+        study.check_size(task.profile, task.build)
         uses_defaults = study.standard and not all(cell.seconds for cell in study.cells)
         if uses_defaults:
             studies[index] = with_default_options(study, task.profile, task.build)
@@ -174,6 +175,7 @@ def _problem_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ..
 
 
 def _with_study(task: Task, study: Study, only: str) -> Task:
+    study.check_size(task.profile, task.build)
     names = chosen_names(only, [study])
     check_output(task.output, study)
     if study.experiments:

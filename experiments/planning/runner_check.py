@@ -29,6 +29,7 @@ from prl.records import Record
 EVALUATIONS = 25  # of a learning curve
 EVALUATION_EPISODES = 8
 HELD_EVALUATIONS = 5  # in a row, which the page needs to count a target as held
+_SIZES = ("envs", "n-envs", "steps-per-round")
 
 
 class Refused(ValueError):
@@ -101,6 +102,17 @@ def _warn_of_one_worker(cell: StudyCell, answer: Record) -> None:
         warn(f"{place_of(cell)} has only one worker: put {{workers}} into its name, or set workers")
 
 
+def _warn_of_growing_problems(study: Study) -> None:
+    """The page finds the other ways in which a problem can grow, from the records."""
+    places = {}
+    for cell in study.cells:
+        grows = any("workers}" in cell.option(size) for size in _SIZES)
+        if grows and "{workers}" in cell.name and cell.scaling == "strong" and "speedup" in cell.shows:
+            places[cell.group] = place_of(cell)
+    for place in places.values():
+        warn(f'{place} is not strong scaling, because its problem grows with the workers: set scaling = "weak"')
+
+
 def _default_options(study: Study, cell: StudyCell, run: Run, build: Build) -> dict[str, str]:
     """A learning curve needs evaluations, and a timing needs a warm-up that fills any replay buffer."""
     options = given(run.arguments)
@@ -138,6 +150,8 @@ def with_default_options(study: Study, profile: Profile, build: Build) -> Study:
 def checked(study: Study, profile: Profile, build: Build, records: Path) -> Study:
     """Raises ValueError for options that the runner refuses. A sweep only loses the worker counts that it refuses."""
     first_runs = _first_runs(study, profile, build)
+    if study.directory:
+        _warn_of_growing_problems(study)
     refused: dict[str, Refused] = {}
     warned_groups = set()
     for template in study.cells:

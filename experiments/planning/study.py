@@ -29,8 +29,9 @@ from experiments.running.inputs import Inputs
 from experiments.planning.runs import Comparison, Run, Stage, interleave, planned_run
 from experiments.planning.page import Outline, outline_of
 from experiments.planning.profile import Profile, load_profile, profile_names
+from experiments.planning.size_limit import check_size
 from experiments.planning.standard_comparisons import standard_comparisons
-from experiments.planning.study_file import check_form, left_out_of, listed
+from experiments.planning.study_file import check_form, check_line_breaks, left_out_of, listed
 from experiments.planning.table import DeclaredTable
 from experiments.planning.table_check import load_tables
 from experiments.planning.worker_counts import sweep_sizes, worker_counts
@@ -99,6 +100,14 @@ class Study:
         if twice := [name for name, count in Counter(cell.name for cell in cells).items() if count > 1]:
             raise ValueError(f"{self.path}: two cells are named '{twice[0]}' once {{workers}} is filled in: rename one")
         return cells
+
+    def check_size(self, profile: Profile, build: Build) -> None:
+        """Raises ValueError if the profile's amounts or the machine's worker counts make the study too large."""
+        most_cores = max((self._cores_for(cell, build) for cell in self.cells), default=1)
+        try:
+            check_size(self.cells, self.amounts_of(profile), profile.name, len(worker_counts(most_cores)))
+        except ValueError as error:
+            raise ValueError(f"{self.path}: {error}") from error
 
     def _cores_for(self, cell: StudyCell, build: Build) -> int:
         hosts = self.hosts if cell.hosts == ALL_HOSTS else self.hosts[: cell.hosts]
@@ -265,6 +274,8 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
     if function := data.get("amounts", ""):
         amounts = {profile: named_function(function)(load_profile(profile)) for profile in profile_names()}
     cells = cells_of(name, groups)
+    check_size(cells, {})
+    check_line_breaks(groups)
     amount_names = set().union(*amounts.values())
     for cell in cells:
         check_placeholders(cell, amount_names)

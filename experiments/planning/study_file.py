@@ -16,6 +16,7 @@ from typing import Any
 
 from experiments.planning.configuration import LENGTHS, REPEATED, SHOWN, whole_number
 from experiments.planning.profile import profile_names
+from experiments.running.progress import warn
 
 Table = Mapping[str, Any]
 _PROFILES = profile_names()
@@ -249,6 +250,37 @@ def check_form(study: Table) -> None:
         _check_table("experiment", experiment, _EXPERIMENT_KEYS, ["id", "quantity", "line", "setting"])
         for row in experiment.get("row", ()):
             _check_table("experiment.row", row, _ROW_KEYS, ["label", "cell"])
+
+
+def check_one_line(argument: str) -> None:
+    """A cell keeps its environment's arguments one a line, so a line break would make two of one."""
+    if len(argument.splitlines()) > 1:
+        raise ValueError(
+            f"the {REPEATED} {argument!r} has a line break, which a study cannot pass on: "
+            r"write the value as a Python literal on one line, like note='a\nb'"
+        )
+
+
+def check_line_breaks(groups: Table) -> None:
+    """Text with a KEY=VALUE on each line stays valid, with a warning, since it can stand for a list."""
+    warnings = {}
+    for name, group in groups.items():
+        for cell_name, cell in group["cells"].items():
+            place = f"groups.{name}.cells.{cell_name}"
+            for key, value in split_cell(group, cell)[1].items():
+                if key.removeprefix("--").replace("_", "-") != REPEATED or isinstance(value, dict):
+                    continue
+                lines = value.splitlines() if isinstance(value, str) else []
+                if len(lines) > 1 and all("=" in line for line in lines):
+                    warnings[value] = f"line breaks make {len(lines)} arguments of the {REPEATED} {value!r}"
+                    continue
+                try:
+                    for argument in value if isinstance(value, list) else [value]:
+                        check_one_line(str(argument))
+                except ValueError as error:
+                    raise ValueError(f"{place}: {error}") from error
+    for warning in warnings.values():
+        warn(f"{warning}: write a list")
 
 
 def option_text(key: str, value: Any) -> str:

@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import replace
+from itertools import pairwise
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -15,7 +16,7 @@ from experiments.costs.calibration import StepCosts
 from experiments.machine.build import Build
 from experiments.machine.hosts import Host
 from experiments.planning.profile import load_profile
-from experiments.planning.study import check_distinct, load_study, study_named
+from experiments.planning.study import check_distinct, load_study, stored_tables, study_named
 from experiments.running import execution
 
 STUDY = """
@@ -75,6 +76,16 @@ def call(tmp_path, monkeypatch):
         ("replicates = 2", 'baseline = "seriel"', ["'serial'"]),
         ("replicates = 2", 'shows = ["speed"]', ["'speedup'"]),
         ("replicates = 2", 'scaling = "weak"', ["envs"]),
+        ("replicates = 2", "replicates = 1_000_000\nworker_counts = [2]", ["2,000,000 runs"]),
+        ("replicates = 2", f"replicates = 2\nworker_counts = {list(range(1, 3000))}", ["6,000 runs", "3,000"]),
+        (
+            "[groups.speed]\nreplicates = 2",
+            '[profiles.default]\nseeds = 500_000\n[groups.speed]\nreplicates = "seeds"\nworker_counts = [2]',
+            ["1,000,000 runs"],
+        ),
+        ("serial = {}", r'serial = { env-arg = ["a=1\nb=2"] }', ["cells.serial", "line break"]),
+        ("serial = {}", r'serial = { env_arg = ["a=1\u2028b=2"] }', ["line break"]),
+        ("serial = {}", r'serial = { env-arg = "a=1\nb" }', ["line break"]),
         ("[groups.speed]", 'order = "40"\n[groups.speed]', ["order"]),
         ("[groups.speed]", "[profiles.defualt]\n[groups.speed]", ["'default'"]),
     ],
@@ -119,6 +130,33 @@ def test_a_mistake_in_a_table_is_named_before_anything_runs(call, capsys, right,
 @pytest.mark.parametrize("steps", ['"100k"', "1e5", '"0.1M"', "100_000"])
 def test_a_length_is_read_as_prl_train_reads_it(steps):
     assert study_of(STUDY.replace("800", steps)).cells[0].option("steps") == "100000"
+
+
+def test_a_size_that_only_another_profile_has_is_no_obstacle():
+    text = STUDY.replace("= 2", '= "seeds"') + "[profiles]\ndefault.seeds = 2\nfull.seeds = 1_000_000"
+    study_of(text).check_size(load_profile("default"), BUILD)
+    with pytest.raises(ValueError, match="runs"):
+        study_of(text).check_size(load_profile("full"), BUILD)
+
+
+@pytest.mark.parametrize(
+    ("written", "arguments", "is_warned"),
+    [
+        (r'"a=1\nb=2"', ["a=1", "b=2"], True),
+        (r'{ a = "x\nb=2" }', [r"a='x\nb=2'"], False),
+        (r"""["a='x\\nb=2'"]""", [r"a='x\nb=2'"], False),
+    ],
+)
+def test_only_text_with_an_argument_on_each_line_is_split(capsys, written, arguments, is_warned):
+    cell = study_of(STUDY.replace("serial = {}", f"serial = {{ env-arg = {written} }}")).cells[0]
+    words = cell.arguments({}, 1, StepCosts())
+    assert [value for name, value in pairwise(words) if name == "--env-arg"] == arguments
+    assert ("line break" in capsys.readouterr().err) == is_warned
+
+
+def test_a_stored_study_opens_although_it_would_be_refused_as_a_new_one():
+    text = STUDY.replace("= 2", "= 1_000_000").replace("serial = {}", r'serial = { env-arg = ["a=1\nb=2"] }')
+    assert stored_tables("mine", text + TABLE)
 
 
 def test_a_file_with_windows_line_ends_and_a_byte_order_mark_is_the_same_study(tmp_path):
@@ -196,6 +234,7 @@ def test_the_clock_ends_the_runs_and_the_next_call_goes_on(tmp_path, monkeypatch
         ("800", "800, evaluate-every = 1000", "", "evaluate-every"),
         ("800", "800, evaluate-every = 0", "", "evaluate-every"),
         ("steps = 800", "rounds = 3", "", "evaluate-every"),
+        ('"threads" }', '"threads", envs = "{4*workers}" }', "", "strong scaling"),
         ("", "", "localhost slots=1", "one host"),
         ("", "", "localhost slots=9999", "9999"),
     ],

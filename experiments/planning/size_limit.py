@@ -1,0 +1,32 @@
+"""The largest study that is planned. Every run is held in memory, and a group's cells are compared in all pairs."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable
+
+from experiments.planning.configuration import Amounts, Configuration
+
+MOST_CONFIGURATIONS = 2_000
+MOST_RUNS = 100_000
+
+
+def check_size(cells: Iterable[Configuration], amounts: Amounts, profile: str = "", sweep_length: int = 1) -> None:
+    """Raises ValueError. Without a `profile`, only the runs that every profile has are counted.
+
+    `sweep_length` is the number of worker counts of a sweep that lists none.
+    """
+    configurations = 0
+    runs = 0
+    for cell in cells:
+        copies = (len(cell.worker_counts) or sweep_length) if "{workers}" in cell.name else 1
+        configurations += copies
+        is_omitted = profile in cell.omit_in if profile else bool(cell.omit_in)
+        if not is_omitted:
+            runs += copies * max(cell.count(amounts, sys.maxsize), cell.tuning_seeds)
+    if configurations > MOST_CONFIGURATIONS or runs > MOST_RUNS:
+        raise ValueError(
+            f"the study has at least {runs:,} runs of {configurations:,} configurations, and the limits are "
+            f"{MOST_RUNS:,} runs and {MOST_CONFIGURATIONS:,} configurations: "
+            "lower replicates, give fewer cells or worker_counts, or split the study"
+        )
