@@ -23,6 +23,7 @@ from experiments.problem.sizing import (
     training_modes,
 )
 from experiments.problem.study_text import Group, Options, words_of
+from prl.advice.phrases import duration
 from prl.advice.problem import Budget
 
 # The rest of the budget is for runs that take longer than guessed.
@@ -142,6 +143,13 @@ class Design:
         groups = [_timing_group(timings, weak, launches) for weak in sorted({mode.weak for mode in timings.modes})]
         if cut := [mode for mode in self._usable(modes) if mode not in timings.modes]:
             self.left_out.append(f"The budget has no room to time {_named(cut, timings.modes)}.")
+            if self._probe.has_uneven_steps and any(mode.asynchronous for mode in timings.modes):
+                steps = self._probe.workload.profile["step_seconds"]
+                self.left_out.append(
+                    "An asynchronous mode is kept because step times were uneven in a short profile: the median was "
+                    f"{duration(steps['median'])} and the longest {duration(steps['longest'])}. "
+                    "A busy machine can cause this too."
+                )
         if environments < self._mpi_cores and not counts:
             self.left_out.append(
                 f"Strong scaling ends at one worker for each environment, and --envs is {environments}."

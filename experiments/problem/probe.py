@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from experiments.criteria.run_traits import are_uneven
 from experiments.machine.build import Build
 from experiments.planning.runner_check import EVALUATION_EPISODES, Refused, ask_runner
+from experiments.problem.short_budget import SlowProblem
 from experiments.problem.study_text import Options, options_of, words_of
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.advice.workload import Workload, measure
@@ -27,10 +29,15 @@ class Probe:
     length_is_given: bool
     episode_seconds: float | None  # of an evaluation; None if there could be none
     notes: list[str]
+    profile_seconds: float = 0.0  # of a launch that loads the environment and takes a few steps
 
     @property
     def configuration(self) -> Record:
         return dict(self.workload.profile["configuration"])
+
+    @property
+    def has_uneven_steps(self) -> bool:
+        return are_uneven(self.workload.profile.get("step_seconds"))
 
     @property
     def steady_options(self) -> Options:
@@ -69,21 +76,38 @@ def _episode_seconds(record: Record, workload: Workload) -> float:
     return float(min(by_length, record["seconds"]["evaluate"] / EVALUATION_EPISODES))
 
 
-def probe(build: Build, options: Options, cores: int, budget: Budget) -> Probe:
-    """Raises ValueError for options that the runner refuses, and OutOfTime."""
+def _profile(build: Build, options: Options, seconds: float) -> tuple[Record, float]:
+    """With the seconds that it took. Raises Refused and SlowProblem."""
+    watch = Budget(seconds)
+    try:
+        return ask_runner(build, words_of(options), seconds), watch.used()
+    except OutOfTime:
+        raise SlowProblem({}, watch.used()) from None
+
+
+def probe(build: Build, options: Options, cores: int, budget: Budget, spare_seconds: float = 0.0) -> Probe:
+    """Raises ValueError for options that the runner refuses, and SlowProblem.
+
+    A profile may overrun the budget by `spare_seconds`, since only a finished one tells what takes the time.
+    """
     notes = []
     named = given(words_of(options))
-    profile = ask_runner(build, words_of(options), budget.left())
+    profile, profile_seconds = _profile(build, options, budget.left() + spare_seconds)
     if profile["configuration"]["environments"] == 1 and not named.keys() & {"--envs", "--n-envs"}:
         environments = max(2, min(cores, _MOST_ADDED_ENVIRONMENTS))
         options = options | {"n-envs": environments}
-        profile = ask_runner(build, words_of(options), budget.left())
+        if budget.left() < profile_seconds:
+            raise SlowProblem(profile, profile_seconds)
+        profile, profile_seconds = _profile(build, options, budget.left() + spare_seconds)
         notes.append(f"Workers cannot share the preset's single environment, so the study uses {environments}.")
     options = _in_plain_terms(options, profile["configuration"])
     options = {key: value for key, value in options.items() if key not in ("steps", "rounds")}
     problem = Problem(build.program, tuple(words_of(options)))
+    before = budget.used()
     try:
         workload = measure(problem, budget, profile)
+    except OutOfTime:
+        raise SlowProblem(profile, profile_seconds, budget.used() - before) from None
     except Error as error:
         raise Refused(error) from None
     episode_seconds = None
@@ -95,4 +119,4 @@ def probe(build: Build, options: Options, cores: int, budget: Budget) -> Probe:
     except OutOfTime:
         notes.append("Whole trainings are left out, because an evaluation takes too long for the budget.")
     length_is_given = bool(named.keys() & {"--steps", "--rounds"})
-    return Probe(options, workload, profile["rounds"], length_is_given, episode_seconds, notes)
+    return Probe(options, workload, profile["rounds"], length_is_given, episode_seconds, notes, profile_seconds)

@@ -14,10 +14,12 @@ from pathlib import Path
 
 from experiments.machine.build import Build
 from experiments.machine.hosts import Host
+from experiments.planning.configuration import REPEATED
 from experiments.planning.runner_check import warn_of_few_evaluations
-from experiments.planning.study_file import option_text
-from experiments.problem.design import Design
+from experiments.planning.study_file import check_one_line, option_text
+from experiments.problem.design import REPORT_SECONDS, Design
 from experiments.problem.probe import probe
+from experiments.problem.short_budget import SlowProblem, refusal
 from experiments.problem.study_text import Options, options_of, study_text, words_of
 from prl.advice.problem import Budget, OutOfTime
 from prl.modes import MODE_OPTIONS, TABULAR
@@ -50,6 +52,11 @@ class Request:
                 raise ValueError(f"the study varies {name}: leave it out, and edit the study to choose modes")
         if named.get("--algorithm", "").lower() in TABULAR:
             raise ValueError("a tabular algorithm has other modes: give one with a network, or write a study")
+        for argument in self.options.get(REPEATED, ()):
+            check_one_line(argument)
+
+    def _too_short(self, slow: SlowProblem) -> ValueError:
+        return ValueError(refusal(slow, self.budget_seconds, _PROBING_SHARE, REPORT_SECONDS))
 
     @property
     def folder_name(self) -> str:
@@ -86,17 +93,18 @@ class Request:
         options.pop("seed", None)
         seeds = {} if seed is None else {"first_seed": int(option_text("seed", seed))}
         cores = sum(host.cores for host in self.hosts)
+        print("timing a few serial rounds, to fit the study into the budget", flush=True)
+        probing = Budget(budget.left(_PROBING_SHARE))
         try:
-            print("timing a few serial rounds, to fit the study into the budget", flush=True)
-            probed = probe(build, options, cores, Budget(budget.left(_PROBING_SHARE)))
-            print(f"a round takes {probed.workload.seconds:.2g} s; checking which modes can run it", flush=True)
-            design = Design(build, self.hosts, probed, budget)
+            probed = probe(build, options, cores, probing, budget.left() - probing.left())
+        except SlowProblem as slow:
+            raise self._too_short(slow) from None
+        print(f"a round takes {probed.workload.seconds:.2g} s; checking which modes can run it", flush=True)
+        design = Design(build, self.hosts, probed, budget)
+        try:
             groups = design.groups(self.worker_counts)
         except OutOfTime:
-            raise ValueError(
-                f"a budget of {self.budget_seconds:g} s is too short to time this problem: "
-                "raise --budget, or lower --steps-per-round"
-            ) from None
+            raise self._too_short(SlowProblem(probed.workload.profile, probed.profile_seconds)) from None
         keys: Options = {"title": probed.workload.title, "directory": os.path.relpath(Path.cwd(), output) + "/"}
         if self.target_return is not None:
             keys["target_return"] = self.target_return

@@ -61,8 +61,24 @@ def _with_cores(probe: Probe, modes: list[Mode]) -> list[Mode]:
     return [mode for mode in modes if not mode.oversubscribed(probe.workload)] or modes
 
 
+def _against_uneven_steps(probe: Probe, modes: list[Mode], main_place: str) -> list[Mode]:
+    """The asynchronous mode that no budget cuts, since it is the remedy for uneven steps. Even steps get none."""
+    if not probe.has_uneven_steps:
+        return []
+    asynchronous = [mode for mode in modes if mode.form == ASYNCHRONOUS]
+    preferred = [mode for mode in asynchronous if mode.place == main_place] or asynchronous
+    return with_most_workers(_with_cores(probe, preferred))[:1]
+
+
 def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float) -> Timings:
-    if Timings(probe, modes).launches(seconds) < REPLICATES:
+    usable = modes
+    kept = _against_uneven_steps(probe, modes, main_place)
+
+    def timings_of(chosen: list[Mode]) -> Timings:
+        wanted = {*chosen, *kept}
+        return Timings(probe, [mode for mode in usable if mode in wanted])
+
+    if timings_of(modes).launches(seconds) < REPLICATES:
         modes = _with_cores(probe, modes)
     largest = with_most_workers(modes)
     # Each cut is made while there is time for fewer launches than it names.
@@ -78,9 +94,9 @@ def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float
         (FEWEST_LAUNCHES, lambda mode: mode.form != SYNCHRONOUS),
     ]
     for launches, is_cut in cuts:
-        if Timings(probe, modes).launches(seconds) < launches:
+        if timings_of(modes).launches(seconds) < launches:
             modes = [mode for mode in modes if not is_cut(mode)] or modes
-    return Timings(probe, modes)
+    return timings_of(modes)
 
 
 @dataclass(frozen=True)

@@ -5,10 +5,11 @@ from pathlib import Path
 
 import pytest
 from program import PRL
+from scripted_clock import ScriptedClock
 
 from experiments.costs.calibration import StepCosts
 from experiments.planning.study import load_study
-from experiments.problem import design, request
+from experiments.problem import design, probe, request
 from experiments.problem.probe import Probe
 from experiments.problem.study_text import Group, options_of, study_text
 from experiments.reproduce import Costs, load_task, parse_arguments
@@ -105,3 +106,69 @@ def test_what_is_left_out_has_no_internal_names_and_no_advice_on_modes(task_for,
         design, "missing_software", lambda options: "no; use --agreement none" * ("agreement" in options)
     )
     assert not re.search("--agreement|threads-|mpi-", " ".join(task_for("--budget", "60s").outside.left_out))
+
+
+def test_an_argument_with_a_line_break_is_refused_before_the_probe(task_for, monkeypatch):
+    monkeypatch.delattr(request, "probe")
+    with pytest.raises(ValueError, match="line break"):
+        task_for("--env-arg", "note=a\nlength=5")
+
+
+@pytest.mark.parametrize("cores", [2, 8])
+@pytest.mark.parametrize(("mean", "is_kept"), [(1.1e-4, False), (1.1e-3, True)])
+def test_a_short_budget_keeps_an_asynchronous_mode_for_uneven_steps(task_for, monkeypatch, cores, mean, is_kept):
+    monkeypatch.setenv("PRL_ASSUME_CORES", str(cores))
+    monkeypatch.setitem(PROFILE, "step_seconds", {"mean": mean, "median": 1e-4, "longest": 0.1})
+    task = task_for("--budget", "20s", "--dry-run")
+    schedules = {run.cell.option("schedule") for run in runs_of(task) if run.cell.workers > 1}
+    assert "" in schedules and ("free-running" in schedules) == is_kept
+    assert ("100 ms" in " ".join(task.outside.left_out)) == is_kept
+
+
+@pytest.fixture
+def slow_task_for(tmp_path, monkeypatch):
+    """Its problem has two environments and rounds of 100 steps, and takes the given seconds on a scripted clock."""
+    monkeypatch.chdir(tmp_path)
+    clock = ScriptedClock(monkeypatch)
+
+    def planned(budget, loading, step, learning):
+        configuration = CONFIGURATION | {"environment": "slow", "environments": 2, "steps_per_round": 100}
+        times = {"count": 8, "mean": step, "median": step}
+        profile = PROFILE | {"configuration": configuration, "rounds": 50, "reset_seconds": None}
+        profile |= {"step_seconds": times, "inference_seconds": times | {"mean": 0.0}}
+        seconds = 100 * step + learning
+        record = {
+            "configuration": configuration,
+            "machine": {"physical_cores": 2},
+            "counts": {"rounds": 1, "environment_steps": 100, "updates": 1, "episodes": 1},
+            "seconds": {"collect": 100 * step, "learn": learning, "evaluate": 0.0, "rounds": [{"total": seconds}]},
+            "curve": [{"seconds": seconds}],
+        }
+
+        def launch(_, options, limit, command="train"):
+            is_profile = command == "profile"
+            clock.spend(loading + 8 * step if is_profile else 2 * loading + 2 * seconds, limit)
+            return profile if is_profile else record
+
+        monkeypatch.setattr(probe.Problem, "launch", launch)
+        monkeypatch.setattr("prl.advice.workload._with_measured_cores", lambda workload, _: workload)
+        return load_task(parse_arguments(["--prl", str(PRL), "--env", "slow", "--dry-run", "--budget", budget]))
+
+    return planned
+
+
+@pytest.mark.parametrize(
+    ("costs", "cause", "blames_the_round"),
+    [
+        ((9, 1e-4, 0), "loading the environment takes 9.0 s", False),
+        ((40, 1e-4, 0), "loading", False),
+        ((0.1, 0.2, 0), "steps of one round take about 20 s", True),
+        ((0.1, 1e-4, 10), "learning", True),
+    ],
+)
+def test_a_short_budget_is_refused_with_its_cause_and_a_budget_that_does(slow_task_for, costs, cause, blames_the_round):
+    with pytest.raises(ValueError, match=cause) as refusal:
+        slow_task_for("30s", *costs)
+    assert ("--steps-per-round" in str(refusal.value)) == blames_the_round
+    (budget,) = re.findall(r"--budget (\w+)", str(refusal.value))
+    assert runs_of(slow_task_for(budget, *costs))

@@ -1,0 +1,63 @@
+"""Why a budget was too short to plan a problem's study, and which one is predicted to do."""
+
+from __future__ import annotations
+
+import math
+
+from prl.advice.phrases import duration
+from prl.advice.problem import OutOfTime
+from prl.records import Record
+
+# The probe profiles the problem twice at most, and launches it three times with a warm-up round and a timed one.
+_PROFILES = 2
+_LAUNCHES = 3
+_ROUNDS = 2
+# A launch that was ended gives only a lower bound, so it is taken to need this many times as long.
+_UNFINISHED_FACTOR = 3
+
+
+class SlowProblem(OutOfTime):
+    """`profile` is empty if not even that ended. `waited_seconds` is how long the serial rounds had run."""
+
+    def __init__(self, profile: Record, profile_seconds: float, waited_seconds: float = 0.0):
+        super().__init__()
+        self.profile = profile
+        self.profile_seconds = profile_seconds
+        self.waited_seconds = waited_seconds
+
+
+def _stepping_seconds(profile: Record) -> tuple[float, float]:
+    """The profile's time in steps and resets, and what that predicts for a round."""
+    parts = [profile[name] for name in ("step_seconds", "reset_seconds", "inference_seconds") if profile[name]]
+    seconds = sum(part["count"] * part["mean"] for part in parts)
+    return seconds, seconds * profile["configuration"]["steps_per_round"] / profile["inference_seconds"]["count"]
+
+
+def _diagnosis(slow: SlowProblem) -> tuple[str, float, bool]:
+    """What took the time, the seconds that the probe needs, and whether smaller rounds would help."""
+    if not slow.profile:
+        cause = f"loading the environment and taking ten steps took more than {duration(slow.profile_seconds)}"
+        return cause, (_PROFILES + _LAUNCHES) * _UNFINISHED_FACTOR * slow.profile_seconds, False
+    stepping, round_seconds = _stepping_seconds(slow.profile)
+    loading = max(0.0, slow.profile_seconds - stepping)
+    # At worst, each environment of a run loads as long as the profile's single one.
+    launch = slow.profile["configuration"]["environments"] * loading + _ROUNDS * round_seconds
+    steps_dominate = _ROUNDS * round_seconds > loading
+    if slow.waited_seconds > _LAUNCHES * launch:
+        cause = f"the first rounds took more than {duration(slow.waited_seconds)}, probably in learning or resets"
+        launch = _UNFINISHED_FACTOR * slow.waited_seconds
+        steps_dominate = True
+    elif steps_dominate:
+        cause = f"the steps of one round take about {duration(round_seconds)}"
+    else:
+        cause = f"loading the environment takes {duration(loading)}, and every run loads it again"
+    return cause, _PROFILES * slow.profile_seconds + _LAUNCHES * launch, steps_dominate
+
+
+def refusal(slow: SlowProblem, budget_seconds: float, probing_share: float, report_seconds: float) -> str:
+    cause, probing_seconds, has_long_rounds = _diagnosis(slow)
+    seconds = max(2 * budget_seconds, probing_seconds / probing_share + report_seconds)
+    remedy = f"--budget {math.ceil(seconds / 60)}m is {'predicted to do' if slow.profile else 'worth a try'}"
+    if has_long_rounds:
+        remedy += ", or lower --steps-per-round"
+    return f"a budget of {budget_seconds:g} s is too short to time this problem, because {cause}: {remedy}"
