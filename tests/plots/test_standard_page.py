@@ -462,3 +462,122 @@ def test_the_legend_of_communication_has_a_kind_that_takes_time_but_no_bytes():
         figures.communication_figure(groups_of(records, "mine")[0])
     (legend,) = save.call_args.args[0].legends
     assert [text.get_text() for text in legend.get_texts()] == ["weights", "gradients", "control"]
+
+
+def printed(study, records):
+    return " ".join(page_for_terminal(blocks_of(study, records)).split())
+
+
+def caveats(study, records):
+    return plain(" ".join(block.text for block in blocks_of(study, records) if isinstance(block, Caveat)))
+
+
+def column(table, heading):
+    return [row.cells[table.columns.index(heading)] for row in table.rows]
+
+
+def test_each_distinct_warning_of_the_runs_is_shown_once_with_its_configurations():
+    study, records = study_and_records(PAIR, seeds=2)
+    assert "warnings" not in caveats(study, records)
+    change(records, "mpi", warnings=["2 workers on 1 usable cores: no verdict on scaling", "**noise** has no seed"])
+    for seed, run in records.runs["mine.g-serial"].items():
+        run["warnings"] = ["**noise** has no seed", f"a reward of {seed}e+09 is huge"]
+    assert "warnings" in caveats(study, records)
+    text = printed(study, records)
+    assert (text.count("**noise** has no seed"), text.count("is huge"), text.count("no verdict")) == (1, 1, 0)
+    assert column(page_of(study, records)[1]["mine.warnings"], "configurations") == ["g-serial and g-mpi", "g-serial"]
+
+
+@pytest.mark.parametrize(
+    ("fields", "settings", "episodes", "is_marked"),
+    [
+        ({"simulator": "Python 3.11"}, {}, 0, True),
+        ({"simulator": "Python 3.11"}, {}, 63, True),
+        ({"simulator": "Python 3.11"}, {}, 64, False),
+        ({"simulator": "Python 3.11"}, {"stagger_resets": True}, 5, False),
+        ({"simulator": "Python 3.11", "accounting": {"resets": 0}}, {}, 64, True),
+        ({}, {"reset_cost": "wait:1s"}, 0, True),
+        ({}, {}, 0, False),
+    ],
+)
+def test_a_timing_without_its_share_of_resets_is_marked(fields, settings, episodes, is_marked):
+    study, records = study_and_records(PAIR, seeds=1)
+    run = records.runs["mine.g-serial"][1]
+    run.update(fields)
+    run["configuration"].update(settings)
+    run["counts"]["episodes"] = episodes
+    table = page_of(study, records)[1]["mine.g.speedup"]
+    assert ("(r)" in table.rows[0].cells[0]) == ("resets" in table.title) == is_marked
+    assert ("resets" in caveats(study, records)) == is_marked
+
+
+def test_an_interval_ends_with_the_runs_and_no_comma_has_two_meanings():
+    study, records = study_and_records("target_return = 5\ngroups.g.cells.serial = {}", seeds=2)
+    records.runs["mine.g-serial"][1]["curve"] = curve([9] * 10)
+    records.runs["mine.g-serial"][1]["steps_per_second"] *= 1.01
+    text, tables = page_of(study, records)
+    assert column(tables["mine.g.steps_to_target"], "rough interval") == ["[1,000 to ∞]"]
+    assert re.search(r"\[[\d,]+ to [\d,]+\] \(rough\) steps/s", text)
+    (row,) = csv.DictReader(table_csv(tables["mine.g.steps_to_target"]).splitlines())
+    assert (float(row["held_steps_low"]), float(row["held_steps_high"])) == (1000, math.inf)
+
+
+@pytest.mark.parametrize(("steps", "is_marked"), [(10_240, False), (40_000, True)])
+def test_the_table_and_its_latex_caption_tell_of_trainings_of_another_length(steps, is_marked):
+    study, records = study_and_records(PAIR, seeds=2)
+    change(records, "threads", counts={"rounds": 10, "environment_steps": steps, "updates": steps / 100})
+    table = page_of(study, records)[1]["mine.g.final_return"]
+    latex = figure_and_table_files("mine", [table], latex=True)["tables/mine/mine.g.final_return.tex"]
+    assert ("threads (l)" in latex) == ("another length" in latex) == ("40,000" in latex) == is_marked
+    assert ("length" in caveats(study, records)) == is_marked
+
+
+def drawn_learning_curves(records):
+    with mock.patch("matplotlib.figure.Figure.savefig", autospec=True) as save:
+        figures.learning_figure(groups_of(records, "mine")[0])
+    return save.call_args.args[0].axes
+
+
+def test_table_and_figure_tell_of_unequal_seeds():
+    study, records = study_and_records(PAIR, seeds=4)
+    assert "pairs" not in page_of(study, records)[1]["mine.g.final_return"].columns
+    for cell in ("serial", "mpi"):
+        del records.runs[f"mine.g-{cell}"][4]
+    table = page_of(study, records)[1]["mine.g.final_return"]
+    assert ["(s)" in name for name in column(table, "configuration")] == [False, True, False]
+    assert (column(table, "n"), column(table, "pairs")[1:]) == (["3", "4", "3"], ["3", "3"])
+    serial, threads, *_ = (text.get_text() for text in drawn_learning_curves(records)[-1].get_legend().get_texts())
+    assert "n = 3" in serial and "n = 4" in threads and "other seeds" in threads
+
+
+def test_seeds_whose_seconds_do_not_overlap_keep_their_whole_curves():
+    _, records = study_and_records("groups.g.cells.serial = {}", seeds=2)
+    for point in records.runs["mine.g-serial"][2]["curve"]:
+        point["seconds"] *= 20
+    by_steps, by_seconds = drawn_learning_curves(records)
+    assert len(by_steps.lines) == 1
+    assert [(line.get_xdata()[0], line.get_xdata()[-1]) for line in by_seconds.lines] == [(1, 10), (20, 200)]
+
+
+@pytest.mark.parametrize(("keys", "is_warned"), [("", True), ('scaling = "weak"\n', False)])
+def test_a_problem_that_grows_is_not_called_strong_scaling(keys, is_warned):
+    cells = 'cells = { serial = { envs = 4 }, two = { collect = "threads", workers = 2, envs = 8 } }'
+    assert ("not strong scaling" in caveats(*study_and_records(f"[groups.g]\n{keys}{cells}", seeds=1))) == is_warned
+
+
+@pytest.mark.parametrize(("mean", "is_named"), [(1.1e-4, False), (1.1e-3, True)])
+def test_uneven_steps_are_named_with_their_percentiles(mean, is_named):
+    study, records = study_and_records(PAIR, seeds=1)
+    times = {"count": STEPS, "mean": mean, "median": 1e-4, "p99": 0.02, "max": 0.1}
+    change(records, "serial", accounting={"step_seconds": times})
+    assert ("uneven" in caveats(study, records)) == ("20.0 ms" in printed(study, records)) == is_named
+
+
+def test_the_answer_names_a_higher_speedup_that_is_not_ranked():
+    _, records = study_and_records(PAIR, seeds=3)
+    change(records, "threads", steps_per_second=9_250, seconds={})
+    change(records, "mpi", steps_per_second=10_500, seconds={}, oversubscribed=True)
+    sentence = answer(groups_of(records, "mine"))[0]
+    assert all(part in sentence for part in ("0.925", "1.05", "cores"))
+    change(records, "mpi", steps_per_second=9_000)
+    assert "MPI" not in answer(groups_of(records, "mine"))[0]

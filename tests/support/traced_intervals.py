@@ -8,7 +8,7 @@ from unittest import mock
 from plots.render import formats
 
 _END = r"(?:> )?-?(?:[\d,.]+|∞)"
-_INTERVAL = re.compile(rf"\[{_END}, {_END}\]")
+_INTERVAL = re.compile(rf"\[{_END}(?:,| to) {_END}\]")
 
 
 @contextmanager
@@ -42,6 +42,6 @@ def untraced(page, formatted, document):
     lines = []
     for line in re.sub(r"```.*?```|`[^`\n]*`", "", page, flags=re.DOTALL).splitlines():
         for text in _INTERVAL.findall(line):
-            if not any(_is_exported(estimate, exported) for estimate in formatted.get(text, ())):
+            if not any(_is_exported(estimate, exported) for estimate in formatted.get(text.replace(" to ", ", "), ())):
                 lines.append(f"{text} in: {line}")
     return lines

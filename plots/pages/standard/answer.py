@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from experiments.planning.page import MOST_FINDINGS
 from plots.estimates.fastest import Fastest
 from plots.pages.standard.groups import Group, unbeaten, why_undecided, work_factor
 from plots.pages.standard.notes import listed, titles
-from plots.pages.standard.tables import held_seeds
+from plots.pages.standard.tables import clear_interval, held_seeds
 from plots.render.formats import number, percent, with_interval
 from plots.render.text import literal
 from prl.measuring.decisions import Side, side_of
@@ -25,6 +26,16 @@ def _outcome(group: Group, race: Fastest, beat: str) -> str:
     return f"No configuration clearly {beat} {listed(names, 'or') or baseline}"
 
 
+def _unranked(group: Group, race: Fastest) -> str:
+    """A clause on the table's highest speedup, if its row was left out of the race."""
+    speedups = [cell.estimates["speedup"] for cell in group.having("speedup") if cell.baseline == race.speedup.baseline]
+    highest = max(speedups, key=lambda speedup: speedup.value, default=race.speedup)
+    if highest.value <= race.speedup.value or highest.subject == race.speedup.subject:
+        return ""
+    reason = why_undecided(replace(race, speedup=highest)) or "a rival beat it in their own pairs"
+    return f"; {titles([group.known[highest.subject]])} reached {number(highest.value)} but is not ranked, as {reason}"
+
+
 def speed_sentences(group: Group) -> Iterator[str]:
     races = group.winners("fastest")
     for race in races:
@@ -37,9 +48,10 @@ def speed_sentences(group: Group) -> Iterator[str]:
         if (factor := work_factor(cell, baseline)) != 1:
             speed += f", but with {number(factor, 2)} times as many updates per step"
         link = ", at" if unbeaten(race) == (cell.name,) else f"; {literal(cell.title)} ran at"
-        yield f"{_outcome(group, race, 'ran faster than')}{link} {speed}."
+        yield f"{_outcome(group, race, 'ran faster than')}{link} {speed}{_unranked(group, race)}."
     if not races and group.shows_speed and (cells := group.having("throughput")):
-        yield f"With {titles(cells[:1])}, training ran at {with_interval(cells[0].estimates['throughput'])} steps/s."
+        speed = clear_interval(with_interval(cells[0].estimates["throughput"]))
+        yield f"With {titles(cells[:1])}, training ran at {speed} steps/s."
 
 
 def learning_sentences(group: Group) -> Iterator[str]:
@@ -57,7 +69,7 @@ def learning_sentences(group: Group) -> Iterator[str]:
         yield f"With {titles([cell])}, {seeds} seeds held a return of {cell.target:g}."
     for quantity in () if holding else ("return", "error"):
         if cells := group.having(f"last_{quantity}"):
-            mean = with_interval(cells[0].estimates[f"last_{quantity}"])
+            mean = clear_interval(with_interval(cells[0].estimates[f"last_{quantity}"]))
             gains = [(cell, cell.estimates.get(f"last_{quantity}_gain")) for cell in cells]
             sides = [(cell, side_of(gain, 0, 0)) for cell, gain in gains if gain and not gain.faults]
             differing = titles(cell for cell, side in sides if side in (Side.ABOVE, Side.BELOW))

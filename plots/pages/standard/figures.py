@@ -34,6 +34,7 @@ _REFERENCE: dict[str, Any] = {"color": GREY, "linewidth": 1, "linestyle": "dashe
 _BESIDE: dict[str, Any] = {"loc": "upper left", "bbox_to_anchor": (1.02, 1.0), "fontsize": 9}
 _INTERVAL: dict[str, Any] = {"linewidth": 1, "label": "_interval"}
 _CAVEATS = {"o": "oversubscribed", "e": "emulated", "u": "other work", "t": "out of turn", "b": "above its bound"}
+_CAVEATS |= {"r": "too few resets", "l": "other length", "s": "other seeds"}
 _CURVE_POINTS = 100
 # What a learning curve shows is the first of these that its runs have.
 _CURVE_KEYS = {"evaluation_return": "evaluation return", "training_return": "training return", "error": "error of Q"}
@@ -210,9 +211,12 @@ def _draw_seeds(axes: Axes, index: int, title: str, seeds: list[list[Record]], a
     look: dict[str, Any] = {"color": _COLOURS[index], "label": legend_label(title)}
     start = max(points[0][axis] for points in seeds)
     end = min(points[-1][axis] for points in seeds)
-    if start >= end:
-        last = np.median([(points[-1][axis], points[-1][key]) for points in seeds], axis=0)
-        axes.plot(*last, marker="o", linestyle="none", **look)
+    if end - start <= min(points[-1][axis] - points[0][axis] for points in seeds) / 2:
+        # The seeds hardly overlap, so a median would leave out most of each.
+        look["label"] = legend_label(f"{title}, single seeds")
+        for points in seeds:
+            axes.plot([point[axis] for point in points], [point[key] for point in points], ".-", linewidth=1, **look)
+            look["label"] = "_seed"
         return
     grid = np.linspace(start, end, min(_CURVE_POINTS, max(map(len, seeds))))
     values = [np.interp(grid, [point[axis] for point in points], [point[key] for point in points]) for points in seeds]
@@ -257,5 +261,7 @@ def learning_figure(group: Group) -> list[Figure]:
     cells = group.having("last_return", "last_error")
     targets = {cell.target for cell in cells}
     labels = _labels(group, "seconds_to_target" if group.timed else "steps_to_target", cells)
+    if len({len(cell.runs) for cell in cells}) > 1:
+        labels = [f"{label}, n = {len(cell.runs)}" for label, cell in zip(labels, cells, strict=True)]
     runs = {label: list(cell.runs.values()) for label, cell in zip(labels, cells, strict=True)}
     return learning_curves(_name(group, "learning"), runs, targets.pop() if len(targets) == 1 else None, group.timed)

@@ -108,6 +108,11 @@ class Group:
         return [self.known[name] for name in dict.fromkeys(cell.baseline for cell in self.cells) if name]
 
     @property
+    def is_users(self) -> bool:
+        """A built-in study explains its design in its own text, so it gets fewer marks and warnings."""
+        return self.study in self.records.plan.get("studies", {})
+
+    @property
     def shows_speed(self) -> bool:
         """Groups that show only convergence have their steps/s, and nothing else on speed."""
         return any(entry.quantity == "learning_microseconds" for entry in self.declared)

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from experiments.criteria import run_traits
 from plots.pages.standard.groups import Cell, Group
+from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, percent, whole
+from plots.render.formats import NOTHING, percent, time_text, whole
 from plots.render.text import literal
 from prl.machine_load import RUN_LIMIT
 
@@ -20,6 +22,13 @@ _WARNINGS = {
     "baseline missing": "A baseline has no results, so nothing is compared with it.",
     "parallel baseline": "Some speedups and efficiencies are relative to a parallel run, and not to a serial one.",
     "not weak scaling": "Some rows are not weak scaling, because their workers have another number of environments.",
+    "not strong scaling": "Some rows are **not strong scaling**, because their number of environments or size of a "
+    "round differs from their baseline's.",
+    "too few resets": "Some timings **hold few resets or none**, so a long training is slower if a reset takes time. "
+    "Raise `rounds` until an episode ends in every environment.",
+    "uneven steps": "**Step times are uneven**, so synchronous workers wait for the slowest one, which asynchronous "
+    "modes avoid. The table of remarks gives the times. A busy machine can cause this too.",
+    "other length": "Some trainings have **another length** than their baseline's, which also changes what they learn.",
     "too few evaluations": "Some runs have fewer than {in_a_row} evaluations, so their steps and seconds to the target "
     "are missing. Set `evaluate-every`, or train for longer.",
     "seeds missed the target": "Some seeds missed the target return. They count as needing infinitely many steps.",
@@ -58,7 +67,11 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
     held = cell.estimates.get("held_share")
     wanted = {entry.quantity for entry in group.declared if entry.baselines_of(cell.name)}
     baselines = {name for entry in group.declared for name in entry.baselines_of(cell.name) if name}
-    seeds = {run.get("configuration", {}).get("seed", replicate) for replicate, run in cell.runs.items()}
+    uneven = run_traits.uneven_step_seconds(cell.runs)
+    step_times = ", ".join(f"{key} {time_text(uneven[key])}" for key in ("median", "p99", "max") if key in uneven)
+    sizes = ("environments", "steps_per_round")
+    is_resized = any(cell.configuration.get(size) != baseline.configuration.get(size) for size in sizes)
+    is_called_strong = is_compared and group.scaling == "strong" and cell.workers > baseline.workers
     load = max(run.get("other_load", 0.0) for run in cell.runs.values())
     applies = {
         "out of turn": cell.out_of_turn,
@@ -66,10 +79,14 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
         "baseline missing": not baselines <= group.records.runs.keys(),
         "parallel baseline": is_compared and baseline.workers > 1,
         "not weak scaling": is_compared and group.scaling == "weak" and is_uneven,
+        "not strong scaling": group.is_users and is_called_strong and is_resized,
+        "too few resets": group.is_users and group.timed and run_traits.lack_resets(cell.runs),
+        "other length": group.is_users and has_return and run_traits.differ_in_length(cell.runs, baseline.runs),
+        f"uneven steps: {step_times}": group.is_users and group.timed and uneven,
         "too few evaluations": "holds_target" in wanted and not held,
         "seeds missed the target": held and held.value < 1,
         "no return": "last_return" in wanted and not has_return and "last_error" not in cell.estimates,
-        "repeated seed": has_return and len(seeds) < len(cell.runs),
+        "repeated seed": has_return and len(run_traits.seeds_of(cell.runs)) < len(cell.runs),
         "final weights bitwise identical to the baseline's": (
             has_return and cell.baseline and _learns_the_same(cell, baseline)
         ),
@@ -83,7 +100,7 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
 
 def limits(group: Group) -> Iterator[str]:
     """The warnings that apply to the group."""
-    remarks = {remark for cell in group.measured for remark in _remarks(group, cell)}
+    remarks = {remark.partition(":")[0] for cell in group.measured for remark in _remarks(group, cell)}
     for remark, warning in _WARNINGS.items():
         if remark in remarks:
             yield warning.format(in_a_row=group.records.method.in_a_row)
@@ -114,6 +131,14 @@ def remarks_table(group: Group, lists_missing: bool) -> list[Table]:
     title = f"Remarks on single configurations ({literal(group.title)})"
     columns = ("configuration", "baseline", "remarks")
     return [Table(f"{group.study}.{group.name}.remarks", title, columns, tuple(rows))] if rows else []
+
+
+def warnings_table(records: RecordSet, study: str) -> list[Table]:
+    rows = tuple(
+        Row((literal(warning), listed([literal(name.removeprefix(f"{study}.")) for name in names])))
+        for warning, names in run_traits.distinct_warnings(records.runs).items()
+    )
+    return [Table(f"{study}.warnings", "Warnings of the runs", ("warning", "configurations"), rows)] if rows else []
 
 
 def settings_table(groups: Sequence[Group]) -> Table:

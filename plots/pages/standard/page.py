@@ -36,6 +36,7 @@ from plots.tables.declared import filled_table
 
 _QUESTION = "How fast does each configuration run, and how well does it learn?"
 _MISSING = "Some configurations have no results. The tables of remarks name them, and give the reasons."
+_WARNED = "Some **runs gave warnings**, which the table 'Warnings of the runs' lists."
 
 
 def _stored(records: RecordSet, study: str) -> dict[str, Any]:
@@ -63,6 +64,8 @@ def _opening(study: Study, records: RecordSet, groups: Sequence[Group]) -> list[
     warnings += [warning for group in groups for warning in notes.limits(group)]
     if stored and not all(cell.runs for group in groups for cell in group.cells):
         warnings.append(_MISSING)
+    if stored and notes.warnings_table(records, study.name):
+        warnings.append(_WARNED)
     warnings += map(literal, stored.get("left_out", ()))
     question = literal(_source(records, study.name).get("question", "")) or _QUESTION
     return [Question(question), Answer(tuple(sentences)), *map(Caveat, dict.fromkeys(warnings))]
@@ -127,6 +130,7 @@ def standard_blocks(study: Study, records: RecordSet, special: Sequence[Block] =
     made += special
     settings = [notes.settings_table(measured)] if measured else []
     remarks = [table for group in groups for table in notes.remarks_table(group, lists_missing=not is_built_in)]
+    remarks += [] if is_built_in else notes.warnings_table(records, study.name)
     made += _under("Settings and remarks", [*settings, *remarks])
     return [*made, MethodNotes(tuple(_method(measured)))] if measured else made
 
@@ -175,4 +179,5 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         *_under("The study's own comparisons", _own_comparisons(study, records)),
         *_under("The study's criteria", list(_criteria(study, records))),
     ]
-    return standard_blocks(study, records, special)
+    made = standard_blocks(study, records, special)
+    return [tables.with_clear_intervals(block) if isinstance(block, Table) else block for block in made]

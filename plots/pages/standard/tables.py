@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from statistics import median
@@ -10,13 +11,14 @@ from statistics import median
 import numpy as np
 
 from experiments.criteria.quantities import LAST_EPISODES, TRAFFIC_KINDS, evaluation_steps
+from experiments.criteria.run_traits import differ_in_length, lack_resets, seeds_of, typical_steps
 from experiments.planning.comparison import Declaration
 from plots.estimates.measured import Measured, faults_of
 from plots.pages.standard.groups import Cell, Group, load_warning, unbeaten, work_factor, workload_name
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.cells import Bounds, Format, number_cell
+from plots.render.cells import Bounds, Format, WithBounds, number_cell
 from plots.render.data import INTERVAL
 from plots.render.formats import NOTHING, interval, number, percent, percent_interval, whole
 from plots.render.text import literal, plain
@@ -30,6 +32,9 @@ _MARKS = {
     "u": "different work, with more or fewer updates per step",
     "t": "runs that did not take turns with the baseline's",
     "b": "a speedup above its physical bound, which needs more replicates",
+    "r": "timings with too few resets, which overstate the speed if a reset is slow",
+    "l": "trainings of another length than the baseline's",
+    "s": "other seeds than the baseline's, so that only the pairs can be compared",
     "f": "the fastest, or those that no rival beats",
 }
 _RACES = {"speedup": "fastest", "seconds_to_target": "soonest", "steps_to_target": "soonest"}
@@ -75,9 +80,14 @@ def _work(group: Group, cell: Cell) -> float:
 
 def marks(group: Group, table: str, cell: Cell) -> list[str]:
     """The letters of the caveats that the configuration has in this kind of table."""
-    if table in _WITHOUT_TIMES:
-        return []
-    applies = {"o": cell.oversubscribed, "e": cell.emulated, "t": cell.out_of_turn}
+    applies: dict[str, bool] = {}
+    if table not in _WITHOUT_TIMES:
+        applies |= {"o": cell.oversubscribed, "e": cell.emulated, "t": cell.out_of_turn}
+    if group.is_users and table.startswith(("final_", "steps_to", "seconds_to")):
+        baseline = group.known.get(cell.baseline, cell).runs
+        applies |= {"l": differ_in_length(cell.runs, baseline), "s": seeds_of(cell.runs) != seeds_of(baseline)}
+    elif group.is_users:
+        applies["r"] = lack_resets(cell.runs)
     if table == "speedup":
         applies |= {"u": _work(group, cell) != 1, "b": cell.above_bound}
     return [letter for letter in _MARKS if applies.get(letter)]
@@ -88,10 +98,21 @@ def level_of(estimate: Estimate) -> str:
     return "" if math.isnan(estimate.low) or faults_of(estimate) else estimate.caveat.strip(" ()") or "95 %"
 
 
-def _without_level(cell: Bounds) -> Bounds:
-    bare = Bounds(cell.removesuffix(cell.estimate.caveat))
-    vars(bare).update(vars(cell))
-    return bare
+def _reworded(cell: str, text: str) -> str:
+    reworded = type(cell)(text)
+    vars(reworded).update(vars(cell))
+    return reworded
+
+
+def clear_interval(cell: str) -> str:
+    """Where commas separate thousands, the word 'to' separates the ends of an interval."""
+    is_unclear = isinstance(cell, Bounds | WithBounds) and re.search(r"\[.*\d,\d", cell)
+    return _reworded(cell, cell.replace(", ", " to ", 1)) if is_unclear else cell
+
+
+def with_clear_intervals(table: Table) -> Table:
+    cells = [tuple(clear_interval(cell) if isinstance(cell, str) else cell for cell in row.cells) for row in table.rows]
+    return replace(table, rows=tuple(replace(row, cells=new) for row, new in zip(table.rows, cells, strict=True)))
 
 
 def _with_true_levels(table: Table) -> Table:
@@ -104,7 +125,7 @@ def _with_true_levels(table: Table) -> Table:
         if len(levels) == 1:
             headings[index] = f"{levels.pop()} interval"
             for row, cell in bounds:
-                row[index] = _without_level(cell)
+                row[index] = _reworded(cell, cell.removesuffix(cell.estimate.caveat))
     return replace(table, columns=tuple(headings), rows=tuple(Row(tuple(row)) for row in rows))
 
 
@@ -246,6 +267,11 @@ def final_tables(group: Group) -> list[Table]:
             title += f", and its difference from {baseline_words(group)}"
             title += widening([entry for entry in group.declared if entry.id == f"{group.study}.{name}_gain"])
         columns = [*_with_interval(quantity, name), *_with_interval("difference", f"{name}_gain"), _count(name)]
+        letters = {letter for cell in group.having(name) for letter in marks(group, f"final_{quantity}", cell)}
+        if "s" in letters:
+            columns.append(_column("pairs", f"{name}_gain", lambda gain: whole(gain.n)))
+        if "l" in letters:
+            columns.append(("steps", lambda cell: whole(typical_steps(cell.runs))))
         if quantity == "return" and len(sources) > 1:
             columns.append(("taken from", _return_source))
         tables += _table(group, f"final_{quantity}", title, group.having(name), columns)
