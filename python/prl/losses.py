@@ -1,0 +1,162 @@
+"""Where a parallel run loses speed, after the POP metrics (co-design.pop-coe.eu/metrics).
+
+    S = W - serial work - uneven work - transfer - synchronisation - slower work
+
+S is the measured speedup over the serial run, and W is the number of threads that can work at once. Each of the first
+four losses is W times its share in the record's `accounting`. Slower work is the rest, which in one run is W times the
+share of work, less S. It is negative where the threads together do a step's work in less time than the serial run.
+With more busy threads than cores, it includes the time for which a working thread waits for a core.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from statistics import fmean
+
+from prl.measuring.estimates import typical
+from prl.records import Record
+
+# The words for each loss. The first four keys are those of a record's shares.
+LOSS_NAMES = {
+    "serial": "serial work",
+    "uneven": "uneven work",
+    "transfer": "transfer",
+    "synchronisation": "synchronisation",
+    "slower_work": "slower work",
+}
+_MEASURED_LOSSES = ("serial", "uneven", "transfer", "synchronisation")
+# The parts of a thread's time that make each kind of work.
+_WORK = {
+    "steps": ("environments", "resets"),
+    "inference": ("inference",),
+    "learning": ("gradients", "optimiser", "other"),
+}
+LEARNER = "learner"
+ACTORS = "actors"
+
+
+@dataclass(frozen=True)
+class Losses:
+    """The speedup and the sizes add up to the ideal speedup."""
+
+    speedup: float
+    sizes: dict[str, float]  # by the keys of LOSS_NAMES
+
+    @property
+    def ideal(self) -> int:
+        return round(self.speedup + sum(self.sizes.values()))
+
+    @property
+    def largest(self) -> str:
+        return max(self.sizes, key=self.sizes.__getitem__)
+
+
+def ideal_speedup(record: Record) -> int | None:
+    """None for a record without `accounting`."""
+    accounting = record.get("accounting")
+    return int(accounting["ideal_speedup"]) if accounting else None
+
+
+def losses_of(runs: Sequence[Record], speedup: float) -> Losses:
+    """The typical losses of runs of one configuration, which all have `accounting`.
+
+    Medians do not add up, so slower work is what the other typical figures leave of the ideal.
+    """
+    ideal = runs[0]["accounting"]["ideal_speedup"]
+    sizes = {}
+    for loss in _MEASURED_LOSSES:
+        sizes[loss] = typical([ideal * run["accounting"]["shares"][loss] for run in runs]).value
+    sizes["slower_work"] = ideal - speedup - sum(sizes.values())
+    return Losses(speedup, sizes)
+
+
+def work_seconds(record: Record) -> dict[str, float]:
+    """The seconds that all threads together spent on steps, on inference and on learning."""
+    threads = record["accounting"]["threads"]
+    return {kind: sum(thread[part] for thread in threads for part in parts) for kind, parts in _WORK.items()}
+
+
+def waiting_by_role(record: Record) -> dict[str, float]:
+    """The mean seconds that a thread of each role waited."""
+    seconds: dict[str, list[float]] = {}
+    for thread in record["accounting"]["threads"]:
+        seconds.setdefault(thread["role"], []).append(thread["waiting"])
+    return {role: fmean(waits) for role, waits in seconds.items()}
+
+
+def _is_synchronous(configuration: Record) -> bool:
+    return bool(configuration.get("schedule", "lock-step") == "lock-step")
+
+
+def waiting_side(runs: Sequence[Record]) -> str:
+    """LEARNER or ACTORS, whichever waits longer in most runs. It is empty unless the two work side by side."""
+    waits = [waiting_by_role(run) for run in runs]
+    if _is_synchronous(runs[0]["configuration"]) or not all({"learner", "actor"} <= wait.keys() for wait in waits):
+        return ""
+    starved_runs = sum(wait["learner"] > wait["actor"] for wait in waits)
+    return LEARNER if 2 * starved_runs > len(runs) else ACTORS
+
+
+def _against_serial_work(configuration: Record) -> str:
+    if configuration.get("agreement", "none") != "none":
+        return "fewer --workers"
+    if configuration.get("inference") == "learner":
+        return "--inference workers"
+    learners = configuration.get("learner_threads", 1)
+    if learners == 1:
+        return "--agreement all-reduce"
+    if learners < configuration["workers"]:
+        return "more --learner-threads"
+    return "--collect threads" if configuration.get("collect") == "serial" else "--schedule pipelined"
+
+
+def _against_uneven_work(configuration: Record, side: str) -> str:
+    if side:
+        return "more --workers" if side == LEARNER else "fewer --workers"
+    agreement = configuration.get("agreement", "none")
+    if not _is_synchronous(configuration) or configuration.get("collect") == "serial":
+        return ""
+    if agreement == "all-reduce":
+        # Longer rollouts average uneven steps out, and this mode has no asynchronous form.
+        return "larger --steps-per-round"
+    if configuration.get("inference") == "learner":
+        return "--inference workers"
+    has_spare_environments = configuration.get("environments", 0) > configuration["workers"]
+    can_steal = agreement == "none" and configuration.get("collect") == "threads" and has_spare_environments
+    return "--grain 1" if can_steal and not configuration.get("grain") else "--schedule async"
+
+
+def _shares_updates(configuration: Record) -> bool:
+    return bool(configuration.get("agreement") == "all-reduce" or configuration.get("learner_threads", 1) > 1)
+
+
+def _larger_updates(configuration: Record) -> str:
+    sizes = [size for size in ("minibatch", "batch", "episodes") if size in configuration.get("hyperparameters", {})]
+    return f"larger --{sizes[0]}" if sizes else "larger --steps-per-round"
+
+
+def _rarer_exchanges(configuration: Record) -> str:
+    if configuration.get("agreement") in ("server", "gossip") and configuration.get("server_takes") != "gradients":
+        return "larger --agree-every"
+    if configuration.get("inference") == "learner":
+        return "--inference workers"
+    return _larger_updates(configuration) if _shares_updates(configuration) else "larger --steps-per-round"
+
+
+def remedy(loss: str, runs: Sequence[Record]) -> str:
+    """The option of `prl train` that addresses this loss in the mode of these runs. It is empty if none does."""
+    configuration = runs[0]["configuration"]
+    if loss == "serial":
+        return _against_serial_work(configuration)
+    if loss == "uneven":
+        return _against_uneven_work(configuration, waiting_side(runs))
+    if runs[0].get("oversubscribed"):
+        # Threads that wait for a core delay every exchange too.
+        return "fewer --workers"
+    if loss == "slower_work":
+        return _larger_updates(configuration) if _shares_updates(configuration) else "more --envs"
+    sends_gradients = configuration.get("agreement") == "all-reduce" and configuration.get("collect") == "mpi"
+    if loss == "transfer" and sends_gradients and configuration.get("codec", "none") == "none":
+        return "--codec fp16"
+    return _rarer_exchanges(configuration)
