@@ -52,10 +52,11 @@ class Losses:
         return max(self.sizes, key=self.sizes.__getitem__)
 
 
-def ideal_speedup(record: Record) -> int | None:
-    """None for a record without `accounting`."""
-    accounting = record.get("accounting")
-    return int(accounting["ideal_speedup"]) if accounting else None
+def can_explain(record: Record, baseline: Record) -> bool:
+    """Whether both records have `accounting`, and the first has several threads where its baseline has one."""
+    if not record.get("accounting") or not baseline.get("accounting"):
+        return False
+    return bool(record["accounting"]["ideal_speedup"] > 1 and baseline["accounting"]["ideal_speedup"] == 1)
 
 
 def losses_of(runs: Sequence[Record], speedup: float) -> Losses:
@@ -111,9 +112,11 @@ def _against_serial_work(configuration: Record) -> str:
     return "--collect threads" if configuration.get("collect") == "serial" else "--schedule pipelined"
 
 
-def _against_uneven_work(configuration: Record, side: str) -> str:
-    if side:
-        return "more --workers" if side == LEARNER else "fewer --workers"
+def _against_uneven_work(configuration: Record, side: str, has_cores: bool) -> str:
+    if side == LEARNER:
+        return "more --workers"
+    if side == ACTORS:
+        return "more --learner-threads" if has_cores else "fewer --workers"
     agreement = configuration.get("agreement", "none")
     if not _is_synchronous(configuration) or configuration.get("collect") == "serial":
         return ""
@@ -147,11 +150,12 @@ def _rarer_exchanges(configuration: Record) -> str:
 def remedy(loss: str, runs: Sequence[Record]) -> str:
     """The option of `prl train` that addresses this loss in the mode of these runs. It is empty if none does."""
     configuration = runs[0]["configuration"]
+    has_cores = not runs[0].get("oversubscribed")
     if loss == "serial":
         return _against_serial_work(configuration)
     if loss == "uneven":
-        return _against_uneven_work(configuration, waiting_side(runs))
-    if runs[0].get("oversubscribed"):
+        return _against_uneven_work(configuration, waiting_side(runs), has_cores)
+    if not has_cores:
         # Threads that wait for a core delay every exchange too.
         return "fewer --workers"
     if loss == "slower_work":

@@ -10,6 +10,7 @@ from prl.advice import learning_answer
 from prl.advice.phrases import Section as Section
 from prl.advice.phrases import duration as duration
 from prl.advice.phrases import ratio_text as ratio_text
+from prl.losses import LOSS_NAMES
 from prl.records import Record
 
 
@@ -66,6 +67,17 @@ def _notes(found: Record, mode: Record) -> list[str]:
     return lines
 
 
+def _losses(mode: Record) -> list[str]:
+    losses = mode.get("losses")
+    if not losses:
+        return []
+    sizes = ", ".join(f"{words} {losses['sizes'][loss]:z.2f}" for loss, words in LOSS_NAMES.items())
+    lines = [f"Losses from the ideal speedup of {losses['ideal_speedup']}: {sizes}."]
+    if losses["option"]:
+        lines.append(f"The largest loss is {LOSS_NAMES[losses['largest']]}, which this addresses: {losses['option']}.")
+    return lines
+
+
 def _rival(row: Record, best: Record) -> str:
     """Over the passes that both were in. Speedups over the serial run are of fewer, and may rank them otherwise."""
     own = row.get("speed_over_leader")
@@ -101,7 +113,8 @@ def _advice(found: Record) -> Section:
         title += " in 1 pair." if pairs == 1 else f" in {pairs} pairs."
         if (best["speedup"]["low"] or 0) <= 1:
             lines.append("These launches do not prove it faster than serial.")
-    return title, [*lines, *_sameness(found), *_notes(found, best), *(_rival(row, best) for row in others[:3])]
+    lines += [*_sameness(found), *_losses(best), *_notes(found, best)]
+    return title, [*lines, *(_rival(row, best) for row in others[:3])]
 
 
 def _doubts(found: Record) -> list[Section]:

@@ -17,17 +17,32 @@ from prl.advice.question import estimate, named
 from prl.advice.race import Race, confirming_seconds, race_exact
 from prl.advice.workload import Workload
 from prl.errors import Error
+from prl.losses import can_explain, losses_of, remedy
 from prl.modes import FEWEST_LAUNCHES
 from prl.records import Record
 
 
-def _bottleneck(workload: Workload) -> str:
-    if workload.learn_seconds >= workload.collect_seconds:
-        return "learning"
-    if workload.blocks:
-        return "blocking steps"
-    step, inference = (workload.profile[name]["mean"] for name in ("step_seconds", "inference_seconds"))
-    return "inference" if inference > step else "CPU-bound steps"
+def _largest_work(workload: Workload) -> str:
+    """The serial run's largest kind of work. Only the profile tells whether steps block."""
+    kind = max(workload.work_shares, key=workload.work_shares.__getitem__)
+    if kind != "steps":
+        return kind
+    return "blocking steps" if workload.blocks else "CPU-bound steps"
+
+
+def _losses(race: Race, mode: Candidate) -> Record | None:
+    """None for the serial run, and where a launch has no accounting."""
+    runs = race.records.get(mode, [])
+    serial = race.records.get(SERIAL, [])
+    if not runs or not serial or not all(can_explain(run, serial[0]) for run in runs):
+        return None
+    losses = losses_of(runs, race.ratio(mode, SERIAL).value)
+    return {
+        "ideal_speedup": losses.ideal,
+        "sizes": losses.sizes,
+        "largest": losses.largest,
+        "option": remedy(losses.largest, runs),
+    }
 
 
 def _scaling(question: Question, workload: Workload, machine: Machine, failed: Container[Candidate] = ()) -> Record:
@@ -51,6 +66,7 @@ def _measured(question: Question, workload: Workload, race: Race) -> list[Record
             "impossible": checks.is_impossible(workload, one, race.ratio(one, SERIAL).value),
             "predicted_speedup": speedup(workload, one, Machine(workload.cores)),
             "shards": race.configurations[one]["shards"],
+            "losses": _losses(race, one),
         }
         for one, speeds in race.speeds.items()
         if one not in race.failures
@@ -96,7 +112,7 @@ def advise(question: Question) -> Record:
         "schema_version": 1,
         "kind": "advice",
         "workload": asdict(workload),
-        "bottleneck": _bottleneck(workload),
+        "bottleneck": _largest_work(workload),
         "target_return": question.target,
         "advised": next(row for row in measured if row["mode"] == race.leader().mode.label) if decided else None,
         "measured": sorted(measured, key=lambda row: -row["speedup"]["value"]),

@@ -24,6 +24,7 @@ _MOST_FRESH_PAIRS = 200
 _KEPT_AFTER_PASS = {3: 4, 5: 3, 8: 2}
 _CHOOSING = 0.6  # of the race's time, once every mode has had three launches
 _BEHIND = 0.8  # of the leader's speed
+_FIELDS_FOR_LOSSES = ("configuration", "accounting", "oversubscribed")
 
 
 class _RaceOfModes(measuring.Race[Candidate]):
@@ -42,6 +43,7 @@ class Race:
     configurations: dict[Candidate, Record] = field(default_factory=dict)
     failures: dict[Candidate, str] = field(default_factory=dict)
     digests: dict[Candidate, list[str]] = field(default_factory=dict)
+    records: dict[Candidate, list[Record]] = field(default_factory=dict)  # only the fields that losses need
     _seconds: dict[Candidate, float] = field(default_factory=dict)
     _finalists: list[Candidate] = field(default_factory=list)
     _race: _RaceOfModes = field(default_factory=_RaceOfModes)
@@ -66,6 +68,7 @@ class Race:
             return {"failure": str(error)}
         self._seconds[mode] = self.budget.used() - before
         self.configurations[mode] = record["configuration"]
+        self.records.setdefault(mode, []).append({key: record.get(key) for key in _FIELDS_FOR_LOSSES})
         self.digests.setdefault(mode, []).append(record["parameters_digest"])
         self.speeds.setdefault(mode, []).append(record["steps_per_second"])
         return {"steps_per_second": record["steps_per_second"]}

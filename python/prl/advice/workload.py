@@ -5,11 +5,12 @@ from __future__ import annotations
 import math
 import statistics
 import sys
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from prl import core_distance
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.errors import Error
+from prl.losses import work_seconds
 from prl.records import Record, void_timings
 
 # Two whole serial rounds may take this part of the budget. Slower steps are timed in shortened rounds.
@@ -36,6 +37,7 @@ class Workload:
     cache_line_seconds: float = 100e-9  # from one core to another; the default is of cores that share a cache
     void_timings: str = ""  # why they are, if they are
     commit: str = "unknown"  # of the program that was timed
+    work_shares: dict[str, float] = field(default_factory=dict)  # of steps, inference and learning
 
     @property
     def seconds(self) -> float:
@@ -64,6 +66,17 @@ def _profile(problem: Problem, budget: Budget) -> Record:
     return profile
 
 
+def _work_shares(record: Record, profile: Record) -> dict[str, float]:
+    """Without a record's accounting, the profile's single steps divide the time of collecting."""
+    if record.get("accounting"):
+        seconds = work_seconds(record)
+    else:
+        collecting = record["seconds"]["collect"]
+        inference = collecting * profile["inference_seconds"]["mean"] / _step_seconds(profile)
+        seconds = {"steps": collecting - inference, "inference": inference, "learning": record["seconds"]["learn"]}
+    return {kind: spent / sum(seconds.values()) for kind, spent in seconds.items()}
+
+
 def _workload(record: Record, profile: Record, start_up: float, steady: str) -> Workload:
     configuration, counts, seconds = record["configuration"], record["counts"], record["seconds"]
     return Workload(
@@ -79,6 +92,7 @@ def _workload(record: Record, profile: Record, start_up: float, steady: str) -> 
         steady,
         void_timings=void_timings(record["machine"]),
         commit=record.get("provenance", {}).get("commit", "unknown"),
+        work_shares=_work_shares(record, profile),
     )
 
 
@@ -121,6 +135,7 @@ def _from_a_short_round(problem: Problem, budget: Budget, profile: Record, secon
         updates=scale * record["counts"]["updates"],
         start_up_seconds=max(0.0, budget.used() - before - 2 * record["curve"][-1]["seconds"]),
         shortened_to=steps,
+        work_shares=_work_shares(record, profile),
     )
 
 

@@ -1,0 +1,115 @@
+"""The arithmetic of losses on scripted times, and what prl advise makes of it."""
+
+import numpy as np
+import pytest
+from scripted_accounting import accounting, thread
+
+from prl.advice import answer, findings, workload
+from prl.advice.candidates import SERIAL, Candidate
+from prl.advice.race import Race
+from prl.losses import ACTORS, LEARNER, can_explain, losses_of, remedy, waiting_side
+
+THREADS = {"collect": "threads", "workers": 4, "environments": 16, "hyperparameters": {"minibatch": 64}}
+
+
+def run(workers=4, window=1.0, threads=(), configuration=THREADS, **seconds):
+    return {"configuration": configuration, "accounting": accounting(workers, window, threads, **seconds)}
+
+
+@pytest.mark.parametrize("workers", [2, 8, 64])
+@pytest.mark.parametrize("learning", [0.1, 0.9])
+def test_all_that_amdahls_law_loses_is_serial_work(workers, learning):
+    window = learning + (1 - learning) / workers
+    losses = losses_of([run(workers, window, serial=(workers - 1) * learning)], 1 / window)
+    assert (losses.ideal, losses.largest) == (workers, "serial")
+    assert losses.sizes["serial"] == pytest.approx(workers - workers / (1 + learning * (workers - 1)))
+    assert losses.sizes["slower_work"] == pytest.approx(0, abs=1e-12)
+
+
+@pytest.mark.parametrize("workers", [2, 16])
+def test_uneven_work_follows_the_expected_maximum_of_exponential_steps(workers):
+    steps = np.random.default_rng(1).exponential(size=(20_000, workers))
+    window = steps.max(axis=1).sum()
+    losses = losses_of([run(workers, window, uneven=workers * window - steps.sum())], steps.sum() / window)
+    harmonic = sum(1 / count for count in range(1, workers + 1))
+    assert losses.sizes["uneven"] == pytest.approx(workers - workers / harmonic, rel=0.02)
+    assert losses.sizes["slower_work"] == pytest.approx(0, abs=1e-9)
+
+
+@pytest.mark.parametrize("slowdown", [0.8, 1.25])
+def test_slower_work_has_the_sign_of_the_extra_time(slowdown):
+    losses = losses_of([run(4, slowdown / 4)], 4 / slowdown)
+    assert losses.sizes["slower_work"] == pytest.approx(4 * (slowdown - 1) / slowdown)
+    assert losses.ideal == 4
+
+
+def test_losses_add_up_although_their_medians_come_from_different_runs():
+    runs = [run(serial=1.0, uneven=0.1), run(serial=0.2, uneven=0.3), run(serial=0.5, uneven=0.9)]
+    losses = losses_of(runs, 2.5)
+    assert (losses.sizes["serial"], losses.sizes["uneven"]) == pytest.approx((0.5, 0.3))
+    assert losses.speedup + sum(losses.sizes.values()) == pytest.approx(4)
+
+
+def test_losses_need_accounting_and_a_serial_baseline():
+    assert can_explain(run(4), run(1))
+    for record, baseline in (({}, run(1)), (run(4), {}), (run(4), run(2)), (run(1), run(1))):
+        assert not can_explain(record, baseline)
+
+
+@pytest.mark.parametrize(
+    ("learner", "side", "option"), [(0.5, LEARNER, "more --workers"), (0.1, ACTORS, "more --learner-threads")]
+)
+def test_the_side_that_waits_longer_for_each_thread_is_named(learner, side, option):
+    threads = [thread("learner", waiting=learner), *[thread("actor", waiting=0.2)] * 4, thread("progress", waiting=1)]
+    runs = [run(5, threads=threads, configuration=THREADS | {"schedule": "free-running"})]
+    assert (waiting_side(runs), remedy("uneven", runs)) == (side, option)
+    assert waiting_side([run(5, threads=threads)]) == ""
+
+
+@pytest.mark.parametrize(
+    ("loss", "settings", "option"),
+    [
+        ("serial", {}, "--agreement all-reduce"),
+        ("serial", {"learner_threads": 2}, "--learner-threads"),
+        ("uneven", {}, "--grain"),
+        ("uneven", {"environments": 4}, "--schedule async"),
+        ("uneven", {"collect": "mpi"}, "--schedule async"),
+        ("uneven", {"agreement": "all-reduce"}, "--steps-per-round"),
+        ("transfer", {"collect": "mpi", "agreement": "all-reduce"}, "--codec"),
+        ("transfer", {"collect": "mpi", "agreement": "all-reduce", "codec": "int8"}, "--minibatch"),
+        ("transfer", {"agreement": "gossip"}, "--agree-every"),
+        ("synchronisation", {"inference": "learner"}, "--inference workers"),
+        ("synchronisation", {"agreement": "all-reduce", "hyperparameters": {"batch": 32}}, "--batch"),
+        ("slower_work", {}, "--envs"),
+    ],
+)
+def test_the_option_suits_the_mode(loss, settings, option):
+    assert option in remedy(loss, [run(configuration=THREADS | settings)])
+
+
+def test_workers_without_cores_are_told_to_be_fewer():
+    assert remedy("slower_work", [run() | {"oversubscribed": True}]) == "fewer --workers"
+
+
+def test_advice_takes_its_bottleneck_from_the_record_and_not_from_single_steps():
+    profile = {"step_seconds": {"mean": 9.0}, "inference_seconds": {"mean": 1.0}, "cpu_share": 1.0}
+    record = run(1, threads=[thread("both", environments=0.2, inference=0.5, gradients=0.2, optimiser=0.1)])
+    record["seconds"] = {"collect": 0.7, "learn": 0.3}
+
+    def bottleneck():
+        shares = workload._work_shares(record, profile)
+        return findings._largest_work(workload.Workload("", 1, 1, 0.7, 0.3, 1, 1, profile, work_shares=shares))
+
+    assert bottleneck() == "inference"
+    del record["accounting"]
+    assert bottleneck() == "CPU-bound steps"
+
+
+def test_advice_explains_a_modes_speedup():
+    mode = Candidate("threads", 4)
+    race = Race(None, "", None, speeds={SERIAL: [100.0] * 3, mode: [250.0] * 3})
+    race.records = {SERIAL: [run(1)] * 3, mode: [run(serial=1.25)] * 3}
+    losses = findings._losses(race, mode)
+    assert (losses["largest"], losses["sizes"]["slower_work"]) == ("serial", pytest.approx(0.25))
+    assert "--agreement all-reduce" in " ".join(answer._losses({"losses": losses}))
+    assert findings._losses(race, SERIAL) is None and answer._losses({}) == []
