@@ -10,11 +10,14 @@ from collections.abc import Callable
 from functools import partial
 from operator import itemgetter
 
+from prl.losses import LOSS_NAMES, can_explain, losses_of
 from prl.records import Record, held_from
 
 Function = Callable[..., float]
 
 TRAFFIC_KINDS = ("weights", "trajectories", "gradients", "control")
+# The quantity of each loss, which is a function of both records of a pair.
+LOSS_QUANTITIES = {loss: f"{loss}_loss" for loss in LOSS_NAMES}
 LAST_EPISODES = 100
 # Counts of updates a step that differ by less than this factor are the same work.
 SAME_WORK = 1.05
@@ -95,6 +98,31 @@ def communication_share(time: str, record: Record) -> float:
     """Of worker 0's time. `time` is transfer_seconds or waiting_seconds."""
     spent = sum(counts[time] for counts in record["communication"].values())
     return float(spent / (record["seconds"]["collect"] + record["seconds"]["learn"]))
+
+
+def _loss(loss: str, subject: Record, baseline: Record) -> float:
+    """Of one pair of runs. Not a number unless a parallel run and a serial one both account for their time."""
+    if not can_explain(subject, baseline):
+        return math.nan
+    return losses_of([subject], subject["steps_per_second"] / baseline["steps_per_second"]).sizes[loss]
+
+
+def _start_up_seconds(record: Record) -> float:
+    return float(record["seconds"]["start_up"])
+
+
+def _thread_gradient_bytes(record: Record) -> float:
+    """Of a round. Not a number where threads exchange no gradients."""
+    accounting = record["accounting"]
+    return float(accounting["thread_gradient_bytes"] / accounting["rounds"]) or math.nan
+
+
+def _thread_exchange_share(record: Record) -> float:
+    """The share of all threads' time in transfers and synchronisation, where they exchange gradients."""
+    accounting = record["accounting"]
+    if not accounting["thread_gradient_bytes"]:
+        return math.nan
+    return float(accounting["shares"]["transfer"] + accounting["shares"]["synchronisation"])
 
 
 def updates_per_step(record: Record) -> float:
@@ -215,6 +243,10 @@ QUANTITIES: dict[str, Function] = {
     "waiting_share": partial(communication_share, "waiting_seconds"),
     **{f"{kind}_bytes": partial(_traffic_of_round, kind, "bytes", 1) for kind in TRAFFIC_KINDS},
     **{f"{kind}_milliseconds": partial(_traffic_of_round, kind, "transfer_seconds", 1e3) for kind in TRAFFIC_KINDS},
+    "thread_gradient_bytes": _thread_gradient_bytes,
+    "thread_exchange_share": _thread_exchange_share,
+    "start_up_seconds": _start_up_seconds,
+    **{comparison: partial(_loss, loss) for loss, comparison in LOSS_QUANTITIES.items()},
     "has_cores": _has_cores,
 }
 BOUNDS: dict[str, Function] = {

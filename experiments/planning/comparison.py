@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Any
 
-from experiments.criteria.quantities import BOUNDS, QUANTITIES
+from experiments.criteria.quantities import BOUNDS, LOSS_QUANTITIES, QUANTITIES
 from experiments.planning.configuration import fill
 
 # The first of each is the default.
@@ -165,6 +165,10 @@ def _check_functions(declaration: Declaration) -> None:
         "seconds_to_target",
     ):
         raise ValueError("the estimator censored_median needs steps_to_target or seconds_to_target")
+    if declaration.quantity in LOSS_QUANTITIES.values() and (
+        declaration.estimator != "of_pairs" or declaration.inverse
+    ):
+        raise ValueError(f"{declaration.quantity} needs a baseline and the estimator of_pairs, without 'inverse'")
     is_speed = declaration.quantity.endswith("_per_second")
     is_duration = declaration.quantity.endswith(("_seconds", "_to_target"))
     if declaration.fastest and not (is_duration if declaration.inverse else is_speed):

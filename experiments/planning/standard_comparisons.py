@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from experiments.criteria.quantities import TRAFFIC_KINDS
+from experiments.criteria.quantities import LOSS_QUANTITIES, TRAFFIC_KINDS
 from experiments.planning.comparison import MODE_OPTIONS, Declaration
 from experiments.planning.configuration import Configuration, fill
 
@@ -23,6 +23,9 @@ _TRAFFIC = (
     "waiting_share",
     *(f"{kind}_{unit}" for kind in TRAFFIC_KINDS for unit in ("bytes", "milliseconds")),
 )
+_THREAD_TRAFFIC = ("thread_gradient_bytes", "thread_exchange_share")
+# Studies that were written for earlier releases may use these ids for comparisons of their own.
+_UNRESERVED = frozenset({*LOSS_QUANTITIES.values(), *_THREAD_TRAFFIC, "start_up_seconds"})
 # The quantity and the estimator of each.
 STANDARD = {
     "throughput": ("steps_per_second", "typical"),
@@ -35,7 +38,8 @@ STANDARD = {
     "last_return_gain": ("last_return", "paired_difference"),
     "last_error": ("last_error", "mean"),
     "last_error_gain": ("last_error", "paired_difference"),
-    **{name: (name, "typical") for name in (*_PHASES, *_TRAFFIC)},
+    **{name: (name, "typical") for name in (*_PHASES, *_TRAFFIC, *_THREAD_TRAFFIC, "start_up_seconds")},
+    **{name: (name, "of_pairs") for name in LOSS_QUANTITIES.values()},
 }
 
 
@@ -100,9 +104,9 @@ def _of_each(study: str, group: list[Configuration]) -> Iterator[Declaration]:
     """What is estimated without a baseline. Runs that are not timed share the machine, so their times mean nothing."""
     timed = [cell for cell in group if cell.timed]
     yield _declare(study, "throughput", timed)
-    for name in _PHASES:
+    for name in (*_PHASES, "start_up_seconds"):
         yield _declare(study, name, [cell for cell in timed if "speedup" in cell.shows])
-    for name in _TRAFFIC:
+    for name in (*_TRAFFIC, *_THREAD_TRAFFIC):
         yield _declare(study, name, [cell for cell in timed if "communication" in cell.shows])
     learning = [cell for cell in group if "convergence" in cell.shows]
     yield _declare(study, "last_return", learning)
@@ -122,6 +126,8 @@ def _against(study: str, subjects: list[Configuration], baseline: Configuration,
     yield speedup
     yield _declare(study, "efficiency", racing, **sides)
     yield replace(speedup, id=f"{study}.fastest_{suffix}", fastest=True, only_if="has_cores")
+    for name in LOSS_QUANTITIES.values():
+        yield _declare(study, name, racing, **sides)
 
     learning = [cell for cell in subjects if "convergence" in cell.shows]
     yield _declare(study, "last_return_gain", learning, among=len(learning), **sides)
@@ -155,6 +161,8 @@ def _not_replaced(standard: Declaration, declared: Sequence[Declaration]) -> Dec
             continue
         meaning = ("quantity", "estimator", "inverse", "arguments")
         if standard.fastest or any(getattr(other, key) != getattr(standard, key) for key in meaning):
+            if standard.quantity in _UNRESERVED:
+                return replace(standard, subjects=())
             raise ValueError(
                 f"comparison {other.id.removeprefix(f'{other.study}.')}: the standard page uses this id "
                 f"for the {standard.estimator} of {standard.quantity}; choose another id"

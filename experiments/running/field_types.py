@@ -57,6 +57,11 @@ _CURVE_POINT = _fields(
     "steps seconds round error training_return? training_episodes busiest_worker_steps evaluation_return "
     "evaluation_standard_error disagreement weights_bytes_of_all_workers"
 )
+_ACCOUNTING = _fields(
+    "window_seconds rounds ideal_speedup resets? thread_gradient_bytes",
+    shares=_fields("*"),
+    threads=[_fields("environments resets inference gradients optimiser other transfer waiting", "role")],
+)
 _TRAINING = _fields(
     "steps_per_second updates_per_second serial_steps_per_second error own_error link_sent_bytes",
     "command parameters_digest values_digest simulator",
@@ -65,6 +70,7 @@ _TRAINING = _fields(
     counts=_fields("*"),
     seconds=_fields(f"{_PHASES} look start_up evaluate", rounds=[_fields(_PHASES)], workers=[_fields("collect")]),
     communication={"*": _fields("bytes messages transfer_seconds waiting_seconds")},
+    accounting=_ACCOUNTING,
     curve=[_CURVE_POINT],
     final_evaluation=_EVALUATION,
     first_episode_above=_fields("return steps? seconds?"),

@@ -10,10 +10,12 @@ from typing import Any
 
 from experiments.reference import compact, names_in, rename_hosts, write_archive
 from experiments.running.freshness import read_json
+from prl.losses import waiting_by_role
 
 FILE_NAME = "packed.tar.xz"
 # Diagnostics and the distances between cores make most of a record's size, and warnings may quote paths.
 _LEFT_OUT = ("diagnostics", "cores", "warnings")
+_KEPT_OF_ACCOUNTING = ("rounds", "ideal_speedup", "shares", "thread_gradient_bytes")
 _FAILED = "the run failed, and the packed run leaves out its message"
 
 
@@ -28,9 +30,18 @@ def _without_kernel_names(document: Any) -> None:
         _without_kernel_names(list(document.values()))
 
 
+def _short_accounting(record: dict[str, Any]) -> dict[str, Any]:
+    """What the losses need. One entry stands for all threads of a role, so more cores take no more room."""
+    accounting = {key: record["accounting"][key] for key in _KEPT_OF_ACCOUNTING}
+    accounting["threads"] = [{"role": role, "waiting": seconds} for role, seconds in waiting_by_role(record).items()]
+    return accounting
+
+
 def _shared_record(record: dict[str, Any]) -> dict[str, Any]:
     shared = {key: value for key, value in record.items() if key not in _LEFT_OUT}
     shared["seconds"] = {**record["seconds"], "workers": []}
+    if record.get("accounting"):
+        shared["accounting"] = _short_accounting(record)
     # The program's path is the first word, and the record's path follows --record.
     _, *words = shlex.split(record["command"].partition(" --record")[0])
     shared["command"] = shlex.join(["prl", *words])

@@ -12,7 +12,7 @@ from typing import Any
 import numpy as np
 from scipy import special
 
-from experiments.criteria.quantities import Function, evaluation_returns
+from experiments.criteria.quantities import LOSS_QUANTITIES, QUANTITIES, Function, evaluation_returns
 from experiments.planning.comparison import Declaration
 from plots.estimates import checks
 from plots.estimates.declared import comparisons_named, note_read
@@ -22,6 +22,7 @@ from plots.estimates.pairing import Runs, in_turns, pairs_of, ratio_in_pairs
 from plots.estimates.quantities import bound_of, quantity_of
 from plots.records import RecordSet
 from plots.records.method import Method
+from prl.losses import losses_of
 from prl.measuring.estimates import ERROR
 from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean, median
 
@@ -85,6 +86,15 @@ def censored_median(quantity: str, values: list[float], runs: Runs) -> Measured:
     limit = _censoring_limit(quantity, values, runs)
     known = [value if value <= limit else math.inf for value in values]
     return Measured(**vars(bootstrap([known], median, positive=True)), limit=limit)
+
+
+def _as_remainder(estimate: Estimate, method: Method, sides: list[Runs], error: float) -> Estimate:
+    """Slower work keeps the interval of its pairs, but takes the value with which all losses add up."""
+    speedup = ratio_in_pairs(method, sides[0], sides[1], QUANTITIES["steps_per_second"], error=error)
+    if speedup is None or math.isnan(estimate.value):
+        return estimate
+    value = losses_of([run for run, _ in pairs_of(*sides)], speedup.value).sizes["slower_work"]
+    return replace(estimate, value=value, low=min(estimate.low, value), high=max(estimate.high, value))
 
 
 def _estimate(
@@ -223,6 +233,8 @@ class Estimates:
         estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides, error)
         if estimate is None:
             return None
+        if declaration.quantity == LOSS_QUANTITIES["slower_work"]:
+            estimate = _as_remainder(estimate, self.method, sides, error)
         if (
             declaration.quantity in ("steps_to_target", "restricted_steps_to_target", "seconds_to_target")
             and not baseline

@@ -12,6 +12,7 @@ from experiments.running.digest_check import DigestCheck
 from experiments.running.freshness import RecordError
 from plots.estimates.estimates import FinalRecords
 from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure
+from plots.pages.grid_losses import grid_loss_blocks
 from plots.pages.headline import answered_tables_of
 from plots.pages.not_run import without_empty_rows
 from plots.pages.run import failed_check_blocks, failure_blocks
@@ -99,7 +100,7 @@ def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]
     if reference and theirs:
         title = f"The reference for comparison: {theirs.workers} workers on {_machine(reference)}"
         blocks += [_figures_only(grid_table(theirs, "reference_grid", title)), *grid_caveats(theirs, reference)]
-    return blocks
+    return [*blocks, *grid_loss_blocks(grid, records)]
 
 
 def _beside(table: Table, reference: Table, heading: str) -> Table:

@@ -62,6 +62,9 @@ def shaped(section: Sequence[Block], figure: str = "", table: str = "") -> Shape
     tables = [block for block in _all(section, Table) if without_rows_not_run([block])]
     tables.sort(key=lambda block: block.id != table)
     shown: list[Block] = [*figures[:1], *tables[:1]]
+    # An open table of speedups is followed by the table that says what limits them.
+    explanations = [block.id.removesuffix(".speedup") + ".losses" for block in tables[:1]]
+    shown += [block for block in tables[1:] if block.id in explanations]
     sentences = tuple(item for block in _all(section, Answer) for item in block.items)
     answer = Answer(sentences or ("These records do not answer this question.",))
     opening: list[Block] = [*_all(section, Question)[:1], answer, *dict.fromkeys(_all(section, Caveat))]

@@ -7,11 +7,13 @@ from dataclasses import replace
 
 from experiments.planning.page import MOST_FINDINGS
 from plots.estimates.fastest import Fastest
+from plots.estimates.losses import losses_in
 from plots.pages.standard.groups import Group, unbeaten, why_undecided, work_factor
 from plots.pages.standard.notes import listed, titles
 from plots.pages.standard.tables import clear_interval, held_seeds
 from plots.render.formats import number, percent, with_interval
 from plots.render.text import literal
+from prl.losses import LOSS_NAMES
 from prl.measuring.decisions import Side, side_of
 
 
@@ -77,7 +79,16 @@ def learning_sentences(group: Group) -> Iterator[str]:
             yield f"With {titles(cells[:1])}, the mean final {quantity} was {mean}{ending}."
 
 
-def _phase_sentences(group: Group) -> Iterator[str]:
+def _time_sentences(group: Group) -> Iterator[str]:
+    """The largest loss of the highest sound speedup, or else the phases of the baseline."""
+    sound = [cell for cell in group.with_losses if not cell.oversubscribed and not cell.estimates["speedup"].faults]
+    if sound:
+        cell = max(sound, key=lambda cell: cell.estimates["speedup"].value)
+        losses = losses_in(cell.estimates)
+        size = f"{number(losses.sizes[losses.largest], 2)} of an ideal speedup of {losses.ideal}"
+        if losses.speedup < losses.ideal:
+            yield f"With {titles([cell])}, the largest loss was {LOSS_NAMES[losses.largest]}, which cost {size}."
+            return
     for cell in group.baselines[:1] or group.measured[:1]:
         collecting = cell.estimates.get("collecting_microseconds")
         learning = cell.estimates.get("learning_microseconds")
@@ -89,7 +100,7 @@ def _phase_sentences(group: Group) -> Iterator[str]:
 def answer(groups: Sequence[Group], most: int = MOST_FINDINGS) -> list[str]:
     """Earlier groups come first, but speed leaves room for a sentence on learning. The tables mark every winner."""
     topics = []
-    for sentences_of in (speed_sentences, learning_sentences, _phase_sentences):
+    for sentences_of in (speed_sentences, learning_sentences, _time_sentences):
         sentences = []
         for group in groups:
             lead = f"**{literal(group.title)}:** " if len(groups) > 1 else ""

@@ -18,6 +18,7 @@ from experiments.criteria.quantities import TRAFFIC_KINDS
 from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.figures.canvas import open_canvas
 from plots.figures.drawing import BLACK, GREY, PALETTE, SKY, legend_label
+from plots.figures.loss_bars import loss_figure
 from plots.figures.stacked_bars import bars_figure, draw_bars, label_rows
 from plots.pages.standard.curves import Curve, curves_of
 from plots.pages.standard.groups import Cell, Group
@@ -166,6 +167,14 @@ def speed_figure(group: Group) -> list[Figure]:
         _mark_cut_intervals(canvas.drawing)
         caption = f"{literal(group.title)}. An interval that ends in an arrowhead continues beyond the axis."
         return [canvas.figure(caption, "The speed of each configuration.", fit=True)]
+
+
+def losses_figure(group: Group) -> list[Figure]:
+    cells = group.with_losses
+    if not cells:
+        return []
+    bars = {label: cell.estimates for label, cell in zip(_labels(group, "losses", cells), cells, strict=True)}
+    return [loss_figure(_name(group, "losses"), {group.title: bars}, plain(baseline_words(group)))]
 
 
 def phase_bars(name: str, titles: Sequence[str], phases: Mapping[str, Sequence[float]], unit: str) -> Figure:

@@ -17,6 +17,7 @@ from plots.estimates.checks import OUT_OF_TURN
 from plots.estimates.declared import declarations
 from plots.estimates.estimates import Estimates
 from plots.estimates.fastest import Fastest, fastest
+from plots.estimates.losses import has_losses
 from plots.estimates.measured import Measured
 from plots.records import Record, RecordSet
 from plots.render.formats import percent
@@ -102,6 +103,10 @@ class Group:
     @property
     def measured(self) -> list[Cell]:
         return [cell for cell in self.cells if cell.runs]
+
+    @property
+    def with_losses(self) -> list[Cell]:
+        return [cell for cell in self.cells if has_losses(cell.estimates)]
 
     @property
     def baselines(self) -> list[Cell]:

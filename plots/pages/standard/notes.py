@@ -165,7 +165,7 @@ def communication_notes(group: Group) -> Iterator[str]:
     if any(entry.get("collect") in ("threads", "processes") for entry in settings):
         yield (
             "Threads and processes share memory. What they read in place counts as bytes and takes no transfer time, "
-            "but gradients between threads are not counted."
+            "but gradients between threads are not counted as worker 0's."
         )
     if any(entry.get("schedule") == "pipelined" for entry in settings):
         yield "In a pipeline, waiting adds up the learner's and that of the thread that collects beside it."

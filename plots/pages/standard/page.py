@@ -12,7 +12,7 @@ from experiments.planning.study import Study
 from plots.estimates.declared import declarations, declared_tables
 from plots.estimates.estimates import Estimates
 from plots.estimates.fastest import fastest
-from plots.pages.standard import figures, notes, tables
+from plots.pages.standard import figures, losses, notes, tables
 from plots.pages.standard.answer import answer
 from plots.pages.standard.groups import Group, groups_of, is_standard, load_warning, unbeaten
 from plots.records import RecordSet
@@ -77,7 +77,8 @@ def _results(group: Group, with_figures: bool) -> Iterator[Block]:
 
     speed: list[Block] = [*tables.speed_table(group)]
     if group.shows_speed:
-        speed = [*drawn(figures.speed_figure), *speed, *drawn(figures.time_figure), *tables.time_table(group)]
+        speed = [*drawn(figures.losses_figure), *drawn(figures.speed_figure), *speed, *losses.loss_tables(group)]
+        speed += [*drawn(figures.time_figure), *tables.time_table(group)]
     yield from _under("Speed", speed, 4)
     learning: list[Block] = [*drawn(figures.learning_figure), *tables.target_tables(group), *tables.final_tables(group)]
     yield from _under("Convergence", learning, 4)
@@ -97,6 +98,8 @@ def _method(groups: Sequence[Group]) -> Iterator[str]:
         yield f"{tables.PAIRED} Efficiency is the speedup per worker, and a learner's own threads count as workers."
         if not all("started_at" in run for cell in compared for run in cell.runs.values()):
             yield "These records lack start times, so they do not show whether the runs of a pair took turns."
+    if any(group.with_losses for group in groups):
+        yield losses.METHOD
     if any(group.scaling == "weak" for group in groups):
         yield (
             "Weak scaling gives each worker the same number of environments, so the problem grows with the workers. "

@@ -6,6 +6,7 @@ import math
 from collections.abc import Mapping, Sequence
 
 from experiments.criteria.quantities import TRAFFIC_KINDS
+from plots.estimates.losses import LOSS_COMPARISONS
 from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.render.blocks import Row, Table
 from plots.render.cells import Number
@@ -15,12 +16,20 @@ from prl.statistics import ROUGH
 
 COMPARISONS_BY_TABLE = {
     "speedup": ("throughput", "speedup", "efficiency"),
+    "losses": (*LOSS_COMPARISONS, "start_up_seconds"),
+    "loss_sizes": LOSS_COMPARISONS,
     "time": ("collecting_microseconds", "learning_microseconds"),
     "steps_to_target": ("held_steps", "held_share"),
     "seconds_to_target": ("held_seconds", "held_share"),
     "final_return": ("last_return", "last_return_gain"),
     "final_error": ("last_error", "last_error_gain"),
-    "communication": (*(f"{kind}_bytes" for kind in TRAFFIC_KINDS), "transfer_share", "waiting_share"),
+    "communication": (
+        *(f"{kind}_bytes" for kind in TRAFFIC_KINDS),
+        "transfer_share",
+        "waiting_share",
+        "thread_gradient_bytes",
+        "thread_exchange_share",
+    ),
     "transfer": (*(f"{kind}_milliseconds" for kind in TRAFFIC_KINDS), "transfer_share"),
 }
 

@@ -50,7 +50,7 @@ HELD = (
 )
 
 
-def _column(heading: str, comparison: str, text: Callable[[Measured], str]) -> Column:
+def estimate_column(heading: str, comparison: str, text: Callable[[Measured], str]) -> Column:
     return heading, lambda cell: text(cell.estimates[comparison]) if comparison in cell.estimates else NOTHING
 
 
@@ -63,7 +63,7 @@ def _bounds(estimate: Measured) -> str:
 
 
 def _with_interval(heading: str, comparison: str) -> list[Column]:
-    return [_column(heading, comparison, _value), _column(INTERVAL, comparison, _bounds)]
+    return [estimate_column(heading, comparison, _value), estimate_column(INTERVAL, comparison, _bounds)]
 
 
 def _share(estimate: Measured) -> str:
@@ -88,7 +88,7 @@ def marks(group: Group, table: str, cell: Cell) -> list[str]:
         applies |= {"l": differ_in_length(cell.runs, baseline), "s": seeds_of(cell.runs) != seeds_of(baseline)}
     elif group.is_users:
         applies["r"] = lack_resets(cell.runs)
-    if table == "speedup":
+    if table in ("speedup", "losses", "loss_sizes"):
         applies |= {"u": _work(group, cell) != 1, "b": cell.above_bound}
     return [letter for letter in _MARKS if applies.get(letter)]
 
@@ -129,7 +129,7 @@ def _with_true_levels(table: Table) -> Table:
     return replace(table, columns=tuple(headings), rows=tuple(Row(tuple(row)) for row in rows))
 
 
-def _fields(group: Group, table: str, cell: Cell) -> dict[str, object]:
+def fields_of(group: Group, table: str, cell: Cell) -> dict[str, object]:
     fields: dict[str, object] = {"configuration": cell.label, "workers": cell.workers, "hosts": cell.hosts}
     fields["marks"] = " ".join(marks(group, table, cell))
     for comparison in COMPARISONS_BY_TABLE[table]:
@@ -154,7 +154,7 @@ def widening(declared: Sequence[Declaration]) -> str:
     return counts and f", whose interval has a Bonferroni correction for {counts} comparisons"
 
 
-def _table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: Sequence[Column]) -> list[Table]:
+def group_table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: Sequence[Column]) -> list[Table]:
     """None without rows. A column that no row fills is left out."""
     if not cells:
         return []
@@ -181,7 +181,7 @@ def _table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: 
     title += literal(f" ({'; '.join(filter(None, subjects))})")
     title += "".join(f"; ({letter}) marks {meaning}" for letter, meaning in _MARKS.items() if letter in used)
     table = _with_true_levels(Table(f"{group.study}.{group.name}.{name}", title, headings, tuple(rows), numeric))
-    data = data_table([_fields(group, name, cell) for cell in cells])
+    data = data_table([fields_of(group, name, cell) for cell in cells])
     return [replace(table, data=data, workload=workload, explanation=_explanation(group, name))]
 
 
@@ -198,10 +198,10 @@ def _with_baseline(group: Group, column: Column, unity: str) -> Column:
 
 def speed_table(group: Group) -> list[Table]:
     cells = group.having("throughput")
-    columns = [_column("steps/s", "throughput", lambda estimate: whole(estimate.value))]
+    columns = [estimate_column("steps/s", "throughput", lambda estimate: whole(estimate.value))]
     if not group.having("speedup"):
-        columns += [_column(INTERVAL, "throughput", interval), _count("throughput")]
-        return _table(group, "speedup", "Environment steps per second", cells, columns)
+        columns += [estimate_column(INTERVAL, "throughput", interval), _count("throughput")]
+        return group_table(group, "speedup", "Environment steps per second", cells, columns)
     title = f"Speedup over {baseline_words(group)}"
     if group.scaling == "weak":
         title = f"Scaled speedup over {baseline_words(group)}"
@@ -209,10 +209,10 @@ def speed_table(group: Group) -> list[Table]:
     speedup, bounds = _with_interval("speedup", "speedup")
     columns += [_with_baseline(group, speedup, number(1)), bounds]
     if len({cell.workers for cell in (*cells, *group.baselines)}) > 1:
-        columns.append(_with_baseline(group, _column("efficiency", "efficiency", _share), percent(1)))
+        columns.append(_with_baseline(group, estimate_column("efficiency", "efficiency", _share), percent(1)))
     if any(_work(group, cell) != 1 for cell in cells):
         columns.append(("relative updates per step", lambda cell: number(_work(group, cell), 2)))
-    return _table(group, "speedup", title, cells, [*columns, _count("speedup", "throughput")])
+    return group_table(group, "speedup", title, cells, [*columns, _count("speedup", "throughput")])
 
 
 def time_table(group: Group) -> list[Table]:
@@ -222,7 +222,7 @@ def time_table(group: Group) -> list[Table]:
         _count("collecting_microseconds"),
     ]
     title = "Worker 0's microseconds per environment step, by phase"
-    return _table(group, "time", title, group.having("collecting_microseconds"), columns)
+    return group_table(group, "time", title, group.having("collecting_microseconds"), columns)
 
 
 def held_seeds(share: Measured) -> str:
@@ -236,7 +236,7 @@ def evaluation_gap(cell: Cell) -> str:
 def target_tables(group: Group) -> list[Table]:
     """Steps and seconds have a table each, since both intervals do not fit into one."""
     tables = []
-    held = _column("seeds that held it", "held_share", lambda share: whole(share.value * share.n))
+    held = estimate_column("seeds that held it", "held_share", lambda share: whole(share.value * share.n))
     for unit in ("steps", "seconds"):
         cells = group.having(f"held_{unit}")
         for target in dict.fromkeys(cell.target for cell in cells):
@@ -245,7 +245,7 @@ def target_tables(group: Group) -> list[Table]:
             if unit == "steps":
                 columns.append(("steps between evaluations", evaluation_gap))
             aiming = [cell for cell in cells if cell.target == target]
-            tables += _table(group, f"{unit}_to_target", title, aiming, columns)
+            tables += group_table(group, f"{unit}_to_target", title, aiming, columns)
     return tables
 
 
@@ -269,12 +269,12 @@ def final_tables(group: Group) -> list[Table]:
         columns = [*_with_interval(quantity, name), *_with_interval("difference", f"{name}_gain"), _count(name)]
         letters = {letter for cell in group.having(name) for letter in marks(group, f"final_{quantity}", cell)}
         if "s" in letters:
-            columns.append(_column("pairs", f"{name}_gain", lambda gain: whole(gain.n)))
+            columns.append(estimate_column("pairs", f"{name}_gain", lambda gain: whole(gain.n)))
         if "l" in letters:
             columns.append(("steps", lambda cell: whole(typical_steps(cell.runs))))
         if quantity == "return" and len(sources) > 1:
             columns.append(("taken from", _return_source))
-        tables += _table(group, f"final_{quantity}", title, group.having(name), columns)
+        tables += group_table(group, f"final_{quantity}", title, group.having(name), columns)
     return tables
 
 
@@ -284,24 +284,36 @@ def communicating(group: Group) -> list[Cell]:
 
 def communication_table(group: Group) -> list[Table]:
     columns = [
-        _column(f"{kind} (kB)", f"{kind}_bytes", lambda estimate: number(estimate.value / 1e3))
+        estimate_column(f"{kind} (kB)", f"{kind}_bytes", lambda estimate: number(estimate.value / 1e3))
         for kind in TRAFFIC_KINDS
     ]
-    columns += [_column(f"{time} (% of time)", f"{time}_share", _share) for time in ("transfer", "waiting")]
-    columns.append(("n", lambda cell: whole(len(cell.runs))))
+    columns += [estimate_column(f"{time} (% of time)", f"{time}_share", _share) for time in ("transfer", "waiting")]
+    columns += [
+        estimate_column("thread gradients (kB)", "thread_gradient_bytes", lambda size: number(size.value / 1e3)),
+        estimate_column("their share of time", "thread_exchange_share", _share),
+        ("n", lambda cell: whole(len(cell.runs))),
+    ]
     title = "What worker 0 sends and receives per training iteration, and the share of its time that this takes"
-    return _table(group, "communication", title, communicating(group), columns)
+    if group.having("thread_gradient_bytes"):
+        title += "; thread gradients are those of all threads, with the time of transfers and synchronisation"
+        # A terminal has no room for every column, and the CSV file keeps this smallest one.
+        columns = [(heading, text) for heading, text in columns if not heading.startswith("control")]
+    cells = group.having("thread_gradient_bytes", *(f"{kind}_bytes" for kind in TRAFFIC_KINDS))
+    return group_table(group, "communication", title, cells, columns)
 
 
 def transfer_table(group: Group) -> list[Table]:
     columns = [
-        _column(f"{kind} (ms)", f"{kind}_milliseconds", lambda estimate: number_cell(estimate.value, Format(3)))
+        estimate_column(f"{kind} (ms)", f"{kind}_milliseconds", lambda estimate: number_cell(estimate.value, Format(3)))
         for kind in TRAFFIC_KINDS
     ]
-    columns += [_column("share", "transfer_share", _share), _column(INTERVAL, "transfer_share", percent_interval)]
+    columns += [
+        estimate_column("share", "transfer_share", _share),
+        estimate_column(INTERVAL, "transfer_share", percent_interval),
+    ]
     columns.append(("n", lambda cell: whole(len(cell.runs))))
     title = "Worker 0's transfer time per training iteration, and its share of that worker's time"
-    return _table(group, "transfer", title, communicating(group), columns)
+    return group_table(group, "transfer", title, communicating(group), columns)
 
 
 def description(declaration: Declaration) -> str:

@@ -1,0 +1,56 @@
+"""The losses of every task and mode in the quick profile's grid."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from experiments.planning.quick import GRID_STUDY
+from plots.estimates.losses import ByComparison
+from plots.figures.loss_bars import loss_figure
+from plots.pages.grid import Grid
+from plots.pages.standard import losses
+from plots.pages.standard.groups import Cell, groups_of
+from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
+from plots.pages.standard.tables import Column
+from plots.records import RecordSet
+from plots.render.blocks import Block, Details, Heading, Paragraph, Row, Table
+from plots.render.text import literal
+
+_Cells = dict[tuple[str, str], Cell]  # by task and mode
+
+
+def _table(name: str, title: str, cells: _Cells, columns: Sequence[Column]) -> Table:
+    rows = []
+    data = []
+    for (task, mode), cell in cells.items():
+        rows.append(Row((literal(f"{task}: {mode}"), *(text(cell) for _, text in columns))))
+        fields: dict[str, object] = {"task": task, "mode": mode, "workers": cell.workers}
+        for comparison in COMPARISONS_BY_TABLE[name]:
+            fields |= estimate_fields(comparison, cell.estimates.get(comparison))
+        data.append(fields | losses.diagnosis(cell))
+    headings = ("task and parallel mode", *(heading for heading, _ in columns))
+    table = Table(name, title, headings, tuple(rows), frozenset(range(1, len(headings))))
+    return replace(losses.with_text_columns(table), data=data_table(data))
+
+
+def grid_loss_blocks(grid: Grid, records: RecordSet) -> list[Block]:
+    """None for records without `accounting`."""
+    known = {cell.name: cell for group in groups_of(records, GRID_STUDY) for cell in group.with_losses}
+    cells: _Cells = {}
+    panels: dict[str, dict[str, ByComparison]] = {}
+    for task in grid.serial_speeds:
+        for mode, by_task in grid.speedups.items():
+            if task in by_task and (cell := known.get(by_task[task].subject)):
+                cells[task, grid.label(mode)] = cell
+                panels.setdefault(task, {})[grid.label(mode)] = cell.estimates
+    if not cells:
+        return []
+    sizes = _table("loss_sizes", "Each speedup and its losses, which add up to the ideal", cells, losses.SIZE_COLUMNS)
+    return [
+        Heading(2, "Why the speedups are below the ideal"),
+        loss_figure("losses", panels, "the serial run"),
+        Paragraph(losses.METHOD),
+        _table("losses", "The largest loss of each task and mode", cells, losses.LARGEST_COLUMNS),
+        Details("The sizes of all losses", (sizes,)),
+    ]

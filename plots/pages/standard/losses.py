@@ -1,0 +1,72 @@
+"""The standard page's tables of losses, which say why a speedup is below the ideal."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from experiments.criteria.quantities import LOSS_QUANTITIES
+from plots.estimates.losses import losses_in
+from plots.pages.standard.groups import Cell, Group
+from plots.pages.standard.table_data import data_table
+from plots.pages.standard.tables import Column, baseline_words, estimate_column, fields_of, group_table
+from plots.render.blocks import Table
+from plots.render.cells import Format, number_cell
+from plots.render.formats import NOTHING, number, whole
+from prl.losses import LOSS_NAMES, remedy, waiting_side
+
+METHOD = (
+    "The ideal speedup is the number of threads that can work at once. Under serial work, some of them have nothing to "
+    "do. Under uneven work, they wait for a slower one. Transfer is the copying and sending of data, and "
+    "synchronisation is the rest of the waiting. Slower work is what the same work takes beyond its time in the serial "
+    "run, waiting for a core included. The option for a loss follows from a rule for the mode, and was not tried."
+)
+
+
+def diagnosis(cell: Cell) -> dict[str, object]:
+    """The fields that a CSV file has beside the estimates."""
+    losses = losses_in(cell.estimates)
+    runs = list(cell.runs.values())
+    return {
+        "ideal_speedup": losses.ideal,
+        "largest_loss": LOSS_NAMES[losses.largest],
+        "option": remedy(losses.largest, runs),
+        "waiting_side": waiting_side(runs),
+    }
+
+
+def _text_column(heading: str, field: str) -> Column:
+    return heading, lambda cell: str(diagnosis(cell)[field]) or NOTHING
+
+
+def _size_column(heading: str, comparison: str) -> Column:
+    return estimate_column(heading, comparison, lambda size: number_cell(size.value, Format(2)))
+
+
+_IDEAL: Column = ("ideal", lambda cell: whole(losses_in(cell.estimates).ideal))
+_SPEEDUP = _size_column("speedup", "speedup")
+TEXT_COLUMNS = (
+    _text_column("largest loss", "largest_loss"),
+    _text_column("option for it", "option"),
+    _text_column("who waits", "waiting_side"),
+)
+START_UP = estimate_column("start-up (s)", "start_up_seconds", lambda seconds: number(seconds.value, 2))
+SIZE_COLUMNS = (_IDEAL, _SPEEDUP, *(_size_column(LOSS_NAMES[loss], name) for loss, name in LOSS_QUANTITIES.items()))
+LARGEST_COLUMNS = (_IDEAL, _SPEEDUP, *TEXT_COLUMNS, START_UP)
+
+
+def with_text_columns(table: Table) -> Table:
+    texts = {heading for heading, _ in TEXT_COLUMNS}
+    return replace(table, numeric=frozenset(index for index in table.numeric if table.columns[index] not in texts))
+
+
+def loss_tables(group: Group) -> list[Table]:
+    """The largest losses, and then all sizes, which do not fit into the same table."""
+    cells = group.with_losses
+    if not cells:
+        return []
+    title = f"The largest loss of each speedup over {baseline_words(group)}"
+    (largest,) = group_table(group, "losses", title, cells, LARGEST_COLUMNS)
+    data = data_table([fields_of(group, "losses", cell) | diagnosis(cell) for cell in cells])
+    title = "Each speedup and its losses, which add up to the ideal"
+    sizes = group_table(group, "loss_sizes", title, cells, SIZE_COLUMNS)
+    return [replace(with_text_columns(largest), data=data), *sizes]

@@ -1,0 +1,135 @@
+"""Losses on the standard page and on the quick page, from scripted records."""
+
+import csv
+import json
+import random
+import shutil
+from unittest import mock
+
+import pytest
+from scripted_accounting import SHARES, WORK, accounting, thread
+from test_standard_page import SWEEP, blocks_of, page_of, study_and_records
+
+from experiments.running import packing
+from plots import report
+from plots.estimates.export import declared_estimates
+from plots.estimates.losses import LOSS_COMPARISONS
+from plots.pages import quick
+from plots.pages.shape import shaped
+from plots.render.blocks import Answer, Figure, Table
+from plots.render.data import table_csv
+from plots.render.terminal import WIDTH, render_table
+from prl.row_tables import read_with_tables
+
+
+def accounted(source=SWEEP, noise=0.0):
+    """Only a central learner keeps the other workers idle."""
+    study, records = study_and_records(source)
+    generator = random.Random(1)
+    for run in (run for runs in records.runs.values() for run in runs.values()):
+        workers = run["configuration"]["workers"]
+        seconds = run["seconds"]
+        idle = (workers - 1) * seconds["learn"] if run["configuration"]["agreement"] == "none" else 0.0
+        idle *= 1 - noise * generator.random()
+        run["accounting"] = accounting(workers, seconds["collect"] + seconds["learn"], serial=idle)
+        run["steps_per_second"] *= 1 - noise * generator.random()
+        seconds["start_up"] = 0.25
+    return study, records
+
+
+def csv_rows(table):
+    return list(csv.DictReader(table_csv(table).splitlines()))
+
+
+def test_the_open_table_gives_amdahls_loss_and_its_option():
+    blocks = blocks_of(*accounted())
+    figure, speedups, losses = shaped(blocks).results
+    assert (figure.name, speedups.id, losses.id) == ("mine.g.losses", "mine.g.speedup", "mine.g.losses")
+    assert sum(len(block.items) for block in blocks if isinstance(block, Answer)) <= 3
+    rows = csv_rows(losses)
+    assert {row["configuration"]: row["largest_loss"] for row in rows} == {
+        "threads": "serial work",
+        "MPI + all-reduce": "slower work",
+    }
+    for row in (row for row in rows if row["configuration"] == "threads"):
+        workers = int(row["ideal_speedup"])
+        assert float(row["serial_loss"]) == pytest.approx(workers - workers / (1 + 0.1 * (workers - 1)), rel=1e-4)
+        assert row["option"].endswith("--agreement all-reduce") and float(row["start_up_seconds"]) == 0.25
+
+
+def test_the_exported_losses_of_noisy_runs_add_up_to_the_ideal():
+    _, records = accounted(noise=0.3)
+    exported = {estimate.id: estimate for estimate in declared_estimates(records, ["mine"])}
+    for workers in (2, 64):
+        parts = [exported[f"mine.{name}:g-threads-{workers}/g-serial"] for name in LOSS_COMPARISONS]
+        assert sum(part.value for part in parts) == pytest.approx(workers, abs=1e-12)
+        assert all(part.low <= part.value <= part.high for part in parts)
+
+
+def test_a_configuration_with_a_record_without_accounting_has_no_losses():
+    study, records = accounted()
+    del records.runs["mine.g-threads-2"][3]["accounting"]
+    rows = csv_rows(page_of(study, records)[1]["mine.g.losses"])
+    assert [row["configuration"] for row in rows if row["workers"] == "2"] == ["MPI + all-reduce"]
+    assert "mine.g.losses" not in page_of(*study_and_records(SWEEP))[1]
+
+
+def test_a_study_may_have_its_own_comparison_with_the_id_of_a_loss():
+    own = '[[comparison]]\nid = "transfer_loss"\nquantity = "updates"\nsubjects = "g-*"\n'
+    _, tables = page_of(*accounted(SWEEP + own))
+    assert "mine.transfer_loss" in tables and "mine.g.losses" not in tables
+
+
+def test_a_loss_without_its_pairs_is_refused():
+    with pytest.raises(ValueError, match="of_pairs"):
+        study_and_records(SWEEP + '[[comparison]]\nid = "a"\nquantity = "serial_loss"\nsubjects = "g-*"\n')
+
+
+def test_gradients_between_threads_have_their_own_columns():
+    study, records = accounted()
+    for run in records.runs["mine.g-threads-2"].values():
+        run["accounting"] = accounting(2, 1.0, transfer=0.1, synchronisation=0.3) | {"thread_gradient_bytes": 50_000}
+    table = page_of(study, records)[1]["mine.g.communication"]
+    (row,) = [row for row in csv_rows(table) if row["thread_gradient_bytes"]]
+    assert (float(row["thread_gradient_bytes"]), float(row["thread_exchange_share"])) == (5000, 0.2)
+    assert max(map(len, render_table(table).splitlines())) <= WIDTH
+
+
+def random_accounting(configuration, generator):
+    """Of a machine with 64 cores."""
+    if configuration["collect"] == "serial":
+        return accounting(1, 1.0)
+    roles = ["learner", *["actor"] * 63]
+    threads = [thread(role, **{part: generator.random() for part in (*WORK, "transfer", "waiting")}) for role in roles]
+    return accounting(64, 1.0, threads, **{share: 15 * generator.random() for share in SHARES[1:]})
+
+
+def quick_blocks(folder):
+    with mock.patch("matplotlib.figure.Figure.savefig"):
+        return quick.result_blocks(quick.quick_material(folder))
+
+
+def test_a_packed_run_of_64_cores_is_small_and_keeps_the_losses_of_the_whole_grid(tmp_path):
+    with report.unpacked(quick.REFERENCE) as stored:
+        records = shutil.copytree(stored, tmp_path / "records")
+    generator = random.Random(1)
+    for path in records.glob("*.json"):
+        record = read_with_tables(path.read_text())
+        if record["kind"] == "train":
+            record["accounting"] = random_accounting(record["configuration"], generator)
+        elif record["kind"] == "plan":
+            record["comparisons"] = []
+        path.write_text(json.dumps(record))
+    packed = tmp_path / packing.FILE_NAME
+    packing.pack(records, packed)
+    assert packed.stat().st_size <= 300e3
+
+    blocks = quick_blocks(packed)
+    tables = {block.id: block for block in blocks if isinstance(block, Table)}
+    assert tables["losses"] in quick_blocks(records)
+    assert "losses" in [block.name for block in blocks if isinstance(block, Figure)]
+    rows = csv_rows(tables["losses"])
+    speedups = {(row["task"], row["speedup"]) for row in csv_rows(tables["grid"])}
+    assert {(row["task"], row["speedup"]) for row in rows} == speedups
+    for row in rows:
+        assert bool(row["waiting_side"]) == row["mode"].startswith(("pipelined", "asynchronous"))
