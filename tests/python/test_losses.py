@@ -94,11 +94,10 @@ def test_workers_without_cores_are_told_to_be_fewer():
 def test_advice_takes_its_bottleneck_from_the_record_and_not_from_single_steps():
     profile = {"step_seconds": {"mean": 9.0}, "inference_seconds": {"mean": 1.0}, "cpu_share": 1.0}
     record = run(1, threads=[thread("both", environments=0.2, inference=0.5, gradients=0.2, optimiser=0.1)])
-    record["seconds"] = {"collect": 0.7, "learn": 0.3}
 
     def bottleneck():
-        shares = workload._work_shares(record, profile)
-        return findings._largest_work(workload.Workload("", 1, 1, 0.7, 0.3, 1, 1, profile, work_shares=shares))
+        shares = workload._accounted_shares(record)
+        return findings._largest_work(workload.Workload("", 1, 1, 0.7, 0.3, 1, 1, profile, accounted_shares=shares))
 
     assert bottleneck() == "inference"
     del record["accounting"]

@@ -24,7 +24,8 @@ from prl.records import Record
 
 def _largest_work(workload: Workload) -> str:
     """The serial run's largest kind of work. Only the profile tells whether steps block."""
-    kind = max(workload.work_shares, key=workload.work_shares.__getitem__)
+    shares = workload.work_shares
+    kind = max(shares, key=shares.__getitem__)
     if kind != "steps":
         return kind
     return "blocking steps" if workload.blocks else "CPU-bound steps"

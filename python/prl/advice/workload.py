@@ -37,11 +37,20 @@ class Workload:
     cache_line_seconds: float = 100e-9  # from one core to another; the default is of cores that share a cache
     void_timings: str = ""  # why they are, if they are
     commit: str = "unknown"  # of the program that was timed
-    work_shares: dict[str, float] = field(default_factory=dict)  # of steps, inference and learning
+    accounted_shares: dict[str, float] = field(default_factory=dict)  # of each kind of work, if the record has them
 
     @property
     def seconds(self) -> float:
         return self.collect_seconds + self.learn_seconds
+
+    @property
+    def work_shares(self) -> dict[str, float]:
+        """Of steps, inference and learning. Without a record's accounting, single steps divide the collection."""
+        if self.accounted_shares:
+            return self.accounted_shares
+        collecting = self.collect_seconds / self.seconds
+        inference = collecting * self.profile["inference_seconds"]["mean"] / _step_seconds(self.profile)
+        return {"steps": collecting - inference, "inference": inference, "learning": 1 - collecting}
 
     @property
     def in_python(self) -> bool:
@@ -66,14 +75,8 @@ def _profile(problem: Problem, budget: Budget) -> Record:
     return profile
 
 
-def _work_shares(record: Record, profile: Record) -> dict[str, float]:
-    """Without a record's accounting, the profile's single steps divide the time of collecting."""
-    if record.get("accounting"):
-        seconds = work_seconds(record)
-    else:
-        collecting = record["seconds"]["collect"]
-        inference = collecting * profile["inference_seconds"]["mean"] / _step_seconds(profile)
-        seconds = {"steps": collecting - inference, "inference": inference, "learning": record["seconds"]["learn"]}
+def _accounted_shares(record: Record) -> dict[str, float]:
+    seconds = work_seconds(record) if record.get("accounting") else {}
     return {kind: spent / sum(seconds.values()) for kind, spent in seconds.items()}
 
 
@@ -92,7 +95,7 @@ def _workload(record: Record, profile: Record, start_up: float, steady: str) -> 
         steady,
         void_timings=void_timings(record["machine"]),
         commit=record.get("provenance", {}).get("commit", "unknown"),
-        work_shares=_work_shares(record, profile),
+        accounted_shares=_accounted_shares(record),
     )
 
 
@@ -135,7 +138,7 @@ def _from_a_short_round(problem: Problem, budget: Budget, profile: Record, secon
         updates=scale * record["counts"]["updates"],
         start_up_seconds=max(0.0, budget.used() - before - 2 * record["curve"][-1]["seconds"]),
         shortened_to=steps,
-        work_shares=_work_shares(record, profile),
+        accounted_shares=_accounted_shares(record),
     )
 
 
