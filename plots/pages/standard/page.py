@@ -12,7 +12,7 @@ from experiments.planning.study import Study
 from plots.estimates.declared import declarations, declared_tables
 from plots.estimates.estimates import Estimates
 from plots.estimates.fastest import fastest
-from plots.pages.standard import figures, notes, tables
+from plots.pages.standard import figures, losses, notes, tables
 from plots.pages.standard.answer import answer
 from plots.pages.standard.groups import Group, groups_of, is_standard, load_warning, unbeaten
 from plots.records import RecordSet
@@ -36,6 +36,7 @@ from plots.tables.declared import filled_table
 
 _QUESTION = "How fast does each configuration run, and how well does it learn?"
 _MISSING = "Some configurations have no results. The tables of remarks name them, and give the reasons."
+_WARNED = "Some **runs gave warnings**, which the table 'Warnings of the runs' lists."
 
 
 def _stored(records: RecordSet, study: str) -> dict[str, Any]:
@@ -63,6 +64,8 @@ def _opening(study: Study, records: RecordSet, groups: Sequence[Group]) -> list[
     warnings += [warning for group in groups for warning in notes.limits(group)]
     if stored and not all(cell.runs for group in groups for cell in group.cells):
         warnings.append(_MISSING)
+    if stored and notes.warnings_table(records, study.name):
+        warnings.append(_WARNED)
     warnings += map(literal, stored.get("left_out", ()))
     question = literal(_source(records, study.name).get("question", "")) or _QUESTION
     return [Question(question), Answer(tuple(sentences)), *map(Caveat, dict.fromkeys(warnings))]
@@ -74,7 +77,8 @@ def _results(group: Group, with_figures: bool) -> Iterator[Block]:
 
     speed: list[Block] = [*tables.speed_table(group)]
     if group.shows_speed:
-        speed = [*drawn(figures.speed_figure), *speed, *drawn(figures.time_figure), *tables.time_table(group)]
+        speed = [*drawn(figures.losses_figure), *drawn(figures.speed_figure), *speed, *losses.loss_tables(group)]
+        speed += [*drawn(figures.time_figure), *tables.time_table(group)]
     yield from _under("Speed", speed, 4)
     learning: list[Block] = [*drawn(figures.learning_figure), *tables.target_tables(group), *tables.final_tables(group)]
     yield from _under("Convergence", learning, 4)
@@ -94,6 +98,8 @@ def _method(groups: Sequence[Group]) -> Iterator[str]:
         yield f"{tables.PAIRED} Efficiency is the speedup per worker, and a learner's own threads count as workers."
         if not all("started_at" in run for cell in compared for run in cell.runs.values()):
             yield "These records lack start times, so they do not show whether the runs of a pair took turns."
+    if any(group.with_losses for group in groups):
+        yield losses.METHOD
     if any(group.scaling == "weak" for group in groups):
         yield (
             "Weak scaling gives each worker the same number of environments, so the problem grows with the workers. "
@@ -127,6 +133,7 @@ def standard_blocks(study: Study, records: RecordSet, special: Sequence[Block] =
     made += special
     settings = [notes.settings_table(measured)] if measured else []
     remarks = [table for group in groups for table in notes.remarks_table(group, lists_missing=not is_built_in)]
+    remarks += [] if is_built_in else notes.warnings_table(records, study.name)
     made += _under("Settings and remarks", [*settings, *remarks])
     return [*made, MethodNotes(tuple(_method(measured)))] if measured else made
 
@@ -175,4 +182,5 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
         *_under("The study's own comparisons", _own_comparisons(study, records)),
         *_under("The study's criteria", list(_criteria(study, records))),
     ]
-    return standard_blocks(study, records, special)
+    made = standard_blocks(study, records, special)
+    return [tables.with_clear_intervals(block) if isinstance(block, Table) else block for block in made]

@@ -5,11 +5,12 @@ from __future__ import annotations
 import math
 import statistics
 import sys
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from prl import core_distance
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.errors import Error
+from prl.losses import work_seconds
 from prl.records import Record, void_timings
 
 # Two whole serial rounds may take this share of the budget. Slower steps are timed in shortened rounds.
@@ -36,10 +37,20 @@ class Workload:
     cache_line_seconds: float = 100e-9  # from one core to another; the default is of cores that share a cache
     void_timings: str = ""  # why the timings are void; empty if they are valid
     commit: str = "unknown"  # the commit of the program that was timed
+    accounted_shares: dict[str, float] = field(default_factory=dict)  # each kind of work's share, if the record has them
 
     @property
     def seconds(self) -> float:
         return self.collect_seconds + self.learn_seconds
+
+    @property
+    def work_shares(self) -> dict[str, float]:
+        """Of steps, inference and learning. Without a record's accounting, single steps divide the collection."""
+        if self.accounted_shares:
+            return self.accounted_shares
+        collecting = self.collect_seconds / self.seconds
+        inference = collecting * self.profile["inference_seconds"]["mean"] / _step_seconds(self.profile)
+        return {"steps": collecting - inference, "inference": inference, "learning": 1 - collecting}
 
     @property
     def in_python(self) -> bool:
@@ -64,6 +75,11 @@ def _profile(problem: Problem, budget: Budget) -> Record:
     return profile
 
 
+def _accounted_shares(record: Record) -> dict[str, float]:
+    seconds = work_seconds(record) if record.get("accounting") else {}
+    return {kind: spent / sum(seconds.values()) for kind, spent in seconds.items()}
+
+
 def _workload(record: Record, profile: Record, start_up: float, steady: str) -> Workload:
     configuration, counts, seconds = record["configuration"], record["counts"], record["seconds"]
     return Workload(
@@ -79,6 +95,7 @@ def _workload(record: Record, profile: Record, start_up: float, steady: str) -> 
         steady,
         void_timings=void_timings(record["machine"]),
         commit=record.get("provenance", {}).get("commit", "unknown"),
+        accounted_shares=_accounted_shares(record),
     )
 
 
@@ -121,6 +138,7 @@ def _from_a_short_round(problem: Problem, budget: Budget, profile: Record, secon
         updates=scale * record["counts"]["updates"],
         start_up_seconds=max(0.0, budget.used() - before - 2 * record["curve"][-1]["seconds"]),
         shortened_to=steps,
+        accounted_shares=_accounted_shares(record),
     )
 
 
