@@ -1,0 +1,1 @@
+from plots.released.studies.hosts import judge as judge
