@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
-from plots.render.blocks import Block, Details, FilesOnly, Paragraph, Row, Table, all_blocks
+from plots.render.blocks import Block, Details, FilesOnly, Heading, Paragraph, Row, Table, all_blocks
 from plots.render.formats import NOTHING
 
 _NOT_RUN = re.compile(r"(?:0, )?not run(?:[:,] (?P<reason>.*))?", re.DOTALL)
+_OMITTED = "Rows that this profile does not run are omitted. The full profile runs them, and the CSV files list them."
 _TOO_FEW_CORES = re.compile(r"\d+ workers that .* on \d+ cores?")
 
 
@@ -50,19 +52,23 @@ def without_rows_not_run(blocks: Iterable[Block]) -> list[Block]:
 
 
 def without_empty_rows(blocks: Iterable[Block]) -> list[Block]:
-    """Keeps only the rows that have a measured figure, whether or not the others say why they have none."""
-    return _with_rows(blocks, lambda row: row.measured)
+    """Keeps only the rows that have a measured figure, and the headings that still have something under them."""
+    kept: list[Block] = []
+    for block in _with_rows(blocks, lambda row: row.measured):
+        while kept and isinstance(block, Heading) and isinstance(kept[-1], Heading) and kept[-1].level >= block.level:
+            kept.pop()
+        kept.append(block)
+    return kept
 
 
 def not_run_blocks(blocks: Iterable[Block]) -> list[Block]:
-    rows = [
-        row
-        for block in all_blocks(_with_rows(blocks, lambda _: True))
-        if isinstance(block, Table)
-        for row in block.rows
-    ]
-    reasons = [reason for reason in map(_reason, rows) if reason is not None]
-    if not reasons:
-        return []
-    distinct = "; ".join(dict.fromkeys(filter(None, reasons))) or "no record"
-    return [Paragraph(f"**Not run, and omitted below:** {distinct}.")]
+    """One sentence for the rows that the profile omits, and a table of the other reasons."""
+    tables = [block for block in all_blocks(_with_rows(blocks, lambda _: True)) if isinstance(block, Table)]
+    counts = Counter(_reason(row) for table in tables for row in table.rows)
+    del counts[None]
+    if len(counts) > 1:  # a row that gives no reason repeats a configuration whose other rows do
+        del counts[""]
+    notes: list[Block] = [Paragraph(_OMITTED)] if counts.pop("not part of this profile", 0) else []
+    if rows := tuple(Row((reason or "no record", str(count))) for reason, count in counts.items()):
+        notes.append(Table("not_run", "Not run, and omitted below", ("reason", "rows"), rows, frozenset({1})))
+    return notes

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from plots.estimates.measured import Measured
 from plots.pages import settings
 from plots.pages.stale import stale_blocks
+from plots.pages.verdict_table import with_reason_column
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Heading, Listing, Paragraph, Row, Table
 from plots.render.formats import number
@@ -91,7 +92,7 @@ def run_page(material: Material) -> list[Block]:
             "They depend on the machine. Rows with more busy workers than cores are oversubscribed and get no "
             "verdict on speed, except in claim D3.c8."
         ),
-        summary_table(material.experiments, documents, material.records),
+        with_reason_column(summary_table(material.experiments, documents, material.records)),
         *failed_check_blocks(material.estimates),
         *(block for hook in material.hooks("run_section") for block in hook(material.records)),
         *closing_blocks(material),

@@ -19,7 +19,7 @@ from plots.pages.run import failed_check_blocks
 from plots.pages.section import section_blocks
 from plots.pages.shape import shaped
 from plots.pages.stale import stale_blocks
-from plots.pages.verdict_table import verdict_cell, verdict_table
+from plots.pages.verdict_table import verdict_cell, verdict_table, with_reason_column
 from plots.render.blocks import (
     Answer,
     Block,
@@ -41,7 +41,7 @@ from plots.verdicts.amendments import Amendments
 from plots.verdicts.evidence import Judged
 from plots.verdicts.material import Material
 
-_INTERVALS = "Brackets hold 95 % intervals unless they are marked otherwise, and n counts seeds or pairs of timings."
+_INTERVALS = "Unmarked brackets hold 95 % intervals. n counts seeds or timings; a ratio uses only those with a pair."
 
 
 @dataclass(frozen=True)
@@ -118,7 +118,8 @@ def _commands(material: Material, study: Study) -> list[Block]:
         command = literal(shlex.join(words if profile == "default" else [*words, "--profile", profile]))
         listing = Listing(tuple(map(literal, stored["source"].splitlines())), "toml")
         source = Details(f"The study file {literal(study.name)}.toml", (listing,))
-    runs = f"`tables/{study.name}/` has every table as CSV, and each run's command and record in `commands.csv`."
+    runs = f"`tables/{study.name}/` has every table as CSV, and each run's command and record in `commands.csv`. "
+    runs += f"`estimates.json` has each estimate unrounded, under an id that starts with `{study.name}.`."
     return [Heading(2, "Commands"), Listing((command,)), source, Paragraph(runs)]
 
 
@@ -164,7 +165,7 @@ def build_page(material: Material, amendments: Amendments, study: Study) -> Stud
     # Nobody has chosen a table for a user's study, so the terminal gets those of speed, learning and communication.
     tables = [block for block in without_rows_not_run(section) if isinstance(block, Table)]
     printed = tables if outline == Outline() else shape.results
-    return StudyPage(shown, [*section, *evidence, *amended], [*top, *printed])
+    return StudyPage(list(map(with_reason_column, shown)), [*section, *evidence, *amended], [*top, *printed])
 
 
 def study_page(material: Material, amendments: Amendments, study: Study) -> list[Block]:

@@ -1,19 +1,22 @@
-"""The table that decides a study's claims: each verdict beside a measurement that gives it."""
+"""Verdicts in a page's tables, each with its reason, and the table that sets a claim beside its measurement."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from plots.estimates.measured import FAILED_CHECK
-from plots.render.blocks import Row, Table
+from plots.render.blocks import Block, Details, Row, Table
 from plots.render.formats import NOTHING
 from plots.render.text import Link
 from plots.verdicts import EMULATED, Kind, Verdict
 from plots.verdicts.evidence import Evidence, Judged
 from plots.verdicts.material import Material
+from plots.verdicts.rules import BESIDE
 
 # fair_verdict() gives these reasons to the evidence of a criterion that cannot refute its claim.
 _OUTCOMES = {"criterion met": Kind.CONFIRMED, "criterion missed": Kind.REFUTED}
+_MARKS = ("", NOTHING, BESIDE.reason, "oversubscribed", "control", *_OUTCOMES)  # these stay in the verdict's cell
 _REASONS = {
     "n = ": "There are too few runs.",
     "no interval": "The runs give no interval.",
@@ -21,10 +24,6 @@ _REASONS = {
     "measured;": "The document claims nothing.",
     "oversubscribed": "The runs had more busy workers than cores.",
     "our threshold missed": "Our threshold was missed, but the document names none.",
-}
-_USUAL_REASONS = {
-    Kind.INCONCLUSIVE: "An interval includes its threshold.",
-    Kind.MIXED: "One part is confirmed and another is refuted.",
 }
 
 
@@ -35,21 +34,36 @@ def verdict_cell(verdict: Verdict) -> Verdict:
     return Verdict(verdict.kind, words=verdict.kind.value) if verdict.kind is Kind.NOT_JUDGED else marked
 
 
+def _sentence(reason: str) -> str:
+    clauses = reason.replace(f"{EMULATED}, ", "the steps are emulated, and ").removesuffix(".")
+    sentence = f"{clauses[0].upper()}{clauses[1:]}."
+    return next((known for start, known in _REASONS.items() if reason.startswith(start)), sentence)
+
+
+def _usual_reason(claim: Judged) -> str:
+    if claim.verdict.kind is Kind.MIXED and len(sides := deciding_evidence(claim)) == 2:
+        met, missed = (row.what if sides[0].where == sides[1].where else row.where for row in sides)
+        return f"The claim is confirmed in one case ({met}) and refuted in another ({missed})."
+    return "An interval includes its threshold." if claim.verdict.kind is Kind.INCONCLUSIVE else NOTHING
+
+
 def reason_cell(claim: Judged) -> str:
     """One sentence. Why a claim was not run can be long, and stands in its evidence."""
     reason = claim.verdict.reason
     if claim.verdict.kind is Kind.NOT_RUN:
         return NOTHING
-    if reason in ("", EMULATED):
-        return claim.note or _USUAL_REASONS.get(claim.verdict.kind, NOTHING)
-    sentence = f"{reason[0].upper()}{reason[1:]}."
-    return next((known for start, known in _REASONS.items() if reason.startswith(start)), sentence)
+    return (claim.note or _usual_reason(claim)) if reason in ("", EMULATED) else _sentence(reason)
 
 
 def deciding_evidence(claim: Judged) -> list[Evidence]:
-    """The first measurement with the claim's own outcome. A mixed claim gets one of each side."""
+    """A measurement with the claim's outcome, a close one for a close claim. A mixed claim gets one of each side."""
+
+    def rank(row: Evidence) -> tuple[bool, bool]:
+        is_close = claim.verdict.is_close and bool(row.verdict.open_cells & claim.verdict.open_cells)
+        return not is_close, not claim.decided_by.startswith(row.where)
+
     first: dict[Kind, Evidence] = {}
-    for evidence in sorted(claim.evidence, key=lambda row: row.where != claim.decided_by):
+    for evidence in sorted(claim.evidence, key=rank):
         if evidence.n:
             first.setdefault(_OUTCOMES.get(evidence.verdict.reason, evidence.verdict.kind), evidence)
     kinds = [claim.verdict.kind]
@@ -65,9 +79,32 @@ def verdict_table(material: Material, claims: Sequence[Judged]) -> Table:
     for claim in claims:
         summary = material.experiments[claim.id].summary or claim.text
         link = Link(f"{claim.id} {summary}", material.study_of(claim.id).name, claim.id)
-        measurements = [(row.where, row.what, row.figure, str(row.n)) for row in deciding_evidence(claim)]
-        for cells in measurements or [(NOTHING, NOTHING, NOTHING, NOTHING)]:
+        # What follows a semicolon is a detail, which the claim's own table of evidence shows.
+        measured = [(row.where, row.what.split("; ")[0], row.figure, str(row.n)) for row in deciding_evidence(claim)]
+        for cells in measured or [(NOTHING, NOTHING, NOTHING, NOTHING)]:
             rows.append(Row((link, *cells, verdict_cell(claim.verdict), reason_cell(claim))))
     title = "The documents' claims, each with one of the measurements that decide it"
     columns = ("claim", "setting", "quantity", "measured", "n", "verdict", "reason")
     return Table("verdicts", title, columns, tuple(rows), frozenset({3, 4}), frozenset({3}))
+
+
+def _verdict_and_reason(cell: str | Verdict) -> tuple[str | Verdict, str]:
+    if isinstance(cell, str) or cell.reason in _MARKS or (cell.reason == EMULATED and cell.kind is not Kind.NOT_JUDGED):
+        return cell, NOTHING
+    return Verdict(cell.kind, words=cell.kind.value), _sentence(cell.reason)
+
+
+def with_reason_column(block: Block) -> Block:
+    """Moves the reasons of a table's verdicts to a last column. Its CSV file keeps both in one cell."""
+    if isinstance(block, Details):
+        return replace(block, blocks=tuple(map(with_reason_column, block.blocks)))
+    if not isinstance(block, Table) or "verdict" not in block.columns or "reason" in block.columns:
+        return block
+    at = block.columns.index("verdict")
+    rows = []
+    for row in block.rows:
+        verdict, reason = _verdict_and_reason(row.cells[at])
+        rows.append(replace(row, cells=(*row.cells[:at], verdict, *row.cells[at + 1 :], reason)))
+    if all(row.cells[-1] == NOTHING for row in rows):
+        return block
+    return replace(block, columns=(*block.columns, "reason"), rows=tuple(rows), data=block.data or block)

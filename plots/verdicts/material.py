@@ -21,7 +21,7 @@ from plots.records import RecordSet, load_records
 from plots.records.lazy_record import read_lazily
 from plots.render.text import literal
 from plots.studies import StoredStudy, claims_of, own_function
-from plots.verdicts import Kind, Verdict, emulated, not_judged, not_run
+from plots.verdicts import Kind, Verdict, emulated, not_judged, not_run, resting_on
 from plots.verdicts.evidence import Judged, conclude
 
 _STRICTER = "our threshold missed"
@@ -83,7 +83,10 @@ def fair_verdict(claim: Judged, experiment: Experiment) -> Judged:
     else:
         return claim
     outcomes = {Kind.CONFIRMED: not_judged("criterion met"), Kind.REFUTED: not_judged("criterion missed")}
-    evidence = tuple(replace(one, verdict=outcomes.get(one.verdict.kind, one.verdict)) for one in claim.evidence)
+    evidence = tuple(
+        replace(row, verdict=resting_on(outcomes.get(row.verdict.kind, row.verdict), [row.verdict]))
+        for row in claim.evidence
+    )
     return replace(claim, verdict=verdict, evidence=evidence)
 
 

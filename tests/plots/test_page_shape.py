@@ -10,13 +10,25 @@ from program import ROOT
 from experiments.planning.study import load_studies
 from plots.estimates.measured import Measured
 from plots.pages.amendments import amendments_page
+from plots.pages.not_run import not_run_blocks, without_empty_rows
 from plots.pages.outline import PLACE, Outline, findings, outlines
 from plots.pages.overview import overview_blocks
 from plots.pages.study import build_page
-from plots.pages.verdict_table import deciding_evidence
-from plots.render.blocks import Answer, Figure, FilesOnly, Heading, Listing, MethodNotes, Question, Table, all_blocks
+from plots.pages.verdict_table import deciding_evidence, reason_cell, with_reason_column
+from plots.render.blocks import (
+    Answer,
+    Figure,
+    FilesOnly,
+    Heading,
+    Listing,
+    MethodNotes,
+    Question,
+    Row,
+    Table,
+    all_blocks,
+)
 from plots.render.markdown import render_markdown
-from plots.verdicts import Kind, Verdict
+from plots.verdicts import Kind, Verdict, not_run
 from plots.verdicts.amendments import Amendment
 from plots.verdicts.evidence import Evidence, Judged
 from plots.verdicts.material import gather
@@ -87,6 +99,35 @@ def test_a_verdict_stands_beside_evidence_that_gives_it():
     met, missed = (Evidence("", "", "1", "", 5, Verdict(kind)) for kind in (Kind.CONFIRMED, Kind.REFUTED))
     for kind, expected in ((Kind.REFUTED, [missed]), (Kind.MIXED, [met, missed]), (Kind.NOT_COMPARABLE, [])):
         assert deciding_evidence(Judged("", "", Verdict(kind), "", (met, missed))) == expected
+
+
+def test_a_close_verdict_stands_beside_its_close_evidence():
+    close = Verdict(Kind.CONFIRMED, open_cells=frozenset({"a cell"}))
+    firm, narrow = Evidence("first", "", "2", "", 5, Verdict(Kind.CONFIRMED)), Evidence("second", "", "1", "", 5, close)
+    assert deciding_evidence(Judged("", "", close, "first", (firm, narrow))) == [narrow]
+
+
+def test_a_mixed_verdict_names_its_settings():
+    met = Evidence("blocking", "", "2", "", 5, Verdict(Kind.CONFIRMED))
+    missed = Evidence("CPU-bound", "", "0.5", "", 5, Verdict(Kind.REFUTED))
+    confirmed, _, refuted = reason_cell(Judged("", "", Verdict(Kind.MIXED), "", (missed, met))).partition("refuted")
+    assert "blocking" in confirmed and "CPU-bound" in refuted
+
+
+def test_a_reason_gets_its_own_column_on_the_page_only():
+    table = Table("t", "", ("row", "verdict"), (Row(("a", Verdict(Kind.NOT_COMPARABLE, "other steps"))),))
+    shown = with_reason_column(table)
+    assert shown.rows[0].cells == ("a", Verdict(Kind.NOT_COMPARABLE), "Other steps.")
+    assert shown.data == table
+
+
+def test_a_failure_keeps_its_reason_and_an_empty_section_loses_its_heading():
+    rows = tuple(Row(("a", not_run(why)), measured=False) for why in ("not part of this profile", "it crashed"))
+    table = Table("t", "", ("row", "verdict"), rows)
+    _, failures = not_run_blocks([table])
+    assert [row.cells for row in failures.rows] == [("it crashed", "1")]
+    part, empty, full, text = Heading(2, "part"), Heading(3, "empty"), Heading(3, "full"), Question("text")
+    assert without_empty_rows([part, empty, table, full, text]) == [part, full, text]
 
 
 @pytest.mark.parametrize("study", ["workers", "learning_at_scale"])

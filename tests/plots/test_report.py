@@ -162,8 +162,8 @@ def test_rows_without_records_read_not_run(copied: Path, tmp_path: Path) -> None
     for path in copied.glob("wait.mpi-8.*.json"):
         path.unlink()
     write_report(copied, tmp_path)
-    rows = [line for line in (tmp_path / "studies/ppo.md").read_text(encoding="utf-8").splitlines() if "Not run" in line]
-    assert any("no record yet" in row for row in rows)
+    page = (tmp_path / "studies/ppo.md").read_text(encoding="utf-8")
+    assert "| no record yet |" in page.partition("Not run")[2].partition("## Method")[0]
 
 
 def test_a_cell_of_which_a_run_failed_is_not_judged_by_the_others(copied: Path) -> None:

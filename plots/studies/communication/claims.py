@@ -16,7 +16,7 @@ from plots.verdicts.rules import NO_PAIRS, Rules, beside
 _AS_IS = REGIME_NAMES["as_is"]
 _WITH_WAITING = "communication.overhead_seconds_ratio"
 _ASYNCHRONOUS = "ranks-free"
-_NO_AGREEMENT = "The asynchronous ratio is not shown to lie on the same side of 1 with and without waiting."
+_NO_AGREEMENT = "asynchrony is not shown to save time, or to cost time, both with and without waiting counted"
 
 
 def _over_link(experiment: Experiment, records: RecordSet) -> Evidence:
@@ -44,7 +44,7 @@ def _if_waiting_agrees(transfer: Verdict, with_waiting: Verdict) -> Verdict:
         return transfer
     verdict = transfer
     if with_waiting.kind is not transfer.kind:
-        verdict = Verdict(Kind.INCONCLUSIVE, "depends on whether waiting counts")
+        verdict = Verdict(Kind.INCONCLUSIVE, _NO_AGREEMENT)
     return resting_on(verdict, [transfer, with_waiting])
 
 
@@ -70,4 +70,5 @@ def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet
         deciding.append(found)
     verdict = by_parts(evidence.verdict for evidence in deciding)
     judged = conclude(experiment, documents, verdict, [*deciding, *map(beside, others)])
-    return replace(judged, note=_NO_AGREEMENT) if is_unsettled and verdict == Verdict(Kind.INCONCLUSIVE) else judged
+    is_unexplained = is_unsettled and verdict == Verdict(Kind.INCONCLUSIVE)
+    return replace(judged, note=f"{_NO_AGREEMENT.capitalize()}.") if is_unexplained else judged

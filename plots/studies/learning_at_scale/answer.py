@@ -2,37 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from statistics import median
 
-from plots.render.formats import number, percent
-from plots.studies.learning_at_scale.projection import REGIMES, best_workers, checks
+from plots.render.formats import percent, with_interval
+from plots.studies.learning_at_scale.projection import REGIMES, checks
 from plots.studies.learning_at_scale.results import Results
 from prl.statistics import Estimate
 
 
-def _span(values: Iterable[float]) -> str:
-    ordered = sorted(values)
-    return " to ".join(dict.fromkeys(number(value, 2) for value in (ordered[0], ordered[-1])))
-
-
 def answers(results: Results, critical: dict[str, Estimate]) -> tuple[str, ...]:
     sentences = []
-    gains = []
-    for regime, label in REGIMES.items():
-        if best := [found for task in results.tasks_with("batch") if (found := best_workers(results, task, regime))]:
-            gains.append(f"{_span(speedup for _, speedup in best)} with {label}")
-    if gains:
+    if sizes := "; ".join(f"{with_interval(size, 2)} for {results.labels[task]}" for task, size in critical.items()):
+        sentences.append(f"The critical batch size, in steps per round, is {sizes}.")
+    sound = [check for regime in REGIMES for check in checks(results, regime) if not check.projected.faults]
+    if sound:
+        worst = percent(max(abs(check.error) for check in sound))
+        sentences.append(f"Projected seconds are off by up to {worst} in the {len(sound)} checks against whole runs.")
+    if errors := [abs(check.error) for check in sound if check.regime == "blocking"]:
+        goal = percent(results.study.experiment("learning_at_scale.workers").parameters["most_error"])
+        tasks = " and ".join(dict.fromkeys(results.labels[check.task] for check in sound if check.regime == "blocking"))
+        error = percent(median(errors))
         sentences.append(
-            f"Over the best serial run, workers are projected to give a speedup of {', and '.join(gains)}."
-        )
-    if critical:
-        sizes = _span(float(f"{size.value:.2g}") for size in critical.values())
-        sentences.append(f"The critical batch size is about {sizes} steps per round.")
-    if errors := [abs(check.error) for check in checks(results, "blocking") if not check.projected.faults]:
-        goal = results.study.experiment("learning_at_scale.workers").parameters["most_error"]
-        sentences.append(
-            f"Against whole runs with blocking steps, the projection has a median error of {percent(median(errors))}, "
-            f"where the goal is at most {percent(goal)}."
+            f"With blocking steps, checked on {tasks}, the median error is {error} (goal: at most {goal})."
         )
     return tuple(sentences)

@@ -12,7 +12,7 @@ from plots.estimates.measured import Measured
 from plots.render.blocks import Block, Row, Table
 from plots.render.formats import NOTHING, number, percent, whole, with_interval
 from plots.studies.learning_at_scale.critical_batch import largest_misfit
-from plots.studies.learning_at_scale.projection import REGIMES, best_workers, checks
+from plots.studies.learning_at_scale.projection import REGIMES, best_workers, checks, projected_seconds
 from plots.studies.learning_at_scale.results import BASE, Results, batch_of
 from plots.studies.whole_training.quantities import target_of
 from plots.verdicts.rules import Rules
@@ -64,6 +64,11 @@ def missed_seeds(rules: Rules, row: Values) -> str:
     return _missed(_results(rules), row["task"], [row["cell"].partition("-")[2]])
 
 
+def serial_seconds(rules: Rules, row: Values) -> str:
+    projected = projected_seconds(_results(rules), row["task"], "native", serial=True).values()
+    return with_interval(next((time for time in projected if time.subject.endswith(row["cell"])), None), 2)
+
+
 def _table(
     name: str, title: str, columns: Sequence[str], rows: list[list[str]], intervals: Iterable[int] = (), texts: int = 1
 ) -> Block:
@@ -89,9 +94,8 @@ def workers_table(results: Results, critical: dict[str, Estimate]) -> Block:
             best = best_workers(results, task, regime)
             row += [str(best[0]), number(best[1], 2)] if best else [NOTHING, NOTHING]
         rows.append(row)
-    return _table(
-        "workers", "The critical batch size, and the workers with the least projected time", columns, rows, (1, 2)
-    )
+    title = "The critical batch size, and the best workers by projected medians, whose speedups have no interval"
+    return _table("workers", title, columns, rows, (1, 2))
 
 
 def fit_table(results: Results, critical: dict[str, Estimate]) -> Block:

@@ -90,18 +90,18 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, tabular: Ta
     average, merge = judge.parameters["synchronous"], judge.parameters["asynchronous"]
     if judge.missing("2 workers", "asynchronous / synchronous", [average, merge]):
         return judge.judged(documents)
-    rows = [(merge, average, "merged / averaged"), (*judge.parameters["lake"], "merged / averaged, FrozenLake-v1")]
-    rows += [(other, average, f"{other.split('-')[1]} / averaged") for other in judge.parameters["others"]]
+    rows = [(merge, average, "random MDP", "merged"), (*judge.parameters["lake"], "FrozenLake-v1", "merged")]
+    rows += [(other, average, "random MDP", other.split("-")[1]) for other in judge.parameters["others"]]
     any_setting = judge.parameters["any_setting"]
     effects: dict[str, list[Verdict]] = {"oscillation": [], "transitions to 5 %": []}
-    for other, base, what in rows:
+    for other, base, where, form in rows:
         if not (tabular.runs(other) and tabular.runs(base)):
             continue
         decides = (other, base) == (merge, average)
         rate = judge.of("speedup", other, base)
         if rate is not None:
             verdict = (tabular.why_not([other, base]) or judge_above(rate, line)) if decides else BESIDE
-            judge.add("updates/s", what, rate, verdict)
+            judge.add(where, f"updates/s, {form} / averaged", rate, verdict)
         counts = decides or (any_setting and other in judge.parameters["fair"])
         among = 1 + len(judge.parameters["fair"]) if counts and judge.parameters["corrected"] else 1
         joint = "joint_" if among > 1 else ""
@@ -110,8 +110,9 @@ def judge_asynchronous(experiment: Experiment, documents: Documents, tabular: Ta
         for (effect, verdicts), estimate in zip(effects.items(), (swing, slower), strict=True):
             verdict = any_of([_above(estimate, line)]) if any_setting else _above(estimate, line)
             verdicts += [verdict] if counts else []
-            judge.evidence.append(evidence_of(effect, what + f", interval of {100 - 5 / among:g} %" * (among > 1), estimate, verdict if counts else BESIDE))
-        judge.add("error at the end", what, judge.of("error_ratio", other, base), BESIDE)
+            what = f"{effect}, {form} / averaged" + (f", interval of {100 - 5 / among:g} %" if among > 1 else "")
+            judge.evidence.append(evidence_of(where, what, estimate, verdict if counts else BESIDE))
+        judge.add(where, f"error at the end, {form} / averaged", judge.of("error_ratio", other, base), BESIDE)
     judge.verdicts += map(any_of if any_setting else all_of, effects.values())
     return replace(judge.judged(documents), note=_scope_note(tabular))
 

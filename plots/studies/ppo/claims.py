@@ -155,7 +155,8 @@ def judge_c4(experiment: Experiment, documents: Documents, records: RecordSet) -
         verdict = missing or judge_above(slope, 0.0)
         shares = {cell: timing.estimates.of("ppo.transfer_share", cell) for cell in cells}
         listed = ", ".join(f"{percent(share.value)} with {timing.workers(cell)}" for cell, share in shares.items() if share)
-        evidence.append(share_evidence(where, f"share of {listed} {mode_name(many)}; slope a doubling", slope, verdict))
+        what = f"rise in communication's share for each doubling of the {mode_name(many)}; the share is {listed}"
+        evidence.append(share_evidence(where, what, slope, verdict))
     claim = _overall(experiment, documents, evidence)
     if claim.verdict.kind is Kind.CONFIRMED and claim.decided_by == REGIME_NAMES["wait"]:
         if Timing(records, "wait").workers(many) > records.usable_cores:
@@ -178,8 +179,8 @@ def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -
         verdict = missing or judge_above(explained, parameters["line"])
         learned = timing.typical(cell, lambda run: round_seconds(run) * learning_share(run)) * (1 - 1 / workers)
         what = (
-            f"{workers} {mode_name(cell)}: loss {number(1e3 * loss.value)} ms a round, of it {number(1e3 * learned)} ms learning that "
-            "is not divided; part that communication explains"
+            f"communication's part of the time that {workers} {mode_name(cell)} lose against ideal scaling; "
+            f"a round loses {number(1e3 * loss.value)} ms, and serial learning explains {number(1e3 * learned)} ms"
         )
         evidence.append(share_evidence(where, what, explained, verdict))
     return _overall(experiment, documents, evidence)

@@ -20,8 +20,8 @@ from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import Timing, rate, round_seconds
 from plots.verdicts import NO_FIGURE, Kind, Verdict, judge_figure
 
-WITHIN_SEEDS = Verdict(Kind.NOT_COMPARABLE, "within the range of our seeds")
-SMALL_SAMPLE = Verdict(Kind.NOT_COMPARABLE, "possible only as a small sample")
+WITHIN_SEEDS = Verdict(Kind.NOT_COMPARABLE, "a single seed could need the reported steps")
+SMALL_SAMPLE = Verdict(Kind.NOT_COMPARABLE, "no policy averages the reported return")
 
 
 def measured_rows(experiment: Experiment, records: RecordSet) -> list[dict[str, Any]]:

@@ -11,11 +11,11 @@ from plots.records import RecordSet
 from plots.render.blocks import FilesOnly, Paragraph
 from plots.render.formats import NOTHING, inline, inline_cell, milliseconds, number, percent, share_cells, tenths, whole
 from plots.studies.ppo.communication_tables import transports_table
-from plots.studies.ppo.convergence_tables import SMALL_SAMPLE, WITHIN_SEEDS, judge_row, measured_rows
+from plots.studies.ppo.convergence_tables import judge_row, measured_rows
 from plots.studies.ppo.learning import HELD, Learning
 from plots.studies.ppo.side_by_side import Comparison, has_design, speedups, transfers
 from plots.studies.ppo.timing import Timing, shown_regime
-from plots.tables.document_table import Answered, Cells, answer_sentence, document_table, verdict_cells
+from plots.tables.document_table import Answered, Cells, answer_sentence, document_table, sound, verdict_cells
 from plots.tables.host_column import with_hosts
 from plots.verdicts import Kind, Verdict, not_judged
 
@@ -30,8 +30,7 @@ _PROGRAMS = Paragraph(
     "The verdicts are on the report's program, written again in PyTorch and Ray. Emulated steps give one process of "
     "each program about the reported speed, so the faster program sleeps longer and gains more."
 )
-_CLAUSES = {WITHIN_SEEDS: "one seed could give these steps", SMALL_SAMPLE: "no policy averages this return"}
-_SHARES = {Kind.EXCEEDED: "Ray's share is smaller than reported", Kind.NOT_REACHED: "Ray's share is larger"}
+_SHARES = {Kind.EXCEEDED: "Ray's share is better (smaller) than reported", Kind.NOT_REACHED: "Ray's share is larger"}
 
 
 def _steps_text(records: RecordSet, regime: str) -> str:
@@ -55,11 +54,11 @@ def _speed_verdict(figure: Comparison | None, timing: Timing) -> Cells:
 
 
 def speedup_answer(timing: Timing, workers: int, reported: float) -> str:
-    gains = {"its design in PyTorch reaches": f"torch-ray-{workers}", "prl reaches": f"mpi-{workers}"}
-    text = (
-        f"The PPO report gives a speedup of {reported:.1f} with {workers} workers; here, with {_STEPS[timing.regime]},"
-    )
-    return answer_sentence(text, {words: timing.speedup(cell) for words, cell in gains.items()})
+    """prl's steps sleep for another time, so its speedup does not compare and is left out."""
+    text = f"The PPO report gives a speedup of {reported:.1f} with {workers} workers"
+    if gain := sound(timing.speedup(f"torch-ray-{workers}")):
+        return f"{text}; here, with {_STEPS[timing.regime]}, its design in PyTorch reaches {inline_cell(gain)}."
+    return f"{text}; its own program has no valid measurement here."
 
 
 def convergence_answer(experiment: Experiment, documents: Documents, learning: Learning, row: dict[str, Any]) -> str:
@@ -108,7 +107,7 @@ def speeds(experiments: Experiments, documents: Documents, records: RecordSet, n
     answer = speedup_answer(timing, theirs[-1]["workers"], theirs[-1]["speedup"])
     answered = Answered(heading, answer, with_hosts(table, hosts, texts + 1, _HOSTS), figures)
     if name == "speed":
-        return replace(answered, notes=(_PROGRAMS,))
+        return replace(answered, notes=(_PROGRAMS,) if "speedup, PyTorch" in table.columns else ())
     return replace(answered, drawing="speedup", omits=("steps/s",))
 
 
@@ -121,6 +120,7 @@ def convergence(experiments: Experiments, documents: Documents, records: RecordS
         cell = row["cell"]
         verdicts = of_steps, of_return = judge_row(experiment, documents, learning, row)
         figures |= {("convergence speed", row["label"]): of_steps, ("PPO return", row["label"]): of_return}
+        clauses = [verdict.reason for verdict in verdicts if verdict.kind is Kind.NOT_COMPARABLE and verdict.reason]
         cells: Cells = {
             "configuration": theirs["configuration"],
             "workers": whole(theirs["workers"]),
@@ -129,12 +129,15 @@ def convergence(experiments: Experiments, documents: Documents, records: RecordS
             "seeds of prl that got there": learning.held_cell(cell, target).replace("/", " of "),
             "final return, reported": tenths(theirs["final_mean_reward"]),
             "final return, prl": inline_cell(learning.estimates.of("ppo.final_return", cell)),
-            **verdict_cells(of_steps, ", and ".join(filter(None, map(_CLAUSES.get, verdicts)))),
+            **verdict_cells(of_steps, ", and ".join(clauses)),
         }
         if of_steps.kind is not of_return.kind:
             cells["verdict"] = replace(of_steps, words=f"steps: {of_steps.kind.value}; return: {of_return.kind.value}")
         rows.append(cells)
-    table = document_table("convergence", "Convergence of PPO on Pendulum-v1; the last two rows share their runs", rows)
+    title = "Convergence of PPO on Pendulum-v1"
+    if stated[1]["cell"] == stated[2]["cell"] and learning.seeds(stated[1]["cell"]):
+        title += "; the last two rows share their runs"
+    table = document_table("convergence", title, rows)
     answer = convergence_answer(experiment, documents, learning, stated[1])
     return Answered("Convergence", answer, table, figures, drawing="learning-over-steps")
 

@@ -39,7 +39,7 @@ class Comparison:
 
 
 # The records of the first two releases have no runs of the document's design.
-WITHOUT_DESIGN = Verdict(Kind.NOT_COMPARABLE, "MPI replaces Ray")
+WITHOUT_DESIGN = Verdict(Kind.NOT_COMPARABLE, "the report's own program was not run")
 OTHER_ROUND = Verdict(Kind.NOT_COMPARABLE, "Ray's round has another length")
 
 
@@ -54,8 +54,8 @@ def out_of_reach(timing: Timing, cell: str, baseline: str, needed: float) -> Ver
     speedup = timing.speedup(cell)
     if speedup is None or max(limit, speedup.low) >= needed:
         return None
-    where = "at native cost" if timing.regime == "as_is" else "here"
-    return Verdict(Kind.NOT_COMPARABLE, f"Amdahl's law allows {number(limit)} {where}")
+    limited = f"Amdahl's law limits the speedup of {timing.workers(cell)} workers to {number(limit)}"
+    return Verdict(Kind.NOT_COMPARABLE, f"{limited}, and the criterion needs {number(needed, 2)}")
 
 
 def _judge_speedup(experiment: Experiment, timing: Timing, cell: str, figure: float) -> Verdict:
@@ -102,7 +102,7 @@ def transfers(experiment: Experiment, documents: Documents, records: RecordSet, 
         elif design is None or spent is None:
             verdict = not_run(timing.why_missing(cell))
         elif not as_share:
-            verdict = Verdict(Kind.NOT_COMPARABLE, "other hardware")
+            verdict = Verdict(Kind.NOT_COMPARABLE, "the document used other hardware")
         else:
             verdict = judge_figure(design, share, tolerance, higher_is_better=False)
             in_reported_round = judge_figure(spent, milliseconds, tolerance, higher_is_better=False)

@@ -72,7 +72,7 @@ def _verdict(timing: Timing, row: Definition, workers: int, baseline: str, figur
         return not_judged(f"emulated, {amdahl_remark(timing, row.cell, baseline)}")
     if math.isnan(figure):
         return NO_FIGURE
-    return not_judged("base") if workers == 1 else Verdict(Kind.NOT_COMPARABLE, "cheaper steps")
+    return not_judged("base") if workers == 1 else Verdict(Kind.NOT_COMPARABLE, "the steps are cheaper than the document's")
 
 
 def speed_rows(experiment: Experiment, documents: Documents, records: RecordSet, regime: str) -> list[SpeedRow]:

@@ -59,6 +59,7 @@ def subject_table(identity: str, title: str, records: RecordSet, subjects: Itera
     """Folders of earlier releases have none of these cells, and get no rows."""
     rows = tuple(_row(records, subject) for subject in subjects if records.cell(subject.cell))
     columns = (*_COLUMNS, *_COLUMNS_OF_TRANSFERS)
+    title += "; n counts launches, of which a speedup uses only those that have a pair"
     return Table(identity, title, columns, rows, frozenset({1, *range(3, 11)}), frozenset({3, 4, 8, 9}))
 
 

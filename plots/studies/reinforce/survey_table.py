@@ -51,10 +51,7 @@ def document_tables(experiments: dict[str, Experiment], documents: Documents, re
             cells | verdict_cells(returned.verdict, "it matches if episodes end after 200 steps" if is_capped else "")
         )
         figures["REINFORCE return", row["configuration"]] = returned.verdict
-    gains = {
-        "its own program reaches": reinforce.estimates.of("reinforce.speedup", "program-wait-pool-4"),
-        "prl reaches a projected": timed.speedup(pool, serial),
-    }
+    gains = {"its own program reaches": reinforce.estimates.of("reinforce.speedup", "program-wait-pool-4")}
     text = f"The techniques survey gives a speedup of {number(theirs[-1]['speedup'])} with 4 processes"
     answer = answer_sentence(f"{text}; here, with emulated steps,", gains)
     return [Answered("REINFORCE", answer, document_table("reinforce", _TITLE, rows), figures)]

@@ -91,7 +91,7 @@ def _time_row(experiment: Experiment, documents: Documents, rows: Trainings, row
     elif "document" not in row:
         verdicts = (NO_FIGURE, NO_FIGURE)
     elif rows.regime == "as_is":
-        verdicts = (Verdict(Kind.NOT_COMPARABLE, "cheaper steps"),) * 2
+        verdicts = (Verdict(Kind.NOT_COMPARABLE, "the steps are cheaper than the document's"),) * 2
     else:
         runs = rows.reinforce.runs(rows.cell(serial)).values()
         learning = np.median([sum(one["learn"] for one in run["seconds"]["rounds"]) / rows.seconds(run) for run in runs])

@@ -11,7 +11,7 @@ from plots.estimates.measured import Measured
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
 from plots.studies.workers.precision import by_placements
 from plots.records import RecordSet
-from plots.render.formats import whole
+from plots.render.formats import number, whole
 from plots.studies.tabular.runs import Tabular
 from plots.verdicts import Kind, Verdict, all_of, judge_above, judge_below, not_judged
 from plots.verdicts.rules import BESIDE, UNPAIRED, beside
@@ -78,7 +78,11 @@ def judge_d1_c1(experiment: Experiment, documents: Documents, tabular: Tabular) 
     where = _place(parameters["decides"])
     placements = speedups_by_placement(experiment, tabular)
     evidence += [evidence_of(where, f"speedup where {words}", ratio, BESIDE) for words, ratio in placements.items()]
-    note = "The figure pools cores that shared a cache with cores that did not." if placements else ""
+    note = ""
+    if placements:
+        side = {Kind.CONFIRMED: "lies above", Kind.REFUTED: "lies below"}.get(decided.kind, "includes")
+        gains = " and ".join(f"{number(ratio.value)} where {words}" for words, ratio in placements.items())
+        note = f"The interval of all pairs {side} {parameters['line']:g}; the speedup is {gains}."
     return replace(conclude(experiment, documents, decided, evidence, where), note=note)
 
 

@@ -143,9 +143,9 @@ def judge_hybrid(experiment: Experiment, documents: Documents, rules: Rules) -> 
         what, ratio = "steps/s of the best hybrid / the best single kind", None
         if not rules.why_not(single + hybrid) and (best := _best_hybrid(rules, regime, single + hybrid)):
             ratio = best.speedup
-            what = f"steps/s: {_label(p, ratio.subject)} / {_label(p, ratio.baseline)}"
-            if tied := "; ".join(_label(p, cell).removeprefix("hybrid: ") for cell in best.tied):
-                what += f" (hybrids that were not shown to be slower: {tied})"
+            what += f"; {_label(p, ratio.subject)} / {_label(p, ratio.baseline)}"
+            if best.tied:
+                what += f" (tied hybrids: {len(best.tied)})"
         verdicts.append(judge_above(ratio, p["line"]) if ratio else rules.why_not(single + hybrid) or NO_PAIRS)
         evidence.append(evidence_of(REGIME_NAMES[regime], what, ratio, verdicts[-1]))
     return conclude(experiment, documents, by_parts(verdicts), evidence, "wait and busy")
