@@ -165,7 +165,8 @@ def build_page(material: Material, amendments: Amendments, study: Study) -> Stud
     # Nobody has chosen a table for a user's study, so the terminal gets those of speed, learning and communication.
     tables = [block for block in without_rows_not_run(section) if isinstance(block, Table)]
     printed = tables if outline == Outline() else shape.results
-    return StudyPage(list(map(with_reason_column, shown)), [*section, *evidence, *amended], [*top, *printed])
+    shown = list(map(with_reason_column, shown))
+    return StudyPage(shown, [*section, *evidence, *amended, *not_run], [*top, *printed])
 
 
 def study_page(material: Material, amendments: Amendments, study: Study) -> list[Block]:

@@ -20,6 +20,7 @@ _MARKS = ("", NOTHING, BESIDE.reason, "oversubscribed", "control", *_OUTCOMES)  
 _REASONS = {
     "n = ": "There are too few runs.",
     "no interval": "The runs give no interval.",
+    EMULATED: "The steps are emulated.",
     FAILED_CHECK: "A measurement failed a check.",
     "measured;": "The document claims nothing.",
     "oversubscribed": "The runs had more busy workers than cores.",
@@ -35,9 +36,9 @@ def verdict_cell(verdict: Verdict) -> Verdict:
 
 
 def _sentence(reason: str) -> str:
-    clauses = reason.replace(f"{EMULATED}, ", "the steps are emulated, and ").removesuffix(".")
+    clauses = reason.replace(f"{EMULATED}, ", "the steps are emulated; ").removesuffix(".")
     sentence = f"{clauses[0].upper()}{clauses[1:]}."
-    return next((known for start, known in _REASONS.items() if reason.startswith(start)), sentence)
+    return next((known for start, known in _REASONS.items() if clauses.startswith(start)), sentence)
 
 
 def _usual_reason(claim: Judged) -> str:

@@ -55,7 +55,7 @@ def rows_of(blocks):
 def test_every_page_has_each_part_at_most_once_and_in_order(pages):
     order = [Question, Answer, Figure, Table, MethodNotes, Listing]
     for name, page in pages.items():
-        kinds = [type(block) for block in page.shown]
+        kinds = [type(block) for block in page.shown if getattr(block, "id", "") != "not_run"]
         assert kinds[:3] == [Heading, Question, Answer], name
         assert [kind for kind in kinds if kind in order] == [kind for kind in order if kind in kinds], name
 
