@@ -82,13 +82,12 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
        "--collect mpi --agreement all-reduce with it"},
       {"broadcast", choice_of(c.broadcast, kBroadcastNames),
        "send weights to every MPI rank, or once to each host [ranks]",
-       "--broadcast hosts is for ranks that all act with the same weights of a central learner: omit --agreement, "
-       "--inference and --schedule async"},
+       "--broadcast hosts is for MPI ranks that all act with the same weights of a central learner: give --collect mpi "
+       "with it, and omit --agreement, --inference and --schedule async"},
       {"codec", &c.codec,
        "gradient compression: none, fp16, bf16, int8, top-k:F, random-k:F (F a fraction) or power-sgd:R (R a rank)",
-       "--codec {} compresses gradients that are sent as messages, and this mode sends none: give --collect processes "
-       "or mpi and "
-       "--agreement all-reduce with it"},
+       "--codec {} is only for all-reduce in processes or MPI ranks: give --collect processes or mpi and --agreement "
+       "all-reduce with it"},
       {"averages", choice_of(c.averages, kAveragesNames), "optimiser state of --agreement hogwild [shared]",
        "--averages is for --agreement hogwild: omit it"},
       schedule_field(c.schedule),
@@ -110,12 +109,13 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
        "--schedule async"},
       {"balance", choice_of(c.balance, kBalanceNames),
        "move environments to faster workers between rounds; results are unchanged [none]",
-       "--balance is for a synchronous central learner: omit --schedule and --agreement"},
+       "--balance moves environments between the rollout workers of a synchronous central learner: give --collect "
+       "threads, processes or mpi with it, and omit --inference, --schedule and --agreement"},
       {"cut_stragglers", &c.cut_stragglers,
        "pre-empt slow workers once this share of workers has finished (DD-PPO: 0.6); each takes at least a quarter of "
        "its steps",
-       "--cut-stragglers is for synchronous modes with one batch: omit --schedule, and give --agreement none or "
-       "all-reduce"}};
+       "--cut-stragglers is for synchronous workers that run the policy and fill one batch: give --collect threads, "
+       "processes or mpi, give --agreement none or all-reduce, and omit --inference and --schedule"}};
   std::ranges::move(server_and_gossip_fields(c.graph, c.server_shards, c.merge_rate, c.refresh_after_merge),
                     std::back_inserter(fields));
   return fields;
@@ -132,7 +132,8 @@ std::vector<ModeField> server_and_gossip_fields(GossipTopology& graph, int& serv
            "--graph {} is the topology of gossip: give --agreement gossip with it"},
           count_of("server_shards", server_shards,
                    "shards of a parameter server: workers if synchronous, extra MPI ranks if asynchronous",
-                   "--server-shards {} is for a parameter server: give --agreement server with it"),
+                   "--server-shards {} is for a parameter server: give --agreement server with it; an asynchronous "
+                   "server has only one shard without --collect mpi"),
           {"merge_rate", &merge_rate,
            "weight of a worker's parameters in an asynchronous server's update [1 / workers]", kWithoutMerges},
           {"refresh_after_merge", &refresh_after_merge, "whether the worker then takes the server's parameters",

@@ -16,7 +16,7 @@ struct ModeField {
   std::variant<int*, bool*, std::optional<double>*, CodecSetting*, ChoiceField> value;
   std::string description;
   // The error for another value than the default in a mode that does not take the option; {} stands for the value.
-  // It is empty if every mode takes the option.
+  // It is empty if the rows of the table do not list the option.
   std::string_view misplaced = {};
   bool positive = false;  // the option counts something and must be at least 1
   bool recorded = true;

@@ -135,9 +135,6 @@ void validate_agreement(const RunConfiguration& c, const ModeDescriptor& mode, c
                     "omit it or --codec",
                     name_of(c.all_reduce)));
   }
-  require(c.broadcast == Broadcast::kToRanks || mode.uses_mpi,
-          "--broadcast hosts is for MPI ranks, while threads and processes read the weights in shared memory: give "
-          "--collect mpi with it");
   refuse_fields(misplaced, {"broadcast"});
 }
 

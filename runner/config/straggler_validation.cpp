@@ -34,32 +34,24 @@ void validate_grain(const RunConfiguration& c, const FieldErrors& misplaced) {
   refuse_fields(misplaced, {"grain"});
 }
 
-void validate_balance(const RunConfiguration& c, const ModeDescriptor& mode, const FieldErrors& misplaced) {
+void validate_balance(const RunConfiguration& c, const FieldErrors& misplaced) {
   if (c.balance == Balance::kNone) return;
-  require(!mode.one_worker,
-          "--balance moves environments between workers, and this run has only one: give --collect threads, processes "
-          "or mpi");
   refuse_fields(misplaced, {"balance"});
-  require(!mode.central_inference && c.threads_per_worker == 1 && c.grain == 0,
-          "--balance is for rollout workers with a range of environments each: omit --inference, --threads-per-worker "
-          "and --grain");
+  require(c.threads_per_worker == 1 && c.grain == 0,
+          "--balance is for workers with a range of environments each: omit --threads-per-worker and --grain");
   require(
       c.episodes_per_round() == 0,
       fmt::format("--balance divides rounds of a fixed number of steps, and those of {} are whole episodes: omit it",
                   c.algorithm()));
 }
 
-void validate_early_cut(const RunConfiguration& c, const ModeDescriptor& mode, const FieldErrors& misplaced) {
+void validate_early_cut(const RunConfiguration& c, const FieldErrors& misplaced) {
   if (!c.cut_stragglers) return;
   require(*c.cut_stragglers > 0.0 && *c.cut_stragglers <= 1.0,
           fmt::format("--cut-stragglers is {}: give a share of the workers above 0, at most 1", *c.cut_stragglers));
-  require(!mode.one_worker,
-          "--cut-stragglers ends the rounds of slow workers, and this run has only one worker: give --collect threads, "
-          "processes or mpi");
   refuse_fields(misplaced, {"cut_stragglers"});
-  require(!mode.central_inference && c.grain == 0 && c.balance == Balance::kNone,
-          "--cut-stragglers is for rollout workers with a range of environments each: omit --inference, --grain and "
-          "--balance");
+  require(c.grain == 0 && c.balance == Balance::kNone,
+          "--cut-stragglers is for workers with a range of environments each: omit --grain and --balance");
   const std::string_view reason = descriptor_of(c.rule).capabilities.why_not_partial_rounds;
   require(reason.empty(), fmt::format("--cut-stragglers with {}: {}; omit it", c.algorithm(), reason));
   const CollectionNeeds needs = needs_of(c.rule);
@@ -96,13 +88,12 @@ bool costs_something(const RunConfiguration& c) {
 }
 
 void validate_stragglers(const RunConfiguration& c) {
-  const ModeDescriptor mode = mode_of(c);
   const FieldErrors misplaced = misplaced_options(c);
   validate_costs(c);
   validate_grain(c, misplaced);
-  validate_balance(c, mode, misplaced);
-  validate_early_cut(c, mode, misplaced);
-  validate_cost_rounds(c, mode);
+  validate_balance(c, misplaced);
+  validate_early_cut(c, misplaced);
+  validate_cost_rounds(c, mode_of(c));
 }
 
 }  // namespace prl

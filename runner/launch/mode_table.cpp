@@ -138,7 +138,8 @@ void describe_whole_rounds(const RunConfiguration& c, ModeDescriptor& mode) {
     mode.run_as_rank = infer_for_ranks;
     return;
   }
-  take({"publish_weights", "broadcast"}, mode);
+  take({"publish_weights"}, mode);
+  if (mode.uses_mpi) take({"broadcast"}, mode);
   mode.run = mode.forks_workers ? learn_from_processes : learn_from_threads;
   mode.run_as_rank = learn_from_ranks;
   if (mode.one_worker) mode.run = learn_serially;
@@ -147,7 +148,8 @@ void describe_whole_rounds(const RunConfiguration& c, ModeDescriptor& mode) {
 
 void describe_synchronous(const RunConfiguration& c, ModeDescriptor& mode) {
   describe_whole_rounds(c, mode);
-  take({"lag", "balance", "cut_stragglers", "learner_from"}, mode);
+  take({"lag", "learner_from"}, mode);
+  if (!mode.one_worker && !mode.central_inference) take({"balance", "cut_stragglers"}, mode);
   mode.lag = c.lag;
   mode.learner_outlives_workers = true;
 }
@@ -248,27 +250,23 @@ void check_server_shards(const RunConfiguration& c) {
 
 void describe_server(const RunConfiguration& c, ModeDescriptor& mode) {
   describe_replicas(c, mode);
-  take({"server_shards"}, mode);
+  if (!mode.asynchronous || mode.uses_mpi) take({"server_shards"}, mode);
   mode.check_options = check_server_shards;
   mode.make_agreement = make_server_agreement;
 }
 
-void check_asynchronous_server(const RunConfiguration& c) {
-  if (c.server_takes == ServerTakes::kGradients) {
-    require(c.agree_every == 1,
-            "--agree-every is for learners that synchronise parameters: omit it or --server-takes gradients");
-    const std::string_view reason = descriptor_of(c.rule).capabilities.why_not_shared_parameters;
-    require(reason.empty(), fmt::format("--server-takes gradients with {}: {}; omit it", c.algorithm(), reason));
-  }
-  require(
-      c.server_shards == 1 || c.collect == CollectMode::kMpi,
-      "--server-shards: an asynchronous server in shared memory has only one shard; omit it, or give --collect mpi");
+void check_server_of_gradients(const RunConfiguration& c) {
+  if (c.server_takes != ServerTakes::kGradients) return;
+  require(c.agree_every == 1,
+          "--agree-every is for learners that synchronise parameters: omit it or --server-takes gradients");
+  const std::string_view reason = descriptor_of(c.rule).capabilities.why_not_shared_parameters;
+  require(reason.empty(), fmt::format("--server-takes gradients with {}: {}; omit it", c.algorithm(), reason));
 }
 
 void describe_asynchronous_server(const RunConfiguration& c, ModeDescriptor& mode) {
   describe_server(c, mode);
   take({"server_takes"}, mode);
-  mode.check_options = check_asynchronous_server;
+  mode.check_options = check_server_of_gradients;
   if (mode.uses_mpi) mode.serving_ranks = c.server_shards;
   mode.ranks = ranks_beside_workers(c, mode.serving_ranks);
   mode.defining_options.emplace_back("server_takes");

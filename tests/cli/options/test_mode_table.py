@@ -17,6 +17,28 @@ from prl.options import given
 LISTED = json.loads(subprocess.check_output([PRL, "list", "--json"]))
 CHOICES = ("inference", "agreement", "schedule")
 IN_PROCESSES = [mode for mode in LISTED["modes"] if "processes" in mode["collect"]]
+UNUSUAL_VALUES = {
+    "agree_every": "2",
+    "all_reduce": "ring",
+    "averages": "per-worker",
+    "balance": "speed",
+    "broadcast": "hosts",
+    "codec": "fp16",
+    "cut_stragglers": "0.5",
+    "gpu_kernels": "host",
+    "gpu_learner": "processor",
+    "grain": "1",
+    "graph": "hypercube",
+    "lag": "1",
+    "learner_from": "kept",
+    "merge_rate": "0.3",
+    "publish_weights": "false",
+    "queue_depth": "2",
+    "refresh_after_merge": "false",
+    "server_shards": "2",
+    "server_takes": "gradients",
+    "spawn_actors": "true",
+}
 
 
 def options_of(mode):
@@ -40,6 +62,31 @@ def test_a_checkpoint_loses_what_the_table_says(tmp_path, mode):
     assert (resumed["counts"]["learners_begun_anew"] > 0) == row["checkpoint_loses_optimisers"]
     whole = digest(tmp_path, options_of(mode), "--rounds 4")
     assert (resumed["parameters_digest"] != whole) == row["checkpoint_loses_episodes"]
+
+
+def stop_before_training(folder, mode, collect, flag, value):
+    """The record's folder is missing, so a command that passes validation stops there and starts no worker."""
+    choices = [f"--{choice}={mode[choice]}" for choice in CHOICES]
+    workers = 1 if collect in ("serial", "gpu") else 2
+    arguments = f"train --hidden 64,64 --collect {collect} --workers {workers} {flag} {value}".split()
+    if collect == "gpu" and flag != "--gpu-kernels":
+        arguments += ["--gpu-kernels", "host"]
+    return run([*arguments, *choices, "--record", "missing/record.json"], folder)
+
+
+@pytest.mark.parametrize("mode", LISTED["modes"], ids=lambda mode: mode["name"])
+def test_a_mode_accepts_the_options_that_it_lists_and_refuses_the_others(tmp_path, mode):
+    train(tmp_path, "--hidden 64,64 --rounds 1 --checkpoint kept")
+    for collect, row in mode["collect"].items():
+        assert set(row["options"]) <= set(UNUSUAL_VALUES)
+        for option, value in UNUSUAL_VALUES.items():
+            flag = "--" + option.replace("_", "-")
+            outcome = stop_before_training(tmp_path, mode, collect, flag, value)
+            if option in row["options"]:
+                assert "missing/record.json" in outcome.errors, (collect, option)
+            else:
+                assert outcome.status == 2, (collect, option)
+                assert flag in outcome.errors, (collect, option)
 
 
 def test_the_schema_and_the_report_know_the_type_of_every_option():
