@@ -44,6 +44,9 @@ class AsynchronousLearner {
                             {parameters_, {gradient_.span()}, shared});
   }
 
+  // A derived class that owns the worker's link calls this in its destructor, because the link must outlive the worker.
+  void destroy_worker() { worker_.reset(); }
+
  private:
   int index_;
   std::unique_ptr<Actor> actor_;

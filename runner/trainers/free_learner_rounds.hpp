@@ -53,6 +53,9 @@ class FreeLearnerMember : public AsynchronousLearner {
   // `waiter` is how it waits for its turn at the server or at a copy.
   FreeLearnerMember(const RunConfiguration& configuration, const NetworkLayout& layout, FreeLearnerBoard& board,
                     int worker, std::unique_ptr<Actor> actor, Waiter waiter);
+  FreeLearnerMember(FreeLearnerMember&&) = default;
+  FreeLearnerMember& operator=(FreeLearnerMember&&) = default;
+  ~FreeLearnerMember() { destroy_worker(); }
 
  private:
   ModelLink link_;

@@ -14,6 +14,8 @@ class MpiLearnerMember : public AsynchronousLearner {
   // `start`: the parameters that all ranks start from.
   MpiLearnerMember(const RunConfiguration& configuration, const NetworkLayout& layout, const MpiSession& session,
                    const MpiServerRanks& ranks, std::unique_ptr<Actor> actor, std::span<const float> start);
+  MpiLearnerMember(MpiLearnerMember&&) = default;
+  ~MpiLearnerMember() { destroy_worker(); }
 
   MpiSegments& segments() { return segments_; }
   MpiPeers& peers() { return *peers_; }

@@ -12,7 +12,7 @@
 
 namespace prl {
 
-// A worker's end of a server or of gossip, which must live as long as the worker. Hogwild needs none.
+// A worker's end of a server or of gossip, which must outlive the worker. Hogwild needs none.
 using ModelLink = std::unique_ptr<ParameterAgreement<float>>;
 
 struct SharedModel {
