@@ -23,17 +23,6 @@ static_assert(std::endian::native == std::endian::little, "checkpoints are littl
 constexpr std::string_view kFormat = "prl-checkpoint-3";
 constexpr std::string_view kAnyFormat = kFormat.substr(0, kFormat.size() - 1);
 
-std::string digest_of_bytes(std::span<const std::string_view> parts) {
-  std::uint64_t hash = 0xcbf29ce484222325ULL;
-  for (const std::string_view part : parts) {
-    for (const char byte : part) {
-      hash ^= static_cast<unsigned char>(byte);
-      hash *= 0x100000001b3ULL;
-    }
-  }
-  return fmt::format("{:016x}", hash);
-}
-
 std::string_view text_of(std::span<const std::byte> bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
@@ -111,6 +100,17 @@ std::string setting_in_words(const std::string& name) {
 std::string value_in_words(const Json& value) { return value.is_null() ? "none" : value.dump(); }
 
 }  // namespace
+
+std::string digest_of_bytes(std::span<const std::string_view> parts) {
+  std::uint64_t hash = 0xcbf29ce484222325ULL;
+  for (const std::string_view part : parts) {
+    for (const char byte : part) {
+      hash ^= static_cast<unsigned char>(byte);
+      hash *= 0x100000001b3ULL;
+    }
+  }
+  return fmt::format("{:016x}", hash);
+}
 
 void write_checkpoint(const std::filesystem::path& path, Json header, const RunState& state) {
   const std::vector<WrittenItem> items = items_of(state);

@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -73,5 +74,8 @@ class CheckpointFile {
   Json header_;
   std::map<std::string, Item> items_;
 };
+
+// The 64-bit FNV-1a hash of the parts' bytes, as 16 hexadecimal digits.
+std::string digest_of_bytes(std::span<const std::string_view> parts);
 
 }  // namespace prl

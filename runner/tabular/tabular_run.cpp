@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstring>
 #include <deque>
 
 #include "algorithms/tabular/table_learners.hpp"
@@ -13,6 +12,7 @@
 #include "parallel/tabular/free_team.hpp"
 #include "parallel/tabular/partitioned_sweeps.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
+#include "runner/io/checkpoint_file.hpp"
 #include "runner/process/mpi_job.hpp"
 #include "runner/process/rank_errors.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
@@ -31,20 +31,6 @@ TabularGoal goal_of(const TabularConfiguration& c, const TransitionTable& table)
   goal.largest_value = largest_error(goal.optimum.q, std::vector<double>(table.pairs(), 0.0), goal.pairs);
   goal.own_bias = largest_error(goal.own.q, goal.optimum.q, goal.pairs);
   return goal;
-}
-
-// 64 bits, FNV-1a, of the values' bytes.
-std::string digest_of(std::span<const double> values) {
-  std::uint64_t hash = 0xcbf29ce484222325ULL;
-  for (const double value : values) {
-    std::uint64_t bits = 0;
-    std::memcpy(&bits, &value, sizeof bits);
-    for (int byte = 0; byte < 8; ++byte) {
-      hash ^= (bits >> (8 * byte)) & 0xffU;
-      hash *= 0x100000001b3ULL;
-    }
-  }
-  return fmt::format("{:016x}", hash);
 }
 
 template <typename Source>
@@ -221,7 +207,9 @@ TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& s
   result.seconds += seconds_before;
   result.error = largest_error(storage.q, result.goal.optimum.q, result.goal.pairs);
   result.own_error = largest_error(storage.q, result.goal.own.q, result.goal.pairs);
-  result.values_digest = digest_of(storage.q);
+  const std::span<const double> values = storage.q;
+  const std::string_view bytes(reinterpret_cast<const char*>(values.data()), values.size_bytes());
+  result.values_digest = digest_of_bytes({&bytes, 1});
   result.interrupted = stop.load();
   result.total_seconds = total_seconds_before + monotonic_seconds() - begin;
   return result;
