@@ -2,10 +2,11 @@
 //
 //   theta' <- theta,     take n steps with theta',     R_t = r_t + gamma R_{t+1}, which starts from V(s_n; theta')
 //   L = mean [ -(R_t - V(s_t)) log pi(a_t|s_t) + c_v (R_t - V(s_t))^2 - c_e entropy ]
-//   theta <- RMSProp(theta, grad L at theta')
+//   g = grad L at theta',     theta <- RMSProp(theta, g min(1, g_max / ||g||))
 //
-// The advantage R_t - V(s_t) of the first term is a constant. Source: Mnih et al., "Asynchronous methods for deep
-// reinforcement learning" (ICML 2016), algorithm S3, with shared RMSProp. Here a worker has four environments.
+// The advantage R_t - V(s_t) of the first term is a constant, and the gradient's norm is clipped to g_max. Source:
+// Mnih et al., "Asynchronous methods for deep reinforcement learning" (ICML 2016), algorithm S3, with shared RMSProp.
+// Here a worker has four environments.
 //
 // build/a3c_from_parts [WORKERS] has four workers by default. They race, so no two runs are alike. With one worker
 // it ends with the parameters of
@@ -69,7 +70,7 @@ void work(int worker, const prl::NetworkLayout& layout, const prl::ActorFactory&
   Floats d_values(kBatch);
 
   const std::atomic<bool> never_stop{false};
-  Progress progress(kEnvironments, kUpdates / 30);
+  Progress progress(kEnvironments, kUpdates / 30, "steps of worker 0");
   while (updates_begun.fetch_add(1) < kUpdates) {
     // 2. Pull and act. Other workers write theta during the copy, so it may mix several of their updates.
     theta.load(local_theta.span());
@@ -101,8 +102,9 @@ void work(int worker, const prl::NetworkLayout& layout, const prl::ActorFactory&
     network.backward(local_theta.data(), d_logits.data(), d_values.data(), gradient.span());
 
     // 5. Push. The step changes the shared theta, which others have moved since the pull, so the gradient is stale.
+    // The optimiser was made with the shared theta, so it is given no parameters here and leaves theta' as it is.
     const float clipping = prl::clipping_scale(prl::square_sum(gradient.span()), kMaxGradientNorm);
-    rmsprop.step({0, theta.size()}, local_theta.span(), gradient.span(), clipping, kLearningRate);
+    rmsprop.step({0, theta.size()}, /*parameters=*/{}, gradient.span(), clipping, kLearningRate);
   }
 }
 
@@ -120,7 +122,7 @@ void train(int workers) {
   // 7. There is no central learner. The main thread only starts the workers and waits for them.
   std::atomic<int> updates_begun{0};
   std::vector<std::future<void>> threads;
-  threads.reserve(prl::area(workers, 1));
+  threads.reserve(static_cast<std::size_t>(workers));
   for (int worker = 0; worker < workers; ++worker) {
     threads.push_back(
         std::async(std::launch::async, [&, worker] { work(worker, layout, make_actor, theta, updates_begun); }));

@@ -55,7 +55,8 @@ void store(const prl::SegmentView& rollouts, std::vector<prl::NStepAssembler>& a
                                       .reward = rollout.rewards[t],
                                       .ends = rollout.ends[t],
                                       .final_observation = rollout.cut_observations};
-      assemblers[prl::area(index, 1)].take(step, [&](const prl::Transition& transition) { replay.add(transition); });
+      prl::NStepAssembler& assembler = assemblers[static_cast<std::size_t>(index)];
+      assembler.take(step, [&](const prl::Transition& transition) { replay.add(transition); });
     }
   }
 }

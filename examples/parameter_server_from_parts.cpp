@@ -76,8 +76,12 @@ void serve(const prl::NetworkLayout& layout, int workers) {
 }
 
 void work(const prl::EnvironmentEntry& environment, const prl::NetworkLayout& layout, int worker, int workers) {
-  // 4. A worker has its own environments, in which it acts epsilon-greedily.
+  // 4. A worker has its own environments, in which it acts epsilon-greedily. Epsilon falls linearly during the
+  // first `decay_steps` steps of all workers together.
   const prl::ExplorationSetting epsilon_greedy{.kind = prl::Exploration::kScheduled,
+                                               .epsilon_start = 1.0F,
+                                               .epsilon_end = 0.05F,
+                                               .decay_steps = 10'000,
                                                .environments = workers * kEnvironments};
   const prl::ActorFactory make_actor =
       environment.actors({.layout = layout, .seed = kSeed, .step_cost = {}, .exploration = epsilon_greedy});
@@ -103,7 +107,7 @@ void work(const prl::EnvironmentEntry& environment, const prl::NetworkLayout& la
                           {local_theta.span(), {gradient.span()}});
 
   const std::atomic<bool> never_stop{false};
-  Progress progress(kEnvironments, kRounds / 10);
+  Progress progress(kEnvironments, kRounds / 10, "steps of worker 0");
   for (int round = 0; round < kRounds; ++round) {
     // 6. Pull. The server's parameters are also this round's target network.
     receive(local_theta, kServer);

@@ -4,6 +4,8 @@
 //
 // G_t = r_t + gamma G_{t+1} is the reward to go. Source: Williams, "Simple statistical gradient-following algorithms
 // for connectionist reinforcement learning" (1992); Sutton and Barto, "Reinforcement learning" (2018), section 13.3.
+// Sutton and Barto also multiply the term of step t by gamma^t. This program omits that factor, as most implementations
+// do, so g is not exactly the gradient of the discounted return.
 //
 // build/reinforce_from_parts ends with the parameters of
 //
@@ -81,7 +83,7 @@ void train() {
       const int length = prl::present_steps(episode.ends, time_limit);
       std::copy_n(episode.observations, length * observation_size, observations.data() + batch_size * observation_size);
       std::copy_n(episode.actions, length, actions.data() + batch_size);
-      const std::span<float> rewards_to_go(returns.data() + batch_size, prl::area(length, 1));
+      const std::span<float> rewards_to_go(returns.data() + batch_size, static_cast<std::size_t>(length));
       prl::discounted_returns(episode, length, kGamma, prl::ReturnKind::kRewardToGo, rewards_to_go);
       batch_size += length;
     }
