@@ -33,8 +33,7 @@ void validate_server(const TabularConfiguration& c, const TabularMode& mode) {
   require_between("server-shards", c.server_shards, 1, 64);
   require(c.server_shards == 1 || mode.serving_ranks > 0,
           "--server-shards is for an asynchronous server whose MPI ranks each hold a part of the table: give --collect "
-          "mpi --schedule async "
-          "with it");
+          "mpi --schedule async with it");
   require_merge_rate(c.merge_rate);
   require(c.refresh_after_merge || mode.takes("refresh_after_merge"),
           "--refresh-after-merge is for an asynchronous parameter server: give --agreement server --schedule async");
@@ -86,10 +85,10 @@ void validate(const TabularConfiguration& c) {
           fmt::format("--algorithm {} --collect {} --experience {} --agreement {}: {}", name_of(c.setting.rule),
                       name_of(c.collect), name_of(c.experience), name_of(c.agreement), mode.why_not));
   require(is_table_name(c.environment),
-          fmt::format("--env '{}' is no table: {}", c.environment,
-                      "give one of those that prl list calls tables, or "
-                      "RandomMdp-S<states>-A<actions>[-seed<n>] with at least 4 states and "
-                      "at most 100000 pairs of state and action"));
+          fmt::format("--env '{}' is no table: give one of those that prl list calls tables, or "
+                      "RandomMdp-S<states>-A<actions>[-seed<n>] with at least 4 states and at most 100000 pairs of "
+                      "state and action",
+                      c.environment));
   require_between("workers", c.workers, 1, 1024);
   require(
       !mode.one_worker || c.workers == 1,

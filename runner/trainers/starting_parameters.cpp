@@ -30,10 +30,8 @@ Policy initial_policy(const RunConfiguration& c) {
       !same_network(policy.network, c.network)) {
     throw UsageError(
         fmt::format("--initial-policy {}: the policy has another environment, kind of output or network than this run; "
-                    "give one with the "
-                    "same --env, --hidden, --policy-hidden, --value-hidden, --activation, --trunk, --recurrent, --sde, "
-                    "rescaling and "
-                    "normalisation, by an algorithm of the same kind",
+                    "give one with the same --env, --hidden, --policy-hidden, --value-hidden, --activation, --trunk, "
+                    "--recurrent, --sde, rescaling and normalisation, by an algorithm of the same kind",
                     c.initial_policy));
   }
   if (policy.dueling && *policy.dueling != exploration_of(c.rule, c.environments).dueling) {

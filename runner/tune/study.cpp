@@ -82,7 +82,7 @@ class StudyReader {
 
   void read_numbers() {
     const toml::table* table = file_["study"].as_table();
-    if (table == nullptr || !table->contains("rounds")) refuse("it has no rounds: give [study] with rounds = N");
+    if (table == nullptr || !table->contains("rounds")) refuse("the study has no rounds: give [study] with rounds = N");
     allow(*table, "study",
           {"rounds", "objective", "seed", "target", "first_rounds", "reduction", "truncation", "synchronous"});
     constexpr long kMost = 1'000'000'000;
@@ -201,13 +201,12 @@ class StudyReader {
                                           [](const Dimension& d) { return d.law == SpaceLaw::kChoice; });
     const EvaluationSetting& evaluation = options.base.evaluation;
     if (evaluation.every_rounds == 0 && evaluation.final_episodes == 0) {
-      refuse("its trials are never evaluated: give train.evaluate_every or train.final_episodes");
+      refuse("the study's trials are never evaluated: give train.evaluate_every or train.final_episodes");
     }
     if (mode_of(options.base).uses_mpi) {
       refuse(
           "train.collect is mpi: trials that run side by side cannot each start MPI ranks; use threads or processes in "
-          "a "
-          "trial");
+          "a trial");
     }
     if (!draws_choice) configure(options);
   }

@@ -249,7 +249,7 @@ def test_a_study_that_is_killed_or_interrupted_resumes(
         ("--place threads", "rounds = 8", 'collect = "threads"\nworkers = 2\n', RATES, "--place threads with train.collect threads"),
         ("--search asha", "rounds = 8", "", RATES, "--search asha needs study.first_rounds"),
         ("--search grid", "rounds = 8", "", RATES, "space.learning_rate is no choice"),
-        ("", "seed = 1", "", RATES, "it has no rounds"),
+        ("", "seed = 1", "", RATES, "the study has no rounds"),
         ("", "rounds = 8\nround = 2", "", RATES, "'study.round' is unknown: give some of rounds"),
         ("", "rounds = 8", "colour = 1\n", RATES, "'colour' is no setting"),
         ("", "rounds = 8", "record = 'x'\n", RATES, "'record' is no setting"),
