@@ -62,13 +62,13 @@ def without_empty_rows(blocks: Iterable[Block]) -> list[Block]:
 
 
 def not_run_blocks(blocks: Iterable[Block]) -> list[Block]:
-    """One sentence for the rows that the profile omits, and a table of the other reasons."""
-    tables = [block for block in all_blocks(_with_rows(blocks, lambda _: True)) if isinstance(block, Table)]
+    """One sentence for the rows that the profile omits, and a table of the other reasons, also from the CSV files."""
+    tables = [block for block in all_blocks(blocks) if isinstance(block, Table)]
     counts = Counter(_reason(row) for table in tables for row in table.rows)
     del counts[None]
     if len(counts) > 1:  # a row that gives no reason repeats a configuration whose other rows do
         del counts[""]
     notes: list[Block] = [Paragraph(_OMITTED)] if counts.pop("not part of this profile", 0) else []
     if rows := tuple(Row((reason or "no record", str(count))) for reason, count in counts.items()):
-        notes.append(Table("not_run", "Not run, and omitted below", ("reason", "rows"), rows, frozenset({1})))
+        notes.append(Table("not_run", "Rows that were not run, and are omitted", ("reason", "rows"), rows, frozenset({1})))
     return notes
