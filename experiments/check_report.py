@@ -61,8 +61,10 @@ def _last_column(folder: Path, table: str) -> list[str]:
 
 
 def _left_out_by_profile(folder: Path, table: str) -> bool:
+    """Whether the profile has no runs for the table, or had none when a stored run was made."""
     column = _last_column(folder, table)
-    return bool(column) and all(text.endswith("not part of this profile") for text in column)
+    reasons = ("not part of this profile", "no such configuration in these records")
+    return bool(column) and all(text.endswith(reasons) for text in column)
 
 
 def _is_on_its_page(study: Study, table: str) -> bool:

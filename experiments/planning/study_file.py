@@ -126,6 +126,7 @@ _COLUMN_KEYS = {
     "numeric": _FLAG,
 }
 _SYNONYMS = dict.fromkeys(("seeds", "n_seeds", "num_seeds", "runs", "repeats", "launches"), "replicates")
+_SYNONYMS |= dict.fromkeys(("place", "position"), "order")
 
 
 def runs_digest(study: Table) -> str:

@@ -70,5 +70,5 @@ def not_run_blocks(blocks: Iterable[Block]) -> list[Block]:
         del counts[""]
     notes: list[Block] = [Paragraph(_OMITTED)] if counts.pop("not part of this profile", 0) else []
     if rows := tuple(Row((reason or "no record", str(count))) for reason, count in counts.items()):
-        notes.append(Table("not_run", "Rows that were not run, and are omitted", ("reason", "rows"), rows, frozenset({1})))
+        notes.append(Table("not_run", "Rows that were not run", ("reason", "rows"), rows, frozenset({1})))
     return notes

@@ -67,8 +67,8 @@ def verdict_data(material: Material, amendments: Amendments) -> dict[str, Any]:
             for one in claim.evidence
         ]
         said = {"text": claim.text, "note": plain(claim.note)}
-        verdict = {**_verdict(claim.verdict), "close": claim.verdict.is_close}
-        claims.append({**about(claim.id), **said, **verdict, "evidence": evidence})
+        outcome = {**_verdict(claim.verdict), "close": claim.verdict.is_close}
+        claims.append({**about(claim.id), **said, **outcome, "evidence": evidence})
     plan = material.records.plan
     header = {"schema_version": SCHEMA_VERSION, "kind": "verdicts", "machine": plan["machine"], "build": plan["build"]}
     return {**header, "profile": plan["profile"]["name"], "figures": figures, "claims": claims}

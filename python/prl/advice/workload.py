@@ -37,7 +37,7 @@ class Workload:
     cache_line_seconds: float = 100e-9  # from one core to another; the default is of cores that share a cache
     void_timings: str = ""  # why the timings are void; empty if they are valid
     commit: str = "unknown"  # the commit of the program that was timed
-    accounted_shares: dict[str, float] = field(default_factory=dict)  # each kind of work's share, if the record has them
+    accounted_shares: dict[str, float] = field(default_factory=dict)  # by kind of work, if the record has them
 
     @property
     def seconds(self) -> float:
