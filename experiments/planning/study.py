@@ -241,6 +241,8 @@ def _declared(
         comparisons += standard_comparisons(name, cells, comparisons)
     views = load_tables(name, data, names, comparisons)
     for view in views if outside else ():
+        if sum(other.id == view.id for other in views) > 1:
+            raise ValueError(f"table {view.id}: two tables have this id, which names their files: choose another")
         quantities = [column.declaration.quantity for column in view.columns if column.declaration]
         if isinstance(view.rows, str) or ":" in "".join(quantities) or any(column.function for column in view.columns):
             raise ValueError(f"table {view.id}: only a study in the tree can name a module:function")

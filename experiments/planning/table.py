@@ -67,6 +67,8 @@ def _parameter(value: Any, parameters: Values) -> Any:
     """Text stands for the experiment's parameter of that name."""
     if not isinstance(value, str):
         return value
+    if not parameters:
+        raise ValueError(f"the text '{value}' would name a parameter, but the table has no experiment with parameters")
     check_names("", "parameter", [value], parameters)
     return parameters[value]
 

@@ -26,6 +26,7 @@ LOSS_NAMES = {
     "slower_work": "slower work",
 }
 _MEASURED_LOSSES = ("serial", "uneven", "transfer", "synchronisation")
+_CLEARLY = 1.1
 # The parts of a thread's time that make each kind of work.
 _WORK = {
     "steps": ("environments", "resets"),
@@ -49,7 +50,9 @@ class Losses:
 
     @property
     def largest(self) -> str:
-        return max(self.sizes, key=self.sizes.__getitem__)
+        """Slower work is named only if it is clearly the largest, since a slow worker's extra time counts as such."""
+        measured = max(_MEASURED_LOSSES, key=self.sizes.__getitem__)
+        return "slower_work" if self.sizes["slower_work"] > _CLEARLY * self.sizes[measured] else measured
 
 
 def can_explain(record: Record, baseline: Record) -> bool:
@@ -114,7 +117,7 @@ def _against_serial_work(configuration: Record) -> str:
 
 def _against_uneven_work(configuration: Record, side: str, has_cores: bool) -> str:
     if side == LEARNER:
-        return "more --workers"
+        return "more --workers" if has_cores else ""
     if side == ACTORS:
         return "more --learner-threads" if has_cores else "fewer --workers"
     agreement = configuration.get("agreement", "none")

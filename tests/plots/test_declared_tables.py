@@ -127,6 +127,8 @@ def test_a_label_stays_text():
         ('label = "serial"', 'label = "serial", only = 3', "list of headings"),
         ("modes-serial", "modes-*", "configuration"),
         ("[[table]]", f"{TABLE}[[table]]", "two columns"),
+        ("target = 475", 'target = "475"', "no experiment"),
+        ("[[table]]", TABLE.replace('heading = "', 'heading = "other ') + "[[table]]", "two tables"),
         ("heading = ", "header = ", "heading"),
     ],
 )

@@ -7,7 +7,7 @@ from scripted_accounting import accounting, thread
 from prl.advice import answer, findings, workload
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.race import Race
-from prl.losses import ACTORS, LEARNER, can_explain, losses_of, remedy, waiting_side
+from prl.losses import ACTORS, LEARNER, Losses, can_explain, losses_of, remedy, waiting_side
 
 THREADS = {"collect": "threads", "workers": 4, "environments": 16, "hyperparameters": {"minibatch": 64}}
 
@@ -112,3 +112,9 @@ def test_advice_explains_a_modes_speedup():
     assert (losses["largest"], losses["sizes"]["slower_work"]) == ("serial", pytest.approx(0.25))
     assert "--agreement all-reduce" in " ".join(answer._losses({"losses": losses}))
     assert findings._losses(race, SERIAL) is None and answer._losses({}) == []
+
+
+def test_a_slow_worker_among_two_is_named_as_uneven_work_although_slower_work_ties():
+    sizes = {"serial": 0.0, "uneven": 0.708, "transfer": 0.0, "synchronisation": 0.0}
+    assert Losses(0.579, sizes | {"slower_work": 0.713}).largest == "uneven"
+    assert Losses(0.292, sizes | {"slower_work": 1.0}).largest == "slower_work"

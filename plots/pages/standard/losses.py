@@ -16,7 +16,8 @@ from prl.losses import LOSS_NAMES, remedy, waiting_side
 
 METHOD = (
     "The ideal speedup is the number of threads that can work at once. Under serial work, some of them have nothing to "
-    "do. Under uneven work, they wait for a slower one. Transfer is the copying and sending of data, and "
+    "do. Under uneven work, they wait for a slower one, or a learner and its actors wait for each other. "
+    "Transfer is the copying and sending of data, and "
     "synchronisation is the rest of the waiting. Slower work is what the same work takes beyond its time in the serial "
     "run, waiting for a core included. The option for a loss follows from a rule for the mode, and was not tried."
 )

@@ -26,8 +26,8 @@ _WARNINGS = {
     "round differs from their baseline's.",
     "too few resets": "Some timings **hold few resets or none**, so a long training is slower if a reset takes time. "
     "Raise `rounds` until an episode ends in every environment.",
-    "uneven steps": "**Step times are uneven**, so synchronous workers wait for the slowest one, which asynchronous "
-    "modes avoid. The table of remarks gives the times. A busy machine can cause this too.",
+    "uneven steps": "**Step times are uneven** in some rows, so synchronous workers wait for the slowest one. "
+    "The table of remarks names the rows and gives the times. A busy machine can cause this too.",
     "other length": "Some trainings have **another length** than their baseline's, which also changes what they learn.",
     "too few evaluations": "Some runs have fewer than {in_a_row} evaluations, so their steps and seconds to the target "
     "are missing. Set `evaluate-every`, or train for longer.",

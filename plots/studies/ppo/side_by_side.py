@@ -54,7 +54,9 @@ def out_of_reach(timing: Timing, cell: str, baseline: str, needed: float) -> Ver
     speedup = timing.speedup(cell)
     if speedup is None or max(limit, speedup.low) >= needed:
         return None
-    limited = f"Amdahl's law limits the speedup of {timing.workers(cell)} workers to {number(limit)}"
+    limited = (
+        f"Amdahl's law limits the report's program with {timing.workers(cell)} workers to a speedup of {number(limit)}"
+    )
     return Verdict(Kind.NOT_COMPARABLE, f"{limited}, and the criterion needs {number(needed, 2)}")
 
 
