@@ -56,7 +56,7 @@ bool KernelRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcom
   switch_to(TimePart::kGradients);
   outcome.seconds = {outcome.kernel_seconds, training_->learn(), 0.0};
   // Without a device the copies are no part of the round.
-  switch_to(configuration_.needs_gpu() ? TimePart::kTransfer : TimePart::kOther);
+  switch_to(on_device_ ? TimePart::kTransfer : TimePart::kOther);
   const double begin = monotonic_seconds();
   const EndedEpisodes episodes = training_->episodes();
   const double between = monotonic_seconds();
