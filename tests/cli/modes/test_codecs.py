@@ -56,7 +56,7 @@ def test_processes_and_ranks_end_with_the_same_bits(tmp_path: Path, codec: str) 
     ("options", "message"),
     [
         ("--codec fp16", "give --collect processes or mpi and --agreement all-reduce"),
-        ("--codec fp16 --collect threads --workers 2 --agreement all-reduce", "sent as messages"),
+        ("--codec fp16 --collect threads --workers 2 --agreement all-reduce", "--collect processes or mpi"),
         ("--codec fp16 --collect mpi --workers 2 --agreement all-reduce --all-reduce ring", "compressed gradients do not allow"),
         ("--codec top-k:2 --collect mpi --workers 2 --agreement all-reduce", "--codec 'top-k:2' is unknown: give none"),
         ("--codec zip", "--codec 'zip' is unknown: give none"),
