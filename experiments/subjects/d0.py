@@ -90,7 +90,11 @@ def train(options: argparse.Namespace) -> Document:
     if options.collect == "serial":
         return _epochs(options, None)
     with multiprocessing.get_context("fork").Pool(options.workers) as pool:
-        return _epochs(options, pool)
+        document = _epochs(options, pool)
+        # Leaving the block sends SIGTERM, which a worker can miss if it inherited a Python handler for it.
+        pool.close()
+        pool.join()
+    return document
 
 
 def main() -> None:
