@@ -163,7 +163,7 @@ def test_rows_without_records_read_not_run(copied: Path, tmp_path: Path) -> None
         path.unlink()
     write_report(copied, tmp_path)
     page = (tmp_path / "studies/ppo.md").read_text(encoding="utf-8")
-    assert "| no record yet |" in page.partition("Not run")[2].partition("## Method")[0]
+    assert "| no record yet |" in page.partition("<!-- not_run -->")[2].partition("## Method")[0]
 
 
 def test_a_cell_of_which_a_run_failed_is_not_judged_by_the_others(copied: Path) -> None:
