@@ -1,4 +1,4 @@
-// For programs written against earlier releases. The update loops write the trace, so this wrapper only forwards.
+// Programs of earlier releases use this wrapper. The update loops write the trace, so it only forwards.
 #pragma once
 
 #include "algorithms/forwarding_learner.hpp"

@@ -35,7 +35,7 @@ class PartHistory {
   static constexpr std::size_t kEntries = 1024;
   static constexpr double kFirstSpacingSeconds = 20e-6;
 
-  // It has no initialisers, so that the pages of unused entries stay untouched.
+  // An entry has no initialisers, so that the pages of unused entries stay untouched.
   struct Entry {
     double begin;
     double end;

@@ -47,7 +47,7 @@ bool accounts_started();
 // The clock of the accounts. Forked workers share it, and other processes have an origin of their own.
 double account_seconds();
 
-// From the start of the first counted round to the end of the last one so far. Only the leader sets and reads it.
+// The timed span runs from the first counted round to the end of the latest one. Only the leader sets and reads it.
 void set_timed_span(TimeSpan span);
 TimeSpan timed_span();
 

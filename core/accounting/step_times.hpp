@@ -16,7 +16,7 @@ class StepTimes {
 
   bool empty() const { return weight_ == 0; }
   double total_seconds() const { return total_seconds_; }
-  // These three need a histogram that is not empty.
+  // The mean, the maximum and the quantiles need a histogram that is not empty.
   double mean() const { return total_seconds_ / static_cast<double>(weight_); }
   double max() const { return max_seconds_; }
   double quantile(double share) const;

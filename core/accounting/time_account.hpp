@@ -70,7 +70,7 @@ class RolloutClock {
     timed_ = steps_++ >= next_timed_;
     if (timed_) begin_sample();
   }
-  // These two name what the step has done since the previous call.
+  // Each of the next two calls names what the step has done since the previous call.
   void after_inference() {
     if (timed_) inference_seconds_ += lap();
   }
