@@ -42,6 +42,8 @@ struct Capabilities {
   std::string_view why_not_reset_steps = {};
   // Training the layers that only the value has.
   std::string_view why_not_value = {};
+  // Training a user's PyTorch module.
+  std::string_view why_not_module = "it works on the layers of prl's own networks";
 };
 
 // What one learner gets in a round.

@@ -16,10 +16,13 @@
 // In full, a network is encoders, an optional recurrent core, and heads. Each image passes through convolutions of its
 // own, which policy and value share and whose parameters come first. Their outputs and the observation's vector are the
 // inputs of the hidden layers. A recurrent network has an LSTM behind each stack, as wide as its last layer.
+//
+// With a user's module there are no layers. Its parameters come first, before the log standard deviations.
 #pragma once
 
 #include <array>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -28,13 +31,15 @@
 
 namespace prl {
 
+class NetworkModule;
+
 enum class Activation { kTanh, kRelu };
 
 // How the policy head's outputs are read: means of a diagonal Gaussian, or logits of one or several categorical
 // distributions.
 enum class ActionKind { kContinuous, kDiscrete, kMultiDiscrete };
 
-// Where a convolutional network computes. kEmulated takes a GPU's path, with its copies, on the CPU.
+// Where a network computes. kEmulated takes a GPU's path, with its copies, on the CPU.
 enum class Device { kCpu, kCuda, kEmulated };
 
 struct NetworkSpec {
@@ -67,8 +72,9 @@ struct NetworkSpec {
   std::vector<int> value_hidden = {};    // the same for the value, or for SAC's critics
   std::optional<int> q_critics = {};     // the number of critics Q(s, a); read it through critic_count()
   std::optional<bool> temperature = {};  // the entropy's weight is a parameter; read it through has_temperature()
+  std::shared_ptr<const NetworkModule> module = {};  // the user's own network, in place of the layers; null if none
 
-  // Where those two are unset, a squashed policy gets SAC's two critics and temperature, as released programs expect.
+  // Where critics and temperature are unset, a squashed policy gets SAC's, as released programs expect.
   int critic_count() const { return q_critics.value_or(squashed ? 2 : 0); }
   bool has_temperature() const { return temperature.value_or(squashed); }
   bool has_value_network() const { return critic_count() == 0; }

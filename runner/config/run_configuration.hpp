@@ -103,6 +103,13 @@ struct SpawnSetting {
   static constexpr const char* place_word = "PLACE";
 };
 
+// The user's own PyTorch network, as --network and its options name it.
+struct ModuleChoice {
+  std::string name;                    // py:FILE_OR_MODULE:CALLABLE; empty for one of prl's own networks
+  std::vector<std::string> arguments;  // KEY=VALUE, as given
+  int threads = 1;                     // PyTorch's threads in each interpreter
+};
+
 struct RunConfiguration {
   std::string environment = "Pendulum-v1";
   std::string preset;
@@ -156,6 +163,8 @@ struct RunConfiguration {
   std::vector<std::string> warnings;                           // for the user and the record
   int record_points = kRecordPoints;                           // loop/curve_limit.hpp
   bool stagger_resets = false;                                 // core/stepping/staggered_resets.hpp
+  ModuleChoice module;
+  std::optional<int> gpu_number;  // the N of --device cuda:N; empty: the local rank chooses the GPU
 
   std::string_view algorithm() const { return name_of(rule); }
   int steps_per_environment() const { return steps_per_round / environments; }
