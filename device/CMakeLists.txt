@@ -18,8 +18,9 @@ add_library(prl_device STATIC
   rollouts/rollout_memory.cpp
   rollouts/rollout_network.cpp
   rollouts/rollout_replay.cpp
+  platform/cuda_driver.cpp
   platform/transfer_run.cpp)
-target_link_libraries(prl_device PUBLIC prl_envs PRIVATE prl_environment_loops)
+target_link_libraries(prl_device PUBLIC prl_envs PRIVATE prl_environment_loops ${CMAKE_DL_LIBS})
 if(prl_cuda_version)
   target_link_libraries(prl_device PUBLIC prl_cuda)
 else()

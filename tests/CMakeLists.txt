@@ -118,6 +118,8 @@ prl_add_tests(runner prl_runner prl_cold_code)
 prl_add_tests(experiments prl_gpu_rows)
 prl_add_tests(benchmarks prl_benchmark nlohmann_json::nlohmann_json)
 
+add_subdirectory(stand_in)
+
 add_executable(convolution_passes algorithms/networks/convolution_passes.cpp)
 target_link_libraries(convolution_passes PRIVATE prl_runner)
 

@@ -1,0 +1,41 @@
+// The stand-in for NVIDIA's driver, which the stand-ins for the kernels and for LibTorch's CUDA library share.
+//
+// A test sets these variables. The product reads none of them.
+//   PRL_STAND_IN_GPUS     the number of GPUs in the machine [1]; CUDA_VISIBLE_DEVICES selects among them
+//   PRL_STAND_IN_DRIVER   the CUDA version that the driver supports [13000]
+//   PRL_STAND_IN_LOG      a file that gets a line for each of LibTorch's copies: process, GPU, direction and bytes
+//
+// An address on the device is the host's address with a bit set, so the host crashes if it reads through one.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <stdexcept>
+
+namespace prl::stand_in {
+
+// Starts the driver. Throws std::runtime_error in a process that was forked after that, where CUDA cannot be used.
+int visible_gpus();
+int driver_version();
+void log_copy(const char* direction, std::size_t bytes);
+
+inline constexpr std::uintptr_t kDeviceBit = std::uintptr_t{1} << 55;
+
+inline bool is_on_device(const void* address) { return (reinterpret_cast<std::uintptr_t>(address) & kDeviceBit) != 0; }
+
+// NOLINTBEGIN(performance-no-int-to-ptr)
+template <typename T>
+T* device_address(T* address) {
+  if (address == nullptr) return nullptr;
+  return reinterpret_cast<T*>(reinterpret_cast<std::uintptr_t>(address) | kDeviceBit);
+}
+
+template <typename T>
+T* host_address(T* address) {
+  if (address == nullptr) return nullptr;
+  if (!is_on_device(address)) throw std::runtime_error("the stand-in GPU was given an address of the host");
+  return reinterpret_cast<T*>(reinterpret_cast<std::uintptr_t>(address) & ~kDeviceBit);
+}
+// NOLINTEND(performance-no-int-to-ptr)
+
+}  // namespace prl::stand_in

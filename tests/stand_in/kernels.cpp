@@ -1,0 +1,131 @@
+// The stand-in for the .cu files of device/. It reports the stand-in driver's first GPU and runs the kernels' host forms.
+#include <utility>
+
+#include "device/learning/ppo_training_run.hpp"
+#include "device/learning/q_learning_run.hpp"
+#include "device/platform/cuda_device.hpp"
+#include "device/platform/cuda_driver.hpp"
+#include "device/platform/device_memory.hpp"
+#include "device/platform/transfer_run.hpp"
+#include "device/rollouts/policy_rollout_run.hpp"
+#include "device/rollouts/rollout_memory.hpp"
+#include "device/stepping/random_step_run.hpp"
+#include "tests/stand_in/driver.hpp"
+
+namespace prl {
+namespace {
+
+using stand_in::device_address;
+using stand_in::host_address;
+
+CudaDevice require_device() {
+  const CudaDeviceAnswer answer = find_cuda_device();
+  if (!answer.device) throw DeviceError(answer.reason);
+  return *answer.device;
+}
+
+template <typename Translate>
+TimeMajorSegment translated(TimeMajorSegment segment, const Translate& translate) {
+  for (float** field : {&segment.observations, &segment.actions, &segment.log_probs, &segment.values, &segment.rewards,
+                        &segment.bootstrap, &segment.cut_observations}) {
+    *field = translate(*field);
+  }
+  segment.ends = translate(segment.ends);
+  return segment;
+}
+
+TimeMajorSegment on_host(const TimeMajorSegment& segment) {
+  return translated(segment, [](auto* address) { return host_address(address); });
+}
+
+// The host's rollouts, with a device's addresses wherever the interface has resident memory.
+class StandInRollouts final : public PolicyRolloutRun {
+ public:
+  explicit StandInRollouts(std::unique_ptr<PolicyRolloutRun> host)
+      : host_(std::move(host)),
+        resident_(translated(host_->resident_segment(), [](auto* address) { return device_address(address); })) {
+    memory_of_kernels().allocate(segment_bytes(resident_));
+  }
+  ~StandInRollouts() override { memory_of_kernels().release(segment_bytes(resident_)); }
+
+  bool on_device() const override { return true; }
+  float* resident_parameters() override { return device_address(host_->resident_parameters()); }
+  const TimeMajorSegment& resident_segment() const override { return resident_; }
+
+  void write_advantages(const TimeMajorSegment& segment, float gamma, float lambda, float* advantages,
+                        float* targets) override {
+    host_->write_advantages(on_host(segment), gamma, lambda, host_address(advantages), host_address(targets));
+  }
+  void write_vtrace(const TimeMajorSegment& segment, const float* log_ratios, const VtraceCoefficients& coefficients,
+                    float* advantages, float* targets) override {
+    host_->write_vtrace(on_host(segment), host_address(log_ratios), coefficients, host_address(advantages),
+                        host_address(targets));
+  }
+
+  std::string_view arithmetic() const override { return host_->arithmetic(); }
+  double collect(const float* parameters) override { return host_->collect(parameters); }
+  double collect_resident() override { return host_->collect_resident(); }
+  const TimeMajorSegment& segment() override { return host_->segment(); }
+  KeptEnvironments environments() const override { return host_->environments(); }
+  EndedEpisodes ended_episodes() override { return host_->ended_episodes(); }
+  SegmentReturns generalised_advantage(float gamma, float lambda) override {
+    return host_->generalised_advantage(gamma, lambda);
+  }
+  SegmentReturns vtrace(const float* log_ratios, const VtraceCoefficients& coefficients) override {
+    return host_->vtrace(log_ratios, coefficients);
+  }
+
+ private:
+  std::unique_ptr<PolicyRolloutRun> host_;
+  TimeMajorSegment resident_;
+};
+
+}  // namespace
+
+std::string_view cuda_toolkit_version() { return "12.0-stand-in"; }
+
+CudaDeviceAnswer find_cuda_device() {
+  const CudaDriver driver = ask_cuda_driver();
+  if (driver.gpus.empty()) return {std::nullopt, "no CUDA device: " + driver.reason};
+  const VisibleGpu& gpu = driver.gpus.front();
+  return {CudaDevice{.name = gpu.name,
+                     .driver = driver.version,
+                     .capability = gpu.capability,
+                     .multiprocessors = 1,
+                     .memory_bytes = gpu.memory_bytes,
+                     .free_bytes = gpu.memory_bytes,
+                     .multiprocessor_shared_bytes = std::size_t{64} << 10},
+          ""};
+}
+
+std::unique_ptr<RandomStepRun> random_steps_on_device(std::string_view environment, std::uint64_t seed, int count) {
+  require_device();
+  return random_steps_on_host(environment, seed, count);
+}
+
+std::unique_ptr<PolicyRolloutRun> policy_rollouts_on_device(const PolicyRolloutSetting& setting,
+                                                            const NetworkLayout& layout) {
+  const NetworkSpec& spec = layout.spec;
+  const SegmentShape shape{setting.steps, 1, spec.observation_size, spec.action_size(), setting.cut_observations};
+  const std::size_t bytes_each = rollout_bytes_per_environment(shape, setting.launches, 0, spec.head_size);
+  require_rollout_memory(setting, bytes_each, 0, require_device().free_bytes);
+  return std::make_unique<StandInRollouts>(policy_rollouts_on_host(setting, layout));
+}
+
+std::unique_ptr<PpoTrainingRun> ppo_training_on_device(const PpoTrainingSetting& setting, const NetworkLayout& layout,
+                                                       const float* parameters) {
+  require_device();
+  return ppo_training_on_host(setting, layout, parameters);
+}
+
+std::unique_ptr<QLearningRun> q_learning_on_device(const FlatTable& table, const QLearningSetting& setting) {
+  require_device();
+  return q_learning_on_host(table, setting);
+}
+
+std::unique_ptr<TransferRun> transfers_on_device(std::size_t bytes, HostMemory memory) {
+  require_device();
+  return transfers_on_host(bytes, memory);
+}
+
+}  // namespace prl
