@@ -2,6 +2,11 @@ cmake_minimum_required(VERSION 3.25)
 project(parallel_rl VERSION 0.1.0 LANGUAGES C CXX
         DESCRIPTION "Benchmark and reproducibility suite for parallel reinforcement learning")
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 11)
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} is GCC ${CMAKE_CXX_COMPILER_VERSION}, and prl needs GCC 11 or later: "
+                      "install one, and name it as in CXX=g++-12")
+endif()
+
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "Debug, Release or RelWithDebInfo" FORCE)
 endif()

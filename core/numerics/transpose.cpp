@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <cstring>
 
+#include "core/numerics/shuffle.hpp"
+
 namespace prl {
 namespace {
 
@@ -24,19 +26,19 @@ void transpose_half(const float* source, std::ptrdiff_t source_stride, float* ta
   for (int i = 0; i < 4; ++i) {
     const float* from = source + i * source_stride;
     row[static_cast<std::size_t>(i)] =
-        __builtin_shufflevector(load_quad(from), load_quad(from + 4 * source_stride), 0, 1, 2, 3, 4, 5, 6, 7);
+        PRL_SHUFFLE(load_quad(from), load_quad(from + 4 * source_stride), 0, 1, 2, 3, 4, 5, 6, 7);
   }
   const auto store = [&](int column, const Pair& pair) {
     std::memcpy(target + column * target_stride, &pair, sizeof pair);
   };
-  const Pair low01 = __builtin_shufflevector(row[0], row[1], 0, 8, 1, 9, 4, 12, 5, 13);
-  const Pair low23 = __builtin_shufflevector(row[2], row[3], 0, 8, 1, 9, 4, 12, 5, 13);
-  const Pair high01 = __builtin_shufflevector(row[0], row[1], 2, 10, 3, 11, 6, 14, 7, 15);
-  const Pair high23 = __builtin_shufflevector(row[2], row[3], 2, 10, 3, 11, 6, 14, 7, 15);
-  store(0, __builtin_shufflevector(low01, low23, 0, 1, 8, 9, 4, 5, 12, 13));
-  store(1, __builtin_shufflevector(low01, low23, 2, 3, 10, 11, 6, 7, 14, 15));
-  store(2, __builtin_shufflevector(high01, high23, 0, 1, 8, 9, 4, 5, 12, 13));
-  store(3, __builtin_shufflevector(high01, high23, 2, 3, 10, 11, 6, 7, 14, 15));
+  const Pair low01 = PRL_SHUFFLE(row[0], row[1], 0, 8, 1, 9, 4, 12, 5, 13);
+  const Pair low23 = PRL_SHUFFLE(row[2], row[3], 0, 8, 1, 9, 4, 12, 5, 13);
+  const Pair high01 = PRL_SHUFFLE(row[0], row[1], 2, 10, 3, 11, 6, 14, 7, 15);
+  const Pair high23 = PRL_SHUFFLE(row[2], row[3], 2, 10, 3, 11, 6, 14, 7, 15);
+  store(0, PRL_SHUFFLE(low01, low23, 0, 1, 8, 9, 4, 5, 12, 13));
+  store(1, PRL_SHUFFLE(low01, low23, 2, 3, 10, 11, 6, 7, 14, 15));
+  store(2, PRL_SHUFFLE(high01, high23, 0, 1, 8, 9, 4, 5, 12, 13));
+  store(3, PRL_SHUFFLE(high01, high23, 2, 3, 10, 11, 6, 7, 14, 15));
 }
 
 // Of so few columns that blocks would be empty. The compiler knows their number, and so how to take them apart.

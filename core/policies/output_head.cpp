@@ -6,6 +6,7 @@
 
 #include "core/numerics/lanes.hpp"
 #include "core/numerics/partial_sums.hpp"
+#include "core/numerics/shuffle.hpp"
 #include "core/numerics/transpose.hpp"
 
 namespace prl {
@@ -16,7 +17,7 @@ constexpr int kTileRows = 4;                           // whose chains hide each
 
 template <int kDistance, int... kLane>
 void add_lanes_apart(Lanes& x, std::integer_sequence<int, kLane...>) {
-  x.value += __builtin_shufflevector(x.value, x.value, (kLane + kDistance) % kLaneCount...);
+  x.value += PRL_SHUFFLE(x.value, x.value, (kLane + kDistance) % kLaneCount...);
 }
 
 using Quad [[gnu::vector_size(4 * sizeof(float))]] = float;
@@ -28,18 +29,18 @@ Quad add_to_quad(Lanes x) {
     add_lanes_apart<kHalf>(x, std::make_integer_sequence<int, kLaneCount>());
     return add_to_quad<kHalf / 2>(x);
   } else if constexpr (kHalf == 4) {
-    return __builtin_shufflevector(x.value, x.value, 0, 1, 2, 3) +
-           __builtin_shufflevector(x.value, x.value, kHalf, kHalf + 1, kHalf + 2, kHalf + 3);
+    return PRL_SHUFFLE(x.value, x.value, 0, 1, 2, 3) +
+           PRL_SHUFFLE(x.value, x.value, kHalf, kHalf + 1, kHalf + 2, kHalf + 3);
   } else {
-    return __builtin_shufflevector(x.value, x.value, 0, 1, 2, 3);
+    return PRL_SHUFFLE(x.value, x.value, 0, 1, 2, 3);
   }
 }
 
 // Its last two steps, for four rows at once.
 Quad add_quads(Quad a, Quad b, Quad c, Quad d) {
-  const Quad ab = __builtin_shufflevector(a, b, 0, 1, 4, 5) + __builtin_shufflevector(a, b, 2, 3, 6, 7);
-  const Quad cd = __builtin_shufflevector(c, d, 0, 1, 4, 5) + __builtin_shufflevector(c, d, 2, 3, 6, 7);
-  return __builtin_shufflevector(ab, cd, 0, 2, 4, 6) + __builtin_shufflevector(ab, cd, 1, 3, 5, 7);
+  const Quad ab = PRL_SHUFFLE(a, b, 0, 1, 4, 5) + PRL_SHUFFLE(a, b, 2, 3, 6, 7);
+  const Quad cd = PRL_SHUFFLE(c, d, 0, 1, 4, 5) + PRL_SHUFFLE(c, d, 2, 3, 6, 7);
+  return PRL_SHUFFLE(ab, cd, 0, 2, 4, 6) + PRL_SHUFFLE(ab, cd, 1, 3, 5, 7);
 }
 
 Quad add_registers(std::array<Lanes, kRegisters> sums) {
