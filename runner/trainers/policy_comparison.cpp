@@ -1,5 +1,6 @@
 #include "runner/trainers/policy_comparison.hpp"
 
+#include <tbb/global_control.h>
 #include <tbb/task_arena.h>
 
 #include <algorithm>
@@ -25,6 +26,8 @@ std::vector<Evaluation> evaluate_policies(const std::vector<EvaluationTask>& tas
     played[index] = task.environment->play(layouts[which], task.policy.parameters.data(), {range.first, range.count},
                                            seed, task.action.value_or(action), stop);
   };
+  // oneTBB has as many threads as cores by default, and workers that wait for their environments need one each.
+  const tbb::global_control threads(tbb::global_control::max_allowed_parallelism, static_cast<std::size_t>(workers));
   tbb::task_arena arena(workers);
   arena.execute([&] {
     tbb::task_group evaluating;

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import statistics
 from pathlib import Path
 from typing import Any
@@ -29,6 +30,13 @@ def evaluate(folder: Path, policy: Path, *options: str) -> dict[str, Any]:
     assert faults_of(record, "evaluate") == []
     assert f"mean return {record['mean']:.2f} over {record['episodes']} episodes" in outcome.output
     return record
+
+
+def test_more_workers_than_cores_get_their_threads(tmp_path: Path, trained: tuple[Path, dict[str, Any]]) -> None:
+    workers = str(os.cpu_count() + 2)
+    outcome = run(["evaluate", str(trained[0]), "--workers", workers, "--episodes", workers], tmp_path)
+    # oneTBB warns when it gives an arena fewer threads than were asked for.
+    assert outcome.status == 0 and "TBB" not in outcome.errors
 
 
 def fnv_1a(data: bytes) -> str:
