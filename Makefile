@@ -224,11 +224,12 @@ peer_settings :=
 
 # --- configuring
 
-# Holds what the configuration depends on beside files, so that another argument or a moved folder configures anew.
+# Holds what the configuration depends on beside files, so that another argument, another nvcc or a moved folder
+# configures anew.
 export configure_arguments := $(CURDIR) $(cmake_options)
 $(build_dir)/configure-arguments: FORCE
 	@mkdir -p $(build_dir)
-	@cmp -s $@ <<<"$$configure_arguments" || printf '%s\n' "$$configure_arguments" >$@
+	@current="$$configure_arguments $$(tools/find_nvcc.sh)"; cmp -s $@ <<<"$$current" || printf '%s\n' "$$current" >$@
 
 $(build_dir)/configured.stamp: $(build_dir)/configure-arguments CMakePresets.json $(libtorch) \
                                | $(packages) $(python_packages)
@@ -236,7 +237,8 @@ $(build_dir)/configured.stamp: $(build_dir)/configure-arguments CMakePresets.jso
 	@rm -f $(build_dir)/CMakeCache.txt
 	@cmake --preset $(PRESET) -DPython3_EXECUTABLE="$(CURDIR)/$(python)" $(cmake_options) \
 	  >$(build_dir)/configure.log 2>&1 \
-	  || { grep -A 6 'CMake Error' $(build_dir)/configure.log >&2 || tail -n 20 $(build_dir)/configure.log >&2; exit 1; }
+	  || { grep -A 20 'CMake Error' $(build_dir)/configure.log >&2 || tail -n 20 $(build_dir)/configure.log >&2; exit 1; }
+	@sed -n '/^CMake Warning at .*Cuda/,/^Call Stack/{/^Call Stack/!p}' $(build_dir)/configure.log >&2
 	@touch $@
 
 # --- the code's own order
