@@ -77,11 +77,14 @@ def _verdict(timing: Timing, row: Definition, workers: int, baseline: str, figur
 
 def speed_rows(experiment: Experiment, documents: Documents, records: RecordSet, regime: str) -> list[SpeedRow]:
     timing = Timing(records, regime)
-    baseline = next(row.cell for row in experiment.rows if row.baseline)
+    common_baseline = next(row.cell for row in experiment.rows if row.baseline)
     rows = []
     for row in experiment.rows:
         if regime not in row.regimes or not timing.exists(row.cell):
             continue
+        baseline = experiment.parameters.get("baselines", {}).get(row.cell, common_baseline)
+        if not timing.exists(baseline):
+            baseline = common_baseline
         workers = timing.workers(row.cell)
         reported = documents.row(experiment.id, *row.document) if row.document else {}
         figures = (float(reported.get("fps", math.nan)), float(reported.get("speedup", math.nan)))
