@@ -29,13 +29,13 @@ jobs:
     timeout-minutes: 120
     steps:
       - name: Check out the whole history, which the merge base is looked for in
-        uses: actions/checkout@v4
+        uses: actions/checkout@v7
         with:
           ref: ${{ github.event.pull_request.head.sha }}
           fetch-depth: 0
 
       - name: Keep what was compiled
-        uses: actions/cache@v4
+        uses: actions/cache@v6
         with:
           path: .cache/ccache
           key: ccache-${{ github.sha }}
@@ -56,7 +56,7 @@ jobs:
         run: make docs
 
       - name: Keep the manual
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: manual
           path: build/site/
@@ -69,7 +69,7 @@ jobs:
 
       - name: Keep the report
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: smoke
           path: results/smoke/report.html
@@ -84,14 +84,14 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
 
       - name: Reproduce the quick profile
         run: make reproduce PROFILE=quick
 
       - name: Keep the packed run and its page
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: quick-${{ matrix.runner }}
           path: |
@@ -106,13 +106,13 @@ jobs:
     timeout-minutes: 120
     steps:
       - name: Check out the whole history, which the merge base is looked for in
-        uses: actions/checkout@v4
+        uses: actions/checkout@v7
         with:
           ref: ${{ github.event.pull_request.head.sha }}
           fetch-depth: 0
 
       - name: Keep what was compiled
-        uses: actions/cache@v4
+        uses: actions/cache@v6
         with:
           path: .cache/ccache
           key: ccache-regress-${{ github.sha }}
@@ -149,7 +149,7 @@ jobs:
 
       - name: Keep samples and report
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: results
           path: results/regress/
@@ -159,17 +159,17 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
 
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: .cache/ccache
           key: conda-ccache-${{ github.sha }}
           restore-keys: conda-ccache-
 
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           environment-file: environment.yml
 
@@ -187,11 +187,11 @@ jobs:
     runs-on: ubuntu-24.04-arm
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
 
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: .cache/ccache
           key: arm-ccache-${{ github.sha }}

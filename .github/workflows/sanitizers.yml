@@ -21,7 +21,7 @@ jobs:
       matrix:
         preset: [asan-ubsan, tsan]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Randomise addresses no more than the sanitizers can map
         run: sudo sysctl vm.mmap_rnd_bits=28
       - run: tools/sanitize.sh ${{ matrix.preset }}

@@ -32,7 +32,7 @@ jobs:
       options: --privileged
     steps:
       - run: apt-get update && apt-get install -y ca-certificates git iproute2 make
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$PWD"
       - run: make build
       - run: tools/slurm_cluster.sh
