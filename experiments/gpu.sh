@@ -1,49 +1,82 @@
 #!/usr/bin/env bash
-# On a machine with a GPU: builds the kernels for it, checks them against the processor, times them, and leaves the
-# figures as DIR/gpu_kernels.json (in the form of Google Benchmark's documents), DIR being the first argument or
-# results/default/records, where the report of `make plots` takes them from. On a machine without the rest of the suite,
-# carry the file to where the records are.
+# The first run on a GPU. It builds the kernels, checks their results against the CPU's, times them beside all of the
+# machine's cores, and packs the result to send in. Where build/prl has a GPU, it runs the study `gpu` too.
 #
-# Needs nvcc 12 or later, CMake 3.25 or later, Ninja or make, and python3 (PYTHON=... for another one); neither oneTBB, MPI
-# nor any other package of the suite. Ends after 300 s of kernels and 90 s
-# of LibTorch at the latest, building apart. Where that Python has a torch that computes on the GPU, its
-# LibTorch learns there, too. Without a device the table reads 'not run: no CUDA device'; with
-# GPU_KERNELS=host the processor takes its place, which tries the script itself.
+# usage: experiments/gpu.sh [DIR]
+#
+# The figures are in DIR/gpu_kernels.json, in the form of Google Benchmark's documents. The default DIR is
+# results/default/records, where `make plots` reads them. The packed result is DIR/gpu/packed.tar.xz, or by default
+# results/gpu/packed.tar.xz. Both are rewritten after every row, so a run that is cut off keeps what it has finished.
+#
+#   GPU_SECONDS=N     the time limit of each part: the kernels, LibTorch's learner and the study [600]
+#   GPU_KERNELS=host  the CPU takes the device's place, which only tries the script
+#   GPU_PROFILE=NAME  the study's profile [default]
+#   PRL_PROGRAM=FILE  the program that runs the study; empty leaves the study out [build/prl]
+#   PYTHON=PROGRAM    if it has a torch for CUDA, LibTorch's learner is timed too [python3, then that of .venv]
+#   CUDACXX, CXX, CMAKE_ARGS, JOBS   as for make
+#
+# It needs nvcc 12, GCC 11, CMake 3.25, Ninja or make, and python3, but no other package of the suite. Without a device
+# it prints 'not run: no CUDA device'. The exit status is 1 if a check fails, or if the kernels or the study do not finish.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 build="build-kernels"
 place=${GPU_KERNELS:-}
-default=results/default/records
-[ "$place" != host ] || default=$build  # no report shows the processor's rates as a device's
-results=${1:-$default}
-commit=$(git describe --always --dirty --exclude '*' 2>/dev/null || echo unknown)
+seconds=${GPU_SECONDS:-600}
+jobs=${JOBS:-$(nproc)}
 python=${PYTHON:-python3}
+prl=${PRL_PROGRAM-build/prl}
 
 stop() {
   echo "gpu.sh: $1" >&2
   exit 1
 }
+
+case ${1:-} in
+  -h | --help)
+    sed -n '2,/^set /s/^# \{0,1\}//p' experiments/gpu.sh
+    exit 0
+    ;;
+esac
+if [ -n "${1:-}" ]; then
+  results=$1
+  output=$1/gpu
+elif [ "$place" = host ]; then
+  results=$build
+  output=$build/gpu
+else
+  results=results/default/records
+  output=results/gpu
+fi
+
+[[ $place =~ ^(host)?$ ]] || stop "GPU_KERNELS cannot be '$place': give host, or leave it unset"
+[[ $seconds =~ ^[1-9][0-9]{0,6}$ ]] || stop "GPU_SECONDS cannot be '$seconds': give a whole number of seconds"
+[[ $jobs =~ ^[1-9][0-9]*$ ]] || stop "JOBS cannot be '$jobs': give a whole number from 1"
 command -v cmake >/dev/null || stop "cmake is missing: install CMake 3.25 or later"
 command -v "$python" >/dev/null || stop "$python is missing: install Python 3"
-nvcc=$(command -v nvcc || echo "${CUDACXX:-/usr/local/cuda/bin/nvcc}")
 cuda=ON
-if [ ! -x "$nvcc" ]; then
+if [ -z "$(tools/find_nvcc.sh)" ]; then
   [ "$place" = host ] || stop "nvcc is missing: install a CUDA toolkit of version 12 or later, or set CUDACXX to its nvcc"
   cuda=OFF
 fi
 
-# Kernels of the device at hand alone, where the driver says which it is.
-capability=$(nvidia-smi --query-gpu=compute_cap --format=csv,noheader 2>/dev/null | head -n 1 | tr -d '. ' || true)
-case $capability in
-  '' | *[!0-9]*) capability= ;;
-esac
-# The LibTorch of Python's torch, and how the names of its std::string are made.
-torch=$("$python" - "$place" 2>/dev/null <<'END' || true
+newest=$(nvidia-smi --query-gpu=compute_cap --format=csv,noheader 2>/dev/null | grep -E '^[0-9]+\.[0-9]$' | sort -V | tail -n 1 || true)
+if [ "$place" != host ] && [ -n "$newest" ] && [ "${newest/./}" -lt 75 ]; then
+  stop "this machine's GPU has compute capability $newest, and the kernels need 7.5 or later"
+fi
+
+# Prints the folder of a Python's torch if that computes on the GPU, and the flag for the ABI of its std::string.
+torch_of() {
+  "$1" - "$place" 2>/dev/null <<'END' || true
 import sys, torch
 if sys.argv[1] == "host" or torch.cuda.is_available():
     print(torch.__path__[0], f"-D_GLIBCXX_USE_CXX11_ABI={int(torch.compiled_with_cxx11_abi())}")
 END
-)
+}
+torch=$(torch_of "$python")
+if [ -z "$torch" ] && [ -z "${PYTHON:-}" ]; then
+  torch=$(torch_of .venv/bin/python)
+fi
+
 generator='Unix Makefiles'
 go_on=(-k)
 if command -v ninja >/dev/null; then
@@ -53,61 +86,42 @@ fi
 
 mkdir -p "$build" "$results"
 rm -f "$build/gpu_learning"
-CUDACXX=$nvcc cmake -S . -B "$build" -G "$generator" -DCMAKE_BUILD_TYPE=Release -DPRL_ONLY_KERNELS=ON \
-  -DPRL_CUDA="$cuda" -DPRL_CUDA_ARCHITECTURES="$capability" \
+read -ra further_arguments <<<"${CMAKE_ARGS:-}"
+echo "gpu.sh: configuring $build"
+if ! cmake --fresh -S . -B "$build" -G "$generator" -DCMAKE_BUILD_TYPE=Release -DPRL_ONLY_KERNELS=ON -DPRL_CUDA="$cuda" \
   -DPRL_TORCH_PACKAGE="${torch% *}" -DCMAKE_CXX_FLAGS="${torch##* }" -DCMAKE_CUDA_FLAGS="${torch##* }" \
-  >"$build/configure.log" 2>&1 ||
-  { tail -n 20 "$build/configure.log" >&2; stop "the build could not be configured"; }
-# All at once, since one file of kernels takes longest; what fails of LibTorch's learner does not stop the kernels.
-cmake --build "$build" --parallel -- "${go_on[@]}" >"$build/build.log" 2>&1 || true
-cmake --build "$build" --target gpu_kernels >>"$build/build.log" 2>&1 ||
-  { tail -n 20 "$build/build.log" >&2; stop "the build failed"; }
-
-status=0
-timeout 300 "$build/gpu_kernels" ${place:+"$place"} >"$results/gpu_kernels.json.part" 2>"$build/run.log" || status=$?
-if [ "$status" = 3 ]; then
-  rm "$results/gpu_kernels.json.part"
-  cat "$build/run.log"
-  exit 0
+  "${further_arguments[@]}" >"$build/configure.log" 2>&1; then
+  grep -A 40 'CMake Error' "$build/configure.log" >&2 || tail -n 20 "$build/configure.log" >&2
+  stop "the build could not be configured"
 fi
-if [ "$status" -gt 1 ] || [ ! -s "$results/gpu_kernels.json.part" ]; then
-  cat "$build/run.log" >&2
-  stop "the kernels did not run to their end (status $status)"
+grep 'GPU kernels:' "$build/configure.log" || true
+
+# All targets are built together, since one file of kernels takes longest. A failure of LibTorch's learner does not stop the kernels.
+echo "gpu.sh: building with $jobs jobs, which takes some minutes"
+cmake --build "$build" --parallel "$jobs" -- "${go_on[@]}" 2>&1 | tee "$build/build.log" || true
+if ! cmake --build "$build" --parallel "$jobs" --target gpu_kernels >>"$build/build.log" 2>&1; then
+  tail -n 20 "$build/build.log" >&2
+  stop "the build failed"
 fi
 
-# What LibTorch adds is left out by name where it fails: the kernels' figures stand by themselves.
-learning=$build/learning.json
-rm -f "$learning"
+parts=(--kernels "$build/gpu_kernels")
 if [ -z "$torch" ]; then
   echo "gpu.sh: left out: LibTorch's learner, as $python has no torch that computes on the GPU" >&2
 elif [ ! -x "$build/gpu_learning" ]; then
   echo "gpu.sh: left out: LibTorch's learner, which did not build; $build/build.log says why" >&2
 else
-  learned=0
-  timeout 90 "$build/gpu_learning" ${place:+"$place"} >"$learning" 2>"$build/run-learning.log" || learned=$?
-  if [ "$learned" -gt 1 ] || [ ! -s "$learning" ]; then
-    echo "gpu.sh: left out: LibTorch's learner (status $learned): $(tail -n 1 "$build/run-learning.log")" >&2
-    rm -f "$learning"
-  elif [ "$learned" = 1 ]; then
-    status=1
-  fi
+  parts+=(--learner "$build/gpu_learning")
+fi
+if [ "$place" = host ]; then
+  parts+=(--host)
+elif [ -x "$prl" ] && [ -x .venv/bin/python ]; then
+  parts+=(--prl "$prl" --profile "${GPU_PROFILE:-default}")
+  # The study needs the suite's packages.
+  python=.venv/bin/python
+elif [ -n "$prl" ]; then
+  echo "gpu.sh: left out: the study of whole trainings, which needs $prl and .venv from 'make prl'" >&2
 fi
 
-"$python" - "$results/gpu_kernels.json.part" "$learning" "$commit" <<'END'
-import json, os, sys
-document = json.load(open(sys.argv[1]))
-document["context"]["commit"] = sys.argv[3]
-if os.path.exists(sys.argv[2]):
-    document["benchmarks"] += json.load(open(sys.argv[2]))["benchmarks"]
-json.dump(document, open(sys.argv[1], "w"), indent=1)
-print(*(f"{key}: {value}" for key, value in document["context"].items()), sep=", ")
-for row in document["benchmarks"]:
-    if row["run_type"] == "check":
-        print(f"{row['name']:<58} {'fails' if row['error_occurred'] else 'passes'}, by {row['difference']:.3g}")
-    else:
-        rate, value = next((key, value) for key, value in row.items() if key.endswith("/s"))
-        print(f"{row['name']:<58} {row['real_time'] * 1e-9:.3g} s, {value:.3g} {rate}")
-END
-mv "$results/gpu_kernels.json.part" "$results/gpu_kernels.json"
-grep -v '^{' "$build/run.log" >&2 || true
-[ "$status" = 0 ] || stop "a kernel differs from the processor, or a training did not reach its return: see the lines above"
+commit=$(git describe --always --dirty --exclude '*' 2>/dev/null || echo unknown)
+exec "$python" -u -m experiments.running.gpu_parts "${parts[@]}" --seconds "$seconds" --commit "$commit" \
+  --results="$results" --output="$output"

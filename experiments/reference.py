@@ -9,18 +9,16 @@ and so on. Exit status: 0, 2 on bad input.
 from __future__ import annotations
 
 import argparse
-import io
 import json
-import lzma
 import re
 import sys
-import tarfile
 from pathlib import Path
 from typing import Any
 
 from experiments.machine import gpu
 from experiments.costs.calibration import FILE_NAME
 from experiments.running import settling
+from experiments.running.archive_file import write_archive
 from experiments.running.earlier_plan import calibration_records
 from experiments.running.freshness import RecordError, read_json
 from prl.row_tables import as_table, read_with_tables
@@ -117,14 +115,6 @@ def rename_hosts_in_failures(plan: dict[str, Any], aliases: dict[str, str]) -> N
 
     for record, reason in plan.get("failures", {}).items():
         plan["failures"][record] = re.sub(r"[\w-]+(\.[\w-]+)*", renamed, reason)
-
-
-def write_archive(path: Path, files: dict[str, str]) -> None:
-    with tarfile.open(path, "w:xz", preset=9 | lzma.PRESET_EXTREME) as archive:
-        for name, text in sorted(files.items()):
-            member = tarfile.TarInfo(name)
-            member.size = len(content := text.encode())
-            archive.addfile(member, io.BytesIO(content))
 
 
 def main(arguments: list[str] | None = None) -> int:

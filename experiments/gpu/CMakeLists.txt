@@ -1,7 +1,8 @@
 # What checks and times the GPU kernels (experiments/gpu.sh), with nothing of the suite's other packages.
 file(GLOB prl_gpu_rows CONFIGURE_DEPENDS *.cpp)
 add_library(prl_gpu_rows STATIC ${prl_gpu_rows})
-target_link_libraries(prl_gpu_rows PUBLIC prl_device)
+find_package(Threads REQUIRED)
+target_link_libraries(prl_gpu_rows PUBLIC prl_device PRIVATE Threads::Threads)
 
 add_executable(gpu_kernels ../programs/gpu_kernels.cpp)
 target_link_libraries(gpu_kernels PRIVATE prl_gpu_rows)

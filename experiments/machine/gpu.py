@@ -8,14 +8,27 @@ from typing import Any
 
 from experiments.machine.build import Build
 from experiments.running.freshness import RecordError
-
-FILE_NAME = "gpu_kernels.json"
+from experiments.running.gpu_result import FILE_NAME as FILE_NAME
+from experiments.running.gpu_result import STAND_IN, is_stand_in
 
 
 def why_not(build: Build, options: dict[str, str]) -> str:
     """Why cells that are compared on a GPU are not run here; empty if they are."""
     in_place = options.get("gpu-learner") == "in-place"
     return build.gpu_reason or (build.gpu_learner_reason if in_place else "") or build.reason_refused(options)
+
+
+def stand_in_cells(plan: dict[str, Any], runs: dict[str, dict[int, dict[str, Any]]]) -> dict[str, str]:
+    """The cells that ran on a stand-in for a GPU, each with the reason why the report leaves it out."""
+    reasons = {}
+    for cell, records in runs.items():
+        options = dict(plan["cells"].get(cell, {}).get("options", {}))
+        # Other cells' records stay unread, since a report may read them only on demand.
+        if options.get("collect") != "gpu" and not options.get("device", "").startswith("cuda"):
+            continue
+        if any(is_stand_in(record.get("gpu", {}).get("device")) for record in records.values()):
+            reasons[cell] = STAND_IN
+    return reasons
 
 
 def read_kernels(folder: Path) -> dict[str, Any] | None:

@@ -133,7 +133,7 @@ def check_placeholders(cell: Configuration, amounts: Iterable[str]) -> None:
         # An environment or another program may have its own use for braces.
         if "{" not in value or key == REPEATED or cell.program:
             continue
-        known = [*amounts, *sweep, "replicate", "seed_offset"]
+        known = [*amounts, *sweep, "all_cores", "replicate", "seed_offset"]
         if key == "step-cost":
             known += [cost.name for cost in fields(StepCosts)]
         check_names(f"{place}: {key}", "placeholder", [found["name"] for found in PLACEHOLDER.finditer(value)], known)

@@ -94,7 +94,7 @@ class Study:
         for cell in self.cells:
             counts = cell.worker_counts or worker_counts(self._cores_for(cell, build))
             for workers in counts if "{workers}" in cell.name else [1]:
-                values = {**sweep_sizes(most_cores), "workers": workers}
+                values = {**sweep_sizes(most_cores), "workers": workers, "all_cores": build.physical_cores}
                 options = tuple((key, fill(value, values)) for key, value in cell.options)
                 cells.append(self._placed(replace(cell, name=fill(cell.name, values), options=options)))
         if twice := [name for name, count in Counter(cell.name for cell in cells).items() if count > 1]:

@@ -3,7 +3,8 @@
 //
 // Prints JSON in the form of Google Benchmark's documents ("context", "benchmarks"), times by the device's own events
 // (copies by the host's clock), the median of the launches that follow a first one. Exit status 1 where a check fails,
-// 3 where there is no device.
+// 3 where there is no device. The context and each row also go to the standard error, a line each, as soon as they
+// are known.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -123,11 +124,14 @@ void check_q_learning(const Place& place, Report& report, int states, int action
   }
 }
 
-void check_tables(const Place& place, Report& report) {
+void check_small_tables(const Place& place, Report& report) {
   for (const int subsets : {1, 4}) {
     check_q_learning(place, report, 16, 16, subsets);
     check_q_learning(place, report, 64, 16, subsets);
   }
+}
+
+void check_large_tables(const Place& place, Report& report) {
   if (place.host) return;
   for (const int states : {4096, 65536, 1000000}) check_q_learning(place, report, states, 4, 1);
 }
@@ -141,30 +145,44 @@ void if_it_fits(const std::function<void()>& rows) {
   }
 }
 
+// The rows come in the order of their worth, since a time limit may end the program.
 void check_and_time(const Place& place, Report& report) {
   for (const prl::EnvironmentEntry* entry : prl::environments()) {
     check_random_steps(place, report, entry->info());
     if_it_fits([&] { check_rollouts(place, report, entry->info()); });
   }
   if_it_fits([&] { check_returns(place, report); });
-  check_tables(place, report);
+  check_small_tables(place, report);
   if_it_fits([&] { prl::gpu::check_wide_rollouts(place, report); });
   if_it_fits([&] { prl::gpu::check_training(place, report); });
   if_it_fits([&] { prl::gpu::check_refusals(place, report); });
   if_it_fits([&] { prl::gpu::compare_policy_places(place, report); });
   prl::gpu::check_transfers(place, report);
+  prl::gpu::time_cpu_rollouts(place, report);
   for (const prl::gpu::TimedRow& row : prl::gpu::timed_rows(place)) {
     if_it_fits([&] {
       const prl::gpu::Launch launch = row.prepare();
       report.time(row.name, median_of(place.host ? 1 : 5, launch.seconds), row.rate, row.amount, launch.label);
     });
   }
-  prl::gpu::time_cpu_rollouts(place, report);
   if_it_fits([&] { prl::gpu::time_training(place, report); });
+  check_large_tables(place, report);
+}
+
+std::string context_of(const Place& place, const prl::CudaDeviceAnswer& answer) {
+  std::string context = "{\"device\": \"the processor in the device's place\"";
+  if (!place.host) {
+    context = "{\"device\": \"" + answer.device->name + "\", \"driver\": \"" + answer.device->driver +
+              "\", \"capability\": \"" + answer.device->capability + "\"";
+  }
+  context += ", \"cuda\": \"" + std::string(prl::cuda_toolkit_version()) + "\"";
+  context += ", \"compiler\": \"" __VERSION__ "\"";
+  return context + ", \"num_cpus\": " + std::to_string(prl::gpu::usable_cpus()) + "}";
 }
 
 // What was measured before an error is kept.
 int make_document(const Place& place, const std::string& context) {
+  std::fprintf(stderr, "{\"context\": %s}\n", context.c_str());
   Report report;
   try {
     check_and_time(place, report);
@@ -188,10 +206,5 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "not run: %s\n", answer.reason.c_str());
     return 3;
   }
-  const std::string toolkit(prl::cuda_toolkit_version());
-  return make_document(
-      place, place.host
-                 ? "{\"device\": \"the processor in the device's place\", \"cuda\": \"" + toolkit + "\"}"
-                 : "{\"device\": \"" + answer.device->name + "\", \"driver\": \"" + answer.device->driver +
-                       "\", \"capability\": \"" + answer.device->capability + "\", \"cuda\": \"" + toolkit + "\"}");
+  return make_document(place, context_of(place, answer));
 }

@@ -1,4 +1,4 @@
-"""Packs a quick run into one small archive that can be shared, without host names, user names or paths."""
+"""Packs a quick run or one study into a small archive that can be shared, without host names, user names or paths."""
 
 from __future__ import annotations
 
@@ -8,7 +8,9 @@ import shlex
 from pathlib import Path
 from typing import Any
 
-from experiments.reference import compact, names_in, rename_hosts, write_archive
+from experiments.machine import gpu
+from experiments.reference import compact, names_in, plan_of_study, rename_hosts
+from experiments.running.archive_file import write_archive
 from experiments.running.freshness import read_json
 from prl.losses import waiting_by_role
 
@@ -17,6 +19,7 @@ FILE_NAME = "packed.tar.xz"
 _LEFT_OUT = ("diagnostics", "cores", "warnings")
 _KEPT_OF_ACCOUNTING = ("rounds", "ideal_speedup", "shares", "thread_gradient_bytes")
 _FAILED = "the run failed, and the packed run leaves out its message"
+_PATH = re.compile(r"(?<![\w.])/[^\s:;,'`]+")
 
 
 def _without_kernel_names(document: Any) -> None:
@@ -48,20 +51,28 @@ def _shared_record(record: dict[str, Any]) -> dict[str, Any]:
     return shared
 
 
-def pack(records: Path, archive: Path) -> None:
-    """Writes the plan and its records into `archive`. Raises RecordError for a damaged plan."""
+def pack(records: Path, archive: Path, study: str = "") -> None:
+    """Writes the plan and its records, or only a study's, into `archive`. Raises RecordError for a damaged plan."""
     plan = read_json(records / "plan.json", "plan")
+    names = names_in(plan, records)
+    if study:
+        plan = plan_of_study(plan, study)
+        of_study = {run["record"] for run in plan["runs"]}
+        names = [name for name in names if name in of_study or name == gpu.FILE_NAME]
     plan["failures"] = dict.fromkeys(plan["failures"], _FAILED)
+    plan["unavailable"] = {cell: _PATH.sub("PATH", reason) for cell, reason in plan["unavailable"].items()}
     # The comparisons are left out, since the study files declare them for all records.
     del plan["comparisons"]
     documents = {"plan.json": plan}
-    for name in names_in(plan, records):
+    for name in names:
         document = json.loads((records / name).read_text(encoding="utf-8"))
-        documents[name] = _shared_record(document) if document["kind"] == "train" else document
+        documents[name] = _shared_record(document) if document.get("kind") == "train" else document
     aliases: dict[str, str] = {}
     for document in documents.values():
         rename_hosts(document, aliases)
         _without_kernel_names(document)
-    unfinished = archive.with_name(f".{archive.name}.tmp")
-    write_archive(unfinished, {name: compact(document) + "\n" for name, document in documents.items()})
-    unfinished.replace(archive)
+    files = {name: compact(document) + "\n" for name, document in documents.items()}
+    if gpu.FILE_NAME in files:
+        # The report reads gpu.sh's document as plain JSON.
+        files[gpu.FILE_NAME] = json.dumps(documents[gpu.FILE_NAME]) + "\n"
+    write_archive(archive, files)

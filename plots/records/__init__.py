@@ -135,7 +135,7 @@ def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet
         path = folder / run["record"]
         if path.exists():
             runs.setdefault(run["cell"], {})[run["replicate"]] = read(path, run.get("kind", "train"))
-    failed = _failed_cells(plan, runs)
+    failed = gpu.stand_in_cells(plan, runs) | _failed_cells(plan, runs)
     whole = {cell: of_cell for cell, of_cell in runs.items() if cell not in failed}
     # Studies from outside the tree need no calibration.
     latest_calibration = {} if plan.get("only_studies") else read_json(folder / calibration.FILE_NAME, "calibration")

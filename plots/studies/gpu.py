@@ -10,11 +10,12 @@ from typing import Any
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
+from experiments.running.gpu_result import ALL_CORES, STAND_IN, is_stand_in
 from plots.studies.ppo.timing import counted_seconds
 from plots.verdicts.evidence import Judged, conclude
 from plots.records import Record, RecordSet
 from plots.render.blocks import Answer, Block, Row, Table
-from plots.render.formats import NOTHING, SECONDS, percent, rate_text, time_text
+from plots.render.formats import NOTHING, SECONDS, number, percent, rate_text, time_text
 from plots.figures.interval_figure import interval_figure, labelled_estimates
 from plots.render.text import literal
 from plots.tables.declared import filled_table
@@ -76,26 +77,39 @@ def checks_text(document: dict[str, Any]) -> str:
     context = document["context"]
     device = ", ".join(f"{what} {context[what]}" for what in ("device", "capability", "driver", "cuda", "commit") if context.get(what))
     passed = f"{len(checks) - len(failing)} of {len(checks)} checks pass, most against the CPU"
-    return f"The kernels were measured on {device}; {passed}" + (f"; failing: {', '.join(failing)}." if failing else ".")
+    verb = "checked" if is_stand_in(context["device"]) else "measured"
+    text = f"The kernels were {verb} on {device}; {passed}" + (f"; failing: {', '.join(failing)}." if failing else ".")
+    if unfinished := context.get("unfinished"):
+        text += f" These parts of the run did not finish: {', '.join(unfinished)}."
+    return text
+
+
+def _why_untimed(document: dict[str, Any] | None, name: str) -> str:
+    if not document:
+        return _NO_FILE
+    if is_stand_in(document["context"]["device"]):
+        return STAND_IN
+    return "" if kernels_of(document, name) else "not in gpu.sh's document"
 
 
 def kernels_table(experiment: Experiment, document: dict[str, Any] | None) -> Table:
-    columns = ("kernel", "at", "time", "rate", "to reach on an H200", "share of that")
+    columns = ("kernel", "at", "time", "rate", "to reach on an H200", "share of that", "over all CPU cores")
     rows = []
     for entry in experiment.parameters["kernels"]:
         line = float(entry["to_reach"]) if "to_reach" in entry else math.nan
         to_reach = NOTHING if math.isnan(line) else rate_text(line, "steps/s")
-        found = kernels_of(document, entry["name"]) if document else []
-        if not found:
-            why = "not in gpu.sh's document" if document else _NO_FILE
-            rows.append(Row((entry["label"], NOTHING, NOTHING, not_run(why), to_reach, NOTHING), measured=False))
+        why = _why_untimed(document, entry["name"])
+        if why or not document:
+            rows.append(Row((entry["label"], NOTHING, NOTHING, not_run(why), to_reach, NOTHING, NOTHING), measured=False))
             continue
-        best = max(found, key=lambda kernel: kernel.rate)
+        best = max(kernels_of(document, entry["name"]), key=lambda kernel: kernel.rate)
+        on_cpu = kernels_of(document, f"{ALL_CORES}/{entry['name']}")
+        gain = number(best.rate / on_cpu[0].rate) if on_cpu else NOTHING
         share = NOTHING if math.isnan(line) else percent(best.rate / line)
         rate = rate_text(best.rate, best.unit)
-        rows.append(Row((entry["label"], best.where or NOTHING, time_text(best.seconds), rate, to_reach, share)))
+        rows.append(Row((entry["label"], best.where or NOTHING, time_text(best.seconds), rate, to_reach, share, gain)))
     title = "The kernels alone, by the device's own clock; copies and LibTorch's learner by the host's"
-    return Table("GPU.kernels", title, columns, tuple(rows), frozenset({2, 3, 4, 5}))
+    return Table("GPU.kernels", title, columns, tuple(rows), frozenset({2, 3, 4, 5, 6}))
 
 
 def judge_gpu(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
@@ -105,6 +119,12 @@ def judge_gpu(experiment: Experiment, documents: Documents, rules: Rules) -> Jud
         for what, comparison in (("steps/s", "gpu.speedup"), ("steps/s of collecting", "gpu.collection_speedup")):
             where = f"{environment['label']}, GPU over 2 threads"
             evidence.append(rules.evidence(where, what, comparison, [gpu, threads], NO_CLAIM, NO_CLAIM))
+    for environment in experiment.parameters["environments"]:
+        cells = [f"speed-{environment['name']}-{place}" for place in ("gpu", "all-cores")]
+        # Records of earlier releases have no such baseline.
+        if rules.exists(cells[1]):
+            where = f"{environment['label']}, GPU over all cores"
+            evidence.append(rules.evidence(where, "steps/s", "gpu.speedup_over_all_cores", cells, NO_CLAIM, NO_CLAIM))
     decided = next((row.verdict for row in evidence if row.verdict is not NO_CLAIM), NO_CLAIM)
     return conclude(experiment, documents, decided, evidence)
 

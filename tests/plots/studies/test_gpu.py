@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -113,6 +114,29 @@ def test_the_best_size_of_a_kernel_is_shown_beside_what_is_to_be_reached() -> No
     assert "not in gpu.sh's document" in str(rows[1].cells[3])
     text = section.checks_text(KERNELS)
     assert "NVIDIA H200" in text and "1 of 2 checks" in text and "failing: vtrace" in text
+
+
+def test_the_baseline_has_all_of_the_machines_cores() -> None:
+    large = replace(build(""), machine=synthetic.MACHINE | {"usable_cores": 24, "physical_cores": 12})
+    (baseline,) = (cell for cell in STUDY.cells_on(large) if cell.name == "gpu.speed-cartpole-all-cores")
+    assert baseline.workers == 12 and baseline.option("learner-threads") == "12"
+
+    made = records()
+    made.runs[baseline.name] = dict.fromkeys((1, 2, 3), record(4000.0, 1.0, None))
+    table = tables(made)["D4.gpu"]
+    (ours,) = (row.cells for row in table.rows if row.cells[:2] == ("CartPole-v1", "GPU"))
+    assert ours[table.columns.index("over all cores")].startswith("0.500")
+
+    on_gpu = {"name": "rollout_64x64/CartPole-v1/environments:64", "run_type": "iteration", "real_time": 1, "time_unit": "s"}
+    rows = [on_gpu | {"steps/s": 6e8}, on_gpu | {"name": f"cpu_all_cores/{on_gpu['name']}", "steps/s": 2e8}]
+    (row,) = (row for row in tables(records(KERNELS | {"benchmarks": rows}))["GPU.kernels"].rows if row.measured)
+    assert row.cells[-1] == "3.00"
+
+
+@pytest.mark.parametrize("device", ["Stand-in", "the processor in the device's place"])
+def test_no_timing_of_a_stand_in_is_shown(device: str) -> None:
+    table = tables(records(KERNELS | {"context": {"device": device}}))["GPU.kernels"]
+    assert not any(row.measured for row in table.rows)
 
 
 def test_a_record_without_a_kernel_has_no_share_of_it() -> None:
