@@ -11,11 +11,21 @@
 
 #include "core/accounting/part_history.hpp"
 #include "core/accounting/run_accounts.hpp"
+#include "core/accounting/update_parts.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/process/interval_clock.hpp"
 #include "core/process/trace.hpp"
 
 namespace prl {
+
+// The last update whose parts were timed apart, and the merged ones that follow it (update_parts.hpp).
+struct UpdateSample {
+  double gradients_before = 0.0;  // the account's totals when it began
+  double optimiser_before = 0.0;
+  double optimiser_share = 0.0;
+  bool merging = false;  // kGradients then stands for both parts
+  int merged_updates_left = 0;
+};
 
 struct alignas(kCacheLineBytes) ThreadAccount {
   ThreadAccount(double start, bool warm_up) : warming_up(warm_up), history(start) {}
@@ -29,6 +39,7 @@ struct alignas(kCacheLineBytes) ThreadAccount {
   double hosted_step_seconds = 0.0;
   double sampled_environment_seconds = 0.0;
   double sampled_inference_seconds = 0.0;
+  UpdateSample update;
   StepCounts counts;
   PartHistory history;
 };
@@ -38,6 +49,9 @@ namespace {
 // Timing a step costs about 80 ns, which is then 0.5 % of collecting.
 constexpr double kSecondsBetweenSamples = 16e-6;
 constexpr double kMostStepsBetweenSamples = 255.0;
+// Timing an update takes three readings of the clock, which is then about 0.2 % of learning.
+constexpr double kSecondsBetweenTimedUpdates = 32e-6;
+constexpr double kMostMergedUpdates = 63.0;
 
 // The start of the shared memory. The accounts follow it.
 struct alignas(kCacheLineBytes) BoardHeader {
@@ -91,7 +105,22 @@ std::optional<Activity> activity_of(TimePart part) {
 
 void spend(ThreadAccount& account, TimePart part, double until) {
   if (tracing) trace_part(part, account.history.since(), until);
+  if (part == TimePart::kGradients && account.update.merging) {
+    const double since = account.history.since();
+    account.history.spend(TimePart::kOptimiser, since + account.update.optimiser_share * (until - since));
+  }
   account.history.spend(part, until);
+}
+
+// Decides from the timed update that has just ended how many of the next ones are merged.
+void plan_merged_updates(ThreadAccount& account) {
+  UpdateSample& update = account.update;
+  const double optimiser = account.history.total(TimePart::kOptimiser) - update.optimiser_before;
+  const double both = account.history.total(TimePart::kGradients) - update.gradients_before + optimiser;
+  if (optimiser <= 0.0 || both <= optimiser || both >= kSecondsBetweenTimedUpdates) return;
+  update.merging = true;
+  update.optimiser_share = optimiser / both;
+  update.merged_updates_left = static_cast<int>(std::min(kSecondsBetweenTimedUpdates / both, kMostMergedUpdates)) - 1;
 }
 
 void forget_account() {
@@ -179,6 +208,27 @@ TimePart switch_to(TimePart part) {
   const TimePart before = std::exchange(account->part, part);
   spend(*account, before, now());
   return before;
+}
+
+void switch_to_gradients() {
+  ThreadAccount* const account = active_account;
+  if (account == nullptr) return;
+  UpdateSample& update = account->update;
+  if (update.merged_updates_left > 0) {
+    --update.merged_updates_left;
+    switch_to(TimePart::kGradients);
+    return;
+  }
+  spend(*account, std::exchange(account->part, TimePart::kGradients), now());
+  const bool was_merged = std::exchange(update.merging, false);
+  if (!was_merged) plan_merged_updates(*account);
+  update.gradients_before = account->history.total(TimePart::kGradients);
+  update.optimiser_before = account->history.total(TimePart::kOptimiser);
+}
+
+void switch_to_optimiser() {
+  const bool merging = active_account != nullptr && active_account->update.merging;
+  switch_to(merging ? TimePart::kGradients : TimePart::kOptimiser);
 }
 
 TimePart current_part() { return active_account != nullptr ? active_account->part : TimePart::kUntimed; }

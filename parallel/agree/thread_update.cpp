@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/accounting/time_account.hpp"
+#include "core/accounting/update_parts.hpp"
 #include "parallel/agree/gradient_agreement.hpp"
 #include "parallel/agree/gradient_reduction.hpp"
 #include "parallel/transport/core_share.hpp"
@@ -173,13 +174,17 @@ void ThreadUpdate::run_updates(int thread) {
   Share& share = shares_[static_cast<std::size_t>(thread)];
   const std::span<const float> gradient = summed_gradient(share);
   for (int update = 0; update < learner_.updates_due() && !leave_; ++update) {
-    switch_to(TimePart::kGradients);
+    switch_to_gradients();
     guard([&] { compute_gradients(update, share); });
     // Threads of one column read each other's gradients.
-    switch_to(rows_ > 1 ? TimePart::kTransfer : TimePart::kOptimiser);
-    if (rows_ > 1) barrier_.arrive_and_wait(waiter_);
+    if (rows_ > 1) {
+      switch_to(TimePart::kTransfer);
+      barrier_.arrive_and_wait(waiter_);
+    } else {
+      switch_to_optimiser();
+    }
     guard([&] { sum_share(share); });
-    switch_to(TimePart::kOptimiser);
+    switch_to_optimiser();
     barrier_.arrive_and_wait(waiter_, [&] {
       guard([&] { finish_sums(share); });
       if (one_barrier_ && update > 0) finish_update();
@@ -228,9 +233,13 @@ void ThreadUpdate::sum_share(Share& share) {
 
 void ThreadUpdate::finish_sums(Share& share) {
   const std::span<const float> gradient = one_barrier_ ? sum_.span() : summed_gradient(share);
+  if (shards_ > 1 && !one_barrier_ && !joint_blocks_.empty()) {
+    // A joint block holds gradients of other threads.
+    const PartScope transfer(TimePart::kTransfer);
+    for (const std::size_t block : joint_blocks_) sum_range(blocks_[block], share);
+  }
   for (const std::size_t block : joint_blocks_) {
     const ParameterRange range = blocks_[block];
-    if (shards_ > 1 && !one_barrier_) sum_range(range, share);
     block_square_sums_[block] = square_sum(gradient.subspan(range.begin, range.size()));
   }
   gradient_square_sum_ = 0.0;

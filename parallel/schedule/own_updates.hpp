@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/accounting/time_account.hpp"
+#include "core/accounting/update_parts.hpp"
 #include "core/learner.hpp"
 
 namespace prl {
@@ -14,9 +15,9 @@ void take_updates(Learner& learner, const Before& before, const Apply& apply) {
   const PartScope learning(TimePart::kOther);
   for (int update = 0; update < learner.updates_due(); ++update) {
     before(update);
-    switch_to(TimePart::kGradients);
+    switch_to_gradients();
     learner.compute_gradient(update, 0);
-    switch_to(TimePart::kOptimiser);
+    switch_to_optimiser();
     apply(update);
   }
   switch_to(TimePart::kOther);

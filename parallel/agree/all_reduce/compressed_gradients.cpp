@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/accounting/time_account.hpp"
+#include "core/accounting/update_parts.hpp"
 
 namespace prl {
 
@@ -31,7 +32,7 @@ void CompressedGradients::update(Learner& learner) {
   ledger().add_transfer(Purpose::kGradients, monotonic_seconds() - received_seconds);
   ++updates_;
   const std::span<const float> gradient = gradient_sum_.span();
-  switch_to(TimePart::kOptimiser);
+  switch_to_optimiser();
   learner.apply_gradient({0, gradient.size()}, gradient, square_sum(gradient));
   learner.finish_update();
 }

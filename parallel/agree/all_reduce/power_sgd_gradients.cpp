@@ -1,6 +1,7 @@
 #include "parallel/agree/all_reduce/power_sgd_gradients.hpp"
 
 #include "core/accounting/time_account.hpp"
+#include "core/accounting/update_parts.hpp"
 #include "parallel/agree/gradient_reduction.hpp"
 
 namespace prl {
@@ -43,7 +44,7 @@ void PowerSgdGradients::update(Learner& learner) {
   sum_over_members(right_);
   timed([&] { power_sgd_.decode(left_.sum.span(), right_.sum.span(), gradient_sum_.span()); });
   const std::span<const float> gradient = gradient_sum_.span();
-  switch_to(TimePart::kOptimiser);
+  switch_to_optimiser();
   learner.apply_gradient({0, gradient.size()}, gradient, square_sum(gradient));
   learner.finish_update();
 }

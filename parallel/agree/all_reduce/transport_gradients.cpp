@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/accounting/time_account.hpp"
+#include "core/accounting/update_parts.hpp"
 #include "parallel/agree/gradient_reduction.hpp"
 
 namespace prl {
@@ -36,13 +37,13 @@ void TransportGradients::update(Learner& learner) {
   const ParameterRange own = collective_->own_range();
   const PartScope transfer(TimePart::kTransfer);
   const std::span<const float> gradient = collective_->reduce_scatter(own_gradient(learner));
-  switch_to(TimePart::kOptimiser);
+  switch_to_optimiser();
   double gradient_square_sum = square_sum(gradient.subspan(own.begin, own.size()));
   sum(std::span(&gradient_square_sum, 1));
   learner.apply_gradient(own, gradient, gradient_square_sum);
   switch_to(TimePart::kTransfer);
   collective_->all_gather(learner.parameters());
-  switch_to(TimePart::kOptimiser);
+  switch_to_optimiser();
   learner.finish_update();
 }
 

@@ -73,6 +73,20 @@ def test_a_python_environment_tells_its_resets_from_its_steps(tmp_path, mode):
     assert accounting["step_seconds"]["median"] >= 0.95 * ENVIRONMENTS / 2 * 1e-4
 
 
+@pytest.mark.parametrize("mode", ["serial", "processes --workers 2 --agreement all-reduce"])
+def test_updates_that_are_too_short_to_time_apart_have_both_parts(tmp_path, mode):
+    record = train(tmp_path, f"--hidden 8 --minibatch 4 --warmup-rounds 1 --rounds 4 --collect {mode}")
+    check_accounting(record)
+    # Neither part of an update can take less than 50 ns, so the few timed updates alone would fall short.
+    least = 50e-9 * record["counts"]["updates"]
+    assert min(seconds_of(record, "gradients"), seconds_of(record, "optimiser")) > least
+
+
+def test_threads_that_sum_each_others_gradients_where_two_networks_meet_transfer_them(tmp_path):
+    options = "--algorithm sac --hidden 8 --learning-starts 0 --rounds 2 --collect threads --workers 2"
+    assert seconds_of(train(tmp_path, options, "--agreement all-reduce"), "transfer") > 0
+
+
 def test_threads_exchange_what_a_ring_all_reduce_would(tmp_path):
     record = train(tmp_path, "--preset d4 --collect threads --workers 2 --agreement all-reduce --rounds 2")
     counts = record["counts"]
