@@ -1,5 +1,6 @@
 #include "parallel/schedule/free_actors.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/accounting/time_account.hpp"
@@ -49,6 +50,8 @@ void FreeActors::run_actor(int actor, const ActorFactory& make_actor) {
   Account& account = accounts_[static_cast<std::size_t>(actor)];
   bool restarted = account.starts.load() > 0;
   if (restarted) environments->start_anew(first_step_of_start(account.starts.load()));
+  account.ready.store(true);
+  words_.rest.ring();
   // The learner works at the same time as all actors.
   const Waiter waiter = waiter_for(plan_.workers + 1);
   while (!words_.end.load()) {
@@ -63,10 +66,11 @@ void FreeActors::run_actor(int actor, const ActorFactory& make_actor) {
     const double start_seconds = monotonic_seconds();
     const bool complete = environments->collect(held.parameters, part, words_.end);
     // The release may end a pause, and with it the timed window.
-    const double collecting_seconds = monotonic_seconds() - start_seconds;
+    const double end_seconds = monotonic_seconds();
+    TrajectoryNote note{held.number, end_seconds - start_seconds, charged};
+    if (words_.paused.load()) note.seconds_in_pause = end_seconds - words_.paused_at_seconds.load();
     release_parameters(actor);
     if (!complete) return words_.given_up.store(true);
-    TrajectoryNote note{held.number, collecting_seconds, charged};
     note.restarted = std::exchange(restarted, false);
     queues_.put(actor, note);
   }
@@ -109,6 +113,21 @@ std::optional<FaultCounts> FreeActors::faults() const {
   return counts;
 }
 
+Waiter FreeActors::learner_waiter(const std::atomic<bool>& stop) {
+  return waiter_for(plan_.workers + 1, [this, &stop] {
+    if (stop.load() || words_.given_up.load()) throw Stopped{};
+    actors_->check();
+  });
+}
+
+void FreeActors::await_start(const std::atomic<bool>& stop) {
+  const auto is_ready = [](const Account& account) { return account.ready.load(); };
+  try {
+    words_.rest.wait([&] { return std::ranges::all_of(accounts_, is_ready); }, learner_waiter(stop));
+  } catch (const Stopped&) {
+  }
+}
+
 void FreeActors::publish(std::span<const float> parameters) {
   const PartScope transfer(TimePart::kTransfer);
   const double start_seconds = monotonic_seconds();
@@ -120,11 +139,9 @@ void FreeActors::publish(std::span<const float> parameters) {
 }
 
 void FreeActors::pause(const std::atomic<bool>& stop) {
+  words_.paused_at_seconds.store(monotonic_seconds());
   words_.paused.store(true);
-  const Waiter waiter = waiter_for(plan_.workers + 1, [&] {
-    if (stop.load() || words_.given_up.load()) throw Stopped{};
-    actors_->check();
-  });
+  const Waiter waiter = learner_waiter(stop);
   try {
     words_.rest.wait([this] { return !versions_.any_held(); }, waiter);
   } catch (const Stopped&) {
@@ -137,10 +154,7 @@ bool FreeActors::take(const std::atomic<bool>& stop, Arrival& arrival) {
     words_.paused.store(false);
     words_.begin.ring();
   }
-  const Waiter waiter = waiter_for(plan_.workers + 1, [&] {
-    if (stop.load() || words_.given_up.load()) throw Stopped{};
-    actors_->check();
-  });
+  const Waiter waiter = learner_waiter(stop);
   try {
     account_.take(queues_, waiter, words_.charge.load(std::memory_order_relaxed), arrival);
   } catch (const Stopped&) {

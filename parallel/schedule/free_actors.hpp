@@ -40,6 +40,7 @@ class FreeActors final : public SegmentSource {
   // 1, std::runtime_error where threads or processes cannot be had.
   FreeActors(const CollectionPlan& plan, CompanionPlace place, int queue_depth, const ActorFactory& make_actor);
 
+  void await_start(const std::atomic<bool>& stop) override;
   void publish(std::span<const float> parameters) override;
   bool take(const std::atomic<bool>& stop, Arrival& arrival) override;
   void release(const Arrival& arrival) override { queues_.release(arrival.taken); }
@@ -56,6 +57,7 @@ class FreeActors final : public SegmentSource {
     std::atomic<std::uint32_t> starts{0};  // in the place of one that died
     std::atomic<std::uint64_t> begun{0};   // segments
     std::atomic<std::uint64_t> lost{0};
+    std::atomic<bool> ready{false};  // its environments are made
     std::uint64_t put_before = 0;  // the last start
   };
   struct Words {
@@ -63,15 +65,17 @@ class FreeActors final : public SegmentSource {
     std::atomic<bool> charge{true};
     std::atomic<bool> begun{false};
     std::atomic<bool> paused{false};
+    std::atomic<double> paused_at_seconds{0.0};
     std::atomic<bool> given_up{false};  // by an actor, whose environment may have failed
     Doorbell begin;                     // for actors, by the learner
-    Doorbell rest;                      // for the learner, by actors that have let go of their parameters
+    Doorbell rest;                      // for the learner, by actors that are ready or have let go of their parameters
   };
 
   void run_actor(int actor, const ActorFactory& make_actor);
   // The latest parameters, once segments may begin.
   ParameterVersions::Held await_parameters(int actor, const Waiter& waiter);
   void release_parameters(int actor);
+  Waiter learner_waiter(const std::atomic<bool>& stop);
   bool recover(int actor);
   void tell_to_stop();
 

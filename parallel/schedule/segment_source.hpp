@@ -17,6 +17,9 @@ class SegmentSource {
  public:
   virtual ~SegmentSource() = default;
 
+  // Waits until the actors have made their environments, or for `stop`. Throws WorkerDied.
+  virtual void await_start(const std::atomic<bool>& /*stop*/) {}
+
   // Hands the parameters to segments that begin from now on. The first call starts the actors.
   virtual void publish(std::span<const float> parameters) = 0;
 

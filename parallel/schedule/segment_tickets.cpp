@@ -98,6 +98,11 @@ bool SegmentTickets::await_begin(int worker, const Waiter& waiter) {
   return true;
 }
 
+void SegmentTickets::await_workers(const Waiter& waiter) {
+  const auto has_asked = [](const Seat& other) { return other.has_ticket.load(); };
+  words_.reported.wait([&] { return std::ranges::all_of(seats_.subspan(1), has_asked) || words_.ended.load(); }, waiter);
+}
+
 void SegmentTickets::open_until(std::uint64_t limit) {
   if (limit > taken_ + slots_.size()) throw std::logic_error("more segments were opened than reports are kept");
   words_.limit.store(limit);
@@ -117,9 +122,17 @@ void SegmentTickets::await_report(const Waiter& waiter) {
 }
 
 void SegmentTickets::pause(const Waiter& waiter) {
+  pause(waiter, [] {});
+}
+
+void SegmentTickets::pause(const Waiter& waiter, const std::function<void()>& meanwhile) {
   words_.limit.store(0);
   const auto resting = [](const Seat& other) { return !other.working.load(); };
-  words_.reported.wait([&] { return std::all_of(seats_.begin(), seats_.end(), resting); }, waiter);
+  const auto all_rest = [&] {
+    meanwhile();
+    return std::ranges::all_of(seats_, resting);
+  };
+  words_.reported.wait(all_rest, waiter);
 }
 
 void SegmentTickets::end() {

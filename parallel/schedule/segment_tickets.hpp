@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 
@@ -64,6 +65,8 @@ class SegmentTickets {
   // Whether steps pay their cost.
   bool charged() const { return words_.charged.load(); }
 
+  // Worker 0, before it opens any segment: returns once all others have asked for one, or the segments have ended.
+  void await_workers(const Waiter& waiter);
   // Worker 0: the segments below `limit` may be begun. Throws std::logic_error if more than most_open are not yet taken.
   void open_until(std::uint64_t limit);
   // From the next segments on.
@@ -76,6 +79,8 @@ class SegmentTickets {
   // Lets none begin any more and returns once nobody but the caller is at one. open_until() goes on. Throws what the
   // waiter's watch throws.
   void pause(const Waiter& waiter);
+  // The same, calling `meanwhile` whenever a report may have come.
+  void pause(const Waiter& waiter, const std::function<void()>& meanwhile);
   // Makes every worker leave, soon.
   void end();
 

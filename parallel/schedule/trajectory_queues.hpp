@@ -21,6 +21,7 @@ struct TrajectoryNote {
   bool restarted = false;           // the first of an actor in the place of one that died: of new episodes
   double receiving_seconds = 0.0;   // to take the parameters in; 0 where they are read in place
   double sending_seconds = 0.0;     // to take the trajectories in, likewise
+  double seconds_in_pause = 0.0;    // for which the learner had been pausing when they were finished
 };
 
 class TrajectoryQueues {

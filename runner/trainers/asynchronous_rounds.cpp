@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/accounting/time_account.hpp"
+#include "parallel/transport/usable_cores.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/trainers/free_learner_plan.hpp"
 
@@ -12,7 +14,8 @@ AsynchronousRounds::AsynchronousRounds(const RunConfiguration& configuration)
       evaluates_average_(mode_of(configuration).evaluates_average),
       first_round_(static_cast<std::uint64_t>(rounds_done_before(configuration))),
       round_(first_round_),
-      statistics_(statistics_range(NetworkLayout(configuration.network))) {}
+      statistics_(statistics_range(NetworkLayout(configuration.network))),
+      pause_charge_(configuration.workers, usable_cores(job_affinity())) {}
 
 void AsynchronousRounds::begin_with(const Learner& learner, std::span<const float> parameters) {
   learner_ = &learner;
@@ -21,15 +24,43 @@ void AsynchronousRounds::begin_with(const Learner& learner, std::span<const floa
       std::make_unique<SegmentCounts>(configuration_.workers, parameters.size_bytes(), pushed, learner.replay_counts());
   seen_ = AlignedBuffer<float>(parameters.size());
   std::copy(parameters.begin(), parameters.end(), seen_.data());
+  try {
+    await_workers();
+  } catch (...) {
+    start_failure_ = std::current_exception();
+  }
+}
+
+void AsynchronousRounds::reset_communication() {
+  counts_->ledger().reset();
+  pause_charge_.reset();
+}
+
+bool AsynchronousRounds::count_report(RoundOutcome& outcome) {
+  SegmentReport report;
+  double seconds_in_pause = 0.0;
+  if (!held_.empty()) {
+    report = held_.front().report;
+    seconds_in_pause = held_.front().seconds_in_pause;
+    counts_->ledger().add(held_.front().control);
+    held_.pop_front();
+  } else if (!take(report, counts_->ledger())) {
+    return false;
+  }
+  counts_->take(outcome, report);
+  const double seconds = report.collecting_seconds + report.learning_seconds;
+  outcome.seconds.collect += pause_charge_.add_segment(report.worker, seconds, seconds_in_pause);
+  return true;
 }
 
 bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
+  if (start_failure_) std::rethrow_exception(start_failure_);
   clock_.start();
+  outcome.seconds.collect = 0.0;
   counts_->begin_round(outcome);
   open_until(segments_open_in(configuration_, round_, first_round_));
   for (int taken = 0; taken < configuration_.workers;) {
-    if (SegmentReport report; take(report, counts_->ledger())) {
-      counts_->take(outcome, report);
+    if (count_report(outcome)) {
       ++taken;
     } else if (stop.load() || failed()) {
       // The other workers leave, so that the parameters stay as they are.
@@ -41,7 +72,7 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
     }
   }
   ++round_;
-  outcome.seconds.collect = clock_.lap() - outcome.seconds.learn;
+  outcome.seconds.collect += clock_.lap() - outcome.seconds.learn;
   if (evaluates_average_ && configuration_.looks_after(static_cast<long>(round_) - 1)) {
     // The average includes all finished segments, but the bytes only those whose reports were taken.
     outcome.members = {rest_and_average(),
@@ -51,8 +82,19 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
 }
 
 void AsynchronousRounds::pause() {
-  await_rest();
+  const UntimedScope untimed;
   clock_.stop();
+  paused_at_seconds_ = monotonic_seconds();
+  await_rest();
+  hold_reports();
+  pause_charge_.add_wait(monotonic_seconds() - paused_at_seconds_);
+}
+
+void AsynchronousRounds::hold_reports() {
+  for (HeldReport held; take(held.report, held.control); held = {}) {
+    held.seconds_in_pause = monotonic_seconds() - paused_at_seconds_;
+    held_.push_back(held);
+  }
 }
 
 double AsynchronousRounds::rest_and_average() {

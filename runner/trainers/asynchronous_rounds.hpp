@@ -5,6 +5,8 @@
 // by MPI messages.
 #pragma once
 
+#include <deque>
+#include <exception>
 #include <memory>
 #include <optional>
 
@@ -12,6 +14,7 @@
 #include "parallel/schedule/free_worker.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/loop/round_runner.hpp"
+#include "runner/trainers/pause_charge.hpp"
 #include "runner/trainers/round_clock.hpp"
 #include "runner/trainers/segment_counts.hpp"
 
@@ -28,12 +31,14 @@ class AsynchronousRounds : public RoundRunner {
   Diagnostics diagnostics() const final { return learner_->diagnostics(); }
   std::optional<ReplayCounts> replay_counts() const final { return counts_->replay_counts(); }
   CommunicationLedger communication() final { return counts_->ledger(); }
-  void reset_communication() final { counts_->ledger().reset(); }
+  void reset_communication() final;
 
  protected:
   explicit AsynchronousRounds(const RunConfiguration& configuration);
-  // A subclass calls this once it has made worker 0's learner.
+  // A subclass calls this once it has made worker 0's learner. It waits until the others have made theirs.
   void begin_with(const Learner& learner, std::span<const float> parameters);
+  // await_rest() calls this whenever a report may have come, to note for how long its worker was waited for.
+  void hold_reports();
 
   const RunConfiguration& configuration() const { return configuration_; }
   // The parameters as last read from the other workers.
@@ -41,6 +46,15 @@ class AsynchronousRounds : public RoundRunner {
   UnmeasuredRange statistics() const { return statistics_; }
 
  private:
+  // A report that came during a pause, and that a later round counts.
+  struct HeldReport {
+    SegmentReport report;
+    CommunicationLedger control;
+    double seconds_in_pause = 0.0;
+  };
+
+  // Waits until the other workers can begin a segment.
+  virtual void await_workers() {}
   // Lets workers begin the segments whose numbers are below `limit`.
   virtual void open_until(std::uint64_t limit) = 0;
   // Takes the report of a finished segment, if there is one, and adds the segment's control messages to `ledger`.
@@ -55,6 +69,8 @@ class AsynchronousRounds : public RoundRunner {
   // With gossip, writes the average of the workers' parameters to seen() and returns their disagreement.
   virtual double average_copies() = 0;
 
+  // Counts the next report into `outcome`, if there is one.
+  bool count_report(RoundOutcome& outcome);
   double rest_and_average();
 
   const RunConfiguration& configuration_;
@@ -66,6 +82,10 @@ class AsynchronousRounds : public RoundRunner {
   std::uint64_t round_;
   UnmeasuredRange statistics_;
   RoundClock clock_;
+  PauseCharge pause_charge_;
+  double paused_at_seconds_ = 0.0;
+  std::deque<HeldReport> held_;
+  std::exception_ptr start_failure_;  // the first round throws it, so that the run gets its record
 };
 
 }  // namespace prl

@@ -93,6 +93,10 @@ Waiter FreeLearnerRounds::waiter_until(const std::atomic<bool>& stop) {
   });
 }
 
+void FreeLearnerRounds::await_rest() {
+  board_.tickets().pause(waiter_until(stop_requested()), [this] { hold_reports(); });
+}
+
 double FreeLearnerRounds::work(const std::atomic<bool>& stop) {
   others_.check();
   const Waiter waiter = waiter_until(stop);

@@ -80,7 +80,8 @@ class FreeLearnerRounds final : public AsynchronousRounds {
   bool take(SegmentReport& report, CommunicationLedger& /*ledger*/) override { return board_.tickets().take(report); }
   bool failed() const override { return board_.tickets().ended().load(); }
   double work(const std::atomic<bool>& stop) override;
-  void await_rest() override { board_.tickets().pause(waiter_until(stop_requested())); }
+  void await_workers() override { board_.tickets().await_workers(waiter_until(stop_requested())); }
+  void await_rest() override;
   void end() override { board_.tickets().end(); }
   double average_copies() override { return board_.model().average(seen(), statistics()); }
   Waiter waiter_until(const std::atomic<bool>& stop);

@@ -4,7 +4,9 @@
 #include <numeric>
 #include <utility>
 
+#include "core/accounting/time_account.hpp"
 #include "parallel/schedule/delayed_parameters.hpp"
+#include "parallel/transport/usable_cores.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/process/interrupt.hpp"
 #include "runner/trainers/starting_parameters.hpp"
@@ -37,7 +39,8 @@ FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, s
       episodes_(static_cast<std::size_t>(c.workers),
                 EpisodeReturns(c.environments / c.workers, c.solved_return, c.stagger_resets)),
       rounds_left_(c.warmup_rounds + c.rounds_to_run() - rounds_done_before(c)),
-      warmup_rounds_left_(c.warmup_rounds - rounds_done_before(c)) {
+      warmup_rounds_left_(c.warmup_rounds - rounds_done_before(c)),
+      pause_charge_(c.workers, usable_cores(job_affinity())) {
   start_parameters(c, layout, parameters_.span());
   LearnerStorage storage{parameters_.span(), {}};
   for (int s = 0; s < c.shards; ++s) {
@@ -52,6 +55,16 @@ FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, s
   restore_state(c, state);
   // Its actors begin new episodes.
   if (c.checkpoint.resumed) learner_->lose_steps(0, c.environments);
+  try {
+    actors_->await_start(stop_requested());
+  } catch (...) {
+    start_failure_ = std::current_exception();
+  }
+}
+
+void FreeRounds::reset_communication() {
+  actors_->ledger().reset();
+  pause_charge_.reset();
 }
 
 void FreeRounds::add_learner_state(RunState& state) {
@@ -65,7 +78,9 @@ void FreeRounds::add_state(RunState& state) {
 }
 
 bool FreeRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
+  if (start_failure_) std::rethrow_exception(start_failure_);
   clock_.start();
+  double pause_seconds = 0.0;
   if (!std::exchange(started_, true)) actors_->publish(publish_ ? policy_ : acting_.span());
   outcome.worker_collect_seconds.assign(static_cast<std::size_t>(workers_), 0.0);
   updates_ = 0;
@@ -73,23 +88,28 @@ bool FreeRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome)
   for (int segment = 0; segment < workers_; ++segment) {
     SegmentSource::Arrival arrival;
     if (!actors_->take(stop, arrival)) return false;
+    const TrajectoryNote& note = arrival.taken.note;
+    pause_seconds += pause_charge_.add_segment(arrival.taken.actor, note.collecting_seconds, note.seconds_in_pause);
     const double arrived = monotonic_seconds();
     learn(arrival, outcome);
     outcome.seconds.learn += monotonic_seconds() - arrived;
   }
   // Segments that were begun in the warm-up are dropped, so finishing them must take no time from a counted round.
   if (--warmup_rounds_left_ == 0) pause();
-  outcome.seconds.collect = clock_.lap() - outcome.seconds.learn;
+  outcome.seconds.collect = clock_.lap() + pause_seconds - outcome.seconds.learn;
   --rounds_left_;
   return true;
 }
 
-// What is waited for is part of the next round, which has the segments. After the last one nobody needs them: they are not
+// The rounds that learn from the awaited segments pay for them. After the last round nobody needs them, so they are not
 // waited for.
 void FreeRounds::pause() {
   const std::atomic<bool> at_once{true};
-  actors_->pause(rounds_left_ > 0 ? stop_requested() : at_once);
+  const UntimedScope untimed;
   clock_.stop();
+  const double begin_seconds = monotonic_seconds();
+  actors_->pause(rounds_left_ > 0 ? stop_requested() : at_once);
+  pause_charge_.add_wait(monotonic_seconds() - begin_seconds);
 }
 
 void FreeRounds::learn(const SegmentSource::Arrival& arrival, RoundOutcome& outcome) {

@@ -5,6 +5,7 @@
 // segment into the next is told which environments they are.
 #pragma once
 
+#include <exception>
 #include <memory>
 #include <vector>
 
@@ -15,13 +16,15 @@
 #include "parallel/schedule/segment_source.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/loop/round_runner.hpp"
+#include "runner/trainers/pause_charge.hpp"
 #include "runner/trainers/round_clock.hpp"
 
 namespace prl {
 
 class FreeRounds final : public RoundRunner {
  public:
-  // Initialises the parameters from the run's seed. The first round publishes them, which starts the actors.
+  // Initialises the parameters from the run's seed, and waits until the actors have made their environments. The first
+  // round publishes the parameters, which starts the actors.
   FreeRounds(const RunConfiguration& configuration, const NetworkLayout& layout, std::unique_ptr<SegmentSource> actors);
 
   std::span<float> parameters() override { return learner_->parameters(); }
@@ -36,7 +39,7 @@ class FreeRounds final : public RoundRunner {
   std::size_t thread_bytes_of_update() const override { return threads_->exchanged_bytes(); }
   Diagnostics diagnostics() const override { return learner_->diagnostics(); }
   CommunicationLedger communication() override { return actors_->ledger(); }
-  void reset_communication() override { actors_->ledger().reset(); }
+  void reset_communication() override;
   std::optional<FaultCounts> faults() const override { return actors_->faults(); }
 
  private:
@@ -60,6 +63,8 @@ class FreeRounds final : public RoundRunner {
   bool started_ = false;
   int updates_ = 0;  // of the last round
   RoundClock clock_;
+  PauseCharge pause_charge_;
+  std::exception_ptr start_failure_;  // the first round throws it, so that the run gets its record
 };
 
 }  // namespace prl

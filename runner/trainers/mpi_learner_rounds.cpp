@@ -52,6 +52,10 @@ bool MpiLearnerRounds::take(SegmentReport& report, CommunicationLedger& ledger) 
   return true;
 }
 
+void MpiLearnerRounds::await_rest() {
+  member_.segments().pause([this] { hold_reports(); });
+}
+
 void MpiLearnerRounds::end() {
   session_.stop().store(true);
   member_.segments().end();

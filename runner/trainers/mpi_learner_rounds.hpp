@@ -49,7 +49,8 @@ class MpiLearnerRounds final : public AsynchronousRounds {
   bool take(SegmentReport& report, CommunicationLedger& ledger) override;
   bool failed() const override { return failed_; }
   double work(const std::atomic<bool>& stop) override;
-  void await_rest() override { member_.segments().pause(); }
+  void await_workers() override { member_.segments().pause(); }
+  void await_rest() override;
   void end() override;
   double average_copies() override { return member_.peers().average(seen(), statistics()); }
 

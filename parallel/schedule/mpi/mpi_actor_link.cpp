@@ -27,7 +27,9 @@ MpiActorLink::MpiActorLink(const CollectionPlan& plan, int actor, const MpiPeer&
       versions_(versions),
       queues_(queues),
       weights_(buffers == LinkBuffers::kOwn ? parameter_count_ : 0),
-      segment_(buffers == LinkBuffers::kOwn ? segment_bytes_ : 0) {}
+      segment_(buffers == LinkBuffers::kOwn ? segment_bytes_ : 0) {
+  requests_[kAnswer] = start_receive(peer_, kHeaderTag, std::span(&answer_, 1));
+}
 
 bool MpiActorLink::take_messages() {
   int finished[kMessages];
@@ -38,6 +40,7 @@ bool MpiActorLink::take_messages() {
   const auto is_done = [&](Message message) { return std::find(done.begin(), done.end(), message) != done.end(); };
   if (is_done(kWeights) && buffers_ == LinkBuffers::kInPlace) versions_.release(actor_);
   if (is_done(kAnswer)) answered_seconds_ = monotonic_seconds();
+  if (starting()) state_ = State::kIdle;
   const bool complete = requests_[kAnswer] == MPI_REQUEST_NULL && requests_[kTrajectories] == MPI_REQUEST_NULL;
   if (state_ != State::kActing || !complete) return true;
   state_ = answer_.flag != 0 ? State::kIdle : State::kGivenUp;
@@ -50,6 +53,7 @@ void MpiActorLink::put_segment() {
   note_.collecting_seconds = answer_.collecting_seconds;
   note_.receiving_seconds = static_cast<double>(answer_.receiving_seconds);
   note_.sending_seconds = monotonic_seconds() - answered_seconds_;
+  note_.seconds_in_pause = paused_at_seconds_ ? monotonic_seconds() - *paused_at_seconds_ : 0.0;
   queues_.put(actor_, note_);
   ++finished_;
 }
@@ -60,6 +64,7 @@ bool MpiActorLink::send_permit(bool charged) {
   if (slot.empty()) return false;
   const ParameterVersions::Held held = versions_.hold_latest(actor_);
   const bool newer = version_ != held.number;
+  paused_at_seconds_.reset();
   note_.version = held.number;
   note_.charged = charged;
   note_.restarted = std::exchange(anew_, false);

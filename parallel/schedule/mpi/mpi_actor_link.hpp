@@ -31,6 +31,8 @@ class MpiActorLink {
   MpiActorLink& operator=(const MpiActorLink&) = delete;
 
   const MpiPeer& peer() const { return peer_; }
+  // Whether the actor has yet to say that its environments are made.
+  bool starting() const { return state_ == State::kStarting; }
   // Whether a permit is out whose segment has not come.
   bool acting() const { return state_ == State::kActing; }
   bool given_up() const { return state_ == State::kGivenUp; }
@@ -45,11 +47,13 @@ class MpiActorLink {
   bool take_messages();
   // Lets the actor collect its next segment, if it has a free slot.
   bool send_permit(bool charged);
+  // Says that the learner has been pausing since that moment, which the segment under way then notes.
+  void note_pause(double since_seconds) { paused_at_seconds_ = since_seconds; }
   // Lets it return, once it is at nothing.
   bool send_end();
 
  private:
-  enum class State { kIdle, kActing, kGivenUp, kEnded };
+  enum class State { kStarting, kIdle, kActing, kGivenUp, kEnded };
   enum Message { kPermit, kWeights, kAnswer, kTrajectories, kMessages };
 
   bool free_to_send() const {
@@ -68,13 +72,14 @@ class MpiActorLink {
   TrajectoryQueues& queues_;
   AlignedBuffer<float> weights_;  // where buffers are its own, as the next
   AlignedBuffer<std::byte> segment_;
-  State state_ = State::kIdle;
+  State state_ = State::kStarting;
   MPI_Request requests_[kMessages] = {MPI_REQUEST_NULL, MPI_REQUEST_NULL, MPI_REQUEST_NULL, MPI_REQUEST_NULL};
   RoundHeader permit_;
   RoundHeader answer_;
   std::optional<std::uint64_t> version_;  // that the actor has
   TrajectoryNote note_;
   double answered_seconds_ = 0.0;
+  std::optional<double> paused_at_seconds_;
   long begun_ = 0;
   long finished_ = 0;
 };

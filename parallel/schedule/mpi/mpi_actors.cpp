@@ -89,7 +89,15 @@ Waiter MpiActors::learner_waiter(const std::atomic<bool>& stop) const {
   });
 }
 
+void MpiActors::await_start(const std::atomic<bool>& stop) {
+  try {
+    rest_.wait([this] { return started_.load(); }, learner_waiter(stop));
+  } catch (const Stopped&) {
+  }
+}
+
 void MpiActors::pause(const std::atomic<bool>& stop) {
+  paused_at_seconds_.store(monotonic_seconds());
   resting_.store(false);
   paused_.store(true);
   session_.ring(session_.rank());
@@ -143,6 +151,11 @@ bool MpiActors::all_ended() const {
   return std::ranges::all_of(links_, [](const auto& link) { return link == nullptr; });
 }
 
+bool MpiActors::have_started() const {
+  const auto is_ready = [](const auto& link) { return link != nullptr && !link->starting(); };
+  return places_ == nullptr ? std::ranges::all_of(links_, is_ready) : std::ranges::any_of(links_, is_ready);
+}
+
 bool MpiActors::any_acting() const {
   return std::any_of(links_.begin(), links_.end(), [](const auto& link) { return link != nullptr && link->acting(); });
 }
@@ -153,6 +166,7 @@ bool MpiActors::look() {
   bool moved = places_ != nullptr && places_->tend(links_, ending_.load());
   for (const auto& link : links_) {
     if (link == nullptr) continue;
+    if (paused) link->note_pause(paused_at_seconds_.load());
     const bool taken = link->take_messages();
     if (link->given_up()) given_up_.store(true);
     const bool permitted = !ending_.load() && !paused && begun_.load() && link->send_permit(charge_.load());
@@ -161,6 +175,10 @@ bool MpiActors::look() {
     moved = true;
     // Once the weights have left or the trajectories are there, a sleeping sender or receiver may have to finish its part.
     ring(session_, link->peer());
+  }
+  if (!started_.load() && have_started()) {
+    started_.store(true);
+    rest_.ring();
   }
   if (paused && !resting_.load() && !any_acting()) {
     resting_.store(true);
@@ -197,6 +215,9 @@ void act_at(const ActorPost& post, const CollectionPlan& plan, const ActorFactor
   if (post.start > 0) environments->start_anew(first_step_of_start(post.start));
   slow_down_this_thread(plan.slowness_of(post.actor));
   take_role(ThreadRole::kActor);
+  const MPI_Request ready = post_send(post.learner, kHeaderTag, std::span<const std::byte>());
+  ring(session, post.learner);
+  finish(session, ready);
   bool joined = post.learner.communicator == session.communicator();
   while (true) {
     RoundHeader permit;

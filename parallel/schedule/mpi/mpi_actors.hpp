@@ -4,6 +4,7 @@
 // keeps the learner's queues and parameter versions (trajectory_queues.hpp, parameter_versions.hpp), as if the actors were
 // processes of the same host:
 //
+//   actor     environments are made:   an empty answer, once
 //   courier   slot of the actor free:  permit (16 bytes), and the latest version if the actor has another
 //   actor     permit is there:         collects, then an answer (16 bytes) and its trajectories, received in the slot
 //
@@ -55,6 +56,8 @@ class MpiActors final : public SegmentSource {
   MpiActors(const MpiActors&) = delete;
   MpiActors& operator=(const MpiActors&) = delete;
 
+  // Spawned actors start one after the other and may never come, so it waits only for the first of them.
+  void await_start(const std::atomic<bool>& stop) override;
   void publish(std::span<const float> parameters) override;
   bool take(const std::atomic<bool>& stop, Arrival& arrival) override;
   void release(const Arrival& arrival) override;
@@ -72,6 +75,7 @@ class MpiActors final : public SegmentSource {
   // Of the courier: whether anything has moved.
   bool look();
   bool all_ended() const;
+  bool have_started() const;
   bool any_acting() const;
   // Of the learner, which waits for the courier: ends by an error once `stop` is set or the courier has failed.
   Waiter learner_waiter(const std::atomic<bool>& stop) const;
@@ -84,9 +88,11 @@ class MpiActors final : public SegmentSource {
   ArrivalAccount account_;
   std::vector<std::unique_ptr<MpiActorLink>> links_;  // by actor; null while there is none
   std::unique_ptr<MpiActorPlaces> places_;            // of actors that it starts itself
+  std::atomic<bool> started_{false};
   std::atomic<bool> begun_{false};
   std::atomic<bool> ending_{false};
   std::atomic<bool> paused_{false};
+  std::atomic<double> paused_at_seconds_{0.0};
   std::atomic<bool> resting_{false};  // since the pause began: no actor is at a segment
   Doorbell rest_;                     // for the learner, by the courier
   std::atomic<bool> charge_{true};

@@ -7,7 +7,7 @@
 namespace prl {
 
 MpiSegmentDesk::MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks)
-    : session_(session), works_(static_cast<std::size_t>(ranks.workers), 0) {
+    : session_(session), works_(static_cast<std::size_t>(ranks.workers), 1) {
   queue_.reserve(works_.size());
 }
 

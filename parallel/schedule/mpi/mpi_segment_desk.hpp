@@ -49,7 +49,7 @@ class MpiSegmentDesk {
   void end_pause();
 
   const MpiSession& session_;
-  std::vector<char> works_;  // by worker: whether it is at a segment
+  std::vector<char> works_;  // by worker: whether it is at a segment, or has yet to ask for its first
   std::vector<int> queue_;   // workers that ask for one, the first to ask first
   std::uint64_t tickets_ = 0;
   std::uint64_t limit_ = 0;

@@ -65,8 +65,15 @@ bool MpiSegments::take(SegmentReport& report) {
 }
 
 void MpiSegments::pause() const {
+  pause([] {});
+}
+
+void MpiSegments::pause(const std::function<void()>& meanwhile) const {
   call({SegmentRequest::kPause});
-  session_.waiting().until([&] { return arrived(session_, desk_, kSegmentPauseTag); });
+  session_.waiting().until([&] {
+    meanwhile();
+    return arrived(session_, desk_, kSegmentPauseTag);
+  });
   SegmentAnswer answer;
   receive(session_, desk_, kSegmentPauseTag, answer);
 }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "parallel/agree/server/mpi_server_messages.hpp"
 #include "parallel/schedule/free_worker.hpp"
@@ -42,8 +43,10 @@ class MpiSegments {
   }
   // Reports taken so far.
   std::uint64_t taken() const { return taken_; }
-  // Lets none begin any more and returns once no other worker is at one. open_until() goes on.
+  // Lets none begin any more and returns once all other workers ask for one. open_until() goes on.
   void pause() const;
+  // The same, calling `meanwhile` whenever a report may have come.
+  void pause(const std::function<void()>& meanwhile) const;
   // Lets none ever begin any more; what this worker has asked for is taken back.
   void end();
 
