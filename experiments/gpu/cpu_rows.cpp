@@ -21,10 +21,11 @@ namespace {
 
 // This many environments for each thread fill the SIMD tiles and still stay in the caches.
 constexpr int kEnvironments = 256;
-// A launch collects several segments, so that starting the threads is a small part of its time.
-constexpr int kSegments = 8;
 
-// Returns the job of one thread, which collects kSegments segments with environments and memory of its own.
+// A launch collects several segments of the narrow network, so that starting the threads is a small part of its time.
+int segments_of(const NetworkLayout& layout) { return layout.spec.hidden.front() == kRolloutWidth ? 8 : 1; }
+
+// Returns the job of one thread, which collects its segments with environments and memory of its own.
 std::function<void()> collector_of(const EnvironmentEntry& environment, const NetworkLayout& layout,
                                    const std::vector<float>& parameters, int steps, int thread) {
   const SegmentLayout rollout{steps, layout.spec.observation_size, layout.spec.action_size()};
@@ -32,9 +33,9 @@ std::function<void()> collector_of(const EnvironmentEntry& environment, const Ne
   const auto blocks = std::make_shared<AlignedBuffer<std::byte>>(rollout.block_bytes() * kEnvironments);
   const std::shared_ptr actor =
       environment.actors({.layout = layout, .seed = kSeed, .step_cost = {}})(first, kEnvironments);
-  return [rollout, first, blocks, actor, &parameters] {
+  return [rollout, first, blocks, actor, &parameters, segments = segments_of(layout)] {
     const std::atomic<bool> never_stop{false};
-    for (int segment = 0; segment < kSegments; ++segment) {
+    for (int segment = 0; segment < segments; ++segment) {
       actor->collect(parameters.data(), SegmentView(rollout, blocks->data(), first, kEnvironments), never_stop);
     }
   };
@@ -62,7 +63,7 @@ void time_rollout(const std::string& prefix, const char* name, int width, int st
   for (int thread = 0; thread < threads; ++thread) {
     collectors.push_back(collector_of(environment, layout, parameters, steps, thread));
   }
-  const double seconds = median_of(5, [&] { return seconds_side_by_side(collectors); }) / kSegments;
+  const double seconds = median_of(5, [&] { return seconds_side_by_side(collectors); }) / segments_of(layout);
   const int environments = threads * kEnvironments;
   std::string row = prefix + (width == kRolloutWidth ? "/rollout_64x64/" : "/rollout_256x256/");
   row.append(name).append("/environments:").append(std::to_string(environments));

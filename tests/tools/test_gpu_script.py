@@ -11,6 +11,7 @@ import tarfile
 import pytest
 from fake_tools import fake_nvcc, fake_nvidia_smi, script, with_path
 from program import ROOT
+from stand_in import FOLDER
 
 from experiments.machine.gpu import read_kernels
 from plots.records import load_records
@@ -115,6 +116,20 @@ def test_a_stand_in_is_marked_and_its_timings_are_neither_printed_nor_packed(che
     (archive,) = (checkout / "out/gpu").glob("*.tar.xz")
     document = packed_document(archive)
     assert "stand-in" in archive.name and document["context"]["stand_in"] and document["benchmarks"] == [CHECK]
+
+
+def test_the_real_checks_pass_on_the_stand_in_device_and_are_packed_as_a_stand_ins(checkout):
+    script(checkout / "programs/gpu_kernels", f"exec {shlex.quote(str(FOLDER / 'gpu_kernels'))}")
+    command = [checkout / "experiments/gpu.sh", "out"]
+    with subprocess.Popen(command, env=with_path(checkout), stdout=subprocess.PIPE) as child:
+        # The later rows have a GPU's sizes, which would take the CPU hours.
+        next(line for line in child.stdout if line.startswith(b"check/rollout_64x64/"))
+        child.terminate()
+        child.communicate()
+    (archive,) = (checkout / "out/gpu").glob("*.tar.xz")
+    document = packed_document(archive)
+    assert "stand-in" in archive.name and document["context"]["stand_in"]
+    assert len(document["benchmarks"]) >= 2 and not any(row["error_occurred"] for row in document["benchmarks"])
 
 
 def test_without_a_device_nothing_is_written(checkout):
