@@ -1,4 +1,4 @@
-"""Google Benchmark's documents as tables: name, time, rate, speedup, share of the limit."""
+"""Google Benchmark's documents as tables: name, time, rate, speedup, share of the limit, largest loss."""
 
 from __future__ import annotations
 
@@ -11,6 +11,8 @@ from prl.text_table import text_table
 
 _NOT_RUN = "not run: "  # benchmarks/micro/support/harness.hpp
 _NEEDS_MPIRUN = "runs under mpirun"  # as released programs say it
+_LOSSES = ("serial", "uneven", "transfer", "synchronisation")
+_LEAST_LOSS = 0.005
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
 
 
@@ -42,15 +44,23 @@ def row(result: dict[str, Any]) -> tuple[str, ...]:
     return name, time_text(seconds), ", ".join(rates), *shares, str(result.get("label", ""))
 
 
+def _largest_loss(result: dict[str, Any]) -> str:
+    """With its share of all threads' time. It is empty for a row that loses nothing, such as a serial one."""
+    shares = {loss: float(result.get(f"share_{loss}", 0.0)) for loss in _LOSSES}
+    largest = max(shares, key=shares.__getitem__)
+    return f"{largest} {percent(shares[largest])}" if shares[largest] >= _LEAST_LOSS else ""
+
+
 def _row_with_speedup(result: dict[str, Any]) -> tuple[str, ...]:
-    name, time, rate, *rest = row(result)
+    name, time, rate, *shares, remark = row(result)
     speedup = number(result["speedup"], 3) if "speedup" in result else ""
-    return name, time, _share(result, "spread"), rate, speedup, _share(result, "efficiency"), *rest
+    efficiency = _share(result, "efficiency")
+    return name, time, _share(result, "spread"), rate, speedup, efficiency, *shares, _largest_loss(result), remark
 
 
 _HEADER = (
-    ("", "", "", "", "", "", "share of", "time com-", ""),
-    ("benchmark", "time", "spread", "rate", "speedup", "efficiency", "the limit", "municating", ""),
+    ("", "", "", "", "", "", "share of", "time com-", "", ""),
+    ("benchmark", "time", "spread", "rate", "speedup", "efficiency", "the limit", "municating", "largest loss", ""),
 )
 _ALWAYS_SHOWN = ("benchmark", "time", "rate", "")
 

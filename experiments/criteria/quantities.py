@@ -97,6 +97,9 @@ def _traffic_of_round(kind: str, key: str, factor: float, record: Record) -> flo
 def communication_share(time: str, record: Record) -> float:
     """The share of worker 0's time in communication. `time` is transfer_seconds or waiting_seconds."""
     spent = sum(counts[time] for counts in record["communication"].values())
+    if time == "waiting_seconds" and record.get("configuration", {}).get("schedule") == "pipelined":
+        # The counts also hold the waits of the thread that collects beside the learner, at the same time.
+        spent = min(spent, record["seconds"]["collect"])
     return float(spent / (record["seconds"]["collect"] + record["seconds"]["learn"]))
 
 

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from statistics import median
 
 from experiments.criteria.quantities import SAME_WORK
+from prl.machine_load import RUN_LIMIT
 from prl.records import Record
 
 Runs = Mapping[int, Record]  # by replicate
@@ -60,10 +61,20 @@ def are_uneven(step_seconds: Record | None) -> bool:
     return bool(step_seconds["mean"] > _UNEVEN_MEAN * step_seconds["median"])
 
 
+def _has_uneven_steps(record: Record) -> bool:
+    """A step also takes long when its thread loses the core, which says nothing about the environment."""
+    step_seconds = record.get("accounting", {}).get("step_seconds")
+    if not are_uneven(step_seconds) or record.get("oversubscribed"):
+        return False
+    if "other_load" in record:
+        return bool(record["other_load"] <= RUN_LIMIT)
+    # The load of a short run is unknown, and a few interruptions can double its mean.
+    return bool(step_seconds["p99"] > step_seconds["mean"])
+
+
 def uneven_step_seconds(runs: Runs) -> Record:
     """The step times of one run with uneven ones. It is empty unless most runs have such."""
-    distributions = [run.get("accounting", {}).get("step_seconds") for run in runs.values()]
-    uneven = list(filter(are_uneven, distributions))
+    uneven = [run["accounting"]["step_seconds"] for run in runs.values() if _has_uneven_steps(run)]
     return dict(uneven[0]) if 2 * len(uneven) > len(runs) else {}
 
 

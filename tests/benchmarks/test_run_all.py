@@ -125,6 +125,13 @@ def test_a_failed_benchmark_is_a_row_with_its_reason() -> None:
     assert lines[3].split() == ["b", "failed", "worker", "1", "died"]
 
 
+def test_a_round_shows_its_largest_loss_unless_it_has_none() -> None:
+    serial = {"name": "a", "real_time": 2.0, "time_unit": "ms", "share_work": 1.0, "share_serial": 0.0}
+    threads = serial | {"share_work": 0.6, "share_serial": 0.1, "share_uneven": 0.3}
+    lines = render([serial, threads]).splitlines()
+    assert [line.split()[3:] for line in lines[2:]] == [[], ["uneven", "30", "%"]]
+
+
 def test_columns_stand_where_a_row_has_something_in_them() -> None:
     known = {"name": "a", "real_time": 2.0, "time_unit": "ms", "share_of_limit": 0.42, "communication": 0.011}
     unknown = {"name": "b", "real_time": 2.0, "time_unit": "ms"}

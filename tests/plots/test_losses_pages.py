@@ -3,12 +3,13 @@
 import csv
 import json
 import random
+import re
 import shutil
 from unittest import mock
 
 import pytest
+from model_study import SWEEP, blocks_of, page_of, study_and_records
 from scripted_accounting import SHARES, WORK, accounting, thread
-from test_standard_page import SWEEP, blocks_of, page_of, study_and_records
 
 from experiments.running import packing
 from plots import report
@@ -54,7 +55,22 @@ def test_the_open_table_gives_amdahls_loss_and_its_option():
     for row in (row for row in rows if row["configuration"] == "threads"):
         workers = int(row["ideal_speedup"])
         assert float(row["serial_loss"]) == pytest.approx(workers - workers / (1 + 0.1 * (workers - 1)), rel=1e-4)
-        assert row["option"].endswith("--agreement all-reduce") and float(row["start_up_seconds"]) == 0.25
+        assert row["option"].endswith("--agreement all-reduce") and row["option"][0].isalpha()
+        assert float(row["start_up_seconds"]) == 0.25
+
+
+@pytest.mark.parametrize(("learner_waits", "order"), [(0.5, "learner.* for .*actors"), (0.1, "actors.* for .*learner")])
+def test_uneven_work_says_who_waits_for_whom(learner_waits, order):
+    study, records = accounted('groups.g.cells = { serial = {}, two = { collect = "threads", workers = 2 } }')
+    threads = [thread("learner", waiting=learner_waits), thread("actor", waiting=0.3)]
+    for run in records.runs["mine.g-two"].values():
+        run["configuration"]["schedule"] = "free-running"
+        run["accounting"] = accounting(3, 1.0, threads, uneven=1.0)
+    (sentences,) = (block.items for block in blocks_of(study, records) if isinstance(block, Answer))
+    assert any(re.search(f"uneven work.*{order}", sentence) for sentence in sentences)
+    table = page_of(study, records)[1]["mine.g.losses"]
+    assert any(re.search(order, cell) for cell in table.rows[0].cells)
+    assert max(map(len, render_table(table).splitlines())) <= WIDTH
 
 
 def test_the_exported_losses_of_noisy_runs_add_up_to_the_ideal():

@@ -9,11 +9,11 @@ from experiments.planning.page import MOST_FINDINGS
 from plots.estimates.fastest import Fastest
 from plots.estimates.losses import losses_in
 from plots.pages.standard.groups import Group, unbeaten, why_undecided, work_factor
+from plots.pages.standard.losses import largest_loss_words
 from plots.pages.standard.notes import listed, titles
 from plots.pages.standard.tables import clear_interval, held_seeds
 from plots.render.formats import number, percent, with_interval
 from plots.render.text import literal
-from prl.losses import LOSS_NAMES
 from prl.measuring.decisions import Side, side_of
 
 
@@ -87,7 +87,7 @@ def _time_sentences(group: Group) -> Iterator[str]:
         losses = losses_in(cell.estimates)
         size = f"{number(losses.sizes[losses.largest], 2)} of an ideal speedup of {losses.ideal}"
         if losses.speedup < losses.ideal:
-            yield f"With {titles([cell])}, the largest loss was {LOSS_NAMES[losses.largest]}, which cost {size}."
+            yield f"With {titles([cell])}, the largest loss was {largest_loss_words(cell)}, which cost {size}."
             return
     for cell in group.baselines[:1] or group.measured[:1]:
         collecting = cell.estimates.get("collecting_microseconds")

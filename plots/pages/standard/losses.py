@@ -12,7 +12,7 @@ from plots.pages.standard.tables import Column, baseline_words, estimate_column,
 from plots.render.blocks import Table
 from plots.render.cells import Format, number_cell
 from plots.render.formats import NOTHING, number, whole
-from prl.losses import LOSS_NAMES, remedy, waiting_side
+from prl.losses import ACTORS, LEARNER, LOSS_NAMES, remedy, waiting_side
 
 METHOD = (
     "The ideal speedup is the number of threads that can work at once. Under serial work, some of them have nothing to "
@@ -27,12 +27,28 @@ def diagnosis(cell: Cell) -> dict[str, object]:
     """The fields that a CSV file has beside the estimates."""
     losses = losses_in(cell.estimates)
     runs = list(cell.runs.values())
+    option = remedy(losses.largest, runs)
     return {
         "ideal_speedup": losses.ideal,
         "largest_loss": LOSS_NAMES[losses.largest],
-        "option": remedy(losses.largest, runs),
+        # A spreadsheet would take a leading hyphen for a formula.
+        "option": f"use {option}" if option.startswith("-") else option,
         "waiting_side": waiting_side(runs),
     }
+
+
+def largest_loss_words(cell: Cell) -> str:
+    """Its name. Uneven work between a learner and its actors also says who waits for whom."""
+    fields = diagnosis(cell)
+    waits = {LEARNER: "the learner waited for its actors", ACTORS: "the actors waited for the learner"}
+    if fields["largest_loss"] == LOSS_NAMES["uneven"] and fields["waiting_side"]:
+        return f"{fields['largest_loss']} ({waits[str(fields['waiting_side'])]})"
+    return str(fields["largest_loss"])
+
+
+def _who_waits(cell: Cell) -> str:
+    waits = {LEARNER: "learner for actors", ACTORS: "actors for learner"}
+    return waits.get(waiting_side(list(cell.runs.values())), NOTHING)
 
 
 def _text_column(heading: str, field: str) -> Column:
@@ -48,7 +64,7 @@ _SPEEDUP = _size_column("speedup", "speedup")
 TEXT_COLUMNS = (
     _text_column("largest loss", "largest_loss"),
     _text_column("option for it", "option"),
-    _text_column("who waits", "waiting_side"),
+    ("who waits for whom", _who_waits),
 )
 START_UP = estimate_column("start-up (s)", "start_up_seconds", lambda seconds: number(seconds.value, 2))
 SIZE_COLUMNS = (_IDEAL, _SPEEDUP, *(_size_column(LOSS_NAMES[loss], name) for loss, name in LOSS_QUANTITIES.items()))

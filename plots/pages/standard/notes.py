@@ -27,7 +27,7 @@ _WARNINGS = {
     "too few resets": "Some timings **hold few resets or none**, so a long training is slower if a reset takes time. "
     "Raise `rounds` until an episode ends in every environment.",
     "uneven steps": "**Step times are uneven** in some rows, so synchronous workers wait for the slowest one. "
-    "The table of remarks names the rows and gives the times. A busy machine can cause this too.",
+    "The table of remarks names the rows and gives the times.",
     "other length": "Some trainings have **another length** than their baseline's, which also changes what they learn.",
     "too few evaluations": "Some runs have fewer than {in_a_row} evaluations, so their steps and seconds to the target "
     "are missing. Set `evaluate-every`, or train for longer.",
@@ -168,6 +168,6 @@ def communication_notes(group: Group) -> Iterator[str]:
             "but gradients between threads are not counted as worker 0's."
         )
     if any(entry.get("schedule") == "pipelined" for entry in settings):
-        yield "In a pipeline, waiting adds up the learner's and that of the thread that collects beside it."
+        yield "In a pipeline, waiting is the learner's wait for rollouts."
     if any(entry.get("environment", "").startswith(("gym:", "py:")) for entry in settings):
         yield "What a worker exchanges with its own Python interpreter counts as collection time."
