@@ -47,6 +47,12 @@ def copying_share(record: Record) -> float:
     return share_of_round(float(sum(moved)), record)
 
 
+def peak_memory_bytes(record: Record) -> float:
+    """The most GPU memory that the run held, or nan if its record does not say."""
+    peak = record.get("gpu", {}).get("peak_memory_bytes")
+    return math.nan if peak is None else float(peak)
+
+
 @dataclass(frozen=True)
 class Kernel:
     """A row of gpu.sh's document."""

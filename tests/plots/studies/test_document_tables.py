@@ -114,7 +114,9 @@ def test_figures_leave_out_runs_with_more_busy_workers_than_cores(material, monk
 def test_all_tables_of_the_ppo_report_have_one_network():
     for cell in study_named("ppo").cells:
         if cell.kind != "learning" or cell.name.startswith(("learning.document", "learning.faithful")):
-            assert cell.option("value-hidden") == "256", cell.name
+            # The kernels have only linear heads. Their row and its baseline say so, and stand for no row of the report.
+            value_hidden = "none" if cell.name in ("as_is.gpu", "as_is.serial-linear") else "256"
+            assert cell.option("value-hidden") == value_hidden, cell.name
             if cell.record_kind == "subject":
                 assert (cell.option("activation"), cell.option("normalise-rewards")) == ("relu", "true"), cell.name
             else:

@@ -17,10 +17,12 @@ from experiments.costs.calibration import StepCosts
 from experiments.criteria.documents import load_documents
 from experiments.running.freshness import RecordError
 from experiments.planning.profile import load_profile
-from experiments.planning.study import load_studies
+from experiments.planning.study import load_studies, study_named
 from plots.records import RecordSet
 from plots.render.blocks import Paragraph, Table
+from plots.render.formats import size
 from plots.studies import gpu as section
+from plots.studies.ppo.speed_tables import speed_rows
 
 STUDY = next(study for study in load_studies() if study.name == "gpu")
 EXPERIMENT = STUDY.experiment("D4.f2")
@@ -53,7 +55,7 @@ def record(steps_per_second: float, collect: float, kernel: float | None, copies
         "counts": {"environment_steps": int(steps_per_second)},
         "seconds": {"collect": collect, "rounds": [{"total": 1.0}]},
         "communication": {"weights": moved, "trajectories": moved},
-        **({} if kernel is None else {"gpu": {"kernel_seconds": kernel}}),
+        **({} if kernel is None else {"gpu": {"kernel_seconds": kernel, "peak_memory_bytes": 5e6}}),
     }
 
 
@@ -114,6 +116,23 @@ def test_the_best_size_of_a_kernel_is_shown_beside_what_is_to_be_reached() -> No
     assert "not in gpu.sh's document" in str(rows[1].cells[3])
     text = section.checks_text(KERNELS)
     assert "NVIDIA H200" in text and "1 of 2 checks" in text and "failing: vtrace" in text
+
+
+def test_only_the_gpus_rows_have_a_peak_memory() -> None:
+    table = tables(records())["D4.gpu"]
+    peaks = {row.cells[1]: row.cells[table.columns.index("peak GPU memory")] for row in table.rows}
+    assert peaks["GPU"] == size(5e6) and peaks["all cores"] == "–"
+
+
+def test_the_ppo_studys_gpu_row_is_compared_with_a_serial_run_of_the_same_network() -> None:
+    ppo = study_named("ppo")
+    rates = {"as_is.serial": 1000.0, "as_is.serial-linear": 2000.0, "as_is.gpu": 6000.0}
+    runs = {cell: dict.fromkeys((1, 2, 3), record(rate, 1.0, None)) for cell, rate in rates.items()}
+    made = RecordSet({"machine": synthetic.MACHINE, **ppo.plan(build(""))}, {}, runs, {}, None)
+    rows = speed_rows(ppo.experiment("D4.speed"), load_documents(), made, "as_is")
+    speedups = {row.definition.cell: row.speedup for row in rows}
+    assert speedups["gpu"].value == pytest.approx(3) and not speedups["gpu"].faults
+    assert speedups["serial-linear"].value == pytest.approx(2) and not speedups["serial-linear"].faults
 
 
 def test_the_baseline_has_all_of_the_machines_cores() -> None:
