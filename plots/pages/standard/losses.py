@@ -38,7 +38,7 @@ def diagnosis(cell: Cell) -> dict[str, object]:
 
 
 def largest_loss_words(cell: Cell) -> str:
-    """Its name. Uneven work between a learner and its actors also says who waits for whom."""
+    """The name of the largest loss. Uneven work also says whether the learner or its actors waited."""
     fields = diagnosis(cell)
     waits = {LEARNER: "the learner waited for its actors", ACTORS: "the actors waited for the learner"}
     if fields["largest_loss"] == LOSS_NAMES["uneven"] and fields["waiting_side"]:
