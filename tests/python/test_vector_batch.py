@@ -2,6 +2,7 @@
 
 import os
 import tempfile
+import types
 
 import drawn_envs
 import gymnasium
@@ -143,3 +144,39 @@ def test_a_mask_that_reset_lacks_is_warned_of(vector):
         (),
     )
     assert [kind for kind, _ in warn.unsent] == [warn.Kind.LATE_MASK]
+
+
+class OnGpu:
+    """A stand-in for a tensor on a GPU, which NumPy cannot read."""
+
+    def __init__(self, array):
+        self._array, self.shape = array, np.shape(array)
+
+    def __array__(self, *arguments, **keywords):
+        raise TypeError("can't convert cuda:0 device type tensor to numpy")
+
+    def detach(self):
+        return self
+
+    def cpu(self):
+        return types.SimpleNamespace(numpy=lambda: self._array)
+
+
+def test_tensors_on_a_gpu_give_the_transitions_of_their_arrays():
+    class VectorOnGpu(gymnasium.vector.VectorWrapper):
+        def reset(self, **keywords):
+            observations, info = self.env.reset(**keywords)
+            return OnGpu(observations), info
+
+        def step(self, actions):
+            *arrays, info = self.env.step(actions)
+            return *map(OnGpu, arrays), info
+
+    def make():
+        return gymnasium.make("CartPole-v1", max_episode_steps=3)
+
+    setting = Setting(masks="auto")
+    expected = transitions(VectorBatch(SyncVectorEnv([make] * COUNT), setting, None), ())
+    assert transitions(VectorBatch(VectorOnGpu(SyncVectorEnv([make] * COUNT)), setting, None), ()) == expected
+    singles = [gymnasium.wrappers.TransformObservation(make(), OnGpu, None) for _ in range(COUNT)]
+    assert transitions(Batch(singles, setting), ()) == expected

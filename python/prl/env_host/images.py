@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 
 from prl.env_host.errors import ContractError
 from prl.env_host.observations import Writer
+from prl.env_host.tensors import host_array
 
 
 @dataclass(frozen=True)
@@ -35,7 +36,7 @@ class Image:
         target = self.view(row)
 
         def write(value: Any) -> None:
-            array = np.asarray(value)
+            array = np.asarray(host_array(value))
             if array.shape != self.shape:
                 raise ContractError(f"{name} has shape {array.shape}, but its space has shape {self.shape}")
             if array.dtype != np.uint8 and not _are_bytes(array):

@@ -14,6 +14,7 @@ from numpy.typing import NDArray
 
 from prl.env_host.errors import ContractError
 from prl.env_host.precision import PrecisionWatch
+from prl.env_host.tensors import host_array
 
 Writer = Callable[[Any], None]
 
@@ -39,7 +40,7 @@ def _array_writer(space: Any, row: NDArray[np.float32], name: str) -> Writer:
 
     def write(value: Any) -> None:
         try:
-            array = value if type(value) is np.ndarray else np.asarray(value, dtype=space.dtype)
+            array = value if type(value) is np.ndarray else np.asarray(host_array(value), dtype=space.dtype)
             if array.shape != shape and not (scalar_fits and array.ndim == 0):
                 raise ContractError(f"{name} has shape {array.shape}, but its space has shape {shape}")
             target[...] = array
@@ -73,7 +74,7 @@ def _many_hot_writer(space: Any, row: NDArray[np.float32], name: str) -> Writer:
     offsets = np.cumsum(counts).reshape(counts.shape) - counts
 
     def write(value: Any) -> None:
-        array = np.asarray(value)
+        array = np.asarray(host_array(value))
         if array.shape != counts.shape or array.dtype.kind not in "biuf":
             raise _mismatch(name, value, space)
         indices = array - starts

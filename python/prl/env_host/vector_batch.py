@@ -35,6 +35,7 @@ from prl.env_host.shared_batch import (
     TRUNCATED,
     SharedBatch,
 )
+from prl.env_host.tensors import holds_tensor, on_host
 from prl.env_host.vec_env import VecEnvAdapter
 from prl.env_host.warn import Kind, layers_of, warn, wrapper_warnings
 from prl.observation_parts import MASK_KEYS
@@ -115,13 +116,14 @@ class VectorBatch:
         members = getattr(layers_of(vector)[-1], "envs", None)
         self._watches = (LateUseWatch(), GeneratorWatch(members if isinstance(members, list) else [vector]))
         self._steps = 0
+        self._gives_tensors = False
         actions, method = vector.single_action_space, self._mask_method()
         self._found = found = Inspection(
             vector,
             (vector.single_observation_space, actions),
             setting,
             self._first_of_one,
-            method and (lambda: member(method(), 0)),
+            method and (lambda: member(on_host(method()), 0)),
         )
         self._method = method
         self._read_actions = batch_reader_of(actions, vector.num_envs, setting.rescale)
@@ -156,7 +158,7 @@ class VectorBatch:
         )
 
     def _first_of_one(self) -> tuple[Any, Any]:
-        observations, info = self._vector.reset(seed=None if self._is_pool else 0)
+        observations, info = on_host(self._vector.reset(seed=None if self._is_pool else 0))
         return self._split(observations)[0], member(info, 0)
 
     def map(self, descriptor: int) -> SharedBatch:
@@ -190,9 +192,10 @@ class VectorBatch:
             self._vector.close()
             self._vector = self._remake([seed % LARGEST_INT for seed in seeds])
             self._method = self._mask_method()
-        observations, info = self._vector.reset(
-            seed=None if self._is_pool else seeds if self._steps_members else seeds[0]
-        )
+        result = self._vector.reset(seed=None if self._is_pool else seeds if self._steps_members else seeds[0])
+        # Searching every step's results for tensors would slow the other environments.
+        self._gives_tensors = holds_tensor(result)
+        observations, info = on_host(result)
         self._resetting, self._keys_of_reset = 0, set(member(info, 0) or ())
         self._late_mask.after_reset(member(info, 0))
         self._observe(shared, observations, info, ())
@@ -210,7 +213,7 @@ class VectorBatch:
         if self._found.mask_source == "observation":
             return self._split_masks(mask_in(observations))
         if self._found.mask_source == "method" and self._method:
-            batched = self._method()
+            batched = on_host(self._method()) if self._gives_tensors else self._method()
             return [member(batched, i) for i in members]
         if isinstance(info, Mapping):
             info = {key: info[key] for name in MASK_KEYS for key in (name, f"_{name}") if key in info}
@@ -227,7 +230,8 @@ class VectorBatch:
             )
 
     def _step(self, shared: SharedBatch, plain: bool) -> None:
-        observations, rewards, terminated, truncated, info = self._vector.step(self._read_actions(shared.actions))
+        result = self._vector.step(self._read_actions(shared.actions))
+        observations, rewards, terminated, truncated, info = on_host(result) if self._gives_tensors else result
         self._rewards[:] = rewards
         # Flags are one byte per environment in a Python int, as NumPy's calls would take a fifth of a small step.
         stopped, cut_off = _bytes_of(terminated), _bytes_of(truncated)
