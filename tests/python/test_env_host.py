@@ -18,7 +18,7 @@ from prl.env_host.batch import Batch
 from prl.env_host.errors import ContractError
 from prl.env_host.global_random import seeded_reset
 from prl.env_host.infos import number_of
-from prl.env_host.loading import find_callable, parse_value
+from prl.env_host.loading import Factory, find_callable, parse_value
 from prl.env_host.members import member
 from prl.env_host.observations import flat_size, writer_of
 from prl.env_host.setting import Setting
@@ -168,9 +168,17 @@ def test_an_info_may_hold_any_librarys_number(warned):
         assert np.isnan(number_of({"key": value}, "key"))
 
 
+def test_a_pettingzoo_environment_is_asked_for_its_agents():
+    class Anonymous(pytest.importorskip("pettingzoo").ParallelEnv):
+        pass
+
+    with pytest.raises(ContractError, match="without possible_agents"):
+        Factory("gym:CartPole-v1", []).single(Anonymous())
+
+
 def test_the_host_avoids_what_python_3_9_lacks():
     """Beside syntax, the two later additions that linters suggest: zip(strict=) and unions in isinstance()."""
-    for path in Path(env_host.__file__).parent.glob("*.py"):
+    for path in Path(env_host.__file__).parent.rglob("*.py"):
         for node in ast.walk(ast.parse(path.read_text(), feature_version=(3, 9))):
             called = ast.unparse(node.func) if isinstance(node, ast.Call) else ""
             assert called != "zip" or not node.keywords, path

@@ -161,6 +161,11 @@ class Factory:
     def single(self, environment: Any) -> Any:
         if hasattr(environment, "possible_agents"):
             return World(environment, self._rescale, self._order)
+        # PettingZoo's base classes declare possible_agents without giving it a value.
+        if any(kind.__name__ in ("ParallelEnv", "AECEnv") for kind in type(environment).__mro__):
+            raise ContractError(
+                "it is a PettingZoo environment without possible_agents: set that to the names of all agents"
+            )
         check_interface(environment)
         return environment
 
