@@ -98,6 +98,12 @@ class Simulator {
   // environments, with that policy's actions. Call it once, before the first step. Throws as run() does.
   virtual void act_inside(std::unique_ptr<ActingPolicy>& /*policy*/, const InsideActing& /*how*/) {}
 
+  // Lets a simulator that has an interpreter load the network's module too. Call it once, after the first reset. Throws
+  // ModuleError or EnvironmentStopped.
+  virtual void host_module(const NetworkSpec& /*network*/) {}
+  // The calling thread's passes of that module are then made in that interpreter.
+  virtual void lend_interpreter() {}
+
   // Saves the state of environment i, random numbers included. Only simulators that declare a state size support it.
   virtual void save(int /*i*/, std::byte* /*to*/) const {
     throw std::logic_error("this simulator cannot save its state");

@@ -31,8 +31,11 @@ include(Mujoco)
 add_library(prl_simulators STATIC
   external/child_process.cpp
   external/interpreter_policy.cpp
+  external/interpreter_pool.cpp
+  external/module_interpreter.cpp
   external/python_backend.cpp
   external/python_host.cpp
+  external/python_module.cpp
   external/python_request.cpp
   mujoco/tasks.cpp
   multi_agent/simple_spread.cpp

@@ -24,6 +24,7 @@
 #include "runner/cli/distinct_files.hpp"
 #include "runner/cli/environment_options.hpp"
 #include "runner/cli/help_format.hpp"
+#include "runner/cli/network_options.hpp"
 #include "runner/cli/option_sources.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
@@ -118,6 +119,7 @@ struct CommandLine {
     evaluate->add_option("--env", o.environment, "environment; a Python one must be named [the policy's own]")
         ->type_name("NAME");
     add_environment_options(*evaluate, o.environment_options);
+    add_network_options(*evaluate, o.module);
     add_value(*evaluate, "--episodes", o.episodes, "N", "episodes of each policy");
     add_value(*evaluate, "--seed", o.seed, "N", "seed of start states and samples")->check(seed_number());
     add_action_option(*evaluate, "--action", o.action)->each([&o](const std::string&) { o.action_given = true; });
@@ -183,8 +185,8 @@ std::vector<NamedFile> files_of(const CLI::App& command) {
   for (const CLI::Option* option : command.get_options()) {
     for (const std::string& value : option->results()) {
       if (option->get_type_name() == "FILE") files.push_back({option->get_name(), value});
-      if (option->get_name() == "--env" && value.starts_with("py:"))
-        files.push_back({"--env", value.substr(3, value.rfind(':') - 3)});
+      if ((option->get_name() == "--env" || option->get_name() == "--network") && value.starts_with("py:"))
+        files.push_back({option->get_name(), value.substr(3, value.rfind(':') - 3)});
     }
   }
   return files;

@@ -29,7 +29,7 @@ struct BehaviourColumns {
         cut_observations(area(environments * cut_rows, layout.spec.sample_size())),
         cut_values(area(environments, cut_rows)),
         cut_states(area(environments * cut_rows, layout.spec.state_size())),
-        kernel(layout, environments * cut_rows) {}
+        kernel(layout, environments * cut_rows, Batching::kWholeBatch) {}
 
   AlignedBuffer<float> log_probs;
   AlignedBuffer<float> log_ratios;

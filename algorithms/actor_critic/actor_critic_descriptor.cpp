@@ -22,7 +22,8 @@ Descriptor describe(const A2cSetting& setting) {
           .capabilities = {.why_not_on_tensors = "",
                            .why_not_sde = why_not_sde(setting.learner.backpropagation),
                            .images = true,
-                           .recurrent = true}};
+                           .recurrent = true,
+                           .why_not_module = ""}};
 }
 
 Descriptor describe(const VtraceSetting& /*setting*/) {
@@ -31,7 +32,7 @@ Descriptor describe(const VtraceSetting& /*setting*/) {
           .make_learner = construct<VtraceSetting>,
           .check_round = check_steps_of<VtraceSetting>,
           .needs = {.cut_observations = true},
-          .capabilities = {.why_not_on_tensors = "", .images = true, .recurrent = true}};
+          .capabilities = {.why_not_on_tensors = "", .images = true, .recurrent = true, .why_not_module = ""}};
 }
 
 }  // namespace prl

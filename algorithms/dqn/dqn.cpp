@@ -67,7 +67,7 @@ struct DqnLearner::Shard {
         derivatives(layout.spec, rows),
         targets(static_cast<std::size_t>(rows)),
         errors(static_cast<std::size_t>(rows)),
-        kernel(layout, rows),
+        kernel(layout, rows, Batching::kWholeBatch),
         network(make_network(setting.backpropagation, layout, rows)) {
     for (std::size_t i = 0; i < cuts.size(); ++i) assemblers.emplace_back(layout.spec, setting.n_step, setting.gamma);
     if (setting.replay == ReplayKind::kPrioritised) {

@@ -33,7 +33,8 @@ Descriptor describe(const DqnSetting& setting) {
                        .why_not_shared_parameters = "every worker would have a replay and a target network of its own",
                        .needs_synchronisation = setting.target_interval == 0 ? target : "",
                        .images = true,
-                       .why_not_value = setting.loss.dueling ? "" : "dqn has a value only with --dueling true"}};
+                       .why_not_value = setting.loss.dueling ? "" : "dqn has a value only with --dueling true",
+                       .why_not_module = ""}};
 }
 
 }  // namespace prl

@@ -3,6 +3,7 @@
 #include "algorithms/networks/agent_network.hpp"
 #include "algorithms/networks/flat_network.hpp"
 #include "algorithms/networks/image_network.hpp"
+#include "algorithms/networks/module_network.hpp"
 #include "algorithms/normalisation/normalised_network.hpp"
 #include "algorithms/tensor/torch_library.hpp"
 
@@ -10,7 +11,9 @@ namespace prl {
 
 std::unique_ptr<DifferentiableNetwork> make_network(Backpropagation kind, const NetworkLayout& layout, int max_rows) {
   std::unique_ptr<DifferentiableNetwork> network;
-  if (kind == Backpropagation::kAutograd || (layout.spec.image && layout.spec.device != Device::kCpu)) {
+  if (layout.spec.module != nullptr) {
+    network = std::make_unique<ModuleNetwork>(layout.spec);
+  } else if (kind == Backpropagation::kAutograd || (layout.spec.image && layout.spec.device != Device::kCpu)) {
     network = torch_library().make_autograd_network(layout);
   } else if (layout.spec.image) {
     network = std::make_unique<ImageNetwork>(layout, max_rows);

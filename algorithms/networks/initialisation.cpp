@@ -7,6 +7,7 @@
 #include "algorithms/networks/orthogonal.hpp"
 #include "core/numerics/random.hpp"
 #include "core/numerics/transpose.hpp"
+#include "core/policies/network_module.hpp"
 
 namespace prl {
 namespace {
@@ -30,11 +31,8 @@ void initialise_uniformly(const DenseLayer& layer, std::uint64_t seed, std::uint
   for (float& value : parameters.subspan(layer.weight_offset, count)) value = rng.uniform(-bound, bound);
 }
 
-}  // namespace
-
-void initialise_parameters(const NetworkLayout& layout, std::uint64_t seed, std::span<float> parameters,
-                           const std::function<void()>& watch) {
-  std::fill_n(parameters.begin(), layout.parameter_count, 0.0F);
+void initialise_layers(const NetworkLayout& layout, std::uint64_t seed, std::span<float> parameters,
+                       const std::function<void()>& watch) {
   std::uint32_t index = 0;
   const auto initialise = [&](const DenseLayer& layer, float gain) {
     if (layout.spec.uniform_initialisation) return initialise_uniformly(layer, seed, index++, parameters);
@@ -63,6 +61,18 @@ void initialise_parameters(const NetworkLayout& layout, std::uint64_t seed, std:
   for (const MlpLayout& critic : layout.critics) {
     for (const DenseLayer& layer : critic.hidden) initialise(layer, std::sqrt(2.0F));
     initialise(critic.head, 1.0F);
+  }
+}
+
+}  // namespace
+
+void initialise_parameters(const NetworkLayout& layout, std::uint64_t seed, std::span<float> parameters,
+                           const std::function<void()>& watch) {
+  std::fill_n(parameters.begin(), layout.parameter_count, 0.0F);
+  if (layout.spec.module != nullptr) {
+    std::ranges::copy(layout.spec.module->initial_parameters(), parameters.begin());
+  } else {
+    initialise_layers(layout, seed, parameters, watch);
   }
   std::fill_n(parameters.data() + layout.log_std_offset, layout.log_std_count, layout.spec.initial_log_std);
   // No samples yet, means of 0 and variances of 1.

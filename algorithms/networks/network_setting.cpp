@@ -1,5 +1,8 @@
 #include "algorithms/networks/network_setting.hpp"
 
+#include <algorithm>
+#include <array>
+
 namespace prl {
 namespace {
 
@@ -26,6 +29,12 @@ std::vector<SettingField> fields_of(NetworkSpec& network) {
           count_field("sde_interval", network.sde_interval, "steps between draws of gSDE's noise; 0: once a round", 0),
           choice_field("recurrent", network.recurrent, {"none", "lstm"},
                        "an LSTM behind the hidden layers, as wide as the last (ppo, a2c, vtrace)")};
+}
+
+bool is_setting_of_layers(std::string_view name) {
+  constexpr std::array kNames = {"hidden", "policy_hidden", "value_hidden", "activation", "trunk", "uniform_initialisation",
+                                 "sde",    "sde_interval",  "recurrent",    "backpropagation"};
+  return std::ranges::find(kNames, name) != kNames.end();
 }
 
 }  // namespace prl

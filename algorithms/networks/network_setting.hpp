@@ -10,4 +10,7 @@ namespace prl {
 
 std::vector<SettingField> fields_of(NetworkSpec& network);
 
+// Whether the setting of a network or an algorithm is about prl's own layers, which a user's module replaces.
+bool is_setting_of_layers(std::string_view name);
+
 }  // namespace prl

@@ -9,7 +9,7 @@ namespace prl {
 
 PolicyDeviations::PolicyDeviations(const NetworkLayout& layout, int max_rows)
     : sde_(layout.spec.sde),
-      features_(layout.spec.policy_features()),
+      features_(sde_ ? layout.spec.policy_features() : 0),
       actions_(layout.spec.head_size),
       offset_(layout.log_std_offset),
       deviations_(layout.spec, max_rows),

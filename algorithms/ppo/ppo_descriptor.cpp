@@ -15,7 +15,8 @@ Descriptor describe(const PpoSetting& setting) {
               .images = true,
               .splits_networks = setting.backpropagation == Backpropagation::kFlat,
               .minibatch = setting.minibatch,
-              .recurrent = true}};
+              .recurrent = true,
+              .why_not_module = ""}};
 }
 
 }  // namespace prl

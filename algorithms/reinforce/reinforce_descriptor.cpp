@@ -12,7 +12,8 @@ Descriptor describe(const ReinforceSetting& setting) {
           .divide = [](RuleSetting& own, int workers) { std::get<ReinforceSetting>(own).episodes /= workers; },
           .needs = {.episodes = setting.episodes},
           .capabilities = {.why_not_reset_steps = "its rounds are whole episodes, one after the other",
-                           .why_not_value = setting.baseline ? "" : "reinforce has a value only with --baseline true"}};
+                           .why_not_value = setting.baseline ? "" : "reinforce has a value only with --baseline true",
+                           .why_not_module = ""}};
 }
 
 }  // namespace prl

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/numerics/aligned_buffer.hpp"
+#include "core/policies/network_module.hpp"
 
 namespace prl {
 namespace {
@@ -114,6 +115,33 @@ ObservationFields fields_of_observation(const NetworkSpec& spec) {
   return fields;
 }
 
+// Places the log standard deviations and the normalisation statistics from `next` on, and returns where they end.
+std::size_t place_deviations_and_buffers(NetworkLayout& layout, std::size_t log_stds, std::size_t next) {
+  const NetworkSpec& spec = layout.spec;
+  BufferLayout& buffers = layout.buffers;
+  layout.log_std_offset = next;
+  if (spec.action_kind == ActionKind::kContinuous) layout.log_std_count = log_stds;
+  next += layout.log_std_count;
+  buffers.features =
+      static_cast<std::size_t>(spec.normalise_observations ? spec.vector_size() : 0) + (spec.normalise_rewards ? 1 : 0);
+  // Parameters that are shared without locks are written in pairs (core/numerics/relaxed_floats.hpp).
+  buffers.offset = buffers.features > 0 ? next + next % 2 : next;
+  return buffers.offset + buffers.size();
+}
+
+void place_module(NetworkLayout& layout) {
+  const NetworkSpec& spec = layout.spec;
+  if (spec.sde || spec.squashed || spec.recurrent || spec.agents != 0 || spec.critic_count() != 0 || !spec.shared_trunk) {
+    throw std::invalid_argument("a module is one network of a single agent, without gSDE, an LSTM or critics");
+  }
+  if (spec.observation_size < 1 || spec.head_size < 1) throw std::invalid_argument("a module needs inputs and outputs");
+  if (spec.image) check_images(spec);
+  layout.fields = fields_of_observation(spec);
+  const std::size_t trainable = spec.module->description().parameter_count;
+  layout.acting_count = place_deviations_and_buffers(layout, area(spec.head_size, 1), trainable);
+  layout.parameter_count = layout.acting_count;
+}
+
 }  // namespace
 
 std::vector<ImageShape> NetworkSpec::images() const {
@@ -123,6 +151,10 @@ std::vector<ImageShape> NetworkSpec::images() const {
 }
 
 NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
+  if (spec.module != nullptr) {
+    place_module(*this);
+    return;
+  }
   const bool branching = (spec.shared_trunk && spec.has_value_network()) || spec.recurrent;
   if (spec.hidden.empty() && spec.recurrent) {
     throw std::invalid_argument(
@@ -185,15 +217,8 @@ NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
   const bool head_has_log_std = spec.squashed && !spec.sde;
   policy_head = place_layer(features, (head_has_log_std ? 2 : 1) * spec.head_size, next);
   if (spec.has_value_network()) value_head = place_layer(value_features, 1, next);
-  log_std_offset = next;
-  if (spec.action_kind == ActionKind::kContinuous && !head_has_log_std)
-    log_std_count = area(spec.sde ? features : 1, spec.head_size);
-  next += log_std_count;
-  buffers.features =
-      static_cast<std::size_t>(spec.normalise_observations ? spec.vector_size() : 0) + (spec.normalise_rewards ? 1 : 0);
-  // Parameters that are shared without locks are written in pairs (core/numerics/relaxed_floats.hpp).
-  buffers.offset = buffers.features > 0 ? next + next % 2 : next;
-  parameter_count = acting_count = next = buffers.offset + buffers.size();
+  const std::size_t log_stds = head_has_log_std ? 0 : area(spec.sde ? features : 1, spec.head_size);
+  parameter_count = acting_count = next = place_deviations_and_buffers(*this, log_stds, next);
   if (spec.has_temperature()) log_temperature_offset = next++;
   for (int critic = 0; critic < spec.critic_count(); ++critic) {
     next = round_up_to_cache_line(next * sizeof(float)) / sizeof(float);

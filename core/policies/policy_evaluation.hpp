@@ -21,7 +21,7 @@
 
 namespace prl {
 
-// Returns of these episodes, in environment order. Fewer, namely none, once `stop` is set.
+// Returns of these episodes, in environment order. Fewer, namely none, once `stop` is set or a module has failed.
 // `environments` are those of the range, just reset.
 template <typename Environments>
 std::vector<double> play_episodes(Environments& environments, const NetworkLayout& layout, const float* parameters,
@@ -43,7 +43,11 @@ std::vector<double> play_episodes(Environments& environments, const NetworkLayou
   for (std::uint64_t step = 0; running > 0; ++step) {
     if (stop.load(std::memory_order_relaxed)) return {};
     environments.observe(observations.data());
-    policy->evaluate(parameters, {observations.data(), numbers, step}, mode, actions.data());
+    try {
+      policy->evaluate(parameters, {observations.data(), numbers, step}, mode, actions.data());
+    } catch (const ModuleError&) {
+      return {};  // the module has printed the cause, and keeps it
+    }
     environments.step(actions.data());
     for (std::size_t i = 0; i < rows; ++i) {
       if (finished[i]) continue;

@@ -48,10 +48,15 @@ void forward_hidden(const DenseLayer& layer, Activation activation, const float*
   if (!fused) activate(activation, outputs, area(rows, layer.outputs));
 }
 
-PolicyKernel::PolicyKernel(const NetworkLayout& layout, int max_rows, Batching /*batching*/)
+PolicyKernel::PolicyKernel(const NetworkLayout& layout, int max_rows, Batching batching)
     : layout_(layout),
       inputs_(layout, max_rows, layout.spec.masked ? layout.spec.step_observation_size() : 0),
-      on_device_(layout.spec.image && layout.spec.device != Device::kCpu ? make_image_kernel(layout) : nullptr) {
+      use_of_module_(batching == Batching::kWholeBatch ? ModuleUse::kLearning : ModuleUse::kActing) {
+  if (layout.spec.module != nullptr) {
+    module_ = layout.spec.module->make_passes();
+    return;
+  }
+  if (layout.spec.image && layout.spec.device != Device::kCpu) on_device_ = make_image_kernel(layout);
   if (layout.spec.image && on_device_ == nullptr) encoder_.emplace(layout, max_rows);
   for (auto& buffer : hidden_) buffer = AlignedBuffer<float>(area(max_rows, layout_.widest_layer()));
   if (!layout_.branches[0].empty() || !layout_.branches[1].empty()) {
@@ -125,7 +130,9 @@ void PolicyKernel::forward_head(const DenseLayer& head, const float* parameters,
 
 void PolicyKernel::forward(const float* parameters, const float* observations, int rows, float* heads, float* values) {
   const float* inputs = inputs_of(parameters, observations, rows);
-  if (on_device_ != nullptr) {
+  if (module_ != nullptr) {
+    module_->infer({parameters, inputs, rows, heads, values, unchanged_}, use_of_module_);
+  } else if (on_device_ != nullptr) {
     on_device_->forward(parameters, unchanged_, inputs, rows, heads, values);
   } else {
     const float* hidden = forward_stack(parameters, 0, inputs, rows);
@@ -139,7 +146,9 @@ void PolicyKernel::forward(const float* parameters, const float* observations, i
 const float* PolicyKernel::forward_policy(const float* parameters, const float* observations, int rows, float* heads) {
   const float* inputs = inputs_of(parameters, observations, rows);
   const float* hidden = nullptr;
-  if (on_device_ != nullptr) {
+  if (module_ != nullptr) {
+    module_->infer({parameters, inputs, rows, heads, nullptr, unchanged_}, ModuleUse::kEvaluation);
+  } else if (on_device_ != nullptr) {
     on_device_->forward(parameters, unchanged_, inputs, rows, heads, nullptr);
   } else {
     hidden = forward_branch(parameters, 0, forward_stack(parameters, 0, inputs, rows), rows);
@@ -151,6 +160,7 @@ const float* PolicyKernel::forward_policy(const float* parameters, const float* 
 
 void PolicyKernel::forward_value(const float* parameters, const float* observations, int rows, float* values) {
   const float* inputs = inputs_of(parameters, observations, rows);
+  if (module_ != nullptr) return module_->infer({parameters, inputs, rows, nullptr, values, unchanged_}, use_of_module_);
   if (on_device_ != nullptr) return on_device_->forward(parameters, unchanged_, inputs, rows, nullptr, values);
   const float* hidden = forward_stack(parameters, layout_.value_stack(), inputs, rows);
   forward_head(layout_.value_head, parameters, forward_branch(parameters, 1, hidden, rows), rows, values);

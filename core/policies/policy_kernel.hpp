@@ -12,6 +12,7 @@
 #include "core/policies/image_encoder.hpp"
 #include "core/policies/image_kernel.hpp"
 #include "core/policies/network_layout.hpp"
+#include "core/policies/network_module.hpp"
 #include "core/policies/observation_normaliser.hpp"
 
 namespace prl {
@@ -19,7 +20,8 @@ namespace prl {
 // Applies the activation to `count` values in place.
 void activate(Activation activation, float* values, std::size_t count);
 
-// Of the second release. It changes nothing: a row's bits never depend on its batch on the CPU, and always on a GPU.
+// Learners have the same batches in every mode, so a user's module may compute those whole. In prl's own networks a row's
+// bits never depend on its batch on the CPU, and always on a GPU.
 enum class Batching { kIndependentRows, kWholeBatch };
 
 class PolicyKernel {
@@ -27,7 +29,7 @@ class PolicyKernel {
   // Buffers for up to `max_rows` rows a call.
   PolicyKernel(const NetworkLayout& layout, int max_rows, Batching batching = Batching::kIndependentRows);
 
-  // Whether the following calls have the parameters of the last one, so that a GPU needs no new copy.
+  // Whether the following calls have the parameters of the last one, so that a GPU or a module needs no new copy.
   void parameters_unchanged(bool unchanged) { unchanged_ = unchanged; }
 
   // Of a recurrent network: the following calls step from the states `before`, [rows][state_size], and write `after`, which
@@ -43,7 +45,7 @@ class PolicyKernel {
   void forward(const float* parameters, const float* observations, int rows, float* heads, float* values);
 
   // The policy head alone, [rows][policy_head.outputs]. Returns the last hidden activations, valid until the next call;
-  // null on a GPU.
+  // null on a GPU and with a module.
   const float* forward_policy(const float* parameters, const float* observations, int rows, float* heads);
 
   // The value alone, as for bootstrapping.
@@ -71,6 +73,8 @@ class PolicyKernel {
   AlignedBuffer<float> head_weights_;  // [head_size][width]
   std::optional<ImageEncoder> encoder_;
   std::unique_ptr<ImageKernel> on_device_;
+  std::unique_ptr<ModulePasses> module_;
+  ModuleUse use_of_module_;
   bool unchanged_ = false;
   const float* states_before_ = nullptr;
   float* states_after_ = nullptr;

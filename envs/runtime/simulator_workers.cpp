@@ -27,6 +27,7 @@ struct Simulated {
   const std::atomic<bool>* const* stop;
   int episodes_each;
   std::shared_ptr<ScaleWatch> watch;
+  std::function<void(Simulator&)> after_first_reset = {};
 
   int observation_size() const { return backend->info.step_observation_size(); }
   std::size_t state_bytes() const {
@@ -47,7 +48,10 @@ struct Simulated {
         .watch = watch,
         .image_words = backend->info.observation_size - backend->info.fitted({}).vector_size(),
         .declared_limit = backend->info.time_limit};
-    return {backend->start(first, count, **stop), setting, first, count};
+    const std::shared_ptr<Simulator> simulator = backend->start(first, count, **stop);
+    Environments environments(simulator, setting, first, count);
+    if (after_first_reset) after_first_reset(*simulator);
+    return environments;
   }
 };
 
@@ -113,7 +117,11 @@ class SimulatorActor final : public Actor {
 
  private:
   void start(int first, int count) {
-    const Simulated source = guard_.source(setting_, setting_.episodes_each);
+    Simulated source = guard_.source(setting_, setting_.episodes_each);
+    source.after_first_reset = [this](Simulator& simulator) {
+      simulator_ = &simulator;
+      simulator.host_module(setting_.layout.spec);
+    };
     if (setting_.episodes_each > 0) {
       actor_ = std::make_unique<BasicEpisodeActor<Simulated>>(setting_, first, count, source);
     } else {
@@ -125,6 +133,7 @@ class SimulatorActor final : public Actor {
     for (int crashes = 0;;) {
       try {
         if (crashes > 0) replace(out);
+        simulator_->lend_interpreter();
         actor_->charge_step_cost(charge_);
         const bool complete = actor_->collect(parameters, out, stop);
         step_ += static_cast<std::uint64_t>(out.layout().steps);
@@ -152,6 +161,7 @@ class SimulatorActor final : public Actor {
   std::uint64_t step_;
   bool charge_ = true;
   std::unique_ptr<Actor> actor_;
+  Simulator* simulator_ = nullptr;  // the actor owns it
 };
 
 // A batch whose steps are marked kAbsent after a failure, which is how a learner in another process learns of it.

@@ -28,6 +28,7 @@ struct EvaluateOptions {
   std::filesystem::path record;
   EnvironmentOptions environment_options;
   bool action_given = false;
+  ModuleChoice module = {};
 };
 
 struct ListOptions {

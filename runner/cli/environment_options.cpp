@@ -13,9 +13,9 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
       ->type_name("KEY=VALUE")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   add_value(command, "--python", options.python, "PATH",
-            "interpreter of a Python environment [the active virtual environment's, else the project's]");
+            "interpreter of a Python environment or module [the active virtual environment's, else the project's]");
   add_value(command, "--env-timeout", options.timeout_seconds, "X",
-            "seconds that one step or reset of a Python environment may take; 0 for no limit");
+            "seconds that one call of a Python environment or module may take; 0 for no limit");
   add_value(command, "--max-episode-steps", options.max_episode_steps, "N",
             "truncate episodes of a Python or MuJoCo environment after N steps; 0 uses its own limit");
   const auto assign_keys = [&options](const CLI::results_t& given) {

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <tuple>
@@ -11,6 +12,8 @@
 #include "runner/cli/commands.hpp"
 #include "runner/cli/return_decimals.hpp"
 #include "runner/cli/run_summary.hpp"
+#include "runner/config/module_choice.hpp"
+#include "runner/config/validation_parts.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/io/trained_space.hpp"
@@ -74,9 +77,58 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
   return *entry;
 }
 
+bool has_module(const EvaluationTask& task) { return task.policy.network.module != nullptr; }
+
+void require_named_module(const Policy& policy, const EvaluateOptions& options) {
+  if (policy.network.module == nullptr || !options.module.name.empty()) return;
+  const ModuleDescription& stored = policy.network.module->description();
+  throw UsageError(fmt::format(
+      "the policy's network is {}{}, and prl imports no code that a file names: give it as --network",
+      Json(stored.name).dump(), stored.arguments.empty() ? "" : " with " + Json(stored.arguments).dump()));
+}
+
+// Replaces the file's description of a module by the module that the user has named.
+void open_module_of(Policy& policy, const std::filesystem::path& path, const EvaluateOptions& options) {
+  const std::shared_ptr<const NetworkModule> stored = policy.network.module;
+  const ModulePurpose purpose{.observation_parts = policy.observation_parts,
+                              .action_space = policy.action_space,
+                              .action_values = policy.action_values,
+                              .stored = &stored->description(),
+                              .source = path.string()};
+  policy.network.module = open_module(options.module, options.environment_options, policy.network, purpose);
+  if (policy.network.module->description().arguments != stored->description().arguments) {
+    print_warning(fmt::format("the policy's network had the arguments {}, and is evaluated with other --network-arg",
+                              Json(stored->description().arguments).dump()));
+  }
+  if (options.policies.size() > 1) close_interpreters(policy.network);
+}
+
+// Policies with modules take turns, or each would keep an interpreter for every worker.
+std::vector<Evaluation> evaluate_tasks(const std::vector<EvaluationTask>& tasks, const EvaluateOptions& options) {
+  const auto evaluate = [&options](const std::vector<EvaluationTask>& some) {
+    return evaluate_policies(some, options.episodes, options.seed, options.action, options.workers, stop_requested());
+  };
+  if (std::ranges::none_of(tasks, has_module)) return evaluate(tasks);
+  std::vector<Evaluation> evaluations;
+  for (const EvaluationTask& task : tasks) {
+    const std::vector<Evaluation> of_task = evaluate({task});
+    if (of_task.empty()) return {};
+    evaluations.push_back(of_task.front());
+    close_interpreters(task.policy.network);
+  }
+  return evaluations;
+}
+
 EvaluationTask task_of(const std::filesystem::path& path, const EvaluateOptions& options, OpenEnvironments& open) {
   EvaluationTask task{nullptr, load_policy(path)};
+  require_named_module(task.policy, options);
   task.environment = &environment_for(task.policy, options, open);
+  if (has_module(task)) {
+    // A policy file's header keeps the bounds only for other readers.
+    task.policy.network.action_low = task.environment->info().action_low;
+    task.policy.network.action_high = task.environment->info().action_high;
+    open_module_of(task.policy, path, options);
+  }
   if (task.policy.action_values && options.action == EvaluationAction::kSampled) {
     throw UsageError(
         "--sampled: the policy's action values are no distribution to sample from; omit it for the greedy action");
@@ -142,16 +194,18 @@ int run_evaluate(const EvaluateOptions& options) {
   if (options.workers < 1 || options.workers > kMostWorkers) {
     throw UsageError(fmt::format("--workers is {}: give a whole number from 1 to {}", options.workers, kMostWorkers));
   }
+  validate_module_choice(options.module);
   OpenEnvironments open;
   std::vector<EvaluationTask> tasks;
   for (const std::filesystem::path& path : options.policies) tasks.push_back(task_of(path, options, open));
+  require(options.module.name.empty() || std::ranges::any_of(tasks, has_module),
+          "--network is for a policy that was trained with it, and these have prl's own networks: omit it");
   if (!options.record.empty()) check_writable(options.record);
   const bool several = tasks.size() > 1;
   const double begin = monotonic_seconds();
-  const std::vector<Evaluation> evaluations =
-      evaluate_policies(tasks, options.episodes, options.seed, options.action, options.workers, stop_requested());
+  const std::vector<Evaluation> evaluations = evaluate_tasks(tasks, options);
   const double seconds = monotonic_seconds() - begin;
-  // An environment that fails has printed why.
+  // An environment or a module that fails has printed why.
   if (evaluations.empty()) return stop_requested().load() ? kExitInterrupted : kExitFailed;
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     const Evaluation& own = evaluations[i];

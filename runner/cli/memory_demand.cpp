@@ -52,6 +52,17 @@ void expect_largest(std::initializer_list<Demand> demands, double share) {
   if (share * advise_on_largest(demands).bytes > memory_bytes()) throw std::bad_alloc();
 }
 
+const char* option_of_network(const RunConfiguration& c) { return c.network.module != nullptr ? "--network" : "--hidden"; }
+
+// Each worker of a module has an interpreter with PyTorch. Ranks may be on other hosts, and are left out.
+Demand demand_of_interpreters(const RunConfiguration& c) {
+  constexpr double kBytesEach = 1.2e8;  // without the libraries, which all share
+  const ModeDescriptor mode = mode_of(c);
+  const double workers = mode.uses_mpi || mode.central_inference ? 1.0 : c.workers;
+  const double count = c.network.module != nullptr ? workers * c.threads_per_worker : 0.0;
+  return {kBytesEach * count, "PyTorch's interpreters", "--workers"};
+}
+
 // A replay of images gets its memory as it fills, so a run that is too large would be killed hours after its start. Here
 // the demands are therefore added up.
 void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
@@ -72,7 +83,8 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
                             : settings.contains("minibatch") ? "--minibatch"
                                                              : "--steps-per-round";
   const std::initializer_list<Demand> demands = {
-      {network * learners * (3 + c.shards), "the network", "--hidden"},
+      {network * learners * (3 + c.shards), "the network", option_of_network(c)},
+      demand_of_interpreters(c),
       {network * c.lag, "delayed parameters", "--lag"},
       {rollouts * (c.queue_depth + (capacity > 0 ? 0 : 1)), "rollouts",
        c.queue_depth > 1 ? "--steps-per-round or --queue-depth" : "--steps-per-round"},
@@ -105,7 +117,8 @@ void expect_memory(const RunConfiguration& configuration) {
   const double rollouts = static_cast<double>(segment_layout(c).block_bytes()) * c.environments;
   const double minibatch = std::min<double>(settings.value("minibatch", 0.0), c.steps_per_segment());
   expect_largest(
-      {{3 * network, "the network", "--hidden"},
+      {{3 * network, "the network", option_of_network(c)},
+       demand_of_interpreters(c),
        {network * c.lag, "delayed parameters", "--lag"},
        {network * c.shards, "gradients", "--shards"},
        {rollouts, "rollouts", c.episodes_per_round() > 0 ? "--episodes" : "--steps-per-round or --envs"},

@@ -6,6 +6,7 @@
 #include <array>
 #include <sstream>
 
+#include "algorithms/networks/network_setting.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/config/mode_fields.hpp"
 #include "runner/config/spelling.hpp"
@@ -40,7 +41,9 @@ Options hyperparameters_of(const Json& settings) {
       tabular ? tabular_configuration_json({}).at("hyperparameters") : settings_json(default_setting(algorithm), {});
   known.erase("robbins_monro");
   Options options;
+  const bool has_module = !settings.value("/network", Json()).is_null();
   for (const auto& field : known.items()) {
+    if (has_module && is_setting_of_layers(field.key())) continue;
     const std::string key = "/hyperparameters/" + field.key();
     take(settings, key, option_name(field.key()), options);
     // An empty list is saved as null. Files from before a list was added lack it.
@@ -81,6 +84,17 @@ Json released_mode(const Json& settings) {
   return settings.at("/agreement") == "none" ? Json::object() : mode;
 }
 
+void require_same_kind_of_network(const Json& settings, const Options& typed) {
+  const Json module = settings.value("/network", Json());
+  if (module.is_null() && typed.contains("--network")) {
+    throw UsageError("the checkpoint is of one of prl's own networks: omit --network");
+  }
+  if (!module.is_null() && !typed.contains("--network")) {
+    throw UsageError(fmt::format(
+        "the checkpoint is of a PyTorch module, which runs only when you name it: give --network {}", module.dump()));
+  }
+}
+
 }  // namespace
 
 std::string resumed_algorithm(const Json& header) { return header.at("settings").at("/algorithm").get<std::string>(); }
@@ -118,12 +132,17 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
         fmt::format("the checkpoint is of a Python environment, which runs only when you name it: give --env {}",
                     settings.at("/environment").dump()));
   }
+  require_same_kind_of_network(settings, typed);
+  take(mode, "network_threads", "--network-threads", options);
   std::vector<std::string> words;
   for (const auto& [option, value] : options) {
     if (!typed.contains(option)) words.push_back(fmt::format("{}={}", option, value));
   }
   for (const std::string& argument : mode.value("environment_arguments", std::vector<std::string>())) {
     if (!typed.contains("--env-arg")) words.push_back("--env-arg=" + argument);
+  }
+  for (const std::string& argument : mode.value("network_arguments", std::vector<std::string>())) {
+    if (!typed.contains("--network-arg")) words.push_back("--network-arg=" + argument);
   }
   return words;
 }

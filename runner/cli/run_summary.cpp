@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "core/policies/network_module.hpp"
 #include "runner/cli/return_decimals.hpp"
 
 namespace prl {
@@ -40,6 +41,10 @@ std::string return_text(const TrainingResult& result) {
 
 std::string network_text(const NetworkSpec& network) {
   const NetworkLayout layout(network);
+  if (network.module != nullptr) {
+    return fmt::format("{}, {} parameters{}", shell_word(network.module->description().name), layout.parameter_count,
+                       network.masked ? ", action masks" : "");
+  }
   const std::size_t images = layout.convolutions_of_image.size();
   const std::string encoder = images == 0 ? "MLP" : images == 1 ? "CNN +" : fmt::format("{} CNNs +", images);
   std::string widths = fmt::format("{}", fmt::join(network.hidden, "x"));

@@ -25,6 +25,7 @@
 #include "runner/cli/run_outputs.hpp"
 #include "runner/cli/run_summary.hpp"
 #include "runner/cli/tensorboard_log.hpp"
+#include "runner/config/module_choice.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/launch/cell_assembly.hpp"
 #include "runner/launch/mpi_launch.hpp"
@@ -81,7 +82,9 @@ void start_where_it_runs(const RunConfiguration& c, const RunOutputs& outputs,
   if (c.network.image && c.device != Device::kCpu) require_torch(c);
   if (launched_rank() == 0) outputs.check();
   if (c.spawn.actors) return prepare_to_start_ranks();
-  if (mode.uses_mpi && launched_ranks() == 0) start_under_mpirun(mode.ranks, arguments, c.checkpoint.file);
+  if (!mode.uses_mpi || launched_ranks() > 0) return;
+  close_interpreters(c.network);
+  start_under_mpirun(mode.ranks, arguments, c.checkpoint.file);
 }
 
 void warn_of_missing_actors(const RunConfiguration& c, const TrainingResult& result, RunOutputs& outputs) {
@@ -123,7 +126,8 @@ void note_dead_worker(const RunConfiguration& c, TrainingResult& result) {
 
 void announce(const TrainOptions& options, const RunConfiguration& c, const NetworkLayout& layout) {
   constexpr std::size_t kSlowToInitialise = 2'000'000;
-  if (!c.checkpoint.resumed && c.initial_policy.empty() && layout.parameter_count > kSlowToInitialise) {
+  const bool initialises = !c.checkpoint.resumed && c.initial_policy.empty() && c.network.module == nullptr;
+  if (initialises && layout.parameter_count > kSlowToInitialise) {
     fmt::print(stderr, "initialising {} parameters with orthogonal weights...\n", layout.parameter_count);
   }
   if (c.checkpoint.resumed && c.checkpoint.file.empty() && options.save_policy.empty() &&

@@ -11,9 +11,11 @@
 #include "envs/registry.hpp"
 #include "parallel/transport/mpi/mpi_spawner.hpp"
 #include "runner/cli/environment_options.hpp"
+#include "runner/cli/network_options.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
 #include "runner/cli/shared_options.hpp"
+#include "runner/config/keyword_arguments.hpp"
 #include "runner/config/sb3_keywords.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/config/validation_parts.hpp"
@@ -46,6 +48,7 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
       {{"auto", "auto"}, {"all", "all"}, {"large", "large"}, {"whole", "whole"}, {"none", "none"}},
       "which images get a CNN and are not flattened: all but small symbolic ones, all, those from 36x36, one that "
       "is the whole observation, or none [auto]");
+  add_network_options(command, c.module);
   add_value(command, "--preset", c.preset, "NAME", "hyperparameters and network (see prl list)");
   add_value(command, "--steps", o.steps, kWhole, "environment steps, in whole rounds [100000]");
   add_value(
@@ -258,7 +261,7 @@ void add_train_options(CLI::App& command, TrainOptions& options) {
   accept_usual_spellings(command);
   for (CLI::Option* option : command.get_options()) {
     option->each([&options, name = option->get_name()](const std::string&) { options.given.insert(name); });
-    if (option->get_name() != kEnvironmentArgument) option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
+    if (!takes_keywords(option->get_name())) option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   }
 }
 
@@ -276,6 +279,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (!options.save_best_policy.empty() && c.evaluation.every_rounds == 0 && c.evaluation.final_episodes == 0) {
     throw UsageError("--save-best-policy needs evaluations: give --evaluate-every");
   }
+  check_module_options(options);
   const auto trained_spaces = trained_spaces_of(c);
   if (!trained_spaces.empty()) trained_spaces.front().second.impose_on(c.environment_options);
   if (const std::string& asked = options.base.environment_options.images; asked != "auto")
@@ -290,8 +294,8 @@ RunConfiguration configure(const TrainOptions& typed) {
     std::ranges::copy(space.check(info, source), std::back_inserter(c.warnings));
   }
   if (info.image) {
-    require_images(options.algorithm, c.environment);
-    if (typed.base.preset.empty()) {
+    if (c.module.name.empty()) require_images(options.algorithm, c.environment);
+    if (typed.base.preset.empty() && descriptor_of(default_setting(options.algorithm)).capabilities.images) {
       c.preset = c.preset.starts_with("apex") ? "apex-atari" : c.preset.starts_with("sb3") ? "sb3-atari" : "atari";
     }
   } else if (c.preset.empty() && options.algorithm == "ppo" &&
@@ -321,6 +325,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   }
   if (info.image && c.device != Device::kCpu) choose_autograd(options, c);
   fit_network(c);
+  take_module(options, c);
   warn_of_unused_layers(options, c);
   set_length(options, preset, info, c);
   const ModeDescriptor mode = mode_of(c);

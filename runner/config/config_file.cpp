@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 
+#include "runner/config/keyword_arguments.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/config/toml_file.hpp"
@@ -70,7 +71,7 @@ std::vector<std::string> options_from_toml(const std::filesystem::path& path, co
       throw UsageError(
           fmt::format("{} line {}: {} is set twice: give it once", path.string(), key.source().begin.line, option));
     }
-    if (option == kEnvironmentArgument) {
+    if (takes_keywords(option)) {
       for (const std::string& argument : keyword_arguments(node, std::string(key.str())))
         options.push_back(option + "=" + argument);
       continue;

@@ -5,14 +5,13 @@
 #include <algorithm>
 #include <cmath>
 #include <filesystem>
-#include <map>
-#include <nlohmann/json.hpp>
 
 #include "envs/external/python_backend.hpp"
 #include "envs/mujoco/mujoco_backend.hpp"
 #include "envs/multi_agent/simple_spread.hpp"
 #include "envs/runtime/simulator_entry.hpp"
 #include "envs/tabular/registry.hpp"
+#include "runner/config/keyword_arguments.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/process/interrupt.hpp"
@@ -20,26 +19,13 @@
 namespace prl {
 namespace {
 
-std::string trimmed(const std::string& text) {
-  const std::size_t first = text.find_first_not_of(' ');
-  return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(' ') - first + 1);
-}
-
-// Policy files are JSON, so without this check a run with other bytes would fail only at its end.
-void require_utf8(const std::string& name, const std::vector<std::string>& arguments) {
-  try {
-    nlohmann::json::array({name, arguments}).dump();
-  } catch (const nlohmann::json::type_error&) {
-    throw UsageError("--env, --env-arg, --log-info or --ignore-keys holds bytes that are not UTF-8: give UTF-8 text");
-  }
-}
-
 SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& options) {
   try {
     if (const MujocoTask* task = find_mujoco_task(name)) return mujoco_backend(*task);
     if (name == SimpleSpread::kName) return simple_spread_backend();
-    require_utf8(name, options.arguments);
-    require_utf8(options.ignored_keys, options.info_keys);
+    const char* const texts = "--env, --env-arg, --log-info or --ignore-keys";
+    require_utf8(texts, name, options.arguments);
+    require_utf8(texts, options.ignored_keys, options.info_keys);
     const PythonRequest request{.name = name,
                                 .arguments = options.keyword_arguments(),
                                 .python = options.python,
@@ -64,18 +50,7 @@ SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& o
 }  // namespace
 
 std::vector<std::string> EnvironmentOptions::keyword_arguments() const {
-  std::map<std::string, std::string> values;
-  for (const std::string& argument : arguments) {
-    const std::size_t equals = argument.find('=');
-    const std::string key = trimmed(argument.substr(0, equals));
-    require(equals != std::string::npos && !key.empty(),
-            fmt::format("--env-arg '{}' is not KEY=VALUE: give one like size=8", argument));
-    values[key] = trimmed(argument.substr(equals + 1));
-  }
-  std::vector<std::string> sorted;
-  sorted.reserve(values.size());
-  for (const auto& [key, value] : values) sorted.push_back(fmt::format("{}={}", key, value));
-  return sorted;
+  return sorted_keywords(kEnvironmentArgument, arguments);
 }
 
 std::vector<std::string> environment_names() {

@@ -13,6 +13,7 @@
 #include "runner/config/spelling.hpp"
 #include "runner/io/measured_progress.hpp"
 #include "runner/io/run_record.hpp"
+#include "runner/io/stored_module.hpp"
 
 namespace prl {
 namespace {
@@ -26,6 +27,8 @@ const std::set<std::string> kOfLearner = {kKeptParameters, "target parameters", 
 // The settings that say what a learner's parameters mean. Equal sizes do not show that two networks are the same.
 const std::set<std::string> kOfParameters = {"/algorithm",
                                              "/environment",
+                                             "/network",
+                                             "/network_arg",
                                              "/rescale_actions",
                                              "/hyperparameters/hidden",
                                              "/hyperparameters/policy_hidden",
@@ -71,6 +74,9 @@ Json defining_settings(const RunConfiguration& c) {
   defining["env_arg"] = arguments.empty()
                             ? Json(nullptr)
                             : Json(fmt::format("{}", fmt::join(arguments.get<std::vector<std::string>>(), " ")));
+  defining["network"] = all.value("network", Json());
+  const std::vector<std::string> of_network = all.value("network_arguments", std::vector<std::string>());
+  defining["network_arg"] = of_network.empty() ? Json(nullptr) : Json(fmt::format("{}", fmt::join(of_network, " ")));
   defining["max_episode_steps"] = all.at("max_episode_steps");
   defining["stagger_resets"] = c.stagger_resets;
   defining["rescale_actions"] = c.environment_options.rescale_actions;
@@ -108,6 +114,11 @@ Json header_of(const RunConfiguration& c, const RunStart& reached) {
           {"measured", progress_json(reached.so_far)}};
 }
 
+void write_with_module(const std::filesystem::path& path, const RunConfiguration& c, Json header, RunState& state) {
+  if (c.network.module != nullptr) add_module(c.network.module->description(), header, state);
+  write_checkpoint(path, std::move(header), state);
+}
+
 // Whether a run may go on although the setting is another than the file's.
 bool may_differ(const std::string& name, CheckpointUse use, const RunConfiguration& c) {
   if (kOfParameters.contains(name)) return false;
@@ -135,7 +146,7 @@ void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& 
                      RoundRunner& rounds) {
   RunState state;
   rounds.add_state(state);
-  write_checkpoint(path, header_of(c, reached), state);
+  write_with_module(path, c, header_of(c, reached), state);
 }
 
 void save_parameters_checkpoint(const std::filesystem::path& path, const RunConfiguration& c, RunStart reached) {
@@ -143,19 +154,23 @@ void save_parameters_checkpoint(const std::filesystem::path& path, const RunConf
   state.add(kKeptParameters, std::span(reached.so_far.parameters));
   Json header = header_of(c, reached);
   header["parameters_only"] = true;
-  write_checkpoint(path, header, state);
+  write_with_module(path, c, header, state);
 }
 
 Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(option_of(use), path_for(use, c)) {
   bool extended = false;
   bool same_source = false;
+  bool same_module = false;
   file_.read_header([&](const Json& header) {
     const Json& settings = header.at("settings");
     extended = settings.value("/steps", 0L) < c.steps();
     same_source = same_environment(settings.value("/environment", ""), c.environment);
+    const Json module = settings.value("/network", Json());
+    same_module = module.is_string() && same_environment(module.get<std::string>(), c.module.name);
     parameters_only_ = header.value("parameters_only", false);
   });
   file_.check_settings(defining_settings(c), [&](const std::string& name) {
+    if (same_module && name == "/network") return true;
     return (extended && name == "/steps") || (same_source && name == "/environment") || may_differ(name, use, c);
   });
   file_.read_header([this](const Json& header) {

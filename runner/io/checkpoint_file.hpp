@@ -3,7 +3,8 @@
 // It is one line "prl-checkpoint-3 HEADER_BYTES DIGEST", a header of JSON, then the items' bytes, in order, each without the
 // zeros that it ends with: a replay takes the room of what is in it. DIGEST is of all bytes after the line. Numbers are
 // little-endian. Of the header this file knows "settings", what defines the run's bits, "reached", after what the run goes
-// on, in words, and "items", names and sizes.
+// on, in words, and "items", names and sizes. A header with a user's module as "network" (stored_module.hpp) makes it
+// prl-checkpoint-4, which is otherwise the same.
 #pragma once
 
 #include <cstddef>

@@ -14,6 +14,7 @@
 
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/atomic_file.hpp"
+#include "runner/io/stored_module.hpp"
 #include "runner/loop/training_run.hpp"
 
 namespace prl {
@@ -25,17 +26,14 @@ constexpr const char* kPolicyFormat = "prl-policy-1";
 constexpr const char* kExtendedFormat = "prl-policy-2";
 constexpr const char* kTypedFormat = "prl-policy-3";
 constexpr const char* kBranchedFormat = "prl-policy-4";
+constexpr const char* kModuleFormat = "prl-policy-5";
 constexpr std::size_t kLongestHeader = 1 << 22;
 
 [[noreturn]] void refuse(const std::filesystem::path& path, const std::string& why) {
   throw UsageError(fmt::format("{} {}: give a file that 'prl train --save-policy' wrote", path.string(), why));
 }
 
-NetworkSpec network_from(const nlohmann::json& json) {
-  NetworkSpec network;
-  network.observation_size = json.at("observation_size").get<int>();
-  network.head_size = json.at("head_size").get<int>();
-  network.action_kind = json.at("discrete").get<bool>() ? ActionKind::kDiscrete : ActionKind::kContinuous;
+void read_layers(const nlohmann::json& json, NetworkSpec& network) {
   network.hidden = json.at("hidden").get<std::vector<int>>();
   network.policy_hidden = json.value("policy_hidden", std::vector<int>());
   network.value_hidden = json.value("value_hidden", std::vector<int>());
@@ -46,6 +44,33 @@ NetworkSpec network_from(const nlohmann::json& json) {
   }
   network.shared_trunk = trunk == "shared";
   network.activation = activation == "relu" ? Activation::kRelu : Activation::kTanh;
+}
+
+// The constants are the file's last bytes.
+std::shared_ptr<const NetworkModule> read_module(const std::filesystem::path& path, const nlohmann::json& network) {
+  ModuleDescription module = stored_module_from(network);
+  const auto bytes = network.at("constant_bytes").get<std::size_t>();
+  const std::uintmax_t file_bytes = std::filesystem::file_size(path);
+  if (bytes > file_bytes || module.parameter_count > file_bytes) refuse(path, "is cut short");
+  module.constants.resize(bytes);
+  std::ifstream file(path, std::ios::binary);
+  file.seekg(static_cast<std::streamoff>(file_bytes - bytes));
+  if (!file.read(module.constants.data(), static_cast<std::streamsize>(bytes))) refuse(path, "cannot be read");
+  if (network.at("constants_checksum") != digest_of_constants(module.constants)) refuse(path, "is damaged or cut short");
+  return std::make_shared<NetworkModule>(std::move(module));
+}
+
+NetworkSpec network_from(const std::filesystem::path& path, const nlohmann::json& json) {
+  NetworkSpec network;
+  network.observation_size = json.at("observation_size").get<int>();
+  network.head_size = json.at("head_size").get<int>();
+  network.action_kind = json.at("discrete").get<bool>() ? ActionKind::kDiscrete : ActionKind::kContinuous;
+  if (json.contains("network")) {
+    network.hidden.clear();
+    network.module = read_module(path, json.at("network"));
+  } else {
+    read_layers(json, network);
+  }
   network.normalise_observations = json.value("normalise_observations", false);
   network.normalise_rewards = json.value("normalise_rewards", false);
   network.action_counts = json.value("action_counts", std::vector<int>());
@@ -96,7 +121,8 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
                                    {"parameters", policy.parameters.size()},
                                    {"checksum", digest_of(policy.parameters)}};
   if (network.normalise_observations || network.normalise_rewards || !network.action_counts.empty() || network.sde ||
-      network.squashed || network.agents > 0 || network.image || needs_third_format(policy)) {
+      network.squashed || network.agents > 0 || network.image || needs_third_format(policy) ||
+      network.module != nullptr) {
     header["format"] = needs_third_format(policy) ? kTypedFormat : kExtendedFormat;
     header["normalise_observations"] = network.normalise_observations;
     header["normalise_rewards"] = network.normalise_rewards;
@@ -105,6 +131,10 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
   if (needs_fourth_format(network)) {
     header.update(
         {{"format", kBranchedFormat}, {"policy_hidden", network.policy_hidden}, {"value_hidden", network.value_hidden}});
+  }
+  if (network.module != nullptr) {
+    header.update({{"format", kModuleFormat}, {"network", stored_module_json(network.module->description())}});
+    for (const char* const of_layers : {"hidden", "trunk", "activation"}) header.erase(of_layers);
   }
   if (network.sde) header["sde"] = true;
   if (network.squashed) header.update({{"action_low", network.action_low}, {"action_high", network.action_high}});
@@ -141,6 +171,7 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
   const std::size_t text = content.size();
   content.resize(text + policy.parameters.size() * sizeof(float));
   std::memcpy(content.data() + text, policy.parameters.data(), policy.parameters.size() * sizeof(float));
+  if (network.module != nullptr) content += network.module->description().constants;
   write_file_atomically(path, content);
 }
 
@@ -168,9 +199,10 @@ Policy load_policy(const std::filesystem::path& path) {
     const char* format = header.contains("normalise_observations") ? kExtendedFormat : kPolicyFormat;
     policy.rescaled_actions = header.value("rescaled_actions", false);
     policy.ignored_keys = header.value("ignored_keys", "");
-    policy.network = network_from(header);
+    policy.network = network_from(path, header);
     if (needs_third_format(policy)) format = kTypedFormat;
     if (needs_fourth_format(policy.network)) format = kBranchedFormat;
+    if (policy.network.module != nullptr) format = kModuleFormat;
     if (header.contains("evaluation_return")) policy.evaluation_return = header.at("evaluation_return").get<double>();
     if (header.at("format") != format) refuse(path, "is no policy of this format");
     policy.environment = header.at("environment").get<std::string>();
@@ -189,7 +221,11 @@ Policy load_policy(const std::filesystem::path& path) {
   }
   const std::uintmax_t bytes_there = std::filesystem::file_size(path) - static_cast<std::uintmax_t>(file.tellg());
   const std::size_t bytes = count * sizeof(float);
-  if (bytes_there != bytes) refuse(path, bytes_there < bytes ? "is cut short" : "has extra bytes after the parameters");
+  const NetworkModule* const module = policy.network.module.get();
+  const std::size_t all_bytes = bytes + (module != nullptr ? module->description().constants.size() : 0);
+  if (bytes_there != all_bytes) {
+    refuse(path, bytes_there < all_bytes ? "is cut short" : "has extra bytes after the parameters");
+  }
   policy.parameters.resize(count);
   file.read(reinterpret_cast<char*>(policy.parameters.data()), static_cast<std::streamsize>(bytes));
   if (!file) refuse(path, "cannot be read");

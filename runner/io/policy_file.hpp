@@ -2,7 +2,8 @@
 // 32-bit floats. prl-policy-2 adds normalisation statistics (core/policies/network_layout.hpp), MultiDiscrete actions, gSDE, SAC's
 // squashed policy, agents and images; a policy with none of them is written as prl-policy-1. prl-policy-3 adds what an
 // older reader must not pass over: rescaled actions, masks, images in a Dict or Tuple, and an LSTM. prl-policy-4 adds hidden
-// layers of the heads. `checksum` is the digest of the saved parameters; released files have none.
+// layers of the heads. prl-policy-5 has a user's module as "network" in place of the layers (stored_module.hpp), and its
+// constants follow the parameters. `checksum` is the digest of the saved parameters; released files have none.
 #pragma once
 
 #include <filesystem>

@@ -10,6 +10,7 @@
 #include "algorithms/networks/network_setting.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
+#include "envs/external/python_module.hpp"
 #include "runner/config/mode_fields.hpp"
 #include "runner/io/build_description.hpp"
 #include "runner/io/placement.hpp"
@@ -105,6 +106,15 @@ Json collecting_gpu_json(const RunConfiguration& c, const ModeDescriptor& mode, 
   return json;
 }
 
+Json module_json(const PythonModule& module, const ModeDescriptor& mode) {
+  const ModuleFindings& found = module.findings();
+  return {{"software", found.software},
+          {"parameters", module.description().parameter_count},
+          {"constant_bytes", module.description().constants.size()},
+          {"block_rows", found.acting_block > 0 ? Json(found.acting_block) : Json(nullptr)},
+          {"exact", mode.exact}};
+}
+
 // What clocks count in: more digits would be half of a long run's record.
 double to_nanoseconds(double seconds) { return std::round(seconds * 1e9) / 1e9; }
 
@@ -190,7 +200,10 @@ Json machine_json(const Machine& machine) {
 Json settings_json(RuleSetting rule, NetworkSpec network) {
   Json json;
   for (const auto& fields : {fields_of(rule), fields_of(network)}) {
-    for (const SettingField& field : fields) json[std::string(field.name)] = value_json(field);
+    for (const SettingField& field : fields) {
+      if (network.module != nullptr && is_setting_of_layers(field.name)) continue;
+      json[std::string(field.name)] = value_json(field);
+    }
   }
   return json;
 }
@@ -210,6 +223,11 @@ Json configuration_json(const RunConfiguration& c) {
                {"environment_arguments", c.environment_options.keyword_arguments()},
                {"max_episode_steps", most_steps > 0 ? Json(most_steps) : Json(nullptr)},
                {"preset", c.preset}};
+  if (c.network.module != nullptr) {
+    json["network"] = c.module.name;
+    json["network_arguments"] = c.network.module->description().arguments;
+    json["network_threads"] = c.module.threads;
+  }
   json.update(mode_options_json(c));
   if (!mode_of(c).takes("gpu_kernels")) json["gpu_kernels"] = nullptr;
   json["merge_rate"] = c.merge_rate_or_mean();
@@ -269,6 +287,7 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
     json["configuration"]["images"] = images;
   if (c.environment_options.rescale_actions) json["configuration"]["rescale_actions"] = true;
   if (const EnvironmentInfo info = environment_of(c).info(); !info.built_in) json["simulator"] = info.software;
+  if (const PythonModule* const module = python_module_of(c.network)) json["module"] = module_json(*module, mode);
   json["counts"] = {{"rounds", result.counted_rounds()},
                     {"environment_steps", result.environment_steps},
                     {"updates", result.updates},

@@ -15,6 +15,7 @@
 #include "parallel/transport/mpi/mpi_session.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/launch/cell_parts.hpp"
+#include "runner/launch/module_workers.hpp"
 #include "runner/launch/rank_accounts.hpp"
 #include "runner/launch/rank_warnings.hpp"
 #include "runner/launch/traced_workers.hpp"
@@ -25,7 +26,8 @@
 namespace prl {
 namespace {
 
-CellParts parts_of(const RunConfiguration& c, const NetworkLayout& layout, const EnvironmentEntry& environment) {
+CellParts parts_of(const RunConfiguration& c, const NetworkLayout& layout, const EnvironmentEntry& environment,
+                   const ModuleWorkers& module) {
   const ModeDescriptor mode = mode_of(c);
   NetworkLayout of_workers = layout;
   of_workers.spec.device = Device::kCpu;
@@ -49,11 +51,12 @@ CellParts parts_of(const RunConfiguration& c, const NetworkLayout& layout, const
                             .by_speed = c.balance == Balance::kSpeed,
                             .broadcast = c.broadcast,
                             .slow_start = is_hosted(c.environment)};
-  return {c, layout, with_threads(environment.actors(setting), c.threads_per_worker, c.workers),
+  return {c, layout, with_threads(module.guarded(environment.actors(setting)), c.threads_per_worker, c.workers),
           environment.batches(setting), plan};
 }
 
-bool run_in_ranks(const CellParts& parts, const ModeDescriptor& mode, const LearnerMain& learner_main) {
+bool run_in_ranks(const CellParts& parts, const ModeDescriptor& mode, const ModuleWorkers& module,
+                  const LearnerMain& learner_main) {
   const RunConfiguration& c = parts.configuration;
   EnvironmentWarnings* const warnings = environment_of(c).warnings();
   if (!c.spawn.place.empty()) {
@@ -74,7 +77,9 @@ bool run_in_ranks(const CellParts& parts, const ModeDescriptor& mode, const Lear
     }
     if (warnings != nullptr) quieten_later_ranks(*warnings, session.rank(), mode.first_acting_rank);
     if (session.rank() == 0 && !mode.central_learner) session.watch_with([&session] { pass_on_stop(session.stop()); });
+    module.join_ranks(session);
     mode.run_as_rank(parts, session, learner_main);
+    module.gather_failure(session);
     if (warnings != nullptr) gather_warnings(*warnings, session, mode.first_acting_rank);
     // Spawned actors are jobs of their own, whose accounts do not reach the learner.
     if (accounts_started() && !c.spawn.actors) gather_accounts(session);
@@ -109,9 +114,10 @@ void require_threads(const RunConfiguration& c) {
 bool run_cell(const RunConfiguration& c, const NetworkLayout& layout, const EnvironmentEntry& environment,
               const LearnerMain& learner_main) {
   const ModeDescriptor mode = mode_of(c);
-  const CellParts parts = parts_of(c, layout, environment);
-  if (mode.uses_mpi) return run_in_ranks(parts, mode, learner_main);
-  mode.run(parts, learner_main);
+  const ModuleWorkers module(c);
+  const CellParts parts = parts_of(c, layout, environment, module);
+  if (mode.uses_mpi) return run_in_ranks(parts, mode, module, module.after_start_up(learner_main));
+  mode.run(parts, module.after_start_up(learner_main));
   return true;
 }
 

@@ -7,6 +7,7 @@
 #include <limits>
 
 #include "algorithms/descriptor.hpp"
+#include "core/policies/network_module.hpp"
 #include "device/rollouts/rollout_network.hpp"
 #include "parallel/agree/thread_update.hpp"
 #include "runner/config/cell_matrix.hpp"
@@ -349,6 +350,7 @@ ModeDescriptor mode_of(const RunConfiguration& c) {
   mode.name = row.name;
   describe_workers(c, mode);
   row.describe(c, mode);
+  if (c.network.module != nullptr && !c.network.module->exact()) mode.exact = false;
   if (c.episodes_per_round() > 0) {
     refuse_if(mode.central_inference, "central inference does not collect whole episodes; use --inference workers",
               mode);

@@ -7,6 +7,7 @@
 #include <stdexcept>
 
 #include "core/accounting/time_account.hpp"
+#include "core/policies/network_module.hpp"
 #include "core/process/error_text.hpp"
 #include "envs/runtime/environment_warnings.hpp"
 #include "parallel/transport/worker_died.hpp"
@@ -38,6 +39,12 @@ void dismiss_workers(RoundRunner& rounds) {
   } catch (const WorkerDied&) {
     // The run is complete without it.
   }
+}
+
+// A central learner that waited for a dead worker's rollouts, or whose module failed in acting, has lost nothing.
+bool leaves_learner_whole(const std::exception& error) {
+  const auto* const of_module = dynamic_cast<const ModuleError*>(&error);
+  return dynamic_cast<const WorkerDied*>(&error) != nullptr || (of_module != nullptr && !of_module->in_update());
 }
 
 }  // namespace
@@ -110,9 +117,9 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
   } catch (const std::exception& error) {
     result.failure = std::current_exception();
     result.interrupted = true;
-    // A central learner that waited for a dead worker's rollouts has lost nothing.
-    result.learner_lost = dynamic_cast<const WorkerDied*>(&error) == nullptr ||
-                          !mode_of(c).learner_outlives_workers || result.diverged_round > 0;
+    if (dynamic_cast<const ModuleError*>(&error) != nullptr) result.environment_failed = true;
+    result.learner_lost =
+        !leaves_learner_whole(error) || !mode_of(c).learner_outlives_workers || result.diverged_round > 0;
   }
   switch_to(TimePart::kUntimed);
   result.parameters_digest = digest_of(result.parameters);
@@ -120,6 +127,11 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
 }
 
 std::string why_failed(const RunConfiguration& c, const EnvironmentEntry& environment, const TrainingResult& result) {
+  const auto failed = [&](const std::string& name, const std::string& cause) {
+    return fmt::format("{} failed after {} of {} rounds: {}", name, result.counted_rounds(), c.rounds_to_run(), cause);
+  };
+  const NetworkModule* const module = c.network.module.get();
+  if (module != nullptr && !module->failure().empty()) return failed(c.module.name, module->failure());
   try {
     if (result.failure) std::rethrow_exception(result.failure);
   } catch (const std::exception& error) {
@@ -135,8 +147,10 @@ std::string why_failed(const RunConfiguration& c, const EnvironmentEntry& enviro
   }
   if (!result.environment_failed) return "";
   const std::string cause = environment.failure();
-  return fmt::format("{} failed after {} of {} rounds: {}", c.environment, result.counted_rounds(), c.rounds_to_run(),
-                     cause.empty() ? "a worker has named the cause above" : cause);
+  if (!cause.empty()) return failed(c.environment, cause);
+  // A spawned actor does not tell its learner which of the two has failed.
+  const bool either = module != nullptr && c.spawn.actors;
+  return failed(either ? c.environment + " or " + c.module.name : c.environment, "a worker has named the cause above");
 }
 
 TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layout, const EnvironmentEntry& environment,

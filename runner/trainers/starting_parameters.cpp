@@ -13,10 +13,16 @@
 namespace prl {
 namespace {
 
+// The tensors of two modules were compared when the run's was opened.
+bool same_layers(const NetworkSpec& a, const NetworkSpec& b) {
+  if (a.module != nullptr || b.module != nullptr) return a.module != nullptr && b.module != nullptr;
+  return a.hidden == b.hidden && a.policy_hidden == b.policy_hidden && a.value_hidden == b.value_hidden &&
+         a.shared_trunk == b.shared_trunk && a.activation == b.activation;
+}
+
 bool same_network(const NetworkSpec& a, const NetworkSpec& b) {
   return a.observation_size == b.observation_size && a.head_size == b.head_size && a.action_kind == b.action_kind &&
-         a.hidden == b.hidden && a.policy_hidden == b.policy_hidden && a.value_hidden == b.value_hidden &&
-         a.shared_trunk == b.shared_trunk && a.activation == b.activation &&
+         same_layers(a, b) &&
          a.has_value_network() == b.has_value_network() && a.action_counts == b.action_counts &&
          a.normalise_observations == b.normalise_observations && a.normalise_rewards == b.normalise_rewards &&
          a.sde == b.sde && a.squashed == b.squashed && a.agents == b.agents && a.central_critic == b.central_critic &&
@@ -31,7 +37,7 @@ Policy initial_policy(const RunConfiguration& c) {
     throw UsageError(
         fmt::format("--initial-policy {}: the policy has another environment, kind of output or network than this run; "
                     "give one with the same --env, --hidden, --policy-hidden, --value-hidden, --activation, --trunk, "
-                    "--recurrent, --sde, rescaling and normalisation, by an algorithm of the same kind",
+                    "--recurrent, --sde, --network, rescaling and normalisation, by an algorithm of the same kind",
                     c.initial_policy));
   }
   if (policy.dueling && *policy.dueling != exploration_of(c.rule, c.environments).dueling) {

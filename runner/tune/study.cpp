@@ -28,7 +28,8 @@ const std::set<std::string> kOwnOptions = {
 // What the parameters of a policy belong to: members of a population must have it in common.
 const std::set<std::string> kOfPolicies = {
     "--algorithm", "--env", "--preset", "--hidden", "--policy-hidden", "--value-hidden", "--trunk", "--activation",
-    "--recurrent", "--sde", "--dueling", "--normalise-observations", "--normalise-rewards", "--rescale-actions"};
+    "--recurrent", "--sde", "--dueling", "--normalise-observations", "--normalise-rewards", "--rescale-actions",
+    "--network", "--network-arg"};
 
 class StudyReader {
  public:

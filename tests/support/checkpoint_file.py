@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 FORMAT = "prl-checkpoint-3"
+FORMAT_WITH_MODULE = "prl-checkpoint-4"
 
 
 @dataclass
@@ -22,8 +23,8 @@ class Checkpoint:
 def read(file: Path) -> Checkpoint:
     line, _, body = file.read_bytes().partition(b"\n")
     word, size, digest = line.decode().split()
-    assert word == FORMAT and digest == digest_of(body)
     header = json.loads(body[: int(size)])
+    assert word == (FORMAT_WITH_MODULE if "network" in header else FORMAT) and digest == digest_of(body)
     items = {}
     begin = int(size)
     for name, whole, stored in header["items"]:

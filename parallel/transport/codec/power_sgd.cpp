@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "core/numerics/random.hpp"
+#include "core/policies/network_module.hpp"
 
 namespace prl {
 namespace {
@@ -66,6 +67,10 @@ void orthonormalise(float* matrix, std::size_t rows, std::size_t rank) {
 
 std::vector<MatrixBlock> weight_matrices(const NetworkLayout& layout) {
   std::vector<MatrixBlock> matrices;
+  if (layout.spec.module != nullptr) {
+    for (const auto& [offset, rows, columns] : layout.spec.module->matrices()) matrices.push_back({offset, rows, columns});
+    return matrices;
+  }
   const auto add = [&](const DenseLayer& layer) {
     matrices.push_back(
         {layer.weight_offset, static_cast<std::size_t>(layer.inputs), static_cast<std::size_t>(layer.outputs)});

@@ -4,12 +4,41 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
+from typing import Any
 
 VARIABLE = "PRL_ACTING_LIBRARY"
 
 
-def load_policy(memory: int) -> Callable[[], int] | None:
-    """A function that chooses the next actions and returns 0 once the request is done, or None if loading fails."""
+class _AdvanceWithModule:
+    """Lets the library call a module back. ctypes would only print the module's exception, so it is raised later."""
+
+    def __init__(self, library: Any, memory: int, infer: Callable[[], None]) -> None:
+        import ctypes
+
+        self._advance: Callable[[], int] = library.prl_advance
+        self._infer = infer
+        self._error: BaseException | None = None
+        self._callback = ctypes.PYFUNCTYPE(None)(self._call_back)
+        library.prl_use_module(memory, self._callback)
+
+    def _call_back(self) -> None:
+        try:
+            self._infer()
+        except BaseException as error:
+            self._error = error
+
+    def __call__(self) -> int:
+        goes_on = self._advance()
+        if self._error is not None:
+            raise self._error
+        return goes_on
+
+
+def load_policy(memory: int, module: tuple[int, Callable[[], None]] | None = None) -> Callable[[], int] | None:
+    """A function that chooses the next actions and returns 0 once the request is done, or None if loading fails.
+
+    `module` is the shared memory and the inference of a user's network.
+    """
     if not (path := os.environ.get(VARIABLE)):
         return None
     try:
@@ -17,6 +46,7 @@ def load_policy(memory: int) -> Callable[[], int] | None:
 
         # Unlike CDLL, PyDLL keeps the GIL, whose release would cost more than a small policy.
         library = ctypes.PyDLL(path)
-        return library.prl_advance if library.prl_open(memory) else None
+        advance = _AdvanceWithModule(library, *module) if module else library.prl_advance
+        return advance if library.prl_open(memory) else None
     except (ImportError, OSError, AttributeError):
         return None

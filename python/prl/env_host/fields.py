@@ -128,11 +128,18 @@ class Fields:
                     raise
                 raise ContractError(f"{error}; leave that entry out with --ignore-keys {key_of(path)}") from None
             self.parts.append(Part(path, leaf, image, begin, self.size))
+        self._paths_of_space = [path for path, _ in leaves_of(space, ignored)]
         self.images = [part.image for part in self.parts if part.image]
         self.nested = bool(self.images and self.parts[0].path)
 
     def json(self) -> str:
-        return json.dumps([part.json() for part in self.parts])
+        described = [part.json() for part in self.parts]
+        for index, part in enumerate(self.parts):
+            # A user's module gets the entries in the order of the space.
+            place = self._paths_of_space.index(part.path)
+            if place != index:
+                described[index]["place"] = place
+        return json.dumps(described)
 
     def writer(self, row: NDArray[np.float32], whole: str = "the observation") -> Writer:
         """A function that copies one observation into `row`. It raises ContractError if that does not fit."""

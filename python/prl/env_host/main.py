@@ -22,9 +22,11 @@ from prl.env_host.setting import split_words
 if TYPE_CHECKING:
     from prl.env_host.atari import AtariBatch
     from prl.env_host.batch import Batch
+    from prl.env_host.network.passes import Passes
     from prl.env_host.vector_batch import VectorBatch
 
 REQUESTS, ANSWERS, MEMORY, LIFELINE = range(3, 7)
+MODULE_MEMORY = 7
 # The same signals as in parallel/transport/stop_signals.hpp.
 STOP_SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGXCPU")
 _SLOW_EXIT_SECONDS = 1.0
@@ -62,6 +64,8 @@ def await_request(last_answer: bytes) -> bytes:
 def prepare_process() -> None:
     for descriptor in (REQUESTS, ANSWERS, MEMORY, LIFELINE):
         os.set_inheritable(descriptor, False)
+    with contextlib.suppress(OSError):  # a prl of an earlier release does not pass it
+        os.set_inheritable(MODULE_MEMORY, False)
     # Schedulers signal every process of a job, and prl decides when to stop. Children would inherit SIG_IGN.
     host = os.getpid()
 
@@ -123,6 +127,28 @@ def make_batch(
     return Batch(environments, setting)
 
 
+def _load_module() -> Passes:
+    gc.disable()  # as in make_batch()
+    from prl.env_host.network.hosting import load
+
+    gc.freeze()
+    gc.enable()
+    answer("P")
+    passes, description = load(MODULE_MEMORY, lambda: answer("P"))
+    answer(f"D{description}")
+    return passes
+
+
+def _serve_module_alone() -> None:
+    if not await_request(b""):
+        return
+    by_request = _load_module().by_request
+    last_answer = b""
+    while request := await_request(last_answer):
+        by_request[request]()
+        last_answer = b"\0"
+
+
 def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> None:
     batch = make_batch(name, count, arguments, closing)
     description = batch.description
@@ -132,15 +158,21 @@ def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     shared = batch.map(MEMORY)
     run: Any = batch.run  # Atari games have images, so their policy is never loaded
     advance, last_answer = None, b"\0"
+    passes = None
     run(shared)
     while request := await_request(last_answer):
         last_answer = b"\0"
         if request == b"l":
-            advance = load_policy(MEMORY)
+            advance = load_policy(MEMORY, (MODULE_MEMORY, passes.infer) if passes else None)
             last_answer = b"\0" if advance else b"N\0"
         elif request == b"a" and advance:
             advance()
             run(shared, advance)
+        elif request == b"m":
+            passes = _load_module()
+            last_answer = b""
+        elif passes and request in passes.by_request:
+            passes.by_request[request]()
         else:
             run(shared)
 
@@ -151,7 +183,10 @@ def main(words: Sequence[str]) -> None:
     with contextlib.ExitStack() as closing:
         try:
             with ending.interruptible():
-                serve(name, int(count), arguments, closing)
+                if int(count) == 0:
+                    _serve_module_alone()
+                else:
+                    serve(name, int(count), arguments, closing)
         except BaseException as error:  # an environment may also call sys.exit()
             answer("E" + explain(error))
     _send_warnings()

@@ -1,0 +1,154 @@
+"""Tries a module on random observations before training: is it a function of each row alone, and in which blocks?
+
+PyTorch chooses its kernels by the batch size, so a row's last bits depend on that size. In blocks of one size they
+mostly depend on nothing else, and workers then compute the same bits however the environments are divided.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+import torch
+from numpy.typing import NDArray
+
+from prl.env_host.errors import ContractError
+from prl.env_host.network.inputs import Inputs, Rows
+from prl.env_host.network.outputs import Match, Outputs
+from prl.env_host.network.spaces import Header
+from prl.env_host.network.state import State
+
+# This size is prime, so an output with swapped axes rarely has the right shape.
+_TRIAL_ROWS = 7
+# Differences above this share of the largest output are no rounding errors.
+_TOLERANCE = 1e-3
+# The costs of calling a layer and of writing one of its outputs, both in multiply-adds.
+_COST_OF_CALL = 2**19
+_COST_OF_OUTPUT = 100
+_SMALLEST_BLOCK = 4
+_LARGEST_BLOCK = 1024
+# Blocks of this size fill whole SIMD registers, so no row falls into the scalar end of a loop.
+_ALIGNED_BLOCK = 16
+_MOST_SHIFTS = 8
+
+
+def _same_bits(first: NDArray[np.float32], second: NDArray[np.float32]) -> bool:
+    return first.tobytes() == second.tobytes()
+
+
+def _close(first: NDArray[np.float32], second: NDArray[np.float32]) -> bool:
+    scale = np.abs(first[np.isfinite(first)]).max(initial=0.0)
+    return bool(np.allclose(first, second, rtol=0.0, atol=_TOLERANCE * scale, equal_nan=True))
+
+
+class Trials:
+    def __init__(self, module: torch.nn.Module, header: Header, inputs: Inputs) -> None:
+        self._module = module
+        self._header = header
+        self._inputs = inputs
+        self._generator = np.random.default_rng(0)
+
+    def _rows(self, count: int = _TRIAL_ROWS) -> Rows:
+        return self._inputs.random_rows(count, self._generator)
+
+    def _forward(self, rows: Rows) -> tuple[Match, ...]:
+        heads = np.empty((len(rows), self._header["head_size"]), np.float32)
+        outputs = Outputs(self._header, heads, np.empty(len(rows), np.float32))
+        return outputs.match(self._module(self._inputs.reader(rows)()))
+
+    def _results(self, rows: Rows, learning: bool = False) -> NDArray[np.float32]:
+        """Each row's outputs side by side."""
+        with torch.set_grad_enabled(learning):
+            outputs = [output.detach().reshape(len(rows), -1) for output, _ in self._forward(rows)]
+        results: NDArray[np.float32] = torch.cat(outputs, 1).cpu().numpy()
+        return results
+
+    def warm_up(self) -> None:
+        """Makes one pass forward and back, in which lazy layers get their parameters and PyTorch loads its kernels."""
+        with torch.enable_grad():
+            sums = [output.sum() for output, _ in self._forward(self._rows()) if output.requires_grad]
+        if sums:
+            torch.autograd.backward(sums)
+        elif any(parameter.requires_grad for parameter in self._module.parameters()):
+            raise ContractError("its outputs have no gradient: compute them from its parameters, outside no_grad()")
+
+    def check(self, state: State) -> None:
+        """Raises ContractError unless a row's outputs depend on nothing but that row and the parameters."""
+        rows = self._rows()
+        constants = state.constants()
+        generator_state = torch.get_rng_state()
+        acting = self._results(rows)
+        learning = self._results(rows, learning=True)
+        if not torch.get_rng_state().equal(generator_state):
+            raise ContractError(
+                "forward() draws random numbers, as dropout does, so acting and learning would see different "
+                "policies: remove the dropout or the noise, and leave sampling to prl"
+            )
+        for name, after in state.constants().items():
+            if after != constants[name]:
+                raise ContractError(
+                    f"forward() changes its buffer {name}, as batch norm does in training mode, so workers would "
+                    "drift apart: call eval() on that layer, or remove it"
+                )
+        if not _close(acting, self._results(rows)) or not _close(acting, learning):
+            raise ContractError(
+                "forward() gives other results for the same observations: it must keep no state, draw no random "
+                "numbers, and compute the same with and without gradients"
+            )
+        among_others = np.concatenate([rows[-2:], self._rows(_TRIAL_ROWS - 2)])
+        if not _close(acting[-2:], self._results(among_others)[:2]):
+            raise ContractError(
+                "a row's result depends on the other rows of its batch, as with batch norm: reduce over no batch "
+                "axis, and give attention layers batch_first=True"
+            )
+
+    def balanced_block(self, state: State) -> int:
+        """The rows whose arithmetic costs about as much as the calls of the layers, as a power of two.
+
+        Smaller blocks would waste time on calls, and larger ones on padding. The costs are counted and not timed, so
+        that every run chooses the same size.
+        """
+        costs = []
+
+        def count(layer: Any, _inputs: Any, output: Any) -> None:
+            weight = getattr(layer, "weight", None)
+            is_product = isinstance(weight, torch.Tensor) and not isinstance(layer, torch.nn.Embedding)
+            depth = weight.shape[1:].numel() if is_product and weight is not None else 0
+            outputs = output.numel() if isinstance(output, torch.Tensor) else 0
+            costs.append(outputs / _TRIAL_ROWS * (depth + _COST_OF_OUTPUT if depth > 1 else 1))
+
+        leaves = [layer for layer in self._module.modules() if not list(layer.children())]
+        hooks = [leaf.register_forward_hook(count) for leaf in leaves if not isinstance(leaf, torch.jit.ScriptModule)]
+        self._results(self._rows())
+        for hook in hooks:
+            hook.remove()
+        # Functions and scripted layers have no hooks, so the parameters give a lower bound.
+        calls = max(len(costs), len(state.trainable))
+        rows = calls * _COST_OF_CALL / max(sum(costs), state.parameter_count)
+        block = _SMALLEST_BLOCK
+        while 2 * block <= min(rows, _LARGEST_BLOCK):
+            block *= 2
+        return block
+
+    def _keeps_bits(self, block: int) -> bool:
+        """Whether rows keep their bits in other places of a block, and among other rows."""
+        rows = self._rows(block)
+        expected = self._results(rows)
+        for shift in range(1, min(block, _MOST_SHIFTS + 1)):
+            order = np.roll(np.arange(block), shift) if shift < 3 else self._generator.permutation(block)
+            moved = rows[order]
+            moved[0] = self._rows(1)[0]
+            if not _same_bits(self._results(moved)[1:], expected[order][1:]):
+                return False
+        return _same_bits(self._results(rows), expected)
+
+    def exact_block(self, balanced: int, environments: int) -> int:
+        """The size of the blocks to act in, or 0 if no cheap size keeps a row's bits."""
+        block = 1
+        while block < min(balanced, environments):
+            block *= 2
+        while block <= max(balanced, _ALIGNED_BLOCK):
+            if self._keeps_bits(block):
+                return block
+            block *= 2
+        return 0

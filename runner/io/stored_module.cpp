@@ -1,0 +1,81 @@
+#include "runner/io/stored_module.hpp"
+
+#include <fmt/format.h>
+
+#include <span>
+#include <string_view>
+
+#include "runner/io/checkpoint_file.hpp"
+#include "runner/io/policy_file.hpp"
+
+namespace prl {
+namespace {
+
+constexpr const char* kKeptConstants = "module constants";
+
+std::optional<StoredModule> module_of_checkpoint(const char* option, const std::filesystem::path& path) {
+  const CheckpointFile file(option, path);
+  std::optional<StoredModule> stored;
+  file.read_header([&](const Json& header) {
+    if (header.contains("network")) stored = {file.source(), stored_module_from(header.at("network"))};
+  });
+  if (!stored) return stored;
+  std::string& constants = stored->description.constants;
+  constants.resize(file.size_of(kKeptConstants));
+  RunState state;
+  state.add(kKeptConstants, std::span(constants));
+  file.restore(state);
+  return stored;
+}
+
+std::optional<StoredModule> module_of_policy(const std::string& path) {
+  const Policy policy = load_policy(path);
+  if (policy.network.module == nullptr) return std::nullopt;
+  return StoredModule{fmt::format("--initial-policy {}", path), policy.network.module->description()};
+}
+
+}  // namespace
+
+std::string digest_of_constants(const std::string& constants) {
+  const std::string_view bytes = constants;
+  return digest_of_bytes({&bytes, 1});
+}
+
+Json stored_module_json(const ModuleDescription& module) {
+  return {{"callable", module.name},
+          {"arguments", module.arguments},
+          {"seed", module.seed},
+          {"parameters", module.parameter_count},
+          {"constant_bytes", module.constants.size()},
+          {"constants_checksum", digest_of_constants(module.constants)},
+          {"state", Json::parse(module.entries)}};
+}
+
+ModuleDescription stored_module_from(const Json& network) {
+  ModuleDescription module;
+  module.name = network.at("callable").get<std::string>();
+  module.arguments = network.at("arguments").get<std::vector<std::string>>();
+  module.seed = network.at("seed").get<std::uint64_t>();
+  module.parameter_count = network.at("parameters").get<std::size_t>();
+  module.entries = Json(network.at("state").get<std::vector<Json>>()).dump();
+  return module;
+}
+
+void add_module(const ModuleDescription& module, Json& header, RunState& state) {
+  header["network"] = stored_module_json(module);
+  // A checkpoint that is being written only reads its pieces.
+  state.add(kKeptConstants, std::span(const_cast<char*>(module.constants.data()), module.constants.size()));
+}
+
+std::optional<StoredModule> stored_module_of(const RunConfiguration& c) {
+  try {
+    if (!c.checkpoint.learner_from.empty()) return module_of_checkpoint("--learner-from", c.checkpoint.learner_from);
+    if (!c.checkpoint.resume.empty()) return module_of_checkpoint("--resume", c.checkpoint.resume);
+    if (!c.initial_policy.empty()) return module_of_policy(c.initial_policy);
+  } catch (const UsageError&) {
+    return std::nullopt;
+  }
+  return std::nullopt;
+}
+
+}  // namespace prl

@@ -1,0 +1,100 @@
+"""The host of a user's PyTorch module, within the test's own process."""
+
+import json
+import sys
+import tempfile
+
+import numpy as np
+import pytest
+import torch
+import user_networks
+from gymnasium import spaces
+
+from prl.env_host.actions import head_of, json_of
+from prl.env_host.errors import ContractError
+from prl.env_host.fields import Fields
+from prl.env_host.network import hosting
+from prl.env_host.network.spaces import action_space_of, observation_space_of
+
+REQUEST = {
+    "seed": 1,
+    "threads": torch.get_num_threads(),
+    "device": "cpu",
+    "environments": 6,
+    "exact": True,
+    "observation_size": 4,
+    "head_size": 2,
+    "discrete": True,
+    "action_values": False,
+}
+
+
+def describe(monkeypatch, factory, *arguments):
+    monkeypatch.setattr(sys, "path", list(sys.path))
+    request = {**REQUEST, "callable": f"py:user_networks:{factory}", "arguments": arguments}
+    with tempfile.TemporaryFile() as memory:
+        memory.write(json.dumps(request).encode() + b"\n\n")
+        memory.flush()
+        return hosting.load(memory.fileno(), lambda: None)[1]
+
+
+@pytest.mark.parametrize(
+    ("flaw", "named"),
+    [
+        ("dropout", r"body\.4 \(Dropout\)"),
+        ("attention", "MultiheadAttention.*dropout"),
+        ("functional dropout", "random numbers"),
+        ("batch norm", "batch norm"),
+        ("centred", "other rows"),
+        ("sequence first", "other rows"),
+        ("spectral norm", "changes its buffer"),
+        ("lstm", "LSTMCell.*recurrent"),
+        ("one output", r"\(logits, values\)"),
+        ("wide", r"values of shape \[7, 2\]"),
+        ("half outputs", "float16"),
+        ("double", "float64"),
+        ("frozen", "no trainable parameter"),
+        ("no module", "returned a list"),
+    ],
+)
+def test_a_flawed_module_is_refused_with_the_cause(monkeypatch, flaw, named):
+    with pytest.raises(ContractError, match=named):
+        describe(monkeypatch, "flawed", f"flaw={flaw}")
+
+
+def test_a_module_whose_bits_depend_on_a_rows_place_gets_no_blocks(monkeypatch):
+    def shifted(observation_space, action_space, step):
+        def shift(features):
+            return features + step * torch.arange(len(features)).unsqueeze(1)
+
+        module = user_networks.mlp(observation_space, action_space)
+        module.body.append(user_networks.Applying(shift))
+        return module
+
+    monkeypatch.setattr(user_networks, "shifted", shifted, raising=False)
+    generator_state = torch.get_rng_state()
+    blocks = [int(describe(monkeypatch, "shifted", f"step={step}").split()[2]) for step in (0, 1e-6)]
+    assert blocks[0] >= REQUEST["environments"] and blocks[1] == 0
+    assert torch.get_rng_state().equal(generator_state)
+
+
+@pytest.mark.parametrize(
+    "space",
+    [
+        user_networks.Parts.observation_space,
+        spaces.Box(np.float32([-np.inf, 0]), np.float32([1, np.inf])),
+        spaces.Box(-5, 5, (2, 2), np.int64),
+        spaces.Discrete(3, start=-1),
+        spaces.Dict([("b", spaces.MultiBinary(3)), ("a", spaces.MultiDiscrete([[2, 3]], start=[[1, 0]]))]),
+        spaces.Tuple([spaces.Discrete(2), spaces.MultiBinary([2, 2])]),
+    ],
+)
+def test_the_factory_gets_the_environments_spaces(space):
+    rebuilt = observation_space_of({"observation_parts": json.loads(Fields(None, space, "all", ()).json())})
+    assert rebuilt == space and repr(rebuilt) == repr(space)
+    if space is user_networks.Parts.observation_space:
+        return
+    kind, counts = head_of(space)
+    header = {"action_space": json.loads(json_of(space)), "head_size": sum(counts)}
+    rebuilt = action_space_of({**header, "action_counts": counts if kind == "multi" else []})
+    assert rebuilt == space and repr(rebuilt) == repr(space)
