@@ -36,6 +36,10 @@ class Collector {
   // The learner's parameters live here: the collector hands them to its workers from where they are.
   virtual std::span<float> parameters() = 0;
 
+  // Blocks until all workers have made their environments. It may be called before the first round, so that no round's
+  // time holds a worker's start, and its messages are not counted. Throws WorkerDied.
+  virtual void await_start() {}
+
   // Runs one round with the current parameters(). Returns false if `stop` was set; segment() is then incomplete.
   // Throws WorkerDied.
   virtual bool collect(const std::atomic<bool>& stop) = 0;

@@ -68,6 +68,10 @@ void ProcessCollector::run_worker(int worker, const ActorFactory& make_actor) {
   for (std::uint32_t turn = 0;;) {
     turn = round_.gate.await_turn(turn, waiter);
     if (round_.end.load()) return;
+    if (round_.command.command == RoundCommand::kRollCall) {
+      round_.gate.report();
+      continue;
+    }
     part = next_part(worker, part, *actor);
     actor->charge_step_cost(round_.command.flag != 0);
     const double start_seconds = monotonic_seconds();
@@ -75,6 +79,13 @@ void ProcessCollector::run_worker(int worker, const ActorFactory& make_actor) {
     answer.collecting_seconds = monotonic_seconds() - start_seconds;
     round_.gate.report();
   }
+}
+
+void ProcessCollector::await_start() {
+  round_.command.command = RoundCommand::kRollCall;
+  round_.gate.start();
+  round_.gate.await_followers(waiter_for(plan_.working_together(), [this] { processes_->check_alive(); }));
+  round_.command.command = RoundCommand::kCollect;
 }
 
 bool ProcessCollector::collect(const std::atomic<bool>& stop) {

@@ -32,6 +32,7 @@ class ProcessCollector final : public Collector {
   ProcessCollector(const CollectionPlan& plan, const ActorFactory& make_actor);
 
   std::span<float> parameters() override { return parameters_; }
+  void await_start() override;
   bool collect(const std::atomic<bool>& stop) override;
   SegmentView segment() const override { return segment_; }
   void charge_step_cost(bool charge) override { charge_ = charge; }

@@ -68,6 +68,10 @@ void ProcessStepLink::run_worker(int worker, const EnvironmentBatchFactory& make
   for (std::uint32_t turn = 0;;) {
     turn = step_.gate.await_turn(turn, waiter);
     if (step_.end.load()) return;
+    if (step_.command.command == RoundCommand::kRollCall) {
+      step_.gate.report();
+      continue;
+    }
     const double start_seconds = clock_.seconds();
     if (++turns == 1) {
       batch->observe(rows_.observations + range.first * observation_size);
@@ -84,6 +88,13 @@ void ProcessStepLink::run_worker(int worker, const EnvironmentBatchFactory& make
     seconds += clock_.seconds() - start_seconds;
     step_.gate.report();
   }
+}
+
+void ProcessStepLink::await_start() {
+  step_.command.command = RoundCommand::kRollCall;
+  step_.gate.start();
+  step_.gate.await_followers(waiter_for(plan_.working_together(), [this] { processes_->check_alive(); }));
+  step_.command.command = RoundCommand::kCollect;
 }
 
 void ProcessStepLink::begin_round(bool charge_step_cost, const std::atomic<bool>& stop) {

@@ -21,6 +21,7 @@ class ProcessStepLink final : public StepLink {
   ProcessStepLink(const CollectionPlan& plan, const EnvironmentBatchFactory& make_batch);
 
   const OutcomeRows& rows() const override { return rows_; }
+  void await_start() override;
   void begin_round(bool charge_step_cost, const std::atomic<bool>& stop) override;
   void start_step(const float* actions) override;
   void finish_step(const std::atomic<bool>& stop) override;

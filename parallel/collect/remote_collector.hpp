@@ -28,6 +28,7 @@ class RemoteCollector final : public Collector {
   void restore_states(const EnvironmentStates& kept) { recorder_.restore_states(kept); }
 
   std::span<float> parameters() override { return parameters_.span(); }
+  void await_start() override { link_->await_start(); }
   bool collect(const std::atomic<bool>& stop) override;
   SegmentView segment() const override { return segment_; }
   void charge_step_cost(bool charge) override { charge_ = charge; }

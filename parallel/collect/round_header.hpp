@@ -6,7 +6,8 @@
 namespace prl {
 
 // kCollectOthers: other environments than before, which a message names.
-enum class RoundCommand : std::uint16_t { kCollect = 1, kEnd = 2, kCollectOthers = 3 };
+// kRollCall: the worker only answers, which shows that it has made its environments.
+enum class RoundCommand : std::uint16_t { kCollect = 1, kEnd = 2, kCollectOthers = 3, kRollCall = 4 };
 
 struct RoundHeader {
   RoundCommand command = RoundCommand::kCollect;

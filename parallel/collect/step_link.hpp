@@ -63,6 +63,9 @@ class StepLink {
   // Where outcomes of all environments are; worker 0's rows are written by the learner's worker itself.
   virtual const OutcomeRows& rows() const = 0;
 
+  // Collector::await_start().
+  virtual void await_start() {}
+
   // Tells the workers whether steps cost. The first time it also brings their observations into rows().
   virtual void begin_round(bool charge_step_cost, const std::atomic<bool>& stop) = 0;
 

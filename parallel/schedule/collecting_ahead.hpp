@@ -44,6 +44,7 @@ class CollectingAhead final : public Collector {
 
   // The learner's, which the workers see a round late.
   std::span<float> parameters() override { return parameters_.span(); }
+  void await_start() override { collector_->await_start(); }
   // Waits for the round and begins the next one. `stop` must outlive this. Throws what the collector throws.
   bool collect(const std::atomic<bool>& stop) override;
   SegmentView segment() const override { return segment_; }

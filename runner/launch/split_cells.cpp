@@ -128,6 +128,7 @@ void learn_as_linked_rank(const CellParts& parts, MpiSession& session, SplitLink
   SplitRounds rounds(c, parts.layout,
                      {session.rank(), make_own_actor(parts, session.rank()), std::move(link.storage),
                       std::move(link.agreement), &session.stop(), &session.left_rounds()});
+  rounds.await_members();
   if (session.rank() == 0) {
     learner_main(rounds);
   } else {

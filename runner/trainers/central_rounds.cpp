@@ -73,6 +73,11 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
     episodes_.restart();
     learner_->lose_steps(0, c.environments);
   }
+  try {
+    collector_->await_start();
+  } catch (...) {
+    start_failure_ = std::current_exception();
+  }
 }
 
 void CentralRounds::add_learner_state(RunState& state) {
@@ -94,6 +99,7 @@ void CentralRounds::add_state(RunState& state) {
 }
 
 bool CentralRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
+  if (start_failure_) std::rethrow_exception(start_failure_);
   clock_.start();
   if (learner_parameters_.size() > 0) {
     const std::span<const float> seen = delayed_ != nullptr ? delayed_->seen() : policy();

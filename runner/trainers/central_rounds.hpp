@@ -2,6 +2,7 @@
 // learns from them, with one thread or several.
 #pragma once
 
+#include <exception>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -20,7 +21,8 @@ namespace prl {
 
 class CentralRounds final : public RoundRunner {
  public:
-  // Initialises the parameters, in the collector's storage, from the run's seed.
+  // Initialises the parameters, in the collector's storage, from the run's seed, and waits until the workers have made
+  // their environments.
   CentralRounds(const RunConfiguration& configuration, const NetworkLayout& layout,
                 std::unique_ptr<Collector> collector);
 
@@ -60,7 +62,8 @@ class CentralRounds final : public RoundRunner {
   std::unique_ptr<ThreadUpdate> threads_;  // null with one shard and one thread
   EpisodeReturns episodes_;
   RoundBoundary boundary_;
-  std::vector<float> acting_;  // kept of a pipeline: what the round under way acts with
+  std::vector<float> acting_;         // kept of a pipeline: what the round under way acts with
+  std::exception_ptr start_failure_;  // the first round throws it, so that the run gets its record
 };
 
 // What a learner of the run has to know: rounds of all environments, warm-up rounds included in the annealing.

@@ -65,6 +65,8 @@ ParameterRounds::ParameterRounds(const RunConfiguration& c, const NetworkLayout&
   weights_sent_before_ = weights_sent_;
   replay_counts_ = learner_->replay_counts();
   if (rounds_done_ > 0) join_replay_counts();
+  // The timed window must not hold another worker's start.
+  await_evaluation();
 }
 
 void ParameterRounds::add_own_state(RunState& state) {

@@ -83,6 +83,8 @@ void MpiCollector::pack_change(int rank) {
   }
 }
 
+void MpiCollector::await_start() { call_roll(session_, plan_.workers); }
+
 bool MpiCollector::collect(const std::atomic<bool>& stop) {
   session_.keep_to_own_cores();
   if (plan_.workers > 1) {
@@ -235,6 +237,10 @@ void serve_mpi_collector(const CollectionPlan& plan, const ActorFactory& make_ac
     RoundHeader command;
     receive(session, 0, kHeaderTag, std::span(&command, 1));
     if (command.command == RoundCommand::kEnd) return;
+    if (command.command == RoundCommand::kRollCall) {
+      answer_roll_call(session);
+      continue;
+    }
     const double arrival_seconds = monotonic_seconds();
     switch_to(TimePart::kTransfer);
     if (command.command == RoundCommand::kCollectOthers) {

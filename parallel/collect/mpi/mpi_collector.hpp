@@ -37,6 +37,7 @@ class MpiCollector final : public Collector {
   ~MpiCollector() override;
 
   std::span<float> parameters() override { return weights_.values(); }
+  void await_start() override;
   // `stop` reaches the ranks of this host at once, those of others at the end of their round.
   bool collect(const std::atomic<bool>& stop) override;
   SegmentView segment() const override { return segment_; }

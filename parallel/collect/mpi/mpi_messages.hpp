@@ -127,6 +127,15 @@ void send(const MpiSession& session, int to, MpiTag tag, std::span<const T> valu
   finish(session, start_send(session, to, tag, values));
 }
 
+// Blocks until ranks 1 .. workers - 1 have reached their serving loop, in which they answer_roll_call().
+inline void call_roll(const MpiSession& session, int workers) {
+  const RoundHeader command{RoundCommand::kRollCall};
+  for (int rank = 1; rank < workers; ++rank) send(session, rank, kHeaderTag, std::span(&command, 1));
+  for (int rank = 1; rank < workers; ++rank) receive(session, rank, kHeaderTag, std::span<std::byte>());
+}
+
+inline void answer_roll_call(const MpiSession& session) { send(session, 0, kHeaderTag, std::span<const std::byte>()); }
+
 // Tells ranks 1 .. workers - 1 to leave their serving loop. Called by destructors, so failures are passed over: a rank
 // that cannot be reached has ended.
 inline void send_end(const MpiSession& session, int workers) {

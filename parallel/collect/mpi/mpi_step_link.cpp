@@ -44,6 +44,8 @@ MpiStepLink::~MpiStepLink() {
   send_end(session_, plan_.workers);
 }
 
+void MpiStepLink::await_start() { call_roll(session_, plan_.workers); }
+
 void MpiStepLink::begin_round(bool charge_step_cost, const std::atomic<bool>& stop) {
   session_.keep_to_own_cores();
   // A round that was stopped in its last step is answered all the same.
@@ -159,6 +161,10 @@ class StepServer {
     RoundHeader command;
     receive(session_, 0, kHeaderTag, std::span(&command, 1));
     if (command.command == RoundCommand::kEnd) return false;
+    if (command.command == RoundCommand::kRollCall) {
+      answer_roll_call(session_);
+      return true;
+    }
     batch_->charge_step_cost(command.flag != 0);
     steps_left_ = steps_;
     collecting_seconds_ = 0.0;

@@ -19,6 +19,7 @@ class MpiStepLink final : public StepLink {
   ~MpiStepLink() override;
 
   const OutcomeRows& rows() const override { return rows_; }
+  void await_start() override;
   void begin_round(bool charge_step_cost, const std::atomic<bool>& stop) override;
   void start_step(const float* actions) override;
   void finish_step(const std::atomic<bool>& stop) override;

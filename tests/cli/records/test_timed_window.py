@@ -62,10 +62,24 @@ def test_evaluations_do_not_charge_all_workers_for_a_straggler(tmp_path, mode):
     assert window_of(record) < record["seconds"]["workers"][1]["collect"]
 
 
-@pytest.mark.parametrize("mode", ["processes", "mpi", "threads --agreement hogwild", "mpi --agreement gossip"])
-def test_the_window_begins_after_the_last_asynchronous_worker_is_ready(tmp_path, mode):
+@pytest.mark.parametrize(
+    "mode",
+    [
+        "processes --schedule async",
+        "mpi --schedule async",
+        "threads --schedule async --agreement hogwild",
+        "mpi --schedule async --agreement gossip",
+        "processes",
+        "mpi --schedule pipelined",
+        "processes --inference learner",
+        "mpi --inference learner",
+        "mpi --agreement all-reduce",
+        "processes --agreement server",
+    ],
+)
+def test_the_window_begins_after_the_last_worker_is_ready(tmp_path, mode):
     (tmp_path / "slow.py").write_text(SLOW_START)
-    options = "--env py:slow.py:make --algorithm a2c --schedule async --workers 2 --envs 2 --final-episodes 0"
+    options = "--env py:slow.py:make --algorithm a2c --workers 2 --envs 2 --final-episodes 0"
     record = train(tmp_path, options, f"--rounds 20 --evaluate-every 0 --collect {mode}")
     assert window_of(record) < time.monotonic() - float((tmp_path / "ready").read_text())
     assert record["seconds"]["start_up"] >= 1.5
