@@ -49,10 +49,7 @@ std::string tensor_in_words(const nlohmann::json& entries, std::size_t index) {
 void require_same_tensors(const ModuleDescription& stored, const ModuleDescription& built, const std::string& source) {
   const nlohmann::json of_file = nlohmann::json::parse(stored.entries);
   const nlohmann::json of_module = nlohmann::json::parse(built.entries);
-  if (of_file == of_module && stored.parameter_count == built.parameter_count &&
-      stored.constants.size() == built.constants.size()) {
-    return;
-  }
+  if (of_file == of_module && stored.parameter_count == built.parameter_count) return;
   const auto first = static_cast<std::size_t>(
       std::mismatch(of_file.begin(), of_file.end(), of_module.begin(), of_module.end()).first - of_file.begin());
   throw UsageError(

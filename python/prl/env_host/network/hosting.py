@@ -65,7 +65,8 @@ def load(descriptor: int, report_progress: Callable[[], None]) -> tuple[Passes, 
         if known_entries:
             if json.loads(known_entries) != state.entries:
                 raise ContractError("its tensors differ from one instance to the next")
-            state.load_constants(constants)
+            if constants:
+                state.load_constants(constants)
             return passes, ""
         report_progress()
         description = _describe(request, trials, state, passes)

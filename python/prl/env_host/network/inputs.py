@@ -30,7 +30,7 @@ def _tuple_reader(readers: list[Reader]) -> Reader:
 
 
 def _choices_reader(part: dict[str, Any], columns: Rows, device: torch.device) -> Reader:
-    groups = torch.from_numpy(columns).split(part["counts"], 1)
+    groups = torch.split(torch.from_numpy(columns), part["counts"], 1)
     start = torch.tensor(part["start"])
     shape = (len(columns), *part["shape"])
 

@@ -120,6 +120,7 @@ class Passes:
         self._kept = ()
         if products:
             torch.autograd.backward(products)
+        del products  # freeing the graph is the module's time too
         self._times[_SECONDS] = perf_counter() - began
         if self._on_device:
             self._shared_gradient.copy_(self._gradient)

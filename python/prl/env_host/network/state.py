@@ -104,6 +104,8 @@ class State:
         return {name: _bytes_of(tensor) for name, tensor in self._constants.items()}
 
     def load_constants(self, constants: bytes) -> None:
+        if len(constants) != self.constant_bytes:
+            raise ContractError("the stored frozen parameters and buffers do not have the size of its own")
         for tensor in self._constants.values():
             begin = self._offsets[id(tensor)]
             wanted = constants[begin : begin + _byte_count(tensor)]
