@@ -10,11 +10,13 @@ With more busy threads than cores, it includes the time for which a working thre
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import math
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from statistics import fmean
 
 from prl.measuring.estimates import typical
+from prl.option_conflicts import with_conditions
 from prl.records import Record
 
 # The words for each loss. The first four keys are those of a record's shares.
@@ -35,6 +37,8 @@ _WORK = {
 }
 LEARNER = "learner"
 ACTORS = "actors"
+# The algorithms that learn from rollouts of any length, as --cut-stragglers needs.
+_CAN_CUT_ROLLOUTS = ("ppo", "a2c", "vtrace", "ippo", "mappo")
 
 
 @dataclass(frozen=True)
@@ -102,6 +106,38 @@ def waiting_side(runs: Sequence[Record]) -> str:
     return LEARNER if 2 * starved_runs > len(runs) else ACTORS
 
 
+def _in_most(runs: Sequence[Record], holds: Callable[[Record], bool]) -> bool:
+    return 2 * sum(map(holds, runs)) > len(runs)
+
+
+def _actors_wait_more_in_all(run: Record) -> bool:
+    seconds = {"actor": 0.0, "learner": 0.0}
+    for thread in run["accounting"]["threads"]:
+        if thread["role"] in seconds:
+            seconds[thread["role"]] += thread["waiting"]
+    return seconds["actor"] > seconds["learner"]
+
+
+def actors_wait_for_each_other(runs: Sequence[Record]) -> bool:
+    """Whether a pipeline loses more where its actors wait for the slowest one than where its learner waits for them.
+
+    Actors cannot be waiting for a learner that is idle for longer than they are.
+    """
+    if runs[0]["configuration"].get("schedule") != "pipelined" or waiting_side(runs) != LEARNER:
+        return False
+    return _in_most(runs, _actors_wait_more_in_all)
+
+
+def _has_straggler(run: Record) -> bool:
+    """Whether the workers' totals explain most of the uneven work. Longer rollouts would not average that out."""
+    accounting = run["accounting"]
+    actors = [thread for thread in accounting["threads"] if thread["role"] in ("actor", "both")]
+    totals = [thread["environments"] + thread["resets"] for thread in actors]
+    idle_seconds = len(totals) * max(totals, default=0.0) - sum(totals)
+    uneven_seconds = accounting["shares"]["uneven"] * accounting["ideal_speedup"] * accounting["window_seconds"]
+    return bool(2 * idle_seconds > uneven_seconds)
+
+
 def _against_serial_work(configuration: Record) -> str:
     if configuration.get("agreement", "none") != "none":
         return "fewer --workers"
@@ -115,7 +151,32 @@ def _against_serial_work(configuration: Record) -> str:
     return "--collect threads" if configuration.get("collect") == "serial" else "--schedule pipelined"
 
 
-def _against_uneven_work(configuration: Record, side: str, has_cores: bool) -> str:
+def _larger_rounds(configuration: Record) -> str:
+    return "larger --episodes" if "episodes" in configuration.get("hyperparameters", {}) else "larger --steps-per-round"
+
+
+def _can_begin_to_steal(configuration: Record) -> bool:
+    has_spare_environments = configuration.get("environments", 0) > configuration["workers"]
+    return configuration.get("collect") == "threads" and has_spare_environments and not configuration.get("grain")
+
+
+def _against_uneven_all_reduce(runs: Sequence[Record]) -> str:
+    """This mode has no asynchronous form."""
+    configuration = runs[0]["configuration"]
+    if not _in_most(runs, _has_straggler):
+        # Longer rollouts average uneven steps out.
+        return _larger_rounds(configuration)
+    if _can_begin_to_steal(configuration):
+        return "--grain 1"
+    can_cut = configuration.get("algorithm") in _CAN_CUT_ROLLOUTS and not configuration.get("cut_stragglers")
+    return "--cut-stragglers 0.5" if can_cut else ""
+
+
+def _against_uneven_work(runs: Sequence[Record], has_cores: bool) -> str:
+    configuration = runs[0]["configuration"]
+    if actors_wait_for_each_other(runs):
+        return "--schedule async"
+    side = waiting_side(runs)
     if side == LEARNER:
         return "more --workers" if has_cores else ""
     if side == ACTORS:
@@ -124,13 +185,10 @@ def _against_uneven_work(configuration: Record, side: str, has_cores: bool) -> s
     if not _is_synchronous(configuration) or configuration.get("collect") == "serial":
         return ""
     if agreement == "all-reduce":
-        # Longer rollouts average uneven steps out, and this mode has no asynchronous form.
-        return "larger --steps-per-round"
+        return _against_uneven_all_reduce(runs)
     if configuration.get("inference") == "learner":
         return "--inference workers"
-    has_spare_environments = configuration.get("environments", 0) > configuration["workers"]
-    can_steal = agreement == "none" and configuration.get("collect") == "threads" and has_spare_environments
-    return "--grain 1" if can_steal and not configuration.get("grain") else "--schedule async"
+    return "--grain 1" if agreement == "none" and _can_begin_to_steal(configuration) else "--schedule async"
 
 
 def _shares_updates(configuration: Record) -> bool:
@@ -138,8 +196,11 @@ def _shares_updates(configuration: Record) -> bool:
 
 
 def _larger_updates(configuration: Record) -> str:
-    sizes = [size for size in ("minibatch", "batch", "episodes") if size in configuration.get("hyperparameters", {})]
-    return f"larger --{sizes[0]}" if sizes else "larger --steps-per-round"
+    settings = configuration.get("hyperparameters", {})
+    if "minibatch" not in settings:
+        return "larger --batch" if "batch" in settings else _larger_rounds(configuration)
+    holds_whole_round = settings["minibatch"] >= configuration.get("steps_per_round", math.inf)
+    return "larger --minibatch and --steps-per-round" if holds_whole_round else "larger --minibatch"
 
 
 def _rarer_exchanges(configuration: Record) -> str:
@@ -147,17 +208,16 @@ def _rarer_exchanges(configuration: Record) -> str:
         return "larger --agree-every"
     if configuration.get("inference") == "learner":
         return "--inference workers"
-    return _larger_updates(configuration) if _shares_updates(configuration) else "larger --steps-per-round"
+    return _larger_updates(configuration) if _shares_updates(configuration) else _larger_rounds(configuration)
 
 
-def remedy(loss: str, runs: Sequence[Record]) -> str:
-    """The option of `prl train` that addresses this loss in the mode of these runs. It is empty if none does."""
+def _option_against(loss: str, runs: Sequence[Record]) -> str:
     configuration = runs[0]["configuration"]
     has_cores = not runs[0].get("oversubscribed")
     if loss == "serial":
         return _against_serial_work(configuration)
     if loss == "uneven":
-        return _against_uneven_work(configuration, waiting_side(runs), has_cores)
+        return _against_uneven_work(runs, has_cores)
     if not has_cores:
         # Threads that wait for a core delay every exchange too.
         return "fewer --workers"
@@ -167,3 +227,8 @@ def remedy(loss: str, runs: Sequence[Record]) -> str:
     if loss == "transfer" and sends_gradients and configuration.get("codec", "none") == "none":
         return "--codec fp16"
     return _rarer_exchanges(configuration)
+
+
+def remedy(loss: str, runs: Sequence[Record]) -> str:
+    """The option of `prl train` that addresses this loss in the mode of these runs. It is empty if none does."""
+    return with_conditions(_option_against(loss, runs), runs[0]["configuration"])

@@ -80,11 +80,47 @@ def test_the_side_that_waits_longer_for_each_thread_is_named(learner, side, opti
         ("transfer", {"agreement": "gossip"}, "--agree-every"),
         ("synchronisation", {"inference": "learner"}, "--inference workers"),
         ("synchronisation", {"agreement": "all-reduce", "hyperparameters": {"batch": 32}}, "--batch"),
+        ("synchronisation", {"agreement": "all-reduce", "steps_per_round": 64}, "--steps-per-round"),
+        ("synchronisation", {"hyperparameters": {"episodes": 16}}, "--episodes"),
+        ("uneven", {"collect": "mpi", "environments": 6}, "--envs"),
         ("slower_work", {}, "--envs"),
     ],
 )
 def test_the_option_suits_the_mode(loss, settings, option):
     assert option in remedy(loss, [run(configuration=THREADS | settings)])
+
+
+@pytest.mark.parametrize(
+    ("schedule", "actors_wait", "option"),
+    [("pipelined", 0.6, "--schedule async"), ("pipelined", 0.1, "--workers"), ("free-running", 0.6, "--workers")],
+)
+def test_a_pipeline_whose_actors_wait_for_the_slowest_gets_no_more_of_them(schedule, actors_wait, option):
+    threads = [thread("learner", waiting=0.99), thread("actor"), *[thread("actor", waiting=actors_wait)] * 3]
+    assert option in remedy("uneven", [run(5, threads=threads, configuration=THREADS | {"schedule": schedule})])
+
+
+def test_more_workers_need_an_environment_each():
+    threads = [thread("learner", waiting=0.9), *[thread("actor")] * 4]
+    for environments in (4, 8):
+        configuration = THREADS | {"schedule": "free-running", "environments": environments}
+        assert ("--envs" in remedy("uneven", [run(5, threads=threads, configuration=configuration)])) == (
+            environments == 4
+        )
+
+
+@pytest.mark.parametrize(
+    ("fast_worker", "settings", "option"),
+    [
+        (0.2, {}, "--grain 1"),
+        (0.2, {"collect": "mpi"}, "--cut-stragglers 0.5"),
+        (0.2, {"collect": "mpi", "algorithm": "dqn"}, ""),
+        (0.9, {}, "larger --steps-per-round"),
+    ],
+)
+def test_longer_rollouts_are_no_remedy_for_a_worker_that_is_always_slow(fast_worker, settings, option):
+    threads = [thread("both", environments=1.0), thread("both", environments=fast_worker)]
+    configuration = THREADS | {"algorithm": "ppo", "agreement": "all-reduce", "workers": 2} | settings
+    assert remedy("uneven", [run(2, threads=threads, configuration=configuration, uneven=0.8)]) == option
 
 
 def test_workers_without_cores_are_told_to_be_fewer():

@@ -12,7 +12,7 @@ from plots.pages.standard.tables import Column, baseline_words, estimate_column,
 from plots.render.blocks import Table
 from plots.render.cells import Format, number_cell
 from plots.render.formats import NOTHING, number, whole
-from prl.losses import ACTORS, LEARNER, LOSS_NAMES, remedy, waiting_side
+from prl.losses import ACTORS, LEARNER, LOSS_NAMES, actors_wait_for_each_other, remedy, waiting_side
 
 METHOD = (
     "The ideal speedup is the number of threads that can work at once. Under serial work, some of them have nothing to "
@@ -41,14 +41,19 @@ def largest_loss_words(cell: Cell) -> str:
     """The name of the largest loss. Uneven work also says whether the learner or its actors waited."""
     fields = diagnosis(cell)
     waits = {LEARNER: "the learner waited for its actors", ACTORS: "the actors waited for the learner"}
-    if fields["largest_loss"] == LOSS_NAMES["uneven"] and fields["waiting_side"]:
-        return f"{fields['largest_loss']} ({waits[str(fields['waiting_side'])]})"
-    return str(fields["largest_loss"])
+    if fields["largest_loss"] != LOSS_NAMES["uneven"] or not fields["waiting_side"]:
+        return str(fields["largest_loss"])
+    if actors_wait_for_each_other(list(cell.runs.values())):
+        return f"{fields['largest_loss']} (the learner and the actors waited for the slowest actor)"
+    return f"{fields['largest_loss']} ({waits[str(fields['waiting_side'])]})"
 
 
 def _who_waits(cell: Cell) -> str:
+    runs = list(cell.runs.values())
+    if actors_wait_for_each_other(runs):
+        return "all for one actor"
     waits = {LEARNER: "learner for actors", ACTORS: "actors for learner"}
-    return waits.get(waiting_side(list(cell.runs.values())), NOTHING)
+    return waits.get(waiting_side(runs), NOTHING)
 
 
 def _text_column(heading: str, field: str) -> Column:
