@@ -24,10 +24,11 @@ from plots.records import RecordSet
 from plots.records.method import Method
 from prl.losses import losses_of
 from prl.measuring.estimates import ERROR
-from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean, mean, median
+from prl.statistics import ROUGH, Estimate, Statistic, bootstrap, interquartile_mean, mean, median
 
 TIMING_ESTIMATORS = ("typical", "paired_ratio", "of_pairs")
 _TAIL = 0.025
+_FURTHEST_END = 1000.0  # as a multiple of the estimate
 _OVER_SEEDS: dict[str, Statistic] = {
     "mean": mean,
     "median": median,
@@ -50,6 +51,22 @@ def share_of_seeds(reached: int, seeds: int, tail: float = _TAIL) -> Estimate:
 def as_share_of_time(estimate: Estimate) -> Estimate:
     """The rough interval of a few runs can reach beyond the whole time, which the share cannot."""
     return replace(estimate, high=1.0) if estimate.value <= 1 < estimate.high else estimate
+
+
+def _with_open_end(estimate: Estimate) -> Estimate:
+    """The rough interval of two unlike timings can end in the billions, which says only that its end is unknown."""
+    if estimate.confidence == ROUGH and 0 < _FURTHEST_END * estimate.value < estimate.high:
+        return replace(estimate, high=math.inf)
+    return estimate
+
+
+def _within_the_ideal(estimate: Estimate, runs: Runs, may_be_negative: bool) -> Estimate:
+    """A rough interval can reach beyond the ideal speedup or below 0, which a loss cannot."""
+    if math.isnan(estimate.low):
+        return estimate
+    ideal = next(iter(runs.values()))["accounting"]["ideal_speedup"]
+    low = estimate.low if may_be_negative else max(estimate.low, 0.0)
+    return replace(estimate, low=low, high=min(estimate.high, float(ideal)))
 
 
 def _within_the_runs(quantity: str, estimate: Estimate, runs: Runs) -> Estimate:
@@ -119,7 +136,8 @@ def _estimate(
         return censored_median(declaration.quantity, groups[0], sides[0])
     if estimator == "typical":
         estimate = method.estimate(groups[0])
-        return as_share_of_time(estimate) if declaration.quantity.endswith(("_share", ":share")) else estimate
+        is_share = declaration.quantity.endswith(("_share", ":share"))
+        return as_share_of_time(estimate) if is_share else _with_open_end(estimate)
     # Seeds that miss a target are infinite, and the ratio of two such medians is not a number.
     with np.errstate(divide="ignore", invalid="ignore"):
         return bootstrap(groups, _OVER_SEEDS[estimator], tail, positive=estimator.startswith(("ratio", "median")))
@@ -233,8 +251,11 @@ class Estimates:
         estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides, error)
         if estimate is None:
             return None
-        if declaration.quantity == LOSS_QUANTITIES["slower_work"]:
+        is_remainder = declaration.quantity == LOSS_QUANTITIES["slower_work"]
+        if is_remainder:
             estimate = _as_remainder(estimate, self.method, sides, error)
+        if declaration.quantity in LOSS_QUANTITIES.values():
+            estimate = _within_the_ideal(estimate, sides[0], may_be_negative=is_remainder)
         if (
             declaration.quantity in ("steps_to_target", "restricted_steps_to_target", "seconds_to_target")
             and not baseline

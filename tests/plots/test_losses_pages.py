@@ -2,6 +2,7 @@
 
 import csv
 import json
+import math
 import random
 import re
 import shutil
@@ -71,6 +72,35 @@ def test_uneven_work_says_who_waits_for_whom(learner_waits, order):
     table = page_of(study, records)[1]["mine.g.losses"]
     assert any(re.search(order, cell) for cell in table.rows[0].cells)
     assert max(map(len, render_table(table).splitlines())) <= WIDTH
+
+
+def test_a_pipeline_with_a_slow_actor_says_that_all_wait_for_it():
+    study, records = accounted('groups.g.cells = { serial = {}, four = { collect = "threads", workers = 4 } }')
+    threads = [thread("learner", waiting=0.99), thread("actor"), *[thread("actor", waiting=0.6)] * 3]
+    for run in records.runs["mine.g-four"].values():
+        run["configuration"]["schedule"] = "pipelined"
+        run["accounting"] = accounting(5, 1.0, threads, uneven=2.79)
+    (sentences,) = (block.items for block in blocks_of(study, records) if isinstance(block, Answer))
+    assert any("slowest actor" in sentence for sentence in sentences)
+    table = page_of(study, records)[1]["mine.g.losses"]
+    assert "--schedule async" in csv_rows(table)[0]["option"]
+    assert max(map(len, render_table(table).splitlines())) <= WIDTH
+
+
+def test_two_unlike_runs_give_no_impossible_ends():
+    study, records = accounted('groups.g.cells = { serial = {}, two = { collect = "threads", workers = 2 } }')
+    for runs in records.runs.values():
+        for replicate in list(runs)[2:]:
+            del runs[replicate]
+    first, second = records.runs["mine.g-two"].values()
+    first["accounting"] = accounting(2, 1.0, uneven=0.3, synchronisation=0.001)
+    second["accounting"] = accounting(2, 1.0, uneven=0.5, synchronisation=0.1, transfer=0.1)
+    second["seconds"]["learn"] *= 30
+    tables = page_of(study, records)[1]
+    (row,) = csv_rows(tables["mine.g.losses"])
+    for loss in ("uneven_loss", "synchronisation_loss", "transfer_loss"):
+        assert 0 <= float(row[f"{loss}_low"]) < float(row[loss]) < float(row[f"{loss}_high"]) <= 2
+    assert math.isinf(float(csv_rows(tables["mine.g.time"])[1]["learning_microseconds_high"]))
 
 
 def test_the_exported_losses_of_noisy_runs_add_up_to_the_ideal():
