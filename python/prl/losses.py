@@ -110,22 +110,23 @@ def _in_most(runs: Sequence[Record], holds: Callable[[Record], bool]) -> bool:
     return 2 * sum(map(holds, runs)) > len(runs)
 
 
-def _actors_wait_more_in_all(run: Record) -> bool:
+def _actors_wait_much(run: Record) -> bool:
+    """Whether all actors together wait half as long as the learner. Two never wait longer than an idle learner."""
     seconds = {"actor": 0.0, "learner": 0.0}
     for thread in run["accounting"]["threads"]:
         if thread["role"] in seconds:
             seconds[thread["role"]] += thread["waiting"]
-    return seconds["actor"] > seconds["learner"]
+    return 2 * seconds["actor"] > seconds["learner"]
 
 
 def actors_wait_for_each_other(runs: Sequence[Record]) -> bool:
-    """Whether a pipeline loses more where its actors wait for the slowest one than where its learner waits for them.
+    """Whether the actors of a pipeline lose much time in waiting for the slowest one.
 
     Actors cannot be waiting for a learner that is idle for longer than they are.
     """
     if runs[0]["configuration"].get("schedule") != "pipelined" or waiting_side(runs) != LEARNER:
         return False
-    return _in_most(runs, _actors_wait_more_in_all)
+    return _in_most(runs, _actors_wait_much)
 
 
 def _has_straggler(run: Record) -> bool:

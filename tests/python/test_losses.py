@@ -92,7 +92,7 @@ def test_the_option_suits_the_mode(loss, settings, option):
 
 @pytest.mark.parametrize(
     ("schedule", "actors_wait", "option"),
-    [("pipelined", 0.6, "--schedule async"), ("pipelined", 0.1, "--workers"), ("free-running", 0.6, "--workers")],
+    [("pipelined", 0.2, "--schedule async"), ("pipelined", 0.1, "--workers"), ("free-running", 0.6, "--workers")],
 )
 def test_a_pipeline_whose_actors_wait_for_the_slowest_gets_no_more_of_them(schedule, actors_wait, option):
     threads = [thread("learner", waiting=0.99), thread("actor"), *[thread("actor", waiting=actors_wait)] * 3]
