@@ -14,6 +14,11 @@ Runs = Mapping[int, Record]  # by replicate
 
 # With a mean this far above the median, a third of the environments' time goes to the slow steps' excess.
 _UNEVEN_MEAN = 1.5
+# Rare slow steps move the mean less, but each of them holds up all synchronous workers.
+_UNEVEN_MEAN_WITH_TAIL = 1.2
+_LONG_TAIL = 5.0
+# Interrupts alone give the cheapest steps a long tail.
+_SHORTEST_TAIL_SECONDS = 1e-4
 _NUMBER = re.compile(r"-?\b\d[\d.,e+-]*")
 
 
@@ -58,7 +63,9 @@ def are_uneven(step_seconds: Record | None) -> bool:
     """`step_seconds` is the distribution of step times in a record or a profile."""
     if not step_seconds or not step_seconds.get("median"):
         return False
-    return bool(step_seconds["mean"] > _UNEVEN_MEAN * step_seconds["median"])
+    has_long_tail = step_seconds.get("p99", 0.0) > max(_LONG_TAIL * step_seconds["median"], _SHORTEST_TAIL_SECONDS)
+    limit = _UNEVEN_MEAN_WITH_TAIL if has_long_tail else _UNEVEN_MEAN
+    return bool(step_seconds["mean"] > limit * step_seconds["median"])
 
 
 def _has_uneven_steps(record: Record) -> bool:

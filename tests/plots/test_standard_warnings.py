@@ -117,7 +117,7 @@ def test_a_problem_that_grows_is_not_called_strong_scaling(keys, is_warned):
     assert ("not strong scaling" in caveats(*study_and_records(f"[groups.g]\n{keys}{cells}", seeds=1))) == is_warned
 
 
-@pytest.mark.parametrize(("mean", "is_named"), [(1.1e-4, False), (1.1e-3, True)])
+@pytest.mark.parametrize(("mean", "is_named"), [(1.1e-4, False), (1.35e-4, True), (1.1e-3, True)])
 def test_uneven_steps_are_named_with_their_percentiles(mean, is_named):
     study, records = study_and_records(PAIR, seeds=1)
     times = {"count": STEPS, "mean": mean, "median": 1e-4, "p99": 0.02, "max": 0.1}
