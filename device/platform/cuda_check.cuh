@@ -9,6 +9,7 @@
 
 #include "device/platform/cuda_device.hpp"
 #include "device/platform/device_limits.hpp"
+#include "device/platform/device_memory.hpp"
 
 namespace prl {
 
@@ -37,14 +38,20 @@ class DeviceBuffer {
   DeviceBuffer() = default;
   explicit DeviceBuffer(std::size_t count) : count_(count) {
     const std::size_t bytes = count * sizeof(T);
-    if (cudaMalloc(&data_, bytes) == cudaSuccess) return;
+    if (cudaMalloc(&data_, bytes) == cudaSuccess) {
+      memory_of_kernels().allocate(bytes);
+      return;
+    }
     (void)cudaGetLastError();
     std::size_t free_bytes = 0, all_bytes = 0;
     check_cuda(cudaMemGetInfo(&free_bytes, &all_bytes), "asking for its free memory");
     throw DeviceError("too little GPU memory: " + std::to_string(bytes >> 20) + " MiB more are wanted and " +
                       std::to_string(free_bytes >> 20) + " MiB are free: take fewer environments or shorter segments");
   }
-  ~DeviceBuffer() { (void)cudaFree(data_); }
+  ~DeviceBuffer() {
+    (void)cudaFree(data_);
+    memory_of_kernels().release(count_ * sizeof(T));
+  }
   DeviceBuffer(DeviceBuffer&& other) noexcept
       : data_(std::exchange(other.data_, nullptr)), count_(std::exchange(other.count_, 0)) {}
   DeviceBuffer& operator=(DeviceBuffer&& other) noexcept {
@@ -66,6 +73,26 @@ class DeviceBuffer {
  private:
   T* data_ = nullptr;
   std::size_t count_ = 0;
+};
+
+// `count` elements in the host's pinned memory, which the device reads and writes without a copy by the driver.
+template <typename T>
+class PinnedBuffer {
+ public:
+  explicit PinnedBuffer(std::size_t count) {
+    if (cudaMallocHost(&data_, count * sizeof(T)) == cudaSuccess) return;
+    (void)cudaGetLastError();
+    throw DeviceError("GPU: " + std::to_string(count * sizeof(T) >> 20) +
+                      " MiB of pinned host memory could not be allocated: take fewer environments or shorter segments");
+  }
+  ~PinnedBuffer() { (void)cudaFreeHost(data_); }
+  PinnedBuffer(const PinnedBuffer&) = delete;
+  PinnedBuffer& operator=(const PinnedBuffer&) = delete;
+
+  T* data() const { return static_cast<T*>(data_); }
+
+ private:
+  void* data_ = nullptr;
 };
 
 // Seconds of device time between two points of the default stream.

@@ -3,32 +3,12 @@
 #include "device/platform/transfer_run.hpp"
 
 #include <chrono>
-#include <string>
 #include <vector>
 
 #include "device/platform/cuda_check.cuh"
 
 namespace prl {
 namespace {
-
-// Memory that the driver keeps in place.
-class PinnedBytes {
- public:
-  explicit PinnedBytes(std::size_t bytes) {
-    if (cudaMallocHost(&data_, bytes) == cudaSuccess) return;
-    (void)cudaGetLastError();
-    throw DeviceError("GPU: " + std::to_string(bytes >> 20) +
-                      " MiB of pinned host memory could not be allocated: use less, or raise the locked-memory limit");
-  }
-  ~PinnedBytes() { (void)cudaFreeHost(data_); }
-  PinnedBytes(const PinnedBytes&) = delete;
-  PinnedBytes& operator=(const PinnedBytes&) = delete;
-
-  std::byte* data() { return static_cast<std::byte*>(data_); }
-
- private:
-  void* data_ = nullptr;
-};
 
 template <typename Bytes>
 class DeviceTransfers final : public TransferRun {
@@ -60,7 +40,7 @@ class DeviceTransfers final : public TransferRun {
 
 std::unique_ptr<TransferRun> transfers_on_device(std::size_t bytes, HostMemory memory) {
   if (const CudaDeviceAnswer answer = find_cuda_device(); !answer.device) throw DeviceError(answer.reason);
-  if (memory == HostMemory::kPinned) return std::make_unique<DeviceTransfers<PinnedBytes>>(bytes);
+  if (memory == HostMemory::kPinned) return std::make_unique<DeviceTransfers<PinnedBuffer<std::byte>>>(bytes);
   return std::make_unique<DeviceTransfers<std::vector<std::byte>>>(bytes);
 }
 

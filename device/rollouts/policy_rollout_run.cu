@@ -2,7 +2,6 @@
 #include "device/rollouts/policy_rollout_run.hpp"
 
 #include <cstddef>
-#include <new>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -89,6 +88,18 @@ struct DeviceBetween {
   DeviceBuffer<std::uint8_t> ends, cut;
 };
 
+// The host's copy of a segment.
+struct PinnedSegment {
+  explicit PinnedSegment(const SegmentShape& shape)
+      : floats(segment_floats(shape)),
+        ends(static_cast<std::size_t>(shape.steps) * static_cast<std::size_t>(shape.environments)),
+        view(place_segment(shape, floats.data(), ends.data())) {}
+
+  PinnedBuffer<float> floats;
+  PinnedBuffer<std::uint8_t> ends;
+  TimeMajorSegment view;
+};
+
 template <Environment E, typename Forward>
 class DeviceRun final : public PolicyRolloutRun {
  public:
@@ -157,10 +168,10 @@ class DeviceRun final : public PolicyRolloutRun {
   }
 
   const TimeMajorSegment& segment() override {
-    if (!on_host_) make_copy_on_host();
-    floats_.copy_to(on_host_->floats().data());
-    ends_.copy_to(on_host_->ends().data());
-    return on_host_->view();
+    if (!on_host_) on_host_.emplace(shape_);
+    floats_.copy_to(on_host_->floats.data());
+    ends_.copy_to(on_host_->ends.data());
+    return on_host_->view;
   }
 
   KeptEnvironments environments() const override {
@@ -207,16 +218,6 @@ class DeviceRun final : public PolicyRolloutRun {
   // Of kernels that have a thread an environment and no networks.
   std::int32_t row_blocks() const { return covering_blocks(rollout_.environments.count, kRolloutThreads); }
 
-  void make_copy_on_host() {
-    try {
-      on_host_.emplace(shape_);
-    } catch (const std::bad_alloc&) {
-      throw DeviceError("too little memory on the host for a copy of the GPU's segment of " +
-                        std::to_string((floats_.size() * sizeof(float) + ends_.size()) >> 20) +
-                        " MiB: take fewer environments or shorter segments");
-    }
-  }
-
   void collect_by_steps() const {
     const StepwiseRollout<E, Forward> stepwise{rollout_, between_.view()};
     const std::size_t shared_bytes = rollout_.forward.shared_bytes();
@@ -251,7 +252,7 @@ class DeviceRun final : public PolicyRolloutRun {
   DeviceBuffer<float> floats_;
   DeviceBuffer<std::uint8_t> ends_;
   SegmentShape shape_;
-  std::optional<HostSegment> on_host_;               // from the first time on that the host asks for a segment
+  std::optional<PinnedSegment> on_host_;             // from the first time on that the host asks for a segment
   std::optional<EpisodeTally<CudaPlace>> episodes_;  // from the first time on that they are asked for
   Rollout rollout_;
   DeviceTimer timer_;
