@@ -1,7 +1,7 @@
 # Learning rules: no MPI, no threads, no LibTorch.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
 list(FILTER sources EXCLUDE REGEX "^(tabular|tensor)/|autograd_network")
-add_library(prl_algorithms STATIC ${sources} tensor/tensor_learner.cpp tensor/torch_library.cpp)
+add_library(prl_algorithms STATIC ${sources} tensor/staged_learner.cpp tensor/tensor_learner.cpp tensor/torch_library.cpp)
 target_link_libraries(prl_algorithms PUBLIC prl_core)
 target_precompile_headers(prl_algorithms PRIVATE ${prl_standard_headers})
 file(GLOB own_names */*_descriptor.cpp)
@@ -28,12 +28,16 @@ endif()
 add_library(prl_torch_library SHARED
   networks/autograd_network.cpp
   ppo/minibatch_plan.cpp
+  tensor/cuda_libraries.cpp
+  tensor/staged_rollouts.cpp
   tensor/tensor_actor_critic.cpp
+  tensor/tensor_device.cpp
   tensor/tensor_image_kernel.cpp
   tensor/tensor_network.cpp
   tensor/tensor_optimiser.cpp
   tensor/tensor_policy.cpp
   tensor/tensor_ppo.cpp
+  tensor/tensor_returns.cpp
   tensor/tensor_rule.cpp
   tensor/torch_entry.cpp)
 target_precompile_headers(prl_torch_library PRIVATE <torch/torch.h>)

@@ -5,8 +5,7 @@
 #include <utility>
 
 #include "algorithms/descriptor.hpp"
-#include "algorithms/normalisation/normalising_learner.hpp"
-#include "algorithms/normalisation/reward_clipping_learner.hpp"
+#include "algorithms/normalisation/learner_wrappers.hpp"
 #include "algorithms/presets/atari.hpp"
 #include "algorithms/presets/cleanrl.hpp"
 #include "algorithms/presets/stable.hpp"
@@ -21,13 +20,6 @@ std::vector<RuleSetting> defaults_of(const std::variant<Alternatives...>*) {
 }
 
 std::vector<RuleSetting> all_settings() { return defaults_of(static_cast<const RuleSetting*>(nullptr)); }
-
-float discount_of(RuleSetting setting) {
-  for (const SettingField& field : fields_of(setting)) {
-    if (field.name == "gamma") return *std::get<float*>(field.value);
-  }
-  return 1.0F;
-}
 
 // What preset zoo is for an environment that the zoo does not have.
 std::optional<RulePreset> sb3_defaults(const RuleSetting& algorithm, ActionKind actions) {
@@ -133,10 +125,7 @@ std::unique_ptr<Learner> make_learner(const RuleSetting& setting, const NetworkL
   plan.absent_steps = plan.absent_steps || layout.spec.reset_steps;
   const SharedParameters* const shared = storage.shared;
   auto learner = descriptor_of(setting).make_learner(setting, layout, plan, std::move(storage));
-  if (layout.buffers.size() > 0 && !descriptor_of(setting).normalises)
-    learner = with_normalisation(std::move(learner), layout, plan, discount_of(setting), shared);
-  if (layout.spec.clip_rewards) learner = std::make_unique<RewardClippingLearner>(std::move(learner), plan);
-  return learner;
+  return with_wrappers(std::move(learner), setting, layout, plan, shared);
 }
 
 }  // namespace prl

@@ -24,7 +24,9 @@ AutogradNetwork::~AutogradNetwork() = default;
 
 void AutogradNetwork::set_sequences(int /*part*/, const Sequences& sequences) { graph_->sequences = &sequences; }
 
-void AutogradNetwork::copy_state_after(int row, float* state) const { copy_out(graph_->outputs.states[row], state); }
+void AutogradNetwork::copy_state_after(int row, float* state) const {
+  copy_out(CopyPurpose::kTrajectories, graph_->outputs.states[row], state);
+}
 
 void AutogradNetwork::forward_part(int /*part*/, const float* parameters, const float* observations, int rows,
                                    float* heads, float* values) {
@@ -32,8 +34,8 @@ void AutogradNetwork::forward_part(int /*part*/, const float* parameters, const 
   NetworkDevice::run([&] {
     graph.network.emplace(graph.layout, graph.device.load(parameters), graph.device.device());
     graph.outputs = graph.network->forward(graph.network->inputs(observations, rows), graph.sequences);
-    copy_out(graph.outputs.heads, heads);
-    copy_out(graph.outputs.values, values);
+    copy_out(CopyPurpose::kTrajectories, graph.outputs.heads, heads);
+    copy_out(CopyPurpose::kTrajectories, graph.outputs.values, values);
   });
 }
 
@@ -41,11 +43,13 @@ void AutogradNetwork::backward_part(int /*part*/, const float* /*parameters*/, c
                                     const float* d_values, std::span<float> gradient) {
   NetworkDevice::run([&] {
     const auto& [heads, values, states] = graph_->outputs;
-    torch::autograd::backward({heads, values}, {view_of(d_heads, heads.sizes()).to(heads.device()),
-                                                view_of(d_values, values.sizes()).to(values.device())});
+    const auto beside = [](const torch::Tensor& outputs, const float* derivatives) {
+      return moved_to(CopyPurpose::kGradients, view_of(derivatives, outputs.sizes()), outputs.device());
+    };
+    torch::autograd::backward({heads, values}, {beside(heads, d_heads), beside(values, d_values)});
     for (const TensorNetwork::Layer& layer : graph_->network->layers()) {
-      copy_out(layer.weight.grad(), gradient.data() + layer.place.weight_offset);
-      copy_out(layer.bias.grad(), gradient.data() + layer.place.bias_offset);
+      copy_out(CopyPurpose::kGradients, layer.weight.grad(), gradient.data() + layer.place.weight_offset);
+      copy_out(CopyPurpose::kGradients, layer.bias.grad(), gradient.data() + layer.place.bias_offset);
     }
   });
 }

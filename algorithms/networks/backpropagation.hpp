@@ -16,7 +16,7 @@ inline SettingField backpropagation_field(Backpropagation& value) {
   return choice_field("backpropagation", value, {"flat", "autograd"}, "own kernels, or LibTorch's autograd");
 }
 
-// The network that computes gradients in this way, for up to `max_rows` rows. Images on a GPU always take autograd.
+// The network that computes gradients in this way, for up to `max_rows` rows. A GPU always takes autograd.
 std::unique_ptr<DifferentiableNetwork> make_network(Backpropagation kind, const NetworkLayout& layout, int max_rows);
 
 }  // namespace prl

@@ -10,7 +10,9 @@ namespace prl {
 
 class ModuleNetwork final : public DifferentiableNetwork {
  public:
-  explicit ModuleNetwork(const NetworkSpec& spec) : module_(spec.module), passes_(module_->make_passes()) {}
+  explicit ModuleNetwork(const NetworkSpec& spec)
+      : module_(spec.module),
+        passes_(spec.device == Device::kCuda ? module_->make_gpu_passes() : module_->make_passes()) {}
 
   int parts() const override { return 1; }
 

@@ -10,7 +10,7 @@ Descriptor describe(const PpoSetting& setting) {
           .make_learner = construct_learner<PpoLearner, PpoSetting>,
           .check_round = check_steps_of<PpoSetting>,
           .capabilities = {
-              .why_not_on_tensors = setting.anneal_clip ? "its clip range is constant: omit --anneal-clip" : "",
+              .why_not_on_tensors = "",
               .why_not_sde = why_not_sde(setting.backpropagation),
               .images = true,
               .splits_networks = setting.backpropagation == Backpropagation::kFlat,

@@ -1,7 +1,6 @@
 // The device that a network computes on, and its copy of the flat parameters. On the CPU there is no copy.
 #pragma once
 
-#include <dlfcn.h>
 #include <torch/torch.h>
 
 #include <cstdint>
@@ -9,6 +8,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "algorithms/tensor/tensor_device.hpp"
 #include "algorithms/tensor/tensor_network.hpp"
 
 namespace prl {
@@ -26,18 +26,16 @@ inline void use_this_thread_alone() {
 class NetworkDevice {
  public:
   explicit NetworkDevice(const NetworkLayout& layout)
-      : kind_(layout.spec.device), count_(static_cast<std::int64_t>(layout.parameter_count)) {
-    // With forked workers another process has probed the GPU, so this one has not loaded LibTorch's CUDA kernels yet.
-    if (kind_ == Device::kCuda) dlopen("libtorch_cuda.so", RTLD_NOW | RTLD_GLOBAL);
-  }
+      : kind_(layout.spec.device), count_(static_cast<std::int64_t>(layout.parameter_count)) {}
 
-  torch::Device device() const { return kind_ == Device::kCuda ? torch::kCUDA : torch::kCPU; }
+  torch::Device device() const { return kind_ == Device::kCuda ? torch_gpu_device() : torch::kCPU; }
 
   // Returns the device's copy of `parameters`. With `unchanged`, an existing copy is reused.
   const float* load(const float* parameters, bool unchanged = false) {
     if (kind_ == Device::kCpu) return parameters;
-    if (!unchanged || !copy_.defined())
-      copy_ = view_of(parameters, {count_}).to(device(), torch::kFloat32, false, true);
+    if (unchanged && copy_.defined()) return copy_.const_data_ptr<float>();
+    copy_ = torch::empty({count_}, torch::dtype(torch::kFloat32).device(device()));
+    counted_copy(CopyPurpose::kWeights, view_of(parameters, {count_}), copy_);
     return copy_.const_data_ptr<float>();
   }
 

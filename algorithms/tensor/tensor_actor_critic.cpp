@@ -23,7 +23,8 @@ torch::Tensor TensorActorCritic::bootstrap_values() const {
   // How many there are, the host has to wait for: once a round.
   const torch::Tensor rows = cut.flatten().nonzero().squeeze(1);
   torch::Tensor bootstrap = torch::zeros({rows_}, gradient_.options());
-  const torch::Tensor values = network_.values(segment_.cut_observations.index_select(0, rows));
+  if (rows.numel() == 0) return bootstrap;
+  const torch::Tensor values = network_.values(network_.inputs(segment_.cut_observations.index_select(0, rows)));
   return bootstrap.index_copy_(0, rows, values.squeeze(1));
 }
 
@@ -43,7 +44,7 @@ void TensorActorCritic::correct_off_policy(const VtraceTargets& targets, const t
 }
 
 void TensorActorCritic::learn_segment() {
-  const auto outputs = network_.forward(segment_.observations);
+  const auto outputs = network_.forward(network_.inputs(segment_.observations));
   const torch::Tensor values = outputs.values.squeeze(1);
   const PolicyTerms policy =
       policy_terms(layout_.spec.action_kind, outputs.heads, network_.log_std(), segment_.actions);
@@ -53,9 +54,23 @@ void TensorActorCritic::learn_segment() {
     rollouts_.write_advantages(rollouts_.resident_segment(), setting_.gamma, std::get<NStepTargets>(targets_).lambda,
                                advantages_.data_ptr<float>(), returns_.data_ptr<float>());
   }
-  descend(static_cast<double>(setting_.loss.value_coefficient) * (values - returns_).square().mean() -
-          (advantages_ * policy.log_probs).mean() -
-          static_cast<double>(setting_.loss.entropy_coefficient) * policy.entropy.mean());
+  const torch::Tensor policy_loss = -(advantages_ * policy.log_probs).mean();
+  const torch::Tensor value_loss = (values - returns_).square().mean();
+  const torch::Tensor entropy = policy.entropy.mean();
+  descend(static_cast<double>(setting_.loss.value_coefficient) * value_loss + policy_loss -
+          static_cast<double>(setting_.loss.entropy_coefficient) * entropy);
+  values_ = values.detach();
+  policy_loss_ = policy_loss.detach();
+  value_loss_ = value_loss.detach();
+  entropy_ = entropy.detach();
+}
+
+Diagnostics TensorActorCritic::diagnostics() const {
+  if (!values_.defined()) return {};
+  return {.policy_loss = policy_loss_.item<double>(),
+          .value_loss = value_loss_.item<double>(),
+          .entropy = entropy_.item<double>(),
+          .explained_variance = explained_variance(returns_, values_)};
 }
 
 }  // namespace prl

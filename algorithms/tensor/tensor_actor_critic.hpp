@@ -13,6 +13,7 @@ class TensorActorCritic final : public TensorRule {
                     const LearnerPlan& plan, ResidentRollouts& rollouts);
 
   int updates_due() const override { return 1; }
+  Diagnostics diagnostics() const override;
 
  protected:
   void learn_segment() override;
@@ -27,6 +28,11 @@ class TensorActorCritic final : public TensorRule {
   ActorCriticTargets targets_;
   torch::Tensor advantages_;
   torch::Tensor returns_;
+  // The last update's values and the terms of its loss, without their graph.
+  torch::Tensor values_;
+  torch::Tensor policy_loss_;
+  torch::Tensor value_loss_;
+  torch::Tensor entropy_;
 };
 
 }  // namespace prl

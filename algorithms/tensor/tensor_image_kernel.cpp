@@ -32,8 +32,8 @@ class TensorImageKernel final : public ImageKernel {
       const torch::NoGradGuard no_gradients;
       const TensorNetwork network(layout_, device_.load(parameters, unchanged), device_.device());
       const TensorNetwork::Outputs outputs = network.forward(network.inputs(images, rows));
-      copy_out(outputs.heads, heads);
-      copy_out(outputs.values, values);
+      copy_out(CopyPurpose::kTrajectories, outputs.heads, heads);
+      copy_out(CopyPurpose::kTrajectories, outputs.values, values);
     });
   }
 

@@ -8,7 +8,15 @@
 
 namespace prl {
 
-bool torch_has_gpu() { return torch_library().has_gpu(); }
+TorchGpu ask_torch_for_gpu() {
+  try {
+    return torch_library().describe_gpu();
+  } catch (const std::runtime_error& error) {
+    return {.reason = error.what()};
+  }
+}
+
+bool torch_has_gpu() { return ask_torch_for_gpu().reason.empty(); }
 
 std::string_view why_not_on_tensors(const RuleSetting& setting) {
   return descriptor_of(setting).capabilities.why_not_on_tensors;

@@ -11,6 +11,8 @@
 #include <cstddef>
 #include <memory>
 #include <span>
+#include <stdexcept>
+#include <vector>
 
 #include "algorithms/registry.hpp"
 #include "core/learner.hpp"
@@ -18,6 +20,14 @@
 #include "core/rollouts/resident_rollouts.hpp"
 
 namespace prl {
+
+// The host's copy of what the optimiser keeps between rounds.
+struct TensorOptimiserState {
+  std::vector<float> first_moment;   // empty for RMSProp
+  std::vector<float> second_moment;  // RMSProp's mean square
+  long rounds = 0;
+  long updates = 0;
+};
 
 class TensorLearner {
  public:
@@ -35,13 +45,22 @@ class TensorLearner {
   virtual std::size_t bytes_sent() const { return 0; }
 
   // Copies to the host, when the device has done what it was given: parameters, and the last update's gradient before
-  // clipping. [parameter_count]
+  // clipping. [parameter_count], or as many of the first as `to` holds.
   virtual void copy_parameters(std::span<float> to) const = 0;
   virtual void copy_gradient(std::span<float> to) const = 0;
+
+  // For checkpoints, between rounds.
+  virtual void copy_optimiser(TensorOptimiserState& /*to*/) const { refuse_checkpoints(); }
+  virtual void restore_optimiser(const TensorOptimiserState& /*from*/) { refuse_checkpoints(); }
+
+  // Of the last round's updates. It waits for the device.
+  virtual Diagnostics diagnostics() const { return {}; }
+
+ private:
+  static void refuse_checkpoints() { throw std::logic_error("this learner does not support checkpoints"); }
 };
 
-// Whether LibTorch computes on a GPU here. To be asked before LibTorch is first used: its half for GPUs is a library of its
-// own, which is loaded by the first question, since it takes a second and memory that other runs have no use for.
+// Whether LibTorch computes on a GPU here. algorithms/tensor/torch_gpu.hpp says when to ask, and has the reason if not.
 bool torch_has_gpu();
 
 // Why the rule has no learner on tensors; empty where it has.

@@ -3,7 +3,13 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "algorithms/tensor/tensor_device.hpp"
+
 namespace prl {
+
+void copy_out(CopyPurpose purpose, const torch::Tensor& tensor, float* target) {
+  if (target != nullptr) counted_copy(purpose, tensor.detach(), view_of(target, tensor.sizes()));
+}
 
 TensorNetwork::TensorNetwork(const NetworkLayout& layout, const float* parameters, torch::Device device)
     : layout_(&layout), device_(device) {
@@ -49,7 +55,7 @@ torch::Tensor TensorNetwork::apply(const Layer& layer, const torch::Tensor& x) c
 }
 
 torch::Tensor TensorNetwork::convolve(const torch::Tensor& pixels, std::size_t first_layer, std::size_t layers) const {
-  torch::Tensor x = pixels.to(device_).to(torch::kFloat32).mul_(1.0 / 255.0);
+  torch::Tensor x = pixels.to(torch::kFloat32).mul_(1.0 / 255.0);
   for (std::size_t l = first_layer; l < first_layer + layers; ++l) {
     x = torch::conv2d(x, layers_[l].weight, layers_[l].bias, layout_->convolutions[l].stride).relu_();
   }
@@ -57,9 +63,14 @@ torch::Tensor TensorNetwork::convolve(const torch::Tensor& pixels, std::size_t f
 }
 
 torch::Tensor TensorNetwork::inputs(const float* observations, int rows) const {
+  const torch::Tensor on_host = view_of(observations, {rows, layout_->spec.observation_size});
+  return inputs(moved_to(CopyPurpose::kTrajectories, on_host, device_));
+}
+
+torch::Tensor TensorNetwork::inputs(const torch::Tensor& observations) const {
   const NetworkSpec& spec = layout_->spec;
-  const torch::Tensor all = view_of(observations, {rows, spec.observation_size});
-  if (!spec.image) return all.to(device_);
+  if (!spec.image) return observations;
+  const auto rows = static_cast<int>(observations.size(0));
   // So many Atari images and their activations fit a CPU's cache.
   constexpr int kImagesAtOnce = 32;
   const auto joined = [](const std::vector<torch::Tensor>& parts, int axis) {
@@ -69,7 +80,7 @@ torch::Tensor TensorNetwork::inputs(const float* observations, int rows) const {
   std::size_t first_layer = 0;
   for (const Field& image : layout_->fields.images) {
     const std::size_t layers = area(layout_->convolutions_of_image[features.size()], 1);
-    const torch::Tensor pixels = all.view(torch::kUInt8)
+    const torch::Tensor pixels = observations.view(torch::kUInt8)
                                      .narrow(1, static_cast<std::int64_t>(image.offset), image.size())
                                      .unflatten(1, {image.shape[0], image.shape[1], image.shape[2]});
     std::vector<torch::Tensor> parts;
@@ -80,7 +91,7 @@ torch::Tensor TensorNetwork::inputs(const float* observations, int rows) const {
     first_layer += layers;
   }
   if (const int size = spec.vector_size(); size > 0)
-    features.push_back(all.narrow(1, spec.observation_size - size, size).to(device_));
+    features.push_back(observations.narrow(1, spec.observation_size - size, size));
   return joined(features, 1);
 }
 
@@ -103,23 +114,25 @@ torch::Tensor TensorNetwork::run_core(std::size_t stack, const torch::Tensor& in
       places.push_back(static_cast<std::int64_t>(place));
     }
   }
+  const auto on_device = [this](const torch::Tensor& tensor) {
+    return moved_to(CopyPurpose::kTrajectories, tensor, device_);
+  };
   const auto by_step = [&](const torch::Tensor& all) {
-    return all.to(device_).view({longest, sequences.count(), -1}).unbind();
+    return on_device(all).view({longest, sequences.count(), -1}).unbind();
   };
   const std::vector<torch::Tensor> kept = by_step(torch::tensor(goes_on));
-  torch::Tensor state = view_of(sequences.first_state(0), {sequences.count(), layout_->spec.state_size()})
-                            .narrow(1, static_cast<std::int64_t>(stack) * 2 * width, 2L * width)
-                            .to(device_);
+  torch::Tensor state = on_device(view_of(sequences.first_state(0), {sequences.count(), layout_->spec.state_size()})
+                                      .narrow(1, static_cast<std::int64_t>(stack) * 2 * width, 2L * width));
   std::vector<torch::Tensor> states;
   for (const torch::Tensor& of_inputs :
-       by_step(apply(core[0], inputs).index_select(0, torch::tensor(rows).to(device_)))) {
+       by_step(apply(core[0], inputs).index_select(0, on_device(torch::tensor(rows))))) {
     const std::vector<torch::Tensor> before = state.chunk(2, 1);
     const std::vector<torch::Tensor> gates = (of_inputs + apply(core[1], before[0])).chunk(4, 1);
     const torch::Tensor c = gates[1].sigmoid() * before[1] + gates[0].sigmoid() * gates[2].tanh();
     states.push_back(torch::cat({gates[3].sigmoid() * c.tanh(), c}, 1));
     state = states.back() * kept[states.size() - 1];
   }
-  return torch::cat(states).index_select(0, torch::tensor(places).to(device_));
+  return torch::cat(states).index_select(0, on_device(torch::tensor(places)));
 }
 
 torch::Tensor TensorNetwork::run_layers(const std::vector<DenseLayer>& own, torch::Tensor x) const {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "algorithms/networks/sequences.hpp"
+#include "core/accounting/device_copies.hpp"
 #include "core/policies/network_layout.hpp"
 
 namespace prl {
@@ -23,6 +24,9 @@ inline torch::Tensor view_of(const float* data, torch::IntArrayRef shape, torch:
 inline void copy_out(const torch::Tensor& tensor, float* target) {
   if (target != nullptr) view_of(target, tensor.sizes()).copy_(tensor.detach());
 }
+
+// The same, as a copy that the run counts if the tensor is on a GPU.
+void copy_out(CopyPurpose purpose, const torch::Tensor& tensor, float* target);
 
 class TensorNetwork {
  public:
@@ -42,6 +46,8 @@ class TensorNetwork {
 
   // What forward() takes, for rows of observations on the host: these themselves, or the features of images and then the vector.
   torch::Tensor inputs(const float* observations, int rows) const;
+  // The same for rows that are on the device.
+  torch::Tensor inputs(const torch::Tensor& observations) const;
 
   // A recurrent network needs the rows' sequences.
   Outputs forward(const torch::Tensor& observations, const Sequences* sequences = nullptr) const;

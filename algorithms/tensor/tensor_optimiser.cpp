@@ -4,6 +4,8 @@
 #include <cmath>
 
 #include "algorithms/optimisers/gradient_step.hpp"
+#include "algorithms/tensor/tensor_device.hpp"
+#include "algorithms/tensor/tensor_network.hpp"
 
 namespace prl {
 
@@ -20,15 +22,34 @@ void TensorOptimiser::step(const torch::Tensor& gradient) {
   if (setting_.max_gradient_norm > 0.0F) {
     clipped = gradient * (static_cast<double>(setting_.max_gradient_norm) / (gradient.norm() + 1e-6)).clamp_max(1.0);
   }
-  const float learning_rate = setting_.anneal_learning_rate
-                                  ? annealed_learning_rate(setting_.learning_rate, rounds_, total_rounds_)
-                                  : setting_.learning_rate;
+  const float learning_rate = setting_.anneal_learning_rate ? annealed(setting_.learning_rate) : setting_.learning_rate;
   ++updates_;
   if (setting_.kind == OptimiserKind::kAdam) {
     step_adam(clipped, static_cast<double>(learning_rate));
   } else {
     step_rmsprop(clipped, static_cast<double>(learning_rate));
   }
+}
+
+void TensorOptimiser::copy_state(TensorOptimiserState& to) const {
+  const auto copy = [](const torch::Tensor& moment, std::vector<float>& values) {
+    values.resize(static_cast<std::size_t>(moment.numel()));
+    copy_out(moment, values.data());
+  };
+  if (setting_.kind == OptimiserKind::kAdam) copy(first_moment_, to.first_moment);
+  copy(second_moment_, to.second_moment);
+  to.rounds = rounds_;
+  to.updates = updates_;
+}
+
+void TensorOptimiser::restore_state(const TensorOptimiserState& from) {
+  const auto restore = [](const std::vector<float>& values, const torch::Tensor& moment) {
+    counted_copy(CopyPurpose::kControl, view_of(values.data(), moment.sizes()), moment);
+  };
+  if (setting_.kind == OptimiserKind::kAdam) restore(from.first_moment, first_moment_);
+  restore(from.second_moment, second_moment_);
+  rounds_ = from.rounds;
+  updates_ = from.updates;
 }
 
 void TensorOptimiser::step_adam(const torch::Tensor& gradient, double learning_rate) {

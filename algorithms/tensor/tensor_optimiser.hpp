@@ -7,6 +7,7 @@
 #include <torch/torch.h>
 
 #include "algorithms/optimisers/optimiser.hpp"
+#include "algorithms/tensor/tensor_learner.hpp"
 
 namespace prl {
 
@@ -17,6 +18,13 @@ class TensorOptimiser {
 
   void step(const torch::Tensor& gradient);
   void finish_round() { ++rounds_; }
+  long rounds() const { return rounds_; }
+
+  // What is left of `initial` in this round, if it is annealed like a learning rate.
+  float annealed(float initial) const { return annealed_learning_rate(initial, rounds_, total_rounds_); }
+
+  void copy_state(TensorOptimiserState& to) const;
+  void restore_state(const TensorOptimiserState& from);
 
  private:
   void step_adam(const torch::Tensor& gradient, double learning_rate);

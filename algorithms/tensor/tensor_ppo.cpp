@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "algorithms/tensor/tensor_device.hpp"
 #include "algorithms/tensor/tensor_policy.hpp"
 
 namespace prl {
@@ -31,24 +32,26 @@ TensorPpo::TensorPpo(const NetworkLayout& layout, const PpoSetting& setting, con
       returns_(column()) {}
 
 torch::Tensor TensorPpo::shuffled_rows() {
-  plan_.shuffle(seed_, round_++, 0, order_);
-  const torch::Tensor samples =
-      torch::from_blob(order_.data(), {static_cast<std::int64_t>(order_.size())}, torch::kInt32).to(device_);
+  plan_.shuffle(seed_, static_cast<std::uint64_t>(optimiser().rounds()), 0, order_);
+  const torch::Tensor order = torch::from_blob(order_.data(), {static_cast<std::int64_t>(order_.size())}, torch::kInt32);
+  const torch::Tensor samples = moved_to(CopyPurpose::kControl, order, device_);
   // The plan counts an environment's steps one after the other, the segment a step's environments.
   const TimeMajorSegment& segment = rollouts_.resident_segment();
   return samples.remainder(segment.steps) * segment.environments + samples.div(segment.steps, "floor");
 }
 
-torch::Tensor TensorPpo::loss_of(const torch::Tensor& rows) const {
+torch::Tensor TensorPpo::loss_of(const torch::Tensor& rows) {
   const PpoLossSetting& loss = setting_.loss;
-  const auto clip = static_cast<double>(loss.clip);
-  const auto outputs = network_.forward(segment_.observations.index_select(0, rows));
+  const auto clip = static_cast<double>(setting_.anneal_clip ? optimiser().annealed(loss.clip) : loss.clip);
+  const auto outputs = network_.forward(network_.inputs(segment_.observations.index_select(0, rows)));
   const PolicyTerms policy =
       policy_terms(layout_.spec.action_kind, outputs.heads, network_.log_std(), segment_.actions.index_select(0, rows));
   torch::Tensor advantages = advantages_.index_select(0, rows);
   if (setting_.normalise_advantages) advantages = normalised(advantages);
-  const torch::Tensor ratio = (policy.log_probs - segment_.log_probs.index_select(0, rows)).exp();
-  const torch::Tensor surrogate = torch::min(ratio * advantages, ratio.clamp(1.0 - clip, 1.0 + clip) * advantages);
+  const torch::Tensor log_ratio = policy.log_probs - segment_.log_probs.index_select(0, rows);
+  const torch::Tensor ratio = log_ratio.exp();
+  const torch::Tensor clipped_ratio = ratio.clamp(1.0 - clip, 1.0 + clip);
+  const torch::Tensor surrogate = torch::min(ratio * advantages, clipped_ratio * advantages);
 
   const torch::Tensor values = outputs.values.squeeze(1);
   const torch::Tensor returns = returns_.index_select(0, rows);
@@ -56,6 +59,11 @@ torch::Tensor TensorPpo::loss_of(const torch::Tensor& rows) const {
   if (loss.clip_value) {
     const torch::Tensor old_values = segment_.values.index_select(0, rows);
     error = torch::max(error, (old_values + (values - old_values).clamp(-clip, clip) - returns).square());
+  }
+  {
+    const torch::NoGradGuard no_gradient;
+    const torch::Tensor clipped = (clipped_ratio != ratio).to(torch::kFloat32);
+    term_sums_.add_(torch::stack({surrogate, error, policy.entropy, ratio - 1.0 - log_ratio, clipped}).mean(1));
   }
   return static_cast<double>(loss.value_coefficient) * error.mean() - surrogate.mean() -
          static_cast<double>(loss.entropy_coefficient) * policy.entropy.mean();
@@ -65,10 +73,22 @@ void TensorPpo::learn_segment() {
   rollouts_.write_advantages(rollouts_.resident_segment(), setting_.gamma, setting_.gae_lambda,
                              advantages_.data_ptr<float>(), returns_.data_ptr<float>());
   const torch::Tensor rows = shuffled_rows();
+  term_sums_ = torch::zeros({5}, gradient_.options());
   for (int update = 0; update < plan_.updates(); ++update) {
     const std::span<const int> part = plan_.part(order_, update, 0);
     descend(loss_of(rows.narrow(0, part.data() - order_.data(), static_cast<std::int64_t>(part.size()))));
   }
+}
+
+Diagnostics TensorPpo::diagnostics() const {
+  if (!term_sums_.defined()) return {};
+  const torch::Tensor means = term_sums_.cpu() / plan_.updates();
+  return {.policy_loss = -means[0].item<double>(),
+          .value_loss = means[1].item<double>(),
+          .entropy = means[2].item<double>(),
+          .approximate_kl = means[3].item<double>(),
+          .clip_fraction = means[4].item<double>(),
+          .explained_variance = explained_variance(returns_, segment_.values)};
 }
 
 }  // namespace prl

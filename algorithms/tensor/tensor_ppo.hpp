@@ -19,6 +19,7 @@ class TensorPpo final : public TensorRule {
 
   int updates_due() const override { return plan_.updates(); }
   std::size_t bytes_sent() const override { return order_.size() * sizeof(int); }
+  Diagnostics diagnostics() const override;
 
  protected:
   void learn_segment() override;
@@ -26,7 +27,8 @@ class TensorPpo final : public TensorRule {
  private:
   // The round's rows in the order in which minibatches take them, epoch after epoch.
   torch::Tensor shuffled_rows();
-  torch::Tensor loss_of(const torch::Tensor& rows) const;
+  // Also adds the minibatch's terms to term_sums_.
+  torch::Tensor loss_of(const torch::Tensor& rows);
 
   PpoSetting setting_;
   MinibatchPlan plan_;
@@ -34,7 +36,7 @@ class TensorPpo final : public TensorRule {
   std::vector<int> order_;
   torch::Tensor advantages_;
   torch::Tensor returns_;
-  std::uint64_t round_ = 0;
+  torch::Tensor term_sums_;  // of the round's updates: surrogate, value error, entropy, KL divergence, clipped share
 };
 
 }  // namespace prl

@@ -2,15 +2,17 @@
 
 #include <cstdint>
 
+#include "algorithms/tensor/tensor_device.hpp"
+
 namespace prl {
 namespace {
 
 torch::Device device_of(const ResidentRollouts& rollouts) {
-  return rollouts.on_device() ? torch::Device(torch::kCUDA, 0) : torch::Device(torch::kCPU);
+  return rollouts.on_device() ? torch_gpu_device() : torch::Device(torch::kCPU);
 }
 
-void copy_to_host(const torch::Tensor& tensor, std::span<float> to) {
-  in_one_line([&] { view_of(to.data(), {static_cast<std::int64_t>(to.size())}).copy_(tensor); });
+void copy_to_host(CopyPurpose purpose, const torch::Tensor& tensor, std::span<float> to) {
+  in_one_line([&] { copy_out(purpose, tensor.narrow(0, 0, static_cast<std::int64_t>(to.size())), to.data()); });
 }
 
 }  // namespace
@@ -44,7 +46,7 @@ TensorRule::TensorRule(const NetworkLayout& layout, const OptimiserSetting& opti
 }
 
 void TensorRule::start(std::span<const float> parameters) {
-  in_one_line([&] { parameters_.copy_(view_of(parameters.data(), parameters_.sizes())); });
+  in_one_line([&] { counted_copy(CopyPurpose::kWeights, view_of(parameters.data(), parameters_.sizes()), parameters_); });
 }
 
 void TensorRule::learn() {
@@ -60,7 +62,22 @@ void TensorRule::descend(const torch::Tensor& loss) {
   optimiser_.step(gradient_);
 }
 
-void TensorRule::copy_parameters(std::span<float> to) const { copy_to_host(parameters_, to); }
-void TensorRule::copy_gradient(std::span<float> to) const { copy_to_host(gradient_, to); }
+void TensorRule::copy_parameters(std::span<float> to) const { copy_to_host(CopyPurpose::kWeights, parameters_, to); }
+void TensorRule::copy_gradient(std::span<float> to) const { copy_to_host(CopyPurpose::kGradients, gradient_, to); }
+
+void TensorRule::copy_optimiser(TensorOptimiserState& to) const {
+  in_one_line([&] { optimiser_.copy_state(to); });
+}
+
+void TensorRule::restore_optimiser(const TensorOptimiserState& from) {
+  in_one_line([&] { optimiser_.restore_state(from); });
+}
+
+std::optional<double> TensorRule::explained_variance(const torch::Tensor& returns, const torch::Tensor& values) {
+  const torch::Tensor targets = returns.to(torch::kFloat64);
+  const auto variance = targets.var(false).item<double>();
+  if (variance <= 1e-12 * targets.square().mean().item<double>()) return std::nullopt;
+  return 1.0 - (targets - values).var(false).item<double>() / variance;
+}
 
 }  // namespace prl

@@ -3,6 +3,7 @@
 
 #include <torch/torch.h>
 
+#include <optional>
 #include <stdexcept>
 #include <string>
 
@@ -32,10 +33,10 @@ auto in_one_line(const Work& work) {
   } catch (const c10::OutOfMemoryError&) {
     throw std::runtime_error(
         "too little GPU memory to learn from a round: take a smaller --minibatch, fewer --envs or shorter rounds, or "
-        "--gpu-learner processor");
+        "learn on the CPU");
   } catch (const c10::Error& error) {
     const std::string text = error.what_without_backtrace();
-    throw std::runtime_error("LibTorch: " + text.substr(0, text.find('\n')) + "; --gpu-learner processor uses the CPU");
+    throw std::runtime_error("LibTorch: " + text.substr(0, text.find('\n')));
   }
 }
 
@@ -48,6 +49,8 @@ class TensorRule : public TensorLearner {
   void learn() final;
   void copy_parameters(std::span<float> to) const final;
   void copy_gradient(std::span<float> to) const final;
+  void copy_optimiser(TensorOptimiserState& to) const final;
+  void restore_optimiser(const TensorOptimiserState& from) final;
 
  protected:
   // The updates of a round; learn() makes the rest.
@@ -55,6 +58,11 @@ class TensorRule : public TensorLearner {
 
   // One step by the gradient of `loss`, a number.
   void descend(const torch::Tensor& loss);
+
+  // As algorithms/returns/explained_variance.hpp has it.
+  static std::optional<double> explained_variance(const torch::Tensor& returns, const torch::Tensor& values);
+
+  const TensorOptimiser& optimiser() const { return optimiser_; }
 
   // [T N] floats on the device.
   torch::Tensor column() const { return torch::empty({rows_}, gradient_.options()); }

@@ -1,9 +1,6 @@
 // The symbol by which learners reach this library (algorithms/tensor/torch_library.hpp).
-#include <dlfcn.h>
 #include <torch/torch.h>
 
-#include <cstdio>
-#include <string>
 #include <variant>
 
 #include "algorithms/networks/autograd_network.hpp"
@@ -19,21 +16,7 @@ std::unique_ptr<DifferentiableNetwork> make_autograd(const NetworkLayout& layout
   return std::make_unique<AutogradNetwork>(layout);
 }
 
-bool find_gpu() {
-  // Found where LibTorch's other libraries are; a LibTorch for processors has none.
-  constexpr const char* kLibrary = "libtorch_cuda.so";
-  if (dlopen(kLibrary, RTLD_NOW | RTLD_GLOBAL) != nullptr) return torch::cuda::is_available();
-  const std::string reason = dlerror();
-  const bool absent = reason.rfind(std::string(kLibrary) + ": cannot open", 0) == 0;
-  if (!absent)
-    std::fprintf(stderr, "LibTorch cannot use the GPU, because one of its libraries is missing: %s\n", reason.c_str());
-  return false;
-}
-
-bool has_gpu() {
-  static const bool has = find_gpu();
-  return has;
-}
+bool has_gpu() { return describe_torch_gpu().reason.empty(); }
 
 using Made = std::unique_ptr<TensorLearner>;
 
@@ -67,6 +50,7 @@ Made make_learner_on_tensors(const RuleSetting& setting, const NetworkLayout& la
 }  // namespace prl
 
 extern "C" const prl::TorchLibrary* prl_torch_library() {
-  static const prl::TorchLibrary library{prl::make_autograd, prl::has_gpu, prl::make_learner_on_tensors};
+  static const prl::TorchLibrary library{prl::make_autograd,      prl::has_gpu,              prl::make_learner_on_tensors,
+                                         prl::describe_torch_gpu, prl::make_staged_rollouts, prl::set_copy_listener};
   return &library;
 }

@@ -5,7 +5,10 @@
 
 #include "algorithms/networks/differentiable_network.hpp"
 #include "algorithms/registry.hpp"
+#include "algorithms/tensor/staged_rollouts.hpp"
 #include "algorithms/tensor/tensor_learner.hpp"
+#include "algorithms/tensor/torch_gpu.hpp"
+#include "core/accounting/device_copies.hpp"
 #include "core/policies/network_layout.hpp"
 
 namespace prl {
@@ -18,6 +21,11 @@ struct TorchLibrary {
   bool (*has_gpu)();
   std::unique_ptr<TensorLearner> (*make_tensor_learner)(const RuleSetting& setting, const NetworkLayout& layout,
                                                         const LearnerPlan& plan, ResidentRollouts& rollouts);
+  // As ask_torch_for_gpu() and make_staged_rollouts().
+  TorchGpu (*describe_gpu)();
+  std::unique_ptr<StagedRollouts> (*make_staged_rollouts)(const NetworkLayout& layout, const LearnerPlan& plan);
+  // The library cannot link the program's accounts, so it is told where to report its copies.
+  void (*set_copy_listener)(CopyListener listener);
 };
 
 // Loads the library, at the first call. Throws std::runtime_error, one line, where that fails.

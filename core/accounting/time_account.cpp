@@ -231,6 +231,12 @@ void switch_to_optimiser() {
   switch_to(merging ? TimePart::kGradients : TimePart::kOptimiser);
 }
 
+void end_merged_updates() {
+  if (active_account == nullptr) return;
+  active_account->update.merging = false;
+  active_account->update.merged_updates_left = 0;
+}
+
 TimePart current_part() { return active_account != nullptr ? active_account->part : TimePart::kUntimed; }
 
 void reassign(TimePart part, double seconds) {

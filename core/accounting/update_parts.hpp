@@ -10,5 +10,7 @@ namespace prl {
 void switch_to_gradients();
 // Within an update, this takes the place of switch_to(TimePart::kOptimiser).
 void switch_to_optimiser();
+// An update that will take far longer than those before it calls this, so that its time is not divided like theirs.
+void end_merged_updates();
 
 }  // namespace prl

@@ -1,4 +1,4 @@
-// Inference of a convolutional network on a GPU. LibTorch does it, in algorithms/tensor/tensor_image_kernel.cpp, and allocates.
+// Inference on a GPU, with or without convolutions. LibTorch does it, in algorithms/tensor/tensor_image_kernel.cpp, and allocates.
 #pragma once
 
 #include <memory>

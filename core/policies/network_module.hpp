@@ -88,6 +88,8 @@ class NetworkModule {
   virtual std::unique_ptr<ModulePasses> make_passes() const {
     throw std::logic_error("a stored module has no code to run");
   }
+  // The same for a caller that computes on the GPU.
+  virtual std::unique_ptr<ModulePasses> make_gpu_passes() const { return make_passes(); }
   // The module's own initialisation, under the description's seed.
   virtual std::span<const float> initial_parameters() const { return {}; }
   virtual std::span<const ModuleMatrix> matrices() const { return {}; }

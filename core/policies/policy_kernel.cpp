@@ -52,11 +52,11 @@ PolicyKernel::PolicyKernel(const NetworkLayout& layout, int max_rows, Batching b
     : layout_(layout),
       inputs_(layout, max_rows, layout.spec.masked ? layout.spec.step_observation_size() : 0),
       use_of_module_(batching == Batching::kWholeBatch ? ModuleUse::kLearning : ModuleUse::kActing) {
-  if (layout.spec.module != nullptr) {
-    module_ = layout.spec.module->make_passes();
+  if (const NetworkModule* const module = layout.spec.module.get()) {
+    module_ = layout.spec.device == Device::kCuda ? module->make_gpu_passes() : module->make_passes();
     return;
   }
-  if (layout.spec.image && layout.spec.device != Device::kCpu) on_device_ = make_image_kernel(layout);
+  if (layout.spec.device != Device::kCpu && !layout.spec.recurrent) on_device_ = make_image_kernel(layout);
   if (layout.spec.image && on_device_ == nullptr) encoder_.emplace(layout, max_rows);
   for (auto& buffer : hidden_) buffer = AlignedBuffer<float>(area(max_rows, layout_.widest_layer()));
   if (!layout_.branches[0].empty() || !layout_.branches[1].empty()) {

@@ -97,7 +97,7 @@ def _text(key: str, value: Any) -> str | None:
     if re.fullmatch(_NUMBER, text):
         with contextlib.suppress(ValueError):
             return str(int(float(text))) if float(text).is_integer() else str(float(text))
-    return text if re.fullmatch(f"true|false|cpu|cuda|auto(_{_NUMBER})?", text) else None
+    return text if re.fullmatch(f"true|false|cpu|cuda(:[0-9]+)?|auto(_{_NUMBER})?", text) else None
 
 
 def _schedule(value: Any) -> tuple[Any, bool | None]:

@@ -6,8 +6,8 @@
 #include <set>
 #include <string_view>
 
-#include "algorithms/tensor/tensor_learner.hpp"
 #include "device/platform/cuda_device.hpp"
+#include "device/platform/cuda_driver.hpp"
 #include "envs/mujoco/tasks.hpp"
 #include "envs/multi_agent/simple_spread.hpp"
 #include "envs/registry.hpp"
@@ -15,6 +15,7 @@
 #include "runner/cli/commands.hpp"
 #include "runner/cli/train_options.hpp"
 #include "runner/config/cell_matrix.hpp"
+#include "runner/config/learner_choice.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
@@ -132,27 +133,33 @@ Json modes_json() {
   return json;
 }
 
-// A build without LibTorch must still be able to describe itself on a machine that has a GPU.
-std::string why_no_gpu_learner() {
-  try {
-    return torch_has_gpu() ? "" : "this build's LibTorch does not compute on the GPU";
-  } catch (const std::runtime_error& error) {
-    return error.what();
+// Only a machine with a GPU is worth loading LibTorch for.
+std::string why_no_device_option(const CudaDriver& driver) {
+  return driver.gpus.empty() ? driver.reason : why_no_torch_gpu();
+}
+
+Json device_option_json() {
+  const CudaDriver driver = ask_cuda_driver();
+  Json gpus = Json::array();
+  for (const VisibleGpu& gpu : driver.gpus) {
+    gpus.push_back({{"name", gpu.name}, {"capability", gpu.capability}, {"memory_bytes", gpu.memory_bytes}});
   }
+  return {{"reason", why_no_device_option(driver)}, {"driver", driver.version}, {"gpus", gpus}};
 }
 
 Json gpu_json() {
   const CudaDeviceAnswer answer = find_cuda_device();
-  if (!answer.device) return {{"device", nullptr}, {"reason", answer.reason}, {"learner_reason", answer.reason}};
-  const CudaDevice& device = *answer.device;
-  return {{"device",
-           {{"name", device.name},
-            {"capability", device.capability},
-            {"driver", device.driver},
-            {"multiprocessors", device.multiprocessors},
-            {"memory_bytes", device.memory_bytes}}},
-          {"reason", ""},
-          {"learner_reason", why_no_gpu_learner()}};
+  Json json = {{"device", nullptr}, {"reason", answer.reason}, {"learner_reason", answer.reason}};
+  if (const std::optional<CudaDevice>& device = answer.device) {
+    json["device"] = {{"name", device->name},
+                      {"capability", device->capability},
+                      {"driver", device->driver},
+                      {"multiprocessors", device->multiprocessors},
+                      {"memory_bytes", device->memory_bytes}};
+    json["learner_reason"] = why_no_torch_gpu();
+  }
+  json["cuda"] = device_option_json();
+  return json;
 }
 
 Json tables_json() {
@@ -311,6 +318,12 @@ void print_gpu() {
                answer.device->capability, answer.device->driver, answer.device->memory_bytes >> 20);
   } else {
     fmt::print("  {}\n", answer.reason);
+  }
+  const CudaDriver driver = ask_cuda_driver();
+  const std::string obstacle = why_no_device_option(driver);
+  fmt::print("--device cuda: {}\n", obstacle.empty() ? "available" : obstacle);
+  for (std::size_t number = 0; number < driver.gpus.size(); ++number) {
+    fmt::print("  cuda:{}  {}, {} MiB\n", number, driver.gpus[number].name, driver.gpus[number].memory_bytes >> 20);
   }
 }
 

@@ -101,7 +101,6 @@ void check_module_options(const TrainOptions& options) {
   require(c.collect != CollectMode::kGpu,
           "--collect gpu compiles prl's own network into a kernel: with --network give --collect serial, threads, "
           "processes or mpi");
-  require(c.device == Device::kCpu, "a module of --network computes on the CPU: omit --device");
 }
 
 void take_module(const TrainOptions& options, RunConfiguration& c) {

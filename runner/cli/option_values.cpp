@@ -58,6 +58,22 @@ CLI::Validator seed_number() {
           ""};
 }
 
+CLI::Validator gpu_number_into(std::optional<int>& number) {
+  const auto take_number = [&number](std::string& text) {
+    constexpr std::string_view kPrefix = "cuda:";
+    number.reset();
+    if (!text.starts_with(kPrefix)) return std::string();
+    int given = 0;
+    if (!parse_whole(std::string_view(text).substr(kPrefix.size()), given) || given < 0) {
+      return fmt::format("'{}' names no GPU: give cuda, or its number from 0, like cuda:1", text);
+    }
+    number = given;
+    text = "cuda";
+    return std::string();
+  };
+  return {take_number, ""};
+}
+
 std::vector<int> parse_widths(const std::string& text, const std::string& option) {
   if (text == "none") return {};
   auto widths = parse_list(text);

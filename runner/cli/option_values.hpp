@@ -2,6 +2,7 @@
 #pragma once
 
 #include <stdexcept>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,9 @@ CLI::Validator decimal_number();
 
 // A whole number from 0 to 2^64 - 1; CLI11 itself lets numbers outside of that wrap round.
 CLI::Validator seed_number();
+
+// Turns cuda:N into cuda, and sets `number` to N. Any other device empties it.
+CLI::Validator gpu_number_into(std::optional<int>& number);
 
 // "256,256" as {256, 256}. Throws UsageError unless every part is a whole number of at least 1.
 std::vector<int> parse_widths(const std::string& text, const std::string& option = "--hidden");

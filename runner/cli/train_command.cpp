@@ -1,17 +1,12 @@
 #include <fmt/format.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
 #include <exception>
 #include <filesystem>
 #include <functional>
 
-#include "algorithms/tensor/torch_library.hpp"
 #include "core/process/warning.hpp"
-#include "device/platform/cuda_device.hpp"
 #include "envs/registry.hpp"
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/process_group.hpp"
@@ -25,9 +20,11 @@
 #include "runner/cli/run_outputs.hpp"
 #include "runner/cli/run_summary.hpp"
 #include "runner/cli/tensorboard_log.hpp"
+#include "runner/config/learner_choice.hpp"
 #include "runner/config/module_choice.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/launch/cell_assembly.hpp"
+#include "runner/launch/gpu_placement.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/launch/run_accounting.hpp"
 #include "runner/launch/traced_workers.hpp"
@@ -38,38 +35,9 @@
 namespace prl {
 namespace {
 
-// Throws DeviceError where there is none.
-void require_gpu() {
-  if (const CudaDeviceAnswer answer = find_cuda_device(); !answer.device) {
-    throw DeviceError(answer.reason + "; --gpu-kernels host runs the same code on the CPU");
-  }
-}
-
-// NVIDIA's driver starts a thread in the process that asks for a GPU, and workers cannot be forked from such a one.
-bool child_finds_gpu() {
-  const pid_t child = fork();
-  if (child == 0) _exit(torch_has_gpu() ? 0 : 1);
-  int status = 0;
-  while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
-  return status == 0;
-}
-
-// Before workers start, so that its absence is told once and forked ones need not load it again.
-void require_torch(const RunConfiguration& c) {
-  torch_library();
-  const ModeDescriptor mode = mode_of(c);
-  const bool learns = launched_rank() == 0 || !mode.central_learner;
-  const auto finds_gpu = mode.forks_workers ? child_finds_gpu : torch_has_gpu;
-  if (c.network.device == Device::kCuda && learns && !finds_gpu()) {
-    throw DeviceError("--device cuda: LibTorch finds no GPU, or is a build without CUDA; omit it");
-  }
-}
-
 // Checks that this process was started as the configuration wants it, and that the outputs can be written. Does not
 // return where MPI ranks are wanted and no launcher has started them: then mpirun takes this process's place.
-void start_where_it_runs(const RunConfiguration& c, const RunOutputs& outputs,
-                         const std::vector<std::string>& arguments) {
+void start_where_it_runs(RunConfiguration& c, const RunOutputs& outputs, const std::vector<std::string>& arguments) {
   if (!c.spawn.place.empty()) return;  // Checked where its learner was started.
   const ModeDescriptor mode = mode_of(c);
   check_launched_ranks(c.collect, c.workers, mode.ranks);
@@ -78,8 +46,7 @@ void start_where_it_runs(const RunConfiguration& c, const RunOutputs& outputs,
     throw UsageError(
         "--spawn-actors true, but this mpirun ends the run when an actor dies: start it with --enable-recovery");
   }
-  if (mode.needs_gpu) require_gpu();
-  if (c.network.image && c.device != Device::kCpu) require_torch(c);
+  take_gpu(c);
   if (launched_rank() == 0) outputs.check();
   if (c.spawn.actors) return prepare_to_start_ranks();
   if (!mode.uses_mpi || launched_ranks() > 0) return;
@@ -124,7 +91,15 @@ void note_dead_worker(const RunConfiguration& c, TrainingResult& result) {
   }
 }
 
+void announce_gpu_learner(const RunConfiguration& c) {
+  LearnerChoice learner;
+  if (mode_of(c).collects_on_gpu) learner = learner_of_gpu_rollouts(c);
+  if (c.network.device != Device::kCpu) learner = learner_on_device(c);
+  if (!learner.reason.empty()) fmt::print(stderr, "the learner is '{}', because {}\n", learner.name, learner.reason);
+}
+
 void announce(const TrainOptions& options, const RunConfiguration& c, const NetworkLayout& layout) {
+  announce_gpu_learner(c);
   constexpr std::size_t kSlowToInitialise = 2'000'000;
   const bool initialises = !c.checkpoint.resumed && c.initial_policy.empty() && c.network.module == nullptr;
   if (initialises && layout.parameter_count > kSlowToInitialise) {

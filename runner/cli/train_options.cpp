@@ -73,6 +73,7 @@ void add_mode_options(CLI::App& command, TrainOptions& o) {
     } else {
       add_mode_field(command, field);
     }
+    if (field.name == "device") command.get_option("--device")->transform(gpu_number_into(c.gpu_number));
     if (field.name == "workers") {
       add_value(command, "--envs", c.environments, kWhole, "environments of all workers together");
       add_value(command, "--stagger-resets", c.stagger_resets, "true|false",
@@ -141,8 +142,9 @@ void choose_autograd(const TrainOptions& options, RunConfiguration& c) {
   for (const SettingField& field : fields_of(c.rule)) {
     if (field.name != "backpropagation") continue;
     const auto& choice = std::get<ChoiceField>(field.value);
-    if (options.given.contains("--backpropagation") && choice.index() != kAutograd) {
-      throw UsageError("--backpropagation flat has no convolutions on a GPU: omit it, or --device cuda");
+    // Of a resumed run every setting counts as given.
+    if (options.given.contains("--backpropagation") && choice.index() != kAutograd && c.checkpoint.resume.empty()) {
+      throw UsageError("--backpropagation flat has its layers and convolutions only on the CPU: omit it, or --device cuda");
     }
     choice.choose(kAutograd);
   }
@@ -151,6 +153,15 @@ void choose_autograd(const TrainOptions& options, RunConfiguration& c) {
 void require_length(const char* option, long value, long most) {
   if (value >= 1 && value <= most) return;
   throw UsageError(fmt::format("{} is {}: give a whole number from 1 to {}", option, value, most));
+}
+
+// Several presets come from programs with a single environment, which no parallel mode could run.
+void give_each_worker_an_environment(RunConfiguration& c) {
+  if (c.environments != 1 || c.workers <= 1) return;
+  c.environments = c.workers;
+  c.warnings.push_back(fmt::format(
+      "--preset {} has one environment, so the run takes one for each of its {} workers: give --envs to choose", c.preset,
+      c.workers));
 }
 
 // Sets the steps of a round and the number of rounds.
@@ -312,18 +323,21 @@ RunConfiguration configure(const TrainOptions& typed) {
   c.preset = preset.name;
   c.network = preset.network = info.fitted(preset.network);
   c.network.device = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kHost ? Device::kEmulated : c.device;
+  // With --collect gpu, --device only chooses the GPU.
+  if (c.collect == CollectMode::kGpu) c.network.device = Device::kCpu;
   translate_sb3_options(preset, options, c.warnings);
   if (options.given.contains("--envs")) {
     c.environments = options.base.environments;
   } else if (preset.environments > 0) {
     c.environments = preset.environments;
+    give_each_worker_an_environment(c);
   }
   c.rule = preset.setting;
   apply_rule_options(options.settings, c);
   if (!options.given.contains("--evaluation-action") && is_atari_game(c.environment)) {
     c.evaluation.action = action_on_atari(samples_actions(c));
   }
-  if (info.image && c.device != Device::kCpu) choose_autograd(options, c);
+  if (c.network.device != Device::kCpu) choose_autograd(options, c);
   fit_network(c);
   take_module(options, c);
   warn_of_unused_layers(options, c);

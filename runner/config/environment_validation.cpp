@@ -48,10 +48,12 @@ void validate_environment(const RunConfiguration& c) {
                   c.environment, c.algorithm(), why_not));
   require(!info.image || !c.network.sde,
           "a convolutional network has no state-dependent exploration: give --sde false");
-  if (c.device == Device::kCuda) {
-    require(static_cast<bool>(info.image),
-            fmt::format("--device cuda is for convolutional networks, and {} gives no images: omit it{}", c.environment,
-                        info.built_in ? ", or give --collect gpu" : ""));
+  if (c.network.device != Device::kCpu) {
+    // The algorithms that have a CNN are those whose network can be LibTorch's.
+    require(descriptor_of(c.rule).capabilities.images,
+            fmt::format("--device cuda is for ppo, a2c, vtrace and dqn, and {} learns only on the CPU: omit it",
+                        c.algorithm()));
+    require(!c.network.sde, "--device cuda has no state-dependent exploration: give --sde false");
     require(!mode.forks_workers || mode.central_learner,
             "--device cuda: learners in forked processes cannot use CUDA; give --collect threads or mpi");
   }

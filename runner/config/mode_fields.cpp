@@ -58,12 +58,13 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
       {.name = "gpu_learner",
        .value = choice_of(c.gpu_learner, kGpuLearnerNames),
        .description = "learner of --collect gpu: LibTorch on the device without a copy (in-place), the CPU "
-                      "(processor), or PPO in our own kernels; none has run on a device yet; auto takes the first "
-                      "where it can [auto]",
+                      "(processor), or PPO in our own kernels; none has run on a device yet; auto chooses by the "
+                      "size of an update, and says why [auto]",
        .misplaced = "--gpu-learner chooses the learner of --collect gpu: give both or none",
        .recorded = false},
       {"device", choice_of(c.device, kDeviceNames),
-       "where a convolutional network learns and does central inference; cuda is untested [cpu]"},
+       "where the network learns and does central inference; cuda:N chooses a GPU, also for --collect gpu; cuda has "
+       "not run on a device yet [cpu]"},
       count_of("workers", c.workers, "threads, processes or MPI ranks"),
       {"inference", choice_of(c.inference, kInferenceNames),
        "where the policy runs: in the rollout workers, or batched at the learner [workers]"},

@@ -16,12 +16,12 @@ constexpr int kMostNetworkThreads = 1024;
 
 // The spaces have the keys of a policy file's header, so that python/prl/env_host/network/spaces.py reads both.
 std::string module_request(const ModuleDescription& named, int threads, const NetworkSpec& network,
-                           const ModulePurpose& purpose) {
+                           const ModulePurpose& purpose, const char* device) {
   nlohmann::json request = {{"callable", named.name},
                             {"arguments", named.arguments},
                             {"seed", named.seed},
                             {"threads", threads},
-                            {"device", network.device == Device::kCuda ? "cuda" : "cpu"},
+                            {"device", device},
                             {"environments", purpose.environments},
                             // Several threads divide a block's rows, and need not treat them alike.
                             {"exact", purpose.exact && threads == 1},
@@ -84,10 +84,11 @@ std::shared_ptr<const NetworkModule> open_module(const ModuleChoice& choice, con
   named.seed = purpose.stored != nullptr ? purpose.stored->seed : purpose.seed;
   const ModuleSetting setting{
       .interpreter = {.name = choice.name, .python = options.python, .timeout_seconds = options.timeout_seconds},
-      .request = module_request(named, choice.threads, network, purpose),
+      .request = module_request(named, choice.threads, network, purpose, "cpu"),
       .observation_size = network.observation_size,
       .head_size = network.head_size,
-      .has_values = !purpose.action_values};
+      .has_values = !purpose.action_values,
+      .gpu_request = module_request(named, choice.threads, network, purpose, "cuda")};
   std::shared_ptr<PythonModule> module;
   try {
     module = PythonModule::open(std::move(named), setting, stop_requested());

@@ -107,8 +107,7 @@ void validate_recurrence(const RunConfiguration& c, const ModeDescriptor& mode) 
       descriptor_of(c.rule).capabilities.recurrent,
       fmt::format("--recurrent lstm learns from whole sequences, and {} does not: give --algorithm ppo, a2c or vtrace",
                   c.algorithm()));
-  require(!mode.collects_on_gpu && c.device == Device::kCpu,
-          "--recurrent lstm has no GPU kernels: omit --collect gpu and --device cuda");
+  require(!mode.collects_on_gpu, "--recurrent lstm has no GPU kernels: omit --collect gpu");
   require(
       c.shards <= c.environments / mode.batches_per_round,
       "--recurrent lstm gives every shard whole sequences, one an environment: give fewer --shards, or more --envs");

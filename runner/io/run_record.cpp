@@ -9,10 +9,10 @@
 
 #include "algorithms/networks/network_setting.hpp"
 #include "device/platform/cuda_device.hpp"
-#include "device/rollouts/policy_rollout_run.hpp"
 #include "envs/external/python_module.hpp"
 #include "runner/config/mode_fields.hpp"
 #include "runner/io/build_description.hpp"
+#include "runner/io/gpu_record.hpp"
 #include "runner/io/placement.hpp"
 #include "runner/process/mpi_job.hpp"
 
@@ -91,19 +91,6 @@ Json first_episode_json(double solved_return, const std::optional<FirstEpisodeAb
   return {{"return", solved_return},
           {"steps", first ? Json(first->steps) : Json(nullptr)},
           {"seconds", first ? Json(first->seconds) : Json(nullptr)}};
-}
-
-// What collected on --collect gpu; the device's fields are null where the processor ran its kernels.
-Json collecting_gpu_json(const RunConfiguration& c, const ModeDescriptor& mode, const TrainingResult& result) {
-  Json json = {{"device", nullptr}, {"capability", nullptr}, {"driver", nullptr}};
-  if (const CudaDeviceAnswer answer = mode.needs_gpu ? find_cuda_device() : CudaDeviceAnswer{}; answer.device) {
-    json = {
-        {"device", answer.device->name}, {"capability", answer.device->capability}, {"driver", answer.device->driver}};
-  }
-  json["arithmetic"] = rollout_arithmetic(c.network.hidden.front());
-  json["kernel_seconds"] = result.kernel_seconds;
-  json["learner"] = mode.gpu_learner(c);
-  return json;
 }
 
 Json module_json(const PythonModule& module, const ModeDescriptor& mode) {
@@ -297,7 +284,7 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   json["steps_per_second"] = result.steps_per_second();
   json["seconds"] = seconds_json(result);
   json["communication"] = communication_json(result.communication);
-  if (mode.collects_on_gpu) json["gpu"] = collecting_gpu_json(c, mode, result);
+  if (mode.collects_on_gpu || c.network.device != Device::kCpu) json["gpu"] = gpu_record_json(c, result);
   json["staleness"] = staleness_json(result);
   if (!result.divisions.empty()) json["divisions"] = divisions_json(result);
   if (c.solved_return) json["first_episode_above"] = first_episode_json(*c.solved_return, result.first_episode_above);

@@ -94,10 +94,11 @@ void learn_from_ranks(const CellParts& parts, MpiSession& session, const Learner
 
 void learn_from_gpu(const CellParts& parts, const LearnerMain& learner_main) {
   const RunConfiguration& c = parts.configuration;
-  if (c.gpu_learner == GpuLearner::kKernels) {
+  const std::string_view learner = name_of_gpu_learner(c);
+  if (learner == "kernels") {
     KernelRounds rounds(c, parts.layout);
     learner_main(rounds);
-  } else if (learns_in_place(c)) {
+  } else if (learner == "in-place") {
     ResidentRounds rounds(c, parts.layout, make_rollouts(parts));
     learner_main(rounds);
   } else {
@@ -105,10 +106,7 @@ void learn_from_gpu(const CellParts& parts, const LearnerMain& learner_main) {
   }
 }
 
-std::string_view name_of_gpu_learner(const RunConfiguration& c) {
-  if (c.gpu_learner == GpuLearner::kKernels) return "kernels";
-  return learns_in_place(c) ? "in-place" : "processor";
-}
+std::string_view name_of_gpu_learner(const RunConfiguration& c) { return learner_of_gpu_rollouts(c).name; }
 
 void infer_for_processes(const CellParts& parts, const LearnerMain& learner_main) {
   auto link = std::make_unique<ProcessStepLink>(parts.plan, parts.batches);

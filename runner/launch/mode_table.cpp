@@ -351,6 +351,7 @@ ModeDescriptor mode_of(const RunConfiguration& c) {
   describe_workers(c, mode);
   row.describe(c, mode);
   if (c.network.module != nullptr && !c.network.module->exact()) mode.exact = false;
+  if (c.network.device != Device::kCpu) mode.exact = false;
   if (c.episodes_per_round() > 0) {
     refuse_if(mode.central_inference, "central inference does not collect whole episodes; use --inference workers",
               mode);

@@ -11,6 +11,7 @@
 #include "envs/external/python_module.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
+#include "runner/launch/gpu_placement.hpp"
 #include "runner/process/interrupt.hpp"
 #include "runner/process/mpi_job.hpp"
 
@@ -101,9 +102,21 @@ int ModuleWorkers::interpreters_here() const {
   return mode.learner_beside_workers ? actors + learners : std::max(actors, learners);
 }
 
+int ModuleWorkers::gpu_interpreters_here() const {
+  const RunConfiguration& c = configuration_;
+  const ModeDescriptor mode = mode_of(c);
+  if (c.network.device != Device::kCuda || getpid() != first_process_ || !learns_in_this_rank(c)) return 0;
+  if (!mode.central_learner) return mode.uses_mpi ? 1 : c.workers;
+  const bool infers_meanwhile = mode.central_inference && mode.learner_beside_workers;
+  return infers_meanwhile ? mode.learner_threads + 1 : mode.learner_threads;
+}
+
 void ModuleWorkers::start_interpreters() const {
   if (!module_->failure().empty()) return;
-  survives_module(*module_, [this] { module_->interpreters().resize(interpreters_here()); });
+  survives_module(*module_, [this] {
+    module_->interpreters().resize(interpreters_here());
+    module_->gpu_interpreters().resize(gpu_interpreters_here());
+  });
 }
 
 ActorFactory ModuleWorkers::guarded(ActorFactory actors) const {

@@ -33,6 +33,7 @@ class ModuleWorkers {
 
  private:
   int interpreters_here() const;
+  int gpu_interpreters_here() const;
   void start_interpreters() const;
   void await_actors() const;
 

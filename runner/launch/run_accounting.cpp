@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "runner/config/learner_choice.hpp"
 #include "runner/config/mode_descriptor.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/io/placement.hpp"
@@ -59,6 +60,7 @@ StepCounts counts_of_all(const std::vector<ThreadTimes>& threads) {
 std::vector<std::string> merged_parts(const RunConfiguration& c, const ThreadTimes& leader, const StepCounts& counts) {
   std::vector<std::string> merged;
   if (!counts.timed_resets) merged.emplace_back("resets");
+  if (learns_on_tensors(c)) merged.emplace_back("optimiser");
   if (!mode_of(c).collects_on_gpu) return merged;
   merged.emplace_back("inference");
   const bool learns_on_device =

@@ -33,10 +33,13 @@ std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, co
   const std::uint64_t salt = final ? kFinalEvaluationSalt : kCurveEvaluationSalt;
   const int parts = std::min(c.evaluation.threads, episodes);
   environment.set_evaluation_batch(evaluation_instances(c));
+  // Only prl's own convolutions are worth a trip to the GPU at every step.
+  NetworkLayout playing = layout;
+  if (!playing.spec.image || playing.spec.module != nullptr) playing.spec.device = Device::kCpu;
   std::vector<PlayedEpisodes> played(static_cast<std::size_t>(parts));
   const auto evaluate_part = [&](int part) {
     const EnvironmentRange range = environments_of(part, parts, episodes);
-    played[static_cast<std::size_t>(part)] = environment.play(layout, parameters.data(), {range.first, range.count},
+    played[static_cast<std::size_t>(part)] = environment.play(playing, parameters.data(), {range.first, range.count},
                                                               c.seed ^ salt, c.evaluation.action, stop);
   };
   {

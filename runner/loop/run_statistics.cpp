@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/accounting/device_copies.hpp"
+
 namespace prl {
 namespace {
 
@@ -20,6 +22,14 @@ void take_round(long round, const RoundOutcome& outcome, TrainingResult& result)
   const bool moved = result.divisions.empty() || result.divisions.back().environments != outcome.worker_environments;
   if (!outcome.worker_environments.empty() && moved) {
     result.divisions.push_back({round, outcome.worker_environments});
+  }
+}
+
+void add_device_copies(const CopiesByPurpose& copies, CommunicationLedger& ledger) {
+  static_assert(std::tuple_size_v<CopiesByPurpose> == kPurposeCount);
+  for (std::size_t purpose = 0; purpose < copies.size(); ++purpose) {
+    const DeviceCopies& counted = copies[purpose];
+    ledger.add(static_cast<Purpose>(purpose), {counted.bytes, counted.copies, counted.seconds, 0.0});
   }
 }
 
@@ -51,6 +61,10 @@ RunStatistics::RunStatistics(const RunConfiguration& configuration, RoundRunner&
 void RunStatistics::before_round(long round) {
   if (round == first_round_) result_.window = TimedWindow::open();
   if (round == configuration_.warmup_rounds || round == first_round_) rounds_.reset_communication();
+  // The copies of the start, the warm-up and evaluations are not counted.
+  if (round <= configuration_.warmup_rounds || round == first_round_ || configuration_.evaluates_after(round - 1)) {
+    take_device_copies();
+  }
   if (round == configuration_.warmup_rounds) replay_before_ = rounds_.replay_counts();
 }
 
@@ -72,6 +86,7 @@ void RunStatistics::after_round(long round, const RoundOutcome& outcome) {
     counted_seconds_.add(outcome.seconds);
     result_.updates += rounds_.updates_of_round();
     result_.replay = since(replay_before_, rounds_.replay_counts());
+    add_device_copies(take_device_copies(), communication_before_);
     result_.communication = communication_before_;
     result_.communication.add(rounds_.communication());
     const long steps = steps_before + outcome.environment_steps;

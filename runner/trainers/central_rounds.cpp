@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <numeric>
 
+#include "algorithms/tensor/staged_learner.hpp"
 #include "parallel/schedule/own_updates.hpp"
+#include "runner/config/learner_choice.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/trainers/starting_parameters.hpp"
 
@@ -23,6 +25,12 @@ LearnerPlan learner_plan(const RunConfiguration& c, ShardPlan shards) {
           c.rounds + c.warmup_rounds,
           segment_layout(c).cut_rows,
           c.cut_stragglers.has_value()};
+}
+
+std::unique_ptr<Learner> make_central_learner(const RunConfiguration& c, const NetworkLayout& layout,
+                                              const LearnerPlan& plan, LearnerStorage storage) {
+  if (learns_on_tensors(c)) return make_staged_learner(c.rule, layout, plan, std::move(storage));
+  return make_learner(c.rule, layout, plan, std::move(storage));
 }
 
 namespace {
@@ -62,7 +70,7 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
     gradients_.emplace_back(layout.parameter_count);
     storage.gradients.push_back(gradients_.back().span());
   }
-  learner_ = make_learner(c.rule, layout, learner_plan(c, {c.shards, 0, c.shards}), std::move(storage));
+  learner_ = make_central_learner(c, layout, learner_plan(c, {c.shards, 0, c.shards}), std::move(storage));
   if (c.shards > 1 || c.learner_threads > 1) {
     threads_ = std::make_unique<ThreadUpdate>(*learner_, c.shards, c.learner_threads);
   }

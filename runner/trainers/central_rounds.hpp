@@ -69,4 +69,8 @@ class CentralRounds final : public RoundRunner {
 // What a learner of the run has to know: rounds of all environments, warm-up rounds included in the annealing.
 LearnerPlan learner_plan(const RunConfiguration& configuration, ShardPlan shards);
 
+// As make_learner(), but with --device cuda the learner is on tensors where it can be.
+std::unique_ptr<Learner> make_central_learner(const RunConfiguration& configuration, const NetworkLayout& layout,
+                                              const LearnerPlan& plan, LearnerStorage storage);
+
 }  // namespace prl

@@ -9,6 +9,7 @@
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/process/interrupt.hpp"
+#include "runner/trainers/central_rounds.hpp"
 #include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
@@ -47,7 +48,7 @@ FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, s
     gradients_.emplace_back(layout.parameter_count);
     storage.gradients.push_back(gradients_.back().span());
   }
-  learner_ = make_learner(c.rule, layout, plan_of_segments(c), std::move(storage));
+  learner_ = make_central_learner(c, layout, plan_of_segments(c), std::move(storage));
   threads_ = std::make_unique<ThreadUpdate>(*learner_, c.shards, c.learner_threads);
   std::copy_n(parameters_.data(), acting_.size(), acting_.data());
   RunState state;

@@ -3,21 +3,11 @@
 #include <algorithm>
 
 #include "core/accounting/time_account.hpp"
-#include "device/rollouts/rollout_network.hpp"
 #include "runner/trainers/central_rounds.hpp"
 #include "runner/trainers/resident_rounds.hpp"
 #include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
-
-std::string why_not_in_kernels(const RunConfiguration& c) {
-  const auto* ppo = std::get_if<PpoSetting>(&c.rule);
-  if (ppo == nullptr) return "the kernels have only PPO's loss: give --algorithm ppo";
-  if (ppo->anneal_clip) return "the kernels have a fixed clip range: give --anneal-clip false";
-  if (c.network.hidden.empty() || c.network.hidden.front() != kRolloutWidth)
-    return "the kernels learn layers of 64 units: give --hidden 64,64";
-  return why_not_resident(c);
-}
 
 KernelRounds::KernelRounds(const RunConfiguration& configuration, const NetworkLayout& layout)
     : configuration_(configuration), on_device_(mode_of(configuration).needs_gpu), parameters_(layout.parameter_count) {

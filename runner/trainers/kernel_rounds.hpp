@@ -10,13 +10,11 @@
 #include <string>
 
 #include "device/learning/ppo_training_run.hpp"
+#include "runner/config/learner_choice.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/loop/round_runner.hpp"
 
 namespace prl {
-
-// The reason why the kernels cannot learn this run, or "" if they can, given a device.
-std::string why_not_in_kernels(const RunConfiguration& configuration);
 
 class KernelRounds final : public RoundRunner {
  public:

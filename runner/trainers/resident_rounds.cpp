@@ -1,43 +1,12 @@
 #include "runner/trainers/resident_rounds.hpp"
 
 #include "core/accounting/time_account.hpp"
-#include "device/platform/cuda_device.hpp"
 #include "runner/trainers/central_rounds.hpp"
 #include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 
-std::string why_not_resident(const RunConfiguration& c) {
-  if (const std::string_view reason = why_not_on_tensors(c.rule); !reason.empty()) return std::string(reason);
-  const ModeDescriptor mode = mode_of(c);
-  if (mode.asynchronous || mode.lag > 0 || !c.publish_weights) {
-    return "the next round's rollouts would overwrite those that the learner reads: omit --schedule, --lag and "
-           "--publish-weights";
-  }
-  if (c.shards > 1 || c.learner_threads > 1) {
-    return "one learner takes whole minibatches: omit --shards and --learner-threads";
-  }
-  if (!c.checkpoint.learner_from.empty())
-    return "this learner cannot take over another run's state: omit --learner-from";
-  if (!c.checkpoint.file.empty() || !c.checkpoint.resume.empty()) {
-    return "this learner cannot save its optimiser's state, which stays on the device: omit --checkpoint and --resume";
-  }
-  if (c.network.normalise_observations || c.network.normalise_rewards) {
-    return "this learner does not normalise: give --normalise-observations false --normalise-rewards false";
-  }
-  return "";
-}
-
-bool learns_in_place(const RunConfiguration& c) {
-  if (c.gpu_learner == GpuLearner::kProcessor || c.gpu_learner == GpuLearner::kKernels) return false;
-  if (c.gpu_learner == GpuLearner::kAuto) return mode_of(c).needs_gpu && why_not_resident(c).empty() && torch_has_gpu();
-  if (mode_of(c).needs_gpu && !torch_has_gpu()) {
-    throw DeviceError(
-        "--gpu-learner in-place: the LibTorch of this build is for CPUs only, or sees no GPU; build with one for CUDA "
-        "(requirements-torch.txt), or give --gpu-learner processor");
-  }
-  return true;
-}
+bool learns_in_place(const RunConfiguration& c) { return learner_of_gpu_rollouts(c).name == "in-place"; }
 
 void count_device_round(const EndedEpisodes& episodes, long steps, RoundOutcome& outcome) {
   outcome.lags.push_back(0);
@@ -84,10 +53,6 @@ bool ResidentRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outc
   learner_->copy_parameters(parameters_.span());
   switch_to(TimePart::kOther);
   outcome.seconds = {collected - begin, monotonic_seconds() - collected, 0.0};
-  if (rollouts_->on_device()) {
-    ledger_.add_message(Purpose::kWeights, parameters_.size() * sizeof(float));
-    if (learner_->bytes_sent() > 0) ledger_.add_message(Purpose::kControl, learner_->bytes_sent());
-  }
   count_device_round(episodes, static_cast<long>(rollouts_->resident_segment().rows()), outcome);
   return true;
 }

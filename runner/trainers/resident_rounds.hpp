@@ -4,6 +4,7 @@
 // What is counted, for P parameters and N environments, where the kernels are on the device:
 //   weights   4 P                                a message from it: parameters are looked at after every round
 //   control   12 N, and 4 a row and epoch of PPO  a message from it and one to it: returns of episodes, the order of rows
+// LibTorch makes the copies of weights and of the order, and reports them to core/accounting/device_copies.hpp.
 #pragma once
 
 #include <memory>
@@ -14,16 +15,13 @@
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/policies/network_layout.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
+#include "runner/config/learner_choice.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/loop/round_runner.hpp"
 
 namespace prl {
 
-// Why such rounds cannot be the run's; empty if they can, given a device.
-std::string why_not_resident(const RunConfiguration& configuration);
-
-// Whether the run of --collect gpu learns in that way: as --gpu-learner says, and if that leaves it open, where kernels and
-// LibTorch share a GPU. LibTorch must not have been used before. Throws DeviceError where it is asked for and they do not.
+// Whether learner_of_gpu_rollouts() chooses such rounds.
 bool learns_in_place(const RunConfiguration& configuration);
 
 // Adds steps and episodes to an outcome that has its seconds.
@@ -40,6 +38,7 @@ class ResidentRounds final : public RoundRunner {
   bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) override;
   void charge_step_cost(bool /*charge*/) override {}
   int updates_of_round() const override { return learner_->updates_due(); }
+  Diagnostics diagnostics() const override { return learner_->diagnostics(); }
   std::optional<ReplayCounts> replay_counts() const override { return std::nullopt; }
   CommunicationLedger communication() override { return ledger_; }
   void reset_communication() override { ledger_.reset(); }

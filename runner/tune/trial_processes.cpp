@@ -20,6 +20,7 @@
 #include "parallel/transport/communication.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/usable_cores.hpp"
+#include "runner/launch/gpu_placement.hpp"
 
 namespace prl {
 namespace {
@@ -32,8 +33,8 @@ bool is_of_launcher(std::string_view variable) {
                      [variable](std::string_view prefix) { return variable.substr(0, prefix.size()) == prefix; });
 }
 
-std::vector<char*> environment_of_trials() {
-  std::vector<char*> variables;
+std::vector<char*> environment_of_trial(std::string& place) {
+  std::vector<char*> variables = {place.data()};
   for (char** variable = environ; *variable != nullptr; ++variable) {
     if (!is_of_launcher(*variable)) variables.push_back(*variable);
   }
@@ -107,7 +108,8 @@ void TrialProcesses::start(int worker, const TrialJob& job) {
   std::vector<char*> arguments;
   for (std::string& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
-  const std::vector<char*> variables = environment_of_trials();
+  std::string place = variable_of_trial(worker, workers());
+  const std::vector<char*> variables = environment_of_trial(place);
   const pid_t parent = getpid();
   const pid_t pid = fork();
   if (pid == 0) {

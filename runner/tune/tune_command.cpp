@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <string_view>
 
+#include "core/process/warning.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/option_values.hpp"
@@ -33,6 +34,12 @@ constexpr int kMostWorkers = 4096;
 std::string name_of(TunePlace place) {
   if (place == TunePlace::kThreads) return "threads";
   return place == TunePlace::kProcesses ? "processes" : "mpi";
+}
+
+bool may_use_gpu(const Study& study) {
+  const auto names_gpu = [](const std::string& word) { return word.starts_with("--device=cuda"); };
+  const auto draws_device = [](const Dimension& dimension) { return dimension.option == "--device"; };
+  return std::ranges::any_of(study.train, names_gpu) || std::ranges::any_of(study.plan.space, draws_device);
 }
 
 // What a person sees while a study goes on, on standard error: one line that is rewritten on a terminal, else a line a
@@ -168,9 +175,13 @@ int run_tune(const TuneOptions& options, const std::vector<std::string>& argumen
   check(options);
   Study study = read_study(options.study, options.search, options.trials.value_or(kTrials));
   if (options.search == SearchKind::kGrid) study.plan.trials = trials_of_grid(options, study.plan.space);
-  if (options.place == TunePlace::kProcesses) {
+  const bool leaves_threads = options.place == TunePlace::kThreads && may_use_gpu(study);
+  if (leaves_threads) print_warning("trials with --device cuda run as processes, since a process takes one GPU");
+  if (options.place == TunePlace::kProcesses || leaves_threads) {
+    TuneOptions in_processes = options;
+    in_processes.place = TunePlace::kProcesses;
     TrialProcesses place(options.workers, true);
-    return run_on(place, study, options, arguments);
+    return run_on(place, study, in_processes, arguments);
   }
   if (options.place == TunePlace::kThreads) {
     check_for_threads(study);

@@ -128,6 +128,7 @@ struct Hooks final : at::CUDAHooksInterface {
   bool isAvailable() const override { return hasCUDA(); }
   bool isBuilt() const override { return true; }
   void init() const override { TORCH_CHECK(hasCUDA(), "there is no stand-in GPU"); }
+  bool hasCUDART() const override { return true; }
   long versionCUDART() const override { return kCudaVersion; }
   bool hasPrimaryContext(c10::DeviceIndex /*device*/) const override { return true; }
   c10::DeviceIndex getCurrentDevice() const override { return 0; }

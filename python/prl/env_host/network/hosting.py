@@ -12,6 +12,7 @@ import torch
 
 from prl.env_host.errors import ContractError
 from prl.env_host.network.building import make_module, seeded
+from prl.env_host.network.gpu import prepare_gpu
 from prl.env_host.network.inputs import Inputs
 from prl.env_host.network.passes import Passes
 from prl.env_host.network.state import State
@@ -56,7 +57,10 @@ def load(descriptor: int, report_progress: Callable[[], None]) -> tuple[Passes, 
     device = torch.device(request["device"])
     inputs = Inputs(request, device)
     with seeded(request["seed"]):
-        module = make_module(request["callable"], request["arguments"], request).to(device)
+        module = make_module(request["callable"], request["arguments"], request)
+        if device.type == "cuda":
+            prepare_gpu()
+        module.to(device)
         report_progress()
         trials = Trials(module, request, inputs)
         trials.warm_up()

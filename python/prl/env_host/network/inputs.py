@@ -78,6 +78,9 @@ class Inputs:
         view = torch.from_numpy(_array_of(part, space, columns))
         if view.is_contiguous() and view.dtype == torch.float32 and self._device.type == "cpu":
             return view.clone
+        if view.dtype == torch.uint8 and self._device.type != "cpu":
+            # An image crosses as bytes, and becomes floats on the GPU.
+            return lambda: view.to(self._device).to(torch.float32, memory_format=torch.contiguous_format)
         return functools.partial(view.to, self._device, torch.float32, copy=True, memory_format=torch.contiguous_format)
 
     def reader(self, rows: Rows) -> Reader:

@@ -19,7 +19,7 @@ from prl.env_host.network.state import State
 
 _LINE_BYTES = 64
 # The words of ModuleRequest.
-_ROWS, _BLOCK, _NEW_PARAMETERS, _COMPUTING, _SECONDS = range(5)
+_ROWS, _BLOCK, _NEW_PARAMETERS, _COMPUTING, _SECONDS, _CALLER, _WEIGHT_SECONDS, _PEAK_GPU_BYTES = range(8)
 
 
 def _padded_bytes(floats: int) -> int:
@@ -73,12 +73,19 @@ class Passes:
             blocks.append((self._inputs.reader(observations[part]), Outputs(self._header, heads[part], values[part])))
         return blocks
 
+    def _await_device(self) -> None:
+        """Without this wait, the kernels' time would count as that of the next copy."""
+        if self._on_device:
+            torch.cuda.synchronize()
+
     def _run(self) -> tuple[Match, ...]:
         """Passes the request's blocks forward, and returns the outputs of the last."""
         words = self._words
         words[_COMPUTING] = 1
         if self._on_device and words[_NEW_PARAMETERS]:
+            began = perf_counter()
             self.parameters.copy_(self._shared_parameters)
+            self._times[_WEIGHT_SECONDS] = perf_counter() - began
         key = (words[_ROWS], words[_BLOCK])
         blocks = self._blocks.get(key)
         if blocks is None:
@@ -89,6 +96,7 @@ class Passes:
             observations = read()
             began = perf_counter()
             result = self._module(observations)
+            self._await_device()
             seconds += perf_counter() - began
             matches = outputs.match(result)
             for output, shared in matches:
@@ -121,6 +129,8 @@ class Passes:
         if products:
             torch.autograd.backward(products)
         del products  # freeing the graph is the module's time too
+        self._await_device()
         self._times[_SECONDS] = perf_counter() - began
         if self._on_device:
             self._shared_gradient.copy_(self._gradient)
+            self._words[_PEAK_GPU_BYTES] = torch.cuda.max_memory_reserved()

@@ -1,0 +1,21 @@
+"""Prepares an interpreter whose module computes on the GPU. prl has hidden all GPUs but the one to use."""
+
+from __future__ import annotations
+
+import torch
+
+from prl.env_host.errors import ContractError
+
+
+def prepare_gpu() -> None:
+    """Raises ContractError without a GPU. It sets the arithmetic that the run's record states."""
+    if not torch.cuda.is_available():
+        built_for = f"CUDA {torch.version.cuda}" if torch.version.cuda else "CPUs only"
+        raise ContractError(
+            f"--device cuda: its PyTorch {torch.__version__} is built for {built_for} and finds no GPU: "
+            "install one that fits the driver (docs/gpu.md), or omit --device"
+        )
+    torch.backends.cuda.matmul.allow_tf32 = False
+    torch.backends.cudnn.allow_tf32 = False
+    torch.backends.cudnn.benchmark = False
+    torch.backends.cudnn.deterministic = True
