@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A training run that survives pre-emption and the time limit: sbatch examples/slurm.sh [options of prl train]
+# For learners on GPUs, give sbatch --gpus-per-node N, and prl --device cuda (docs/clusters.md).
 #SBATCH --ntasks=4
 #SBATCH --time=01:00:00
 #SBATCH --requeue

@@ -1,27 +1,46 @@
-"""Every configuration of a built-in study that collects on a GPU, with the CPU in the device's place."""
+"""Every configuration of a built-in study that uses a GPU, on the stand-ins, with and without LibTorch."""
 
 import pytest
-from program import PRL, read_json, run
+from program import read_json, run
+from stand_in import STAND_IN, without_libtorch
 
 from experiments.costs.calibration import StepCosts
+from experiments.machine import gpu
+from experiments.machine.build import describe_build
 from experiments.planning.profile import load_profile
 from experiments.planning.study import load_studies
 
-CELLS = [(study, cell) for study in load_studies() for cell in study.cells if cell.option("collect") == "gpu"]
+CELLS = [
+    (study, cell)
+    for study in load_studies()
+    for cell in study.cells
+    if cell.option("collect") == "gpu" or cell.option("device") == "cuda"
+]
 SIZES = {"--envs": "16", "--steps-per-round": "64", "--minibatch": "64", "--rounds": "1", "--final-episodes": "0"}
 
 
+@pytest.fixture(scope="module", params=["make build", "make prl"])
+def build(request, tmp_path_factory):
+    has_library = request.param == "make build"
+    return describe_build(STAND_IN if has_library else without_libtorch(tmp_path_factory.mktemp("build")))
+
+
 @pytest.mark.parametrize(("study", "cell"), CELLS, ids=[cell.name for _, cell in CELLS])
-def test_it_trains_with_the_learner_that_it_names(tmp_path, study, cell):
+def test_it_trains_with_the_learner_that_it_names_or_is_left_out(tmp_path, build, study, cell):
     learner = cell.option("gpu-learner")
-    if learner == "in-place" and not (PRL.parent / "lib/libprl_torch.so").exists():
-        pytest.skip("this build has no LibTorch library")
-    # With `auto`, a synchronous row would have another learner wherever LibTorch sees the GPU.
-    assert learner or cell.option("schedule") == "pipelined"
+    collects = cell.option("collect") == "gpu"
+    # With `auto`, a synchronous row's learner would depend on the build.
+    assert learner or not collects or cell.option("schedule") == "pipelined"
     _, *words = cell.arguments(study.amounts_of(load_profile("smoke")), 1, StepCosts())
     options = dict(zip(words[::2], words[1::2], strict=True))
     options.pop("--steps", None)
-    options |= SIZES | {"--gpu-kernels": "host", "--record": "run.json"}
-    outcome = run(["train", *(word for pair in options.items() for word in pair)], tmp_path)
+    options |= SIZES | {"--record": "run.json"}
+    outcome = run(["train", *(word for pair in options.items() for word in pair)], tmp_path, program=build.program)
+    planned = {name.removeprefix("--"): value for name, value in options.items()}
+    if reason := gpu.why_not(build, planned):
+        assert build.program != STAND_IN and "make build" in reason and "make build" in outcome.errors
+        return
     assert outcome.status == 0, outcome.errors
-    assert read_json(tmp_path / "run.json")["gpu"]["learner"] == (learner or "processor")
+    record = read_json(tmp_path / "run.json")
+    assert "Stand-in" in record["gpu"]["device"]
+    assert not collects or record["gpu"]["learner"] == (learner or "processor")

@@ -1,0 +1,145 @@
+"""LibTorch's learners on the stand-in for a GPU, against the CPU's learners."""
+
+import numpy as np
+import pytest
+from program import ENVIRONMENTS, ROOT, ROUND_STEPS, counted, expect_usage_error, read_json, run, train
+from record_schema import faults_of
+from stand_in import STAND_IN, logged_copies, train_on_stand_in
+
+# An update moves most weights by about the learning rate, which is ten times the tolerance.
+RUN = "--rounds 3 --learning-rate 0.001"
+TOLERANCE = 1e-4
+NOISE = f"--env py:{ROOT}/tests/support/image_envs.py:Noise --envs 2 --steps-per-round 20"
+NORMALISED = "--normalise-observations true --normalise-rewards true"
+ANNEALED = "--anneal-learning-rate true --anneal-clip true"
+# Pendulum's episodes are truncated after 200 steps.
+TRUNCATED = "--env Pendulum-v1 --envs 2 --steps-per-round 500"
+PROCESSES = "--collect processes --workers 2"
+
+
+def parameters(path):
+    return np.frombuffer(path.read_bytes().split(b"\n", 1)[1], np.float32)
+
+
+def assert_same_learning(folder, record, expected):
+    assert parameters(folder / "gpu") == pytest.approx(parameters(folder / "cpu"), abs=TOLERANCE, rel=TOLERANCE)
+    assert record["counts"] == expected["counts"]
+    for own, other in zip(record["diagnostics"], expected["diagnostics"], strict=True):
+        assert own == pytest.approx(other, rel=0.01, abs=1e-4)
+    assert faults_of(record, "train") == []
+
+
+@pytest.mark.parametrize(
+    ("options", "learner"),
+    [
+        (f"{TRUNCATED} {NORMALISED} {ANNEALED} --clip 0.02 --epochs 2 --value-hidden 8 {PROCESSES}", "tensors"),
+        (f"--env CartPole-v1 {PROCESSES} --inference learner --schedule pipelined --evaluate-every 1", "tensors"),
+        ("--env CartPole-v1 --algorithm a2c --collect mpi --workers 2", "tensors"),
+        (f"{TRUNCATED} {NORMALISED} --algorithm vtrace --collect threads --workers 2 --lag 1", "tensors"),
+        # One actor that keeps its first weights makes an asynchronous run repeatable.
+        (
+            "--env CartPole-v1 --algorithm vtrace --collect processes --schedule async --publish-weights false",
+            "tensors",
+        ),
+        (f"{NOISE} --minibatch 10", "tensors"),
+        (f"{NOISE} --algorithm vtrace {PROCESSES} --inference learner", "tensors"),
+        (f"--algorithm dqn {PROCESSES}", "autograd"),
+        (f"{NOISE} --algorithm dqn --batch 4 --replay-capacity 100", "autograd"),
+        ("--env CartPole-v1 --algorithm vtrace --recurrent lstm --steps-per-round 64", "autograd"),
+        ("--env Pendulum-v1 --collect mpi --workers 2 --agreement all-reduce", "autograd"),
+        ("--env Pendulum-v1 --collect threads --workers 2 --agreement gossip", "autograd"),
+    ],
+    ids=range(12),
+)
+def test_device_cuda_learns_what_the_cpu_learns(tmp_path, options, learner):
+    expected = train(tmp_path, options, RUN, "--save-policy cpu")
+    record = train_on_stand_in(tmp_path, options, RUN, "--device cuda --save-policy gpu")
+    assert record["gpu"]["learner"] == learner
+    assert_same_learning(tmp_path, record, expected)
+
+
+@pytest.mark.parametrize(
+    "options", [f"--env CartPole-v1 {ANNEALED}", "--algorithm a2c", f"--algorithm vtrace {TRUNCATED}"]
+)
+def test_libtorch_learns_on_the_kernels_memory_what_the_cpu_learns(tmp_path, options):
+    expected = train(tmp_path, options, RUN, "--hidden 64,64 --save-policy cpu")
+    record = train_on_stand_in(
+        tmp_path, options, RUN, "--hidden 64,64 --collect gpu --gpu-learner in-place --save-policy gpu"
+    )
+    assert counted(record, "trajectories") == (0, 0) and counted(record, "weights")[1] == 3
+    assert_same_learning(tmp_path, record, expected)
+
+
+def test_a_round_crosses_once_and_the_record_says_what_it_cost(tmp_path):
+    options = f"--env CartPole-v1 --device cuda --epochs 3 --rounds 4 --warmup-rounds 1 --evaluate-every 1 {NORMALISED}"
+    record = train_on_stand_in(tmp_path, options, PRL_STAND_IN_LOG="log")
+    copies = logged_copies(tmp_path / "log")
+    # Four observations, an action and four more numbers, and a byte for the episode's end.
+    round_bytes = ROUND_STEPS * (4 * (4 + 1 + 4) + 1)
+    assert [copy.size for copy in copies if copy.direction == "from-pinned"] == [round_bytes] * 5
+    assert counted(record, "trajectories") == (4 * round_bytes, 4)
+    # The statistics of the observations and the return stay on the host.
+    weight_bytes = 4 * (record["counts"]["parameters"] - 11)
+    assert sum(copy.direction == "to-host" and copy.size == weight_bytes for copy in copies) == 5
+    assert counted(record, "weights") == (4 * weight_bytes, 4)
+    assert counted(record, "control") == (4 * 3 * 4 * ROUND_STEPS, 4)
+    assert counted(record, "gradients") == (0, 0)
+    # The first weights and Adam's two moments go to the device once, and the order of the rows in every round.
+    assert sum(copy.direction == "from-pageable" for copy in copies) == 3 + 5
+    assert record["communication"]["trajectories"]["transfer_seconds"] > 0
+    (thread,) = record["accounting"]["threads"]
+    assert thread["transfer"] > 0 and "optimiser" in record["accounting"]["merged"]
+    gpu = record["gpu"]
+    assert (gpu["device"], gpu["driver"], gpu["tf32"], gpu["deterministic"]) == (
+        "Stand-in for GPU 0",
+        "13.0",
+        False,
+        True,
+    )
+    assert gpu["peak_memory_bytes"] > round_bytes + 4 * weight_bytes
+
+
+def test_every_copy_of_the_autograd_learner_is_counted(tmp_path):
+    record = train_on_stand_in(tmp_path, "--algorithm dqn --device cuda --rounds 1", PRL_STAND_IN_LOG="log")
+    sizes = [copy.size for copy in logged_copies(tmp_path / "log")]
+    counts = [counted(record, purpose) for purpose in record["communication"]]
+    assert tuple(map(sum, zip(*counts, strict=True))) == (sum(sizes), len(sizes))
+    assert counted(record, "gradients")[0] > 4 * record["counts"]["parameters"] * record["counts"]["updates"] > 0
+
+
+@pytest.mark.parametrize("options", [f"{NORMALISED} {ANNEALED}", "--algorithm a2c --anneal-learning-rate true"])
+def test_a_checkpoint_goes_on_with_either_device(tmp_path, options):
+    def resume(*more):
+        outcome = run(["train", "--resume", "saved", "--record", "resumed.json", *more], tmp_path, program=STAND_IN)
+        assert outcome.status == 0, outcome.errors
+        return read_json(tmp_path / "resumed.json")
+
+    whole = train_on_stand_in(tmp_path, options, RUN, "--device cuda --save-policy cpu")
+    train_on_stand_in(tmp_path, options, RUN, "--device cuda --checkpoint saved --checkpoint-every 1 --stop-after 2")
+    assert resume()["parameters_digest"] == whole["parameters_digest"]
+    assert "gpu" not in resume("--device", "cpu", "--save-policy", "gpu")
+    assert parameters(tmp_path / "gpu") == pytest.approx(parameters(tmp_path / "cpu"), abs=TOLERANCE, rel=TOLERANCE)
+    train(tmp_path, options, RUN, "--checkpoint saved --stop-after 1")
+    assert resume("--device", "cuda", "--save-policy", "gpu")["gpu"]["learner"] == "tensors"
+    assert parameters(tmp_path / "gpu") == pytest.approx(parameters(tmp_path / "cpu"), abs=TOLERANCE, rel=TOLERANCE)
+
+
+def test_a_preset_with_one_environment_gets_one_for_each_worker(tmp_path):
+    words = f"train --preset cleanrl {PROCESSES} --rounds 1 --epochs 1 --record run.json".split()
+    assert run(words, tmp_path).status == 0
+    record = read_json(tmp_path / "run.json")
+    assert record["configuration"]["environments"] == 2 and any("--envs" in warning for warning in record["warnings"])
+    expect_usage_error(run([*words, "--envs", "1"], tmp_path), "--envs")
+
+
+@pytest.mark.parametrize(
+    ("options", "named"),
+    [
+        ("--device cuda:x", "cuda:1"),
+        ("--device cuda:-1", "cuda:1"),
+        ("--device cuda:1", "cuda:0"),
+        ("--device cuda --sde true", "--sde false"),
+    ],
+)
+def test_what_the_gpu_cannot_do_is_refused(tmp_path, options, named):
+    expect_usage_error(run(["train", "--envs", str(ENVIRONMENTS), *options.split()], tmp_path, program=STAND_IN), named)
