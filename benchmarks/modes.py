@@ -286,6 +286,9 @@ def main() -> int:
     print(f"\n{render_table(table(measured, arguments.passes))}\n")
     for form in FORMS:
         print(f"modes: {form.workers}: {form.meaning}")
+    serial_runs = load_records(kept / "records").runs[f"modes.{_cell_name(_SERIAL)}"].values()
+    if not all(run.get("module", {}).get("exact", True) for run in serial_runs):
+        print("modes: this module's rounding depends on the mode, so none of them is exact")
     for label, reason in refused.items():
         print(f"modes: not run: {label}: {reason}")
     for line in [*conclusion(measured, problem), control_text(*control), watch.load().text(), f"samples in {arguments.output / 'modes.json'}"]:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from typing import Any
 
 from prl.measuring.estimates import FEWEST, speedup
 from prl.statistics import Estimate
@@ -14,6 +15,9 @@ FEWEST_LAUNCHES = FEWEST
 MODE_OPTIONS = ("--collect", "--inference", "--agreement", "--schedule", "--record", "--progress")
 TABULAR = ("q-learning", "sarsa")
 PLACES = {"threads": "threads", "processes": "processes", "mpi": "MPI ranks"}
+# With --network, each worker has an interpreter with PyTorch. These are its memory and the time that it takes to start.
+INTERPRETER_BYTES = 0.23e9
+INTERPRETER_START_SECONDS = 2.0
 
 
 @dataclass(frozen=True)
@@ -54,6 +58,11 @@ def mode_of(workers: int, place: str, form: Form) -> Mode:
 def value_of(option: str, problem: Sequence[str]) -> str | None:
     words = [part for word in problem for part in (word.split("=", 1) if word.startswith("--") else [word])]
     return words[words.index(option) + 1] if option in words[:-1] else None
+
+
+def network_name(configuration: Mapping[str, Any]) -> str:
+    """A record's --network as FILE:CALLABLE, without its folder. It is empty for prl's own networks."""
+    return str(configuration.get("network", "")).removeprefix("py:").rpartition("/")[2]
 
 
 def worker_counts(given: str) -> list[int]:

@@ -43,17 +43,24 @@ def _bottleneck(found: Record) -> Section:
     ]
 
 
+def _has_module(found: Record) -> bool:
+    return "network" in found.get("workload", {}).get("profile", {}).get("configuration", {})
+
+
 def _sameness(found: Record) -> list[str]:
     """A sentence on whether the advised mode's parameters equal the serial run's, judged by their digests."""
     checked, shards = found.get("reproducibility") or {}, found["advised"].get("shards", 1)
     serial = "the serial run" + f" with --shards {shards}" * (shards > 1)
+    code = "environment or the module" if _has_module(found) else "environment"
     if checked.get("deterministic") is False:
-        return ["The environment is not deterministic: launches of one mode and seed end in different parameters."]
+        return [f"The {code} is not deterministic: launches of one mode and seed end in different parameters."]
     if found["advised"]["mode"] == "serial":
         return []
+    if checked.get("module_is_exact") is False:
+        return ["This module's rounding depends on the mode, so expect other parameters than the serial run's."]
     return {
         True: [f"In the timed rounds, its parameters were bitwise identical to those of {serial}."],
-        False: [f"Its parameters differ from those of {serial}: check that the environment depends on its seed alone."],
+        False: [f"Its parameters differ from those of {serial}: check that the {code} depends on its seed alone."],
         None: [f"Its result was not compared with that of {serial}."],
     }[checked.get("equals_serial")]
 
@@ -87,6 +94,8 @@ def _rival(row: Record, best: Record) -> str:
 
 
 def _tested_errors(found: Record, *kinds: str) -> list[str]:
+    if _has_module(found):
+        return ["The model was tested only with prl's own networks, and may be far off for a module."]
     errors = found.get("prediction_errors") or {}
     figures = [
         f"{errors[kind]['median']:.0%} for {kind} (largest {errors[kind]['largest']:.0%})"

@@ -138,7 +138,7 @@ class Space:
     def first_guess(self, own: Candidate) -> Candidate:
         """A candidate with more environments if the user's leave cores idle and that should save time, else `own`."""
         work = self._workload
-        wanted = _FIRST_PYTHON_ENVIRONMENTS if work.in_python else _FIRST_ENVIRONMENTS
+        wanted = _FIRST_PYTHON_ENVIRONMENTS if work.in_python or work.has_module else _FIRST_ENVIRONMENTS
         if not work.blocks:
             wanted = min(wanted, work.cores)
         factor = wanted // self.own.environments

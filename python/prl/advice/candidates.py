@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from prl.advice.workload import Workload
-from prl.modes import ALL_REDUCE, ASYNCHRONOUS, PIPELINED, PLACES, SYNCHRONOUS, Form, Mode, mode_of
+from prl.modes import ALL_REDUCE, ASYNCHRONOUS, INTERPRETER_BYTES, PIPELINED, PLACES, SYNCHRONOUS, Form, Mode, mode_of
 
 _MOST_WORKERS = 256
+_MEMORY_SHARE = 0.5  # of this machine's, for a module's interpreters
 
 
 @dataclass(frozen=True)
@@ -57,9 +58,20 @@ class Candidate:
 SERIAL = Candidate()
 
 
+def _most_workers(workload: Workload, cores: int) -> int:
+    """A module's interpreters are slow to start, so workers outnumber the cores only for steps that block."""
+    if not workload.has_module:
+        return _MOST_WORKERS
+    wanted = _MOST_WORKERS if workload.blocks else max(2, cores)
+    memory = workload.profile["machine"].get("memory_bytes")
+    if not memory or cores != workload.cores:
+        return wanted
+    return max(2, min(wanted, int(_MEMORY_SHARE * memory / INTERPRETER_BYTES)))
+
+
 def candidates(workload: Workload, cores: int, counts: Sequence[int] = (), own_shards: bool = False) -> list[Candidate]:
     """All modes to consider. Worker counts default to powers of two, the cores, and one for each environment."""
-    most = min(workload.environments, _MOST_WORKERS)
+    most = min(workload.environments, _most_workers(workload, cores))
     counts = counts or sorted({*(2**power for power in range(1, most.bit_length())), min(cores, most), most} - {1})
     learners = [(1, False), *((2**power, False) for power in range(1, cores.bit_length()))]
     if cores > 1 and workload.profile["networks"] == 2 and not own_shards:

@@ -37,6 +37,11 @@ def reproducibility(race: Race) -> Record:
     """Whether launches repeat bitwise and equal the serial run. A value is None if there was nothing to compare."""
     leader, digests = race.leader(), race.digests
     shards = race.configurations[leader]["shards"]
+    repeated = [len(set(own)) == 1 for own in digests.values() if len(own) > 1]
+    deterministic = all(repeated) if repeated else None
+    modules = [record["module"] for record in race.records.get(leader, ()) if record.get("module")]
+    if not all(module["exact"] for module in modules):
+        return {"deterministic": deterministic, "equals_serial": None, "module_is_exact": False}
     serial = digests[SERIAL] if shards == race.configurations[SERIAL]["shards"] else []
     if not serial:
         try:
@@ -44,8 +49,7 @@ def reproducibility(race: Race) -> Record:
             serial = [race.problem.launch(options, race.budget.left())["parameters_digest"]]
         except (Error, OutOfTime):
             serial = []
-    repeated = [len(set(own)) == 1 for own in digests.values() if len(own) > 1]
     return {
-        "deterministic": all(repeated) if repeated else None,
+        "deterministic": deterministic,
         "equals_serial": len({*serial, *digests[leader]}) == 1 if serial and leader != SERIAL else None,
     }

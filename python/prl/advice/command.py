@@ -84,8 +84,8 @@ def main(words: list[str]) -> int:
     if trainer != "prl" and (workers or options.cores or options.hosts or options.target_return is not None):
         raise Error(f"--for {trainer} compares steps/s here: leave out --target-return, --workers, --cores and --hosts")
     if options.html:
-        source = own.get("--env", "").removeprefix("py:").rpartition(":")[0]
-        inputs = [source, *(own.get(name, "") for name in ("--config", "--initial-policy", "--zoo"))]
+        sources = [own.get(name, "").removeprefix("py:").rpartition(":")[0] for name in ("--env", "--network")]
+        inputs = [*sources, *(own.get(name, "") for name in ("--config", "--initial-policy", "--zoo"))]
         check_output(options.html, map(Path, inputs))
     if "--zoo" in typed(problem):
         from prl.zoo import expanded

@@ -49,7 +49,10 @@ def _losses(race: Race, mode: Candidate) -> Record | None:
 def _scaling(question: Question, workload: Workload, machine: Machine, failed: Container[Candidate] = ()) -> Record:
     """The best exact mode that the model finds for each worker count."""
     best: dict[int, tuple[float, Candidate]] = {}
-    for one in candidates(workload, machine.cores, question.workers, "--shards" in question.problem.names()):
+    counts = question.workers
+    if workload.has_module and machine.hosts > 1 and not counts:
+        counts = sorted({mode.workers for mode in candidates(workload, machine.cores * machine.hosts)} - {1})
+    for one in candidates(workload, machine.cores, counts, "--shards" in question.problem.names()):
         gain = speedup(workload, one, machine)
         if one.exact and one not in failed and gain > best.get(one.workers, (0.0, one))[0]:
             best[one.workers] = gain, one
@@ -133,7 +136,8 @@ def advise(question: Question) -> Record:
         "more_environments": [],
         "search": None,
         "start": None,  # the starting point, where the budget has no room for a search
-        "prediction_errors": published_errors(),
+        # The published errors are those of prl's own networks.
+        "prediction_errors": {} if workload.has_module else published_errors(),
     }
     if question.cores or question.hosts or question.bytes_per_second:
         link = question.bytes_per_second or Machine.bytes_per_second

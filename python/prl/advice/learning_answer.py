@@ -44,7 +44,7 @@ def _basis_of_step_cost(row: Record) -> list[str]:
         return ["More environments may need more steps to learn. There is no prediction of that for this algorithm."]
     tasks = ", ".join(row["predicted_steps"]["critical_batches"])
     return [
-        f"Steps to a target are predicted from the critical batch sizes in prl's study of {tasks}. Yours may differ."
+        f"Steps to a target are predicted from the critical batch sizes of prl's own MLPs on {tasks}. Yours may differ."
     ]
 
 

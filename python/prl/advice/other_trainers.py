@@ -186,7 +186,7 @@ def subject_of(problem: Problem, trainer: str, budget: Budget) -> Iterator[Subje
     """Profiles the problem and yields the other trainer, ready to be timed on it. Raises Error and OutOfTime."""
     problem.check()
     own = given(problem.words)
-    for name in sorted(own.keys() & {"--step-cost", "--reset-cost", "--initial-policy"}):
+    for name in sorted(own.keys() & {"--step-cost", "--reset-cost", "--initial-policy", "--network"}):
         raise Error(f"{name} works only in prl: leave it out with --for")
     if own.get("--algorithm", "ppo").lower() not in TRAINERS[trainer]:
         raise Error(f"--for {trainer} takes --algorithm {', '.join(TRAINERS[trainer])}")

@@ -24,7 +24,7 @@ _MOST_FRESH_PAIRS = 200
 _KEPT_AFTER_PASS = {3: 4, 5: 3, 8: 2}
 _CHOOSING = 0.6  # the share of the race's time for choosing, once every mode has had three launches
 _BEHIND = 0.8  # a mode drops out below this share of the leader's speed
-_FIELDS_FOR_LOSSES = ("configuration", "accounting", "oversubscribed")
+_KEPT_FIELDS = ("configuration", "accounting", "oversubscribed", "module")
 
 
 class _RaceOfModes(measuring.Race[Candidate]):
@@ -68,7 +68,7 @@ class Race:
             return {"failure": str(error)}
         self._seconds[mode] = self.budget.used() - before
         self.configurations[mode] = record["configuration"]
-        self.records.setdefault(mode, []).append({key: record.get(key) for key in _FIELDS_FOR_LOSSES})
+        self.records.setdefault(mode, []).append({key: record.get(key) for key in _KEPT_FIELDS})
         self.digests.setdefault(mode, []).append(record["parameters_digest"])
         self.speeds.setdefault(mode, []).append(record["steps_per_second"])
         return {"steps_per_second": record["steps_per_second"]}

@@ -159,8 +159,8 @@ def changing_learning(
     if decided:
         leader = exact.leader()
         others = [one for form in (PIPELINED, ASYNCHRONOUS) for one in [one for one in ranked if one.form == form][:1]]
-        # The search trains these modes anyway, and each launch of a Python environment starts interpreters.
-        if question.target is None or not workload.in_python:
+        # The search trains these modes anyway, and each launch of Python code starts interpreters.
+        if question.target is None or not (workload.in_python or workload.has_module):
             race = learning.race_inexact(exact, others, 0.85 if question.target is None else _INEXACT_SHARE)
             exact.failures |= race.failures
             leader = exact.leader()

@@ -11,6 +11,7 @@ from prl import core_distance
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.errors import Error
 from prl.losses import work_seconds
+from prl.modes import network_name
 from prl.records import Record, void_timings
 
 # Two whole serial rounds may take this share of the budget. Slower steps are timed in shortened rounds.
@@ -57,6 +58,11 @@ class Workload:
         return bool(self.profile["simulator"].startswith("Python"))
 
     @property
+    def has_module(self) -> bool:
+        """Whether the network is a user's PyTorch module, for which each worker starts an interpreter."""
+        return "network" in self.profile.get("configuration", {})
+
+    @property
     def blocks(self) -> bool:
         """Whether steps mostly block. The threshold is low, as a Python step also waits for its interpreter to wake."""
         return bool(self.profile["cpu_share"] < 0.7)
@@ -82,8 +88,11 @@ def _accounted_shares(record: Record) -> dict[str, float]:
 
 def _workload(record: Record, profile: Record, start_up: float, steady: str) -> Workload:
     configuration, counts, seconds = record["configuration"], record["counts"], record["seconds"]
+    title = f"{configuration['algorithm']} on {configuration['environment']}"
+    if network := network_name(configuration):
+        title += f" with the network {network}"
     return Workload(
-        f"{configuration['algorithm']} on {configuration['environment']}",
+        title,
         configuration["environments"],
         counts["environment_steps"] / counts["rounds"],
         seconds["collect"] / counts["rounds"],
