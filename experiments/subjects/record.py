@@ -119,6 +119,8 @@ def parse_runs(parser: argparse.ArgumentParser, given: Sequence[str] = ()) -> li
 
 
 def _record(build: Build, train: Training, options: argparse.Namespace) -> Document:
+    # Training comes first, since it settles the options that were left to it.
+    measured = train(options)
     configuration = {key: value for key, value in vars(options).items() if key not in ("prl", "record", "command")}
     configuration["step_cost"] = f"wait:{1e6 * options.step_cost:g}us" if options.step_cost else "none"
     # The main process of a vector environment chooses every action, so it needs a core beside its workers.
@@ -132,7 +134,7 @@ def _record(build: Build, train: Training, options: argparse.Namespace) -> Docum
         "provenance": build.build,
         "machine": build.machine,
         "oversubscribed": processes > build.physical_cores and not options.step_cost,
-        **train(options),
+        **measured,
     }
 
 

@@ -49,6 +49,9 @@ def main() -> None:
     parser.add_argument("--evaluate-every", type=at_least(0), default=0, metavar="ROUNDS")
     parser.add_argument("--evaluation-episodes", type=at_least(1), default=32)
     parser.add_argument("--final-episodes", type=at_least(0), default=0)
+    parser.add_argument(
+        "--device", choices=("auto", "cpu"), default="auto", help="auto: learn on a GPU if there is one"
+    )
     parser.add_argument("--activation", choices=("tanh", "relu"), default="tanh")
     parser.add_argument("--value-hidden", type=at_least(0), default=256, help="0: a linear value head, as in preset d4")
     parser.add_argument("--value-coefficient", type=float, default=0.5)

@@ -10,6 +10,7 @@ constants below. What it leaves open defaults to preset d4.
 
 from __future__ import annotations
 
+import copy
 import math
 from dataclasses import dataclass
 from typing import Any
@@ -87,9 +88,13 @@ class ActorCritic(nn.Module):
 
 
 class Learner:
-    def __init__(self, settings: OpenSettings):
+    """`model` acts on the CPU. On a GPU a copy of it learns, whose weights come back after each update."""
+
+    def __init__(self, settings: OpenSettings, device: str = "cpu"):
         self.model, self._settings = ActorCritic(settings), settings
-        self._adam = torch.optim.Adam(self.model.parameters(), LEARNING_RATE, eps=1e-5, fused=True)
+        self._device = device
+        self._trained = self.model if device == "cpu" else copy.deepcopy(self.model).to(device)
+        self._adam = torch.optim.Adam(self._trained.parameters(), LEARNING_RATE, eps=1e-5, fused=True)
         self._return_moments, self._running_return = RunningMoments(1), np.zeros(1, np.float32)
 
     def _rewards(self, rollout: Rollout) -> NDArray[Any]:
@@ -106,7 +111,8 @@ class Learner:
     def _advantages(self, rollout: Rollout) -> NDArray[Any]:
         """The advantages by GAE. Pendulum-v1 never terminates, so the end of an episode bootstraps too."""
         with torch.no_grad():
-            next_values = self.model(torch.from_numpy(rollout["successors"]))[1].numpy()
+            successors = torch.from_numpy(rollout["successors"]).to(self._device)
+            next_values = self._trained(successors)[1].cpu().numpy()
         advantages: NDArray[Any] = self._rewards(rollout) + GAMMA * next_values - rollout["values"]
         for step in reversed(range(len(advantages) - 1)):
             advantages[step] += GAMMA * LAMBDA * ~rollout["ended"][step] * advantages[step + 1]
@@ -116,15 +122,20 @@ class Learner:
         advantages = self._advantages(rollout)
         fields = (*(rollout[name] for name in ("observations", "actions", "log_probs")), advantages)
         columns = [torch.from_numpy(field).flatten(0, 1) for field in (*fields, advantages + rollout["values"])]
+        columns = [column.to(self._device) for column in columns]
         for _ in range(self._settings.epochs):
             order, minibatches = torch.randperm(advantages.size), -(-advantages.size // self._settings.minibatch)
+            order = order.to(self._device)
             for minibatch in zip(*(column[order].tensor_split(minibatches) for column in columns), strict=True):
                 self._step(*minibatch)
-        if self.model.moments is not None:
-            self.model.moments.add(columns[0])
+        if self._trained.moments is not None:
+            self._trained.moments.add(columns[0])
+        if self._trained is not self.model:
+            # The copy waits for the GPU, so a round's time includes all of its work.
+            self.model.load_state_dict(self._trained.state_dict())
 
     def _step(self, observations: Tensor, actions: Tensor, old: Tensor, advantages: Tensor, returns: Tensor) -> None:
-        distribution, values = self.model(observations)
+        distribution, values = self._trained(observations)
         ratio = (distribution.log_prob(actions).sum(-1) - old).exp()
         advantages = (advantages - advantages.mean()) / (advantages.std() + 1e-8)
         surrogate = torch.min(ratio * advantages, ratio.clamp(1 - CLIP, 1 + CLIP) * advantages)

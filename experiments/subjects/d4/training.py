@@ -1,4 +1,4 @@
-"""The PPO report's training loop: sample a round, then learn from it on one thread."""
+"""The PPO report's training loop: sample a round, then learn from it on the GPU or on one CPU thread."""
 
 from __future__ import annotations
 
@@ -23,10 +23,20 @@ _SEED_SPACING = 1_000_000
 
 
 def train(options: argparse.Namespace) -> Document:
+    """Trains, and returns the measured part of the record. `options.device` becomes the device that was taken."""
+    if options.device == "auto":
+        options.device = "cuda" if torch.cuda.is_available() else "cpu"
+    document = _train(options)
+    if options.device == "cuda":
+        document["gpu"] = {"device": torch.cuda.get_device_name()}
+    return document
+
+
+def _train(options: argparse.Namespace) -> Document:
     torch.set_num_threads(1)
     torch.manual_seed(options.seed)
     settings = OpenSettings(**{field.name: getattr(options, field.name) for field in fields(OpenSettings)})
-    learner, seed = Learner(settings), _SEED_SPACING * options.seed
+    learner, seed = Learner(settings, options.device), _SEED_SPACING * options.seed
     if options.collect == "ray":
         return _rounds(options, learner, RaySampler(options.workers, seed, settings, options.weights == "put"))
     with closing(
