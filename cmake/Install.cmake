@@ -6,6 +6,8 @@ if(SKBUILD)
   install(TARGETS codecs DESTINATION bin/benchmarks)
   # lib/ has the checkout's layout. The records' freshness depends on these sources, and some studies compile them.
   install(DIRECTORY experiments plots DESTINATION lib USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
+  # The study `workers` times this network.
+  install(FILES examples/my_net.py DESTINATION lib/examples)
   # The quick profile's page shows this run's timings beside the user's.
   install(FILES results/machines/amd-epyc-avx2-2-cores.tar.xz DESTINATION lib/results/machines)
   install(FILES requirements.txt requirements-ray.txt DESTINATION lib)

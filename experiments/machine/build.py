@@ -27,6 +27,8 @@ class Build:
     gpu_reason: str = "the runner says nothing of a GPU"  # why kernels cannot run on a device; empty if they can
     gpu_learner_reason: str = "the runner says nothing of LibTorch on a GPU"  # why that cannot learn there; empty if it can
     modes: tuple[dict[str, Any], ...] = ()  # the rows of the runner's table; earlier releases list none
+    gpus: tuple[str, ...] = ()  # the names of those that the driver shows
+    cuda_reason: str = ""  # why --device cuda cannot train prl's own networks; empty if it can, or the runner does not say
 
     @property
     def usable_cores(self) -> int:
@@ -105,7 +107,9 @@ def describe_build(program: Path) -> Build:
         reasons = gpu.get("reason", Build.gpu_reason), gpu.get("learner_reason", Build.gpu_learner_reason)
         cells = tuple(data.get("cells", ()))
         modes = tuple(data.get("modes", ()))
-        build = Build(program.resolve(), data["build"], data["machine"], cells, *reasons, modes)
+        cuda = gpu.get("cuda", {})
+        gpus = tuple(device["name"] for device in cuda.get("gpus", ()))
+        build = Build(program.resolve(), data["build"], data["machine"], cells, *reasons, modes, gpus, cuda.get("reason", ""))
         build.identity()
     except (OSError, subprocess.SubprocessError, ValueError, KeyError) as error:
         raise BuildError(f"`{program} list --json` gave no description of its build ({error!r}): rebuild it") from error

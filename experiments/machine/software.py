@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from importlib.util import find_spec
 
 from experiments.machine.build import Build
+from prl.modes import INTERPRETER_BYTES
 
 # Each Ray actor imports PyTorch. Sixteen of them need close to 5 GB, with the driver and Ray's own processes.
 _ACTOR_BYTES = 0.27e9
@@ -22,13 +23,26 @@ def is_mujoco_task(environment: str) -> bool:
     return environment.startswith(_MUJOCO_TASKS)
 
 
+def missing_memory_for_module(build: Build, workers: int) -> str:
+    """Why this host cannot hold an interpreter with PyTorch for each worker and for a learner, or ''."""
+    needed = INTERPRETER_BYTES * (workers + 1)
+    there = build.machine.get("memory_bytes") or needed
+    if needed <= there:
+        return ""
+    return f"the interpreters of {workers} workers need about {needed / 1e9:.1f} GB, and there are {there / 1e9:.1f}"
+
+
 def missing_torch(build: Build | None = None, options: Mapping[str, str] | None = None) -> str:
     """Why a study's PyTorch program cannot run here, or ''. Studies name this function as `unavailable`."""
     if build and options and options.get("collect") == "ray":
         needed = _ACTOR_BYTES * (int(options.get("workers", 1)) + 2)
         if needed > (there := build.machine.get("memory_bytes", needed)):
             return f"its Ray actors need about {needed / 1e9:.1f} GB of memory, and this machine has {there / 1e9:.1f}"
-    return "" if find_spec("torch") else _needs("torch", "torch")
+    if not find_spec("torch"):
+        return _needs("torch", "torch")
+    if build and options and "network" in options:
+        return missing_memory_for_module(build, int(options.get("workers", 1)))
+    return ""
 
 
 def missing_software(options: Mapping[str, str]) -> str:

@@ -8,7 +8,7 @@ from dataclasses import fields
 from typing import Any
 
 from experiments.costs.calibration import StepCosts
-from experiments.planning.configuration import ALL_HOSTS, PLACEHOLDER, REPEATED, SHOWN, Configuration
+from experiments.planning.configuration import ALL_HOSTS, PLACEHOLDER, REPEATED_OPTIONS, SHOWN, Configuration
 from experiments.planning.study_file import Table, check_names, listed, option_text, split_cell
 from experiments.planning.worker_counts import sweep_sizes
 from prl.modes import TABULAR
@@ -16,7 +16,7 @@ from prl.modes import TABULAR
 REPLICATES = 6
 _TAKEN_AS_GIVEN = (
     *("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch"),
-    *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds"),
+    *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds", "only_with_gpu"),
 )
 # These values are checked here, since the runner's matrix would only drop a misspelt mode from the plan.
 # Study files are also read where no program is built, so a test checks that they have all of `prl list`.
@@ -130,8 +130,8 @@ def check_placeholders(cell: Configuration, amounts: Iterable[str]) -> None:
     sweep = ["workers", *sweep_sizes(1)]
     check_names(place, "placeholder", [found["name"] for found in PLACEHOLDER.finditer(cell.name)], sweep)
     for key, value in cell.options:
-        # An environment or another program may have its own use for braces.
-        if "{" not in value or key == REPEATED or cell.program:
+        # An environment, a network or another program may have its own use for braces.
+        if "{" not in value or key in REPEATED_OPTIONS or cell.program:
             continue
         known = [*amounts, *sweep, "all_cores", "replicate", "seed_offset"]
         if key == "step-cost":

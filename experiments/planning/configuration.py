@@ -15,7 +15,8 @@ from experiments.machine.software import missing_software
 
 Amounts = Mapping[str, Any]
 LENGTHS = ("steps", "rounds", "trials")
-REPEATED = "env-arg"  # this option is given once for each line of its value
+REPEATED = "env-arg"
+REPEATED_OPTIONS = (REPEATED, "network-arg")  # each is given once for each line of its value
 SHOWN = ("speedup", "convergence", "communication")
 ALL_HOSTS = 0
 PLACEHOLDER = re.compile(r"\{(?:(?P<factor>\d+) ?\* ?)?(?P<name>\w+)\}")
@@ -83,6 +84,7 @@ class Configuration:
     hosts: int = 1  # the hosts that its MPI ranks span; Study.cells_on replaces ALL_HOSTS by their number
     cores_of_hosts: int = 0  # the cores that its ranks can use, if it spans several hosts
     tuning_seeds: int = 0  # seeds for each learning rate that --tune-learning-rates tries
+    only_with_gpu: bool = False  # a machine without a GPU has no such configuration, not even as one that was not run
 
     def option(self, name: str, default: str = "") -> str:
         return dict(self.options).get(name, default)
@@ -105,6 +107,10 @@ class Configuration:
     @property
     def regime(self) -> str:
         return self.option("step-cost", "none").partition(":")[0].replace("none", "as_is")
+
+    @property
+    def learns_on_gpu(self) -> bool:
+        return self.option("device").startswith("cuda")
 
     def oversubscribed(self, usable_cores: int) -> bool:
         """Whether there are more workers than cores. Workers whose steps block need no core, unless they also learn."""
@@ -136,7 +142,7 @@ class Configuration:
             options["step-cost"] = costs.fill(options["step-cost"], self.workers)
         words = []
         for key, text in options.items():
-            for value in text.splitlines() if key == REPEATED else [text]:
+            for value in text.splitlines() if key in REPEATED_OPTIONS else [text]:
                 words += [f"--{key}", value]
         return words if self.program else ["train", *words]
 
@@ -150,6 +156,8 @@ class Configuration:
             return f"{self.workers} workers that burn CPU time{' and learn' * learn} on {cores} cores"
         if reason := missing_software(dict(self.options)):
             return reason
+        if self.only_with_gpu and build.cuda_reason:
+            return build.cuda_reason
         if self.unavailable:
             return str(named_function(self.unavailable)(build, dict(self.options)))
         return "" if self.program else build.reason_refused(dict(self.options))

@@ -12,7 +12,7 @@ from experiments.planning.comparison import MODE_OPTIONS, Declaration
 from experiments.planning.configuration import Configuration, fill
 
 # These options say where and when the work is done. Any other option may change the work itself.
-PLACING_OPTIONS = frozenset({*MODE_OPTIONS, "schedule", "threads-per-worker", "all-reduce", "broadcast"})
+PLACING_OPTIONS = frozenset({*MODE_OPTIONS, "schedule", "threads-per-worker", "all-reduce", "broadcast", "device"})
 # These options may grow with the workers under weak scaling.
 SIZE_OPTIONS = frozenset({"envs", "steps-per-round", "minibatch", "episodes", "steps", "rounds"})
 _FEWEST_SWEPT_WORKERS = 2
@@ -79,6 +79,7 @@ def _baseline_of(cell: Configuration, group: list[Configuration]) -> str:
         return fill(smallest.name, {"workers": _workers(smallest)})
     if cell in serial:
         return serial[0].name
+    serial.sort(key=lambda other: other.learns_on_gpu != cell.learns_on_gpu)
     return min(serial, key=lambda other: len(_differences(cell, other) - PLACING_OPTIONS)).name
 
 
@@ -124,10 +125,12 @@ def _against(study: str, subjects: list[Configuration], baseline: Configuration,
     racing = [cell for cell in timed if "speedup" in cell.shows]
     speedup = _declare(study, "speedup", racing, bound=f"{subjects[0].scaling}_scaling", **sides)
     yield speedup
-    yield _declare(study, "efficiency", racing, **sides)
+    # Efficiency and losses count cores, so they cannot explain what a GPU adds.
+    on_same_device = [cell for cell in racing if cell.learns_on_gpu == baseline.learns_on_gpu]
+    yield _declare(study, "efficiency", on_same_device, **sides)
     yield replace(speedup, id=f"{study}.fastest_{suffix}", fastest=True, only_if="has_cores")
     for name in LOSS_QUANTITIES.values():
-        yield _declare(study, name, racing, **sides)
+        yield _declare(study, name, on_same_device, **sides)
 
     learning = [cell for cell in subjects if "convergence" in cell.shows]
     yield _declare(study, "last_return_gain", learning, among=len(learning), **sides)

@@ -92,6 +92,8 @@ class Study:
         cells = []
         most_cores = max((self._cores_for(cell, build) for cell in self.cells), default=1)
         for cell in self.cells:
+            if cell.only_with_gpu and not build.gpus:
+                continue
             counts = cell.worker_counts or worker_counts(self._cores_for(cell, build))
             for workers in counts if "{workers}" in cell.name else [1]:
                 values = {**sweep_sizes(most_cores), "workers": workers, "all_cores": build.physical_cores}

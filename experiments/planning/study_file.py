@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from experiments.planning.configuration import LENGTHS, REPEATED, SHOWN, whole_number
+from experiments.planning.configuration import LENGTHS, REPEATED, REPEATED_OPTIONS, SHOWN, whole_number
 from experiments.planning.profile import profile_names
 from experiments.running.progress import warn
 
@@ -56,7 +56,7 @@ CELL_KEYS = {
     "program": _TEXTS,
     "hosts": _either(_POSITIVE, _Kind('"all"', lambda value: value == "all")),
     "worker_counts": _list_of(_POSITIVE, "a list of whole numbers from 1"),
-    "near_cores": _FLAG,
+    **dict.fromkeys(("near_cores", "only_with_gpu"), _FLAG),
     **dict.fromkeys(("when_oversubscribed", "headline_replicates", "tuning_seeds"), _COUNT),
     **dict.fromkeys(("omit_in", "sources", "shows"), _NAMES),
     **dict.fromkeys(("record_kind", "unavailable", "warm"), _TEXT),
@@ -253,11 +253,11 @@ def check_form(study: Table) -> None:
             _check_table("experiment.row", row, _ROW_KEYS, ["label", "cell"])
 
 
-def check_one_line(argument: str) -> None:
-    """A cell keeps its environment's arguments one a line, so a line break would make two of one."""
+def check_one_line(argument: str, option: str = REPEATED) -> None:
+    """A cell keeps the arguments of its environment and network one a line, so a line break would make two of one."""
     if len(argument.splitlines()) > 1:
         raise ValueError(
-            f"the {REPEATED} {argument!r} has a line break, which a study cannot pass on: "
+            f"the {option} {argument!r} has a line break, which a study cannot pass on: "
             r"write the value as a Python literal on one line, like note='a\nb'"
         )
 
@@ -269,15 +269,16 @@ def check_line_breaks(groups: Table) -> None:
         for cell_name, cell in group["cells"].items():
             place = f"groups.{name}.cells.{cell_name}"
             for key, value in split_cell(group, cell)[1].items():
-                if key.removeprefix("--").replace("_", "-") != REPEATED or isinstance(value, dict):
+                option = key.removeprefix("--").replace("_", "-")
+                if option not in REPEATED_OPTIONS or isinstance(value, dict):
                     continue
                 lines = value.splitlines() if isinstance(value, str) else []
                 if len(lines) > 1 and all("=" in line for line in lines):
-                    warnings[value] = f"line breaks make {len(lines)} arguments of the {REPEATED} {value!r}"
+                    warnings[value] = f"line breaks make {len(lines)} arguments of the {option} {value!r}"
                     continue
                 try:
                     for argument in value if isinstance(value, list) else [value]:
-                        check_one_line(str(argument))
+                        check_one_line(str(argument), option)
                 except ValueError as error:
                     raise ValueError(f"{place}: {error}") from error
     for warning in warnings.values():
@@ -286,12 +287,12 @@ def check_line_breaks(groups: Table) -> None:
 
 def option_text(key: str, value: Any) -> str:
     """An option's value as on a command line, in the spelling that records use."""
-    if key == REPEATED and isinstance(value, dict):
+    if key in REPEATED_OPTIONS and isinstance(value, dict):
         value = [f"{name}={argument!r}" for name, argument in value.items()]
     if isinstance(value, dict):
         raise ValueError(f"the option '{key}' cannot be a table; a cell holds its options directly")
     if isinstance(value, list):
-        separator = "\n" if key == REPEATED else ","
+        separator = "\n" if key in REPEATED_OPTIONS else ","
         return separator.join(map(str, value))
     text = str(value).lower() if isinstance(value, bool) else str(value)
     if key in (*LENGTHS, "seed") and "{" not in text:

@@ -9,10 +9,10 @@ from collections.abc import Callable, Sequence
 
 from experiments.machine.build import Build
 from experiments.machine.hosts import Host
-from experiments.machine.software import missing_software
+from experiments.machine.software import missing_memory_for_module, missing_software
 from experiments.planning.configuration import fill
 from experiments.planning.runner_check import Refused, ask_runner
-from experiments.problem.modes import Mode, candidates, weak_scaling_options
+from experiments.problem.modes import GPU_LEARNER, Mode, candidates, weak_scaling_options, with_gpu_learner
 from experiments.problem.probe import Probe
 from experiments.problem.sizing import (
     Timings,
@@ -25,6 +25,7 @@ from experiments.problem.sizing import (
 from experiments.problem.study_text import Group, Options, words_of
 from prl.advice.phrases import duration
 from prl.advice.problem import Budget
+from prl.options import given
 
 # The rest of the budget is for runs that take longer than guessed.
 _PLANNED_SHARE = 0.9
@@ -132,9 +133,10 @@ class Design:
         """The study's groups. Raises ValueError if no parallel mode can run the problem, and OutOfTime."""
         environments = self._probe.workload.environments
         modes = candidates(environments, self._build.physical_cores, self._mpi_cores, counts, self._build.modes)
+        if self._build.gpus and "--device" not in given(words_of(self._probe.options)):
+            modes += with_gpu_learner(modes, self._main_place)
         for mode in modes:
-            options = {"algorithm": self._probe.configuration["algorithm"], **mode.options}
-            if reason := self._build.reason_refused(options) or missing_software(options):
+            if reason := self._obstacle(mode):
                 self._refusals[mode] = reason
         timings, launches = self._timings(modes, _TIMING_SHARE)
         training_groups = self._training_groups(modes, launches * timings.pass_seconds)
@@ -159,6 +161,17 @@ class Design:
             names = _named(refused, self._usable(modes))
             self.left_out.append(f"This problem cannot run with {names}: {_without_advice(reason)}.")
         return groups + training_groups
+
+    def _obstacle(self, mode: Mode) -> str:
+        """Why the mode cannot run here, as far as that is known without loading the problem."""
+        options = {"algorithm": self._probe.configuration["algorithm"], **mode.options}
+        if reason := self._build.reason_refused(options) or missing_software(options):
+            return reason
+        if self._probe.workload.has_module:
+            # A module needs no LibTorch for the GPU, and ranks on other hosts need no memory here.
+            share = self._build.physical_cores / mode.cores
+            return missing_memory_for_module(self._build, math.ceil(share * mode.workers))
+        return self._build.cuda_reason if mode.form == GPU_LEARNER else ""
 
     def _usable(self, modes: list[Mode]) -> list[Mode]:
         return [mode for mode in modes if not self._refusals.get(mode)]

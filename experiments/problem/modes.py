@@ -5,13 +5,13 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from experiments.planning.worker_counts import worker_counts
 from experiments.problem.study_text import Options, options_of, words_of
 from prl import scaling_rule
 from prl.advice.workload import Workload
-from prl.modes import ALL_REDUCE, ASYNCHRONOUS, FORMS, PIPELINED, PLACES, SYNCHRONOUS, Form
+from prl.modes import ALL_REDUCE, ASYNCHRONOUS, FORMS, INTERPRETER_START_SECONDS, PIPELINED, PLACES, SYNCHRONOUS, Form
 from prl.options import given
 from prl.records import Record
 
@@ -22,11 +22,16 @@ RARER_FORMS = {
     Form("server", "--agreement server", "a server averages the learners' parameters"): "mpi",
     Form("gossip", "--agreement gossip", "neighbours average their parameters"): "mpi",
 }
+GPU_LEARNER = Form("gpu-learner", "--device cuda", "the workers collect on the CPU, and the learner is on the GPU")
 _NOT_TRIED = ("server, async", "gossip, async")
 _USUAL = {"inference": "workers", "agreement": "none", "schedule": "lock-step"}
 _MPI_START_SECONDS = 0.5
+# Nobody has measured these two. They only keep the budget from counting on a GPU being fast.
+_GPU_START_SECONDS = 3.0
+_GPU_UPDATE_SECONDS = 2e-3
 _BESIDE_A_LEARNER = (PIPELINED, ASYNCHRONOUS)
 _WORDS = {"mpi": "MPI", "hogwild": "Hogwild", "server": "parameter server", "central-inference": "central inference"}
+_WORDS[GPU_LEARNER.workers] = "GPU learner"
 
 
 @dataclass(frozen=True)
@@ -69,12 +74,19 @@ class Mode:
         learning = workload.learn_seconds
         if "agreement" in self.options:
             learning /= gain
+        if self.form == GPU_LEARNER:
+            learning = max(learning, workload.updates * _GPU_UPDATE_SECONDS)
         round_seconds = workload.collect_seconds / gain + learning
         if self.weak:
             round_seconds *= self.workers
         start_up = max(0.1, workload.start_up_seconds - workload.seconds)
         if self.place == "mpi":
             start_up = 1.5 * start_up + _MPI_START_SECONDS
+        elif workload.has_module and self.workers > 1:
+            # The workers' interpreters start after the first one, which the serial run has too.
+            start_up += INTERPRETER_START_SECONDS * max(1.0, self.workers / self.cores)
+        if self.form == GPU_LEARNER:
+            start_up += _GPU_START_SECONDS
         return start_up + rounds * round_seconds
 
 
@@ -130,6 +142,12 @@ def candidates(
         for form in (SYNCHRONOUS, ALL_REDUCE):
             modes += [Mode(place, form, workers, weak=True, cores=there) for workers in counts or worker_counts(there)]
     return modes
+
+
+def with_gpu_learner(modes: Sequence[Mode], place: str) -> list[Mode]:
+    """The synchronous modes of one place, with their learner on the GPU."""
+    synchronous = [mode for mode in modes if (mode.place, mode.form, mode.weak) == (place, SYNCHRONOUS, False)]
+    return [replace(mode, form=GPU_LEARNER) for mode in synchronous]
 
 
 def with_most_workers(modes: Sequence[Mode]) -> list[Mode]:

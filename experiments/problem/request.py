@@ -14,7 +14,7 @@ from pathlib import Path
 
 from experiments.machine.build import Build
 from experiments.machine.hosts import Host
-from experiments.planning.configuration import REPEATED
+from experiments.planning.configuration import REPEATED_OPTIONS
 from experiments.planning.runner_check import warn_of_few_evaluations
 from experiments.planning.study_file import check_one_line, option_text
 from experiments.problem.design import REPORT_SECONDS, Design
@@ -22,7 +22,7 @@ from experiments.problem.probe import probe
 from experiments.problem.short_budget import SlowProblem, refusal
 from experiments.problem.study_text import Options, options_of, study_text, words_of
 from prl.advice.problem import Budget, OutOfTime
-from prl.modes import MODE_OPTIONS, TABULAR
+from prl.modes import MODE_OPTIONS, TABULAR, network_name
 from prl.options import given
 
 FILE_NAME = "study.toml"
@@ -52,8 +52,9 @@ class Request:
                 raise ValueError(f"the study varies {name}: leave it out, and edit the study to choose modes")
         if named.get("--algorithm", "").lower() in TABULAR:
             raise ValueError("a tabular algorithm has other modes: give one with a network, or write a study")
-        for argument in self.options.get(REPEATED, ()):
-            check_one_line(argument)
+        for option in REPEATED_OPTIONS:
+            for argument in self.options.get(option, ()):
+                check_one_line(argument, option)
 
     def _too_short(self, slow: SlowProblem) -> ValueError:
         return ValueError(refusal(slow, self.budget_seconds, _PROBING_SHARE, REPORT_SECONDS))
@@ -62,7 +63,9 @@ class Request:
     def folder_name(self) -> str:
         named = given(words_of(self.options))
         environment = named.get("--env", "problem").rpartition(":")[2]
-        return re.sub(r"[^\w-]+", "_", f"{environment}-{named.get('--algorithm', 'ppo')}")
+        network = network_name({"network": named.get("--network", "")}).replace(".py:", ":")
+        parts = [environment, named.get("--algorithm", "ppo"), *filter(None, [network])]
+        return re.sub(r"[^\w-]+", "_", "-".join(parts))
 
     @property
     def line(self) -> str:

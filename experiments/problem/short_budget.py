@@ -6,6 +6,7 @@ import math
 
 from prl.advice.phrases import duration
 from prl.advice.problem import OutOfTime
+from prl.modes import INTERPRETER_START_SECONDS
 from prl.records import Record
 
 # The probe profiles the problem twice at most, and launches it three times with a warm-up round and a timed one.
@@ -40,8 +41,10 @@ def _diagnosis(slow: SlowProblem) -> tuple[str, float, bool]:
         return cause, (_PROFILES + _LAUNCHES) * _UNFINISHED_FACTOR * slow.profile_seconds, False
     stepping, round_seconds = _stepping_seconds(slow.profile)
     loading = max(0.0, slow.profile_seconds - stepping)
-    # At worst, each environment of a run loads as long as the profile's single one.
-    launch = slow.profile["configuration"]["environments"] * loading + _ROUNDS * round_seconds
+    has_module = "network" in slow.profile["configuration"]
+    once = min(loading, INTERPRETER_START_SECONDS) if has_module else 0.0
+    # At worst, each environment of a run loads as long as the profile's single one. PyTorch is loaded once.
+    launch = once + slow.profile["configuration"]["environments"] * (loading - once) + _ROUNDS * round_seconds
     steps_dominate = _ROUNDS * round_seconds > loading
     if slow.waited_seconds > _LAUNCHES * launch:
         cause = f"the first rounds took more than {duration(slow.waited_seconds)}, probably in learning or resets"
@@ -49,6 +52,8 @@ def _diagnosis(slow: SlowProblem) -> tuple[str, float, bool]:
         steps_dominate = True
     elif steps_dominate:
         cause = f"the steps of one round take about {duration(round_seconds)}"
+    elif has_module:
+        cause = f"loading the environment, PyTorch and the network takes {duration(loading)} in every run"
     else:
         cause = f"loading the environment takes {duration(loading)}, and every run loads it again"
     return cause, _PROFILES * slow.profile_seconds + _LAUNCHES * launch, steps_dominate

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from experiments.planning.cells import REPLICATES
 from experiments.planning.configuration import whole_number
 from experiments.planning.runner_check import EVALUATION_EPISODES, evaluation_options
-from experiments.problem.modes import Mode, with_most_workers
+from experiments.problem.modes import GPU_LEARNER, Mode, with_most_workers
 from experiments.problem.probe import Probe
 from experiments.problem.study_text import Options, words_of
 from prl.modes import ALL_REDUCE, ASYNCHRONOUS, FEWEST_LAUNCHES, FORMS, PIPELINED, SYNCHRONOUS
@@ -73,6 +73,8 @@ def _against_uneven_steps(probe: Probe, modes: list[Mode], main_place: str) -> l
 def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float) -> Timings:
     usable = modes
     kept = _against_uneven_steps(probe, modes, main_place)
+    # One row with the GPU is always timed, since no other row says what the device is worth.
+    kept += with_most_workers(_with_cores(probe, [mode for mode in modes if mode.form == GPU_LEARNER]))
 
     def timings_of(chosen: list[Mode]) -> Timings:
         wanted = {*chosen, *kept}
@@ -140,7 +142,7 @@ def training_modes(probe: Probe, modes: list[Mode], main_place: str) -> list[Mod
     # A count that has enough cores comes later, and so is preferred.
     modes = [*modes, *_with_cores(probe, modes)]
     largest = [mode for mode in with_most_workers(modes) if mode.place == main_place and not mode.weak]
-    forms = (ALL_REDUCE, ASYNCHRONOUS, SYNCHRONOUS, PIPELINED)
+    forms = (ALL_REDUCE, ASYNCHRONOUS, SYNCHRONOUS, GPU_LEARNER, PIPELINED)
     return [mode for form in forms for mode in largest if mode.form == form]
 
 

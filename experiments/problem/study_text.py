@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from experiments.planning.configuration import REPEATED
+from experiments.planning.configuration import REPEATED_OPTIONS
 from experiments.planning.study_file import runs_digest
 from prl.options import name_of
 
@@ -40,7 +40,7 @@ def options_of(words: Sequence[str]) -> Options:
             value = left.pop(0)
         else:
             value = "true"
-        options[key] = [*options.get(key, []), value] if key == REPEATED else value
+        options[key] = [*options.get(key, []), value] if key in REPEATED_OPTIONS else value
     return options
 
 

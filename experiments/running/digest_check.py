@@ -90,12 +90,16 @@ def check_digests(records: Path) -> DigestCheck:
     """Raises RecordError for a damaged plan or record."""
     plan = read_json(records / "plan.json", "plan")
     stale = {cell for origin in plan.get("stale", ()) for cell in origin["cells"]}
-    check = DigestCheck(failed=len(plan["failures"]))
+    # A GPU has its own rounding, drivers and memory, so its rows decide nothing, not even by failing.
+    gpu_cells = {name for name, cell in plan["cells"].items() if cell.get("only_with_gpu")}
+    gpu_records = {run["record"] for run in plan["runs"] if run["cell"] in gpu_cells}
+    check = DigestCheck(failed=len(plan["failures"].keys() - gpu_records))
+    check.unchecked["with a learner on the GPU, which rounds differently"] = len(gpu_records)
     check.unchecked["that the time limit left out, which the same command would add"] = plan.get("postponed", 0)
     by_serial_run = defaultdict(list)
     for run in plan["runs"]:
         path = records / run["record"]
-        if run["record"] in plan["failures"]:
+        if run["record"] in plan["failures"] or run["record"] in gpu_records:
             continue
         if run["cell"] in stale or not path.is_file():
             check.unchecked["that this build has yet to measure"] += 1

@@ -43,10 +43,10 @@ def _options(arguments: Sequence[str]) -> dict[str, str]:
 
 
 def serial_equivalent(arguments: Sequence[str]) -> str:
-    """The options of the serial run that ends with the same parameters, or '' for an asynchronous run."""
+    """The options of the serial run that ends with the same parameters, or '' if there is none."""
     options = _options(arguments)
     schedule = options.pop("schedule", "lock-step")
-    if schedule == "free-running":
+    if schedule == "free-running" or options.get("device", "cpu") != "cpu":
         return ""
     if schedule == "pipelined":
         options["lag"] = "1"

@@ -17,6 +17,7 @@ from typing import Any
 
 from experiments.machine.interpreter import describe_interpreter
 from experiments.machine.software import is_mujoco_task
+from experiments.planning.configuration import REPEATED_OPTIONS
 from experiments.running.imports import Imports
 from prl.program import interpreter
 
@@ -41,7 +42,7 @@ def _options_in(value: Any, key: str = "") -> Iterator[_Option]:
             yield from _options_in(element, key)
     elif isinstance(value, dict):
         for name, member in value.items():
-            yield from _options_in(member, key if key == "env-arg" else name.replace("_", "-"))
+            yield from _options_in(member, key if key in REPEATED_OPTIONS else name.replace("_", "-"))
 
 
 def _named_files(key: str, value: str) -> list[tuple[str, list[_Option]]]:
@@ -80,6 +81,13 @@ def _environment_code(environment: str) -> tuple[str, ...]:
     if kind in ("py", "gym") or environment.startswith("ALE/"):
         return source.rpartition(":")[0], "gymnasium", *_SIMULATORS
     return ()
+
+
+def _network_code(network: str) -> tuple[str, ...]:
+    """The modules or the file that a network's host imports; none for prl's own networks."""
+    if not network:
+        return ()
+    return network.removeprefix("py:").rpartition(":")[0], "torch", "gymnasium"
 
 
 def _program_code(program: Sequence[str]) -> tuple[str, ...]:
@@ -126,4 +134,6 @@ class Inputs:
             parts.append(self._python_code(interpreter(chosen.get("python", "")), code))
         elif is_mujoco_task(chosen.get("env", "")):
             parts.append(self._native_mujoco())
+        if code := _network_code(chosen.get("network", "")):
+            parts.append(self._python_code(interpreter(chosen.get("python", "")), code))
         return _digest(" ".join(parts).encode()) if parts else ""

@@ -21,6 +21,24 @@ _KEPT_OF_ACCOUNTING = ("rounds", "ideal_speedup", "shares", "thread_gradient_byt
 _FAILED = "the run failed, and the packed run leaves out its message"
 _PATH = re.compile(r"(?<![\w.])/[^\s:;,'`]+")
 
+# These are the folder in py:FOLDER/FILE:CALLABLE, the path in KEY=PATH, and the folder in which a study's runs start.
+_FOLDER_OF_CODE = re.compile(r"""(?<![\w.])py:[^:"\n]*/(?=[^:/\n]*\.py:)""")
+_PATH_OF_ARGUMENT = re.compile(r"""(\w=['"]?)(?:~|\.\.)?/[^\s'"]+""")
+_DIRECTORY = re.compile(r"^directory *=.*\n", re.MULTILINE)
+
+
+def _without_users_paths(value: Any) -> Any:
+    """A copy without the folders of a user's environment, network and study, or the paths in their arguments."""
+    if isinstance(value, list):
+        return [_without_users_paths(member) for member in value]
+    if isinstance(value, dict):
+        return {key: _without_users_paths(member) for key, member in value.items()}
+    if not isinstance(value, str):
+        return value
+    text = _FOLDER_OF_CODE.sub("py:", value)
+    text = _PATH_OF_ARGUMENT.sub(r"\1PATH", text)
+    return _DIRECTORY.sub("", text)
+
 
 def _without_kernel_names(document: Any) -> None:
     """Cuts kernel releases down to their version, since one may end with the name of whoever built it."""
@@ -63,10 +81,13 @@ def pack(records: Path, archive: Path, study: str = "") -> None:
     plan["unavailable"] = {cell: _PATH.sub("PATH", reason) for cell, reason in plan["unavailable"].items()}
     # The comparisons are left out, since the study files declare them for all records.
     del plan["comparisons"]
+    for entry in plan.get("studies", {}).values():
+        entry["file"] = Path(entry["file"]).name
     documents = {"plan.json": plan}
     for name in names:
         document = json.loads((records / name).read_text(encoding="utf-8"))
         documents[name] = _shared_record(document) if document.get("kind") == "train" else document
+    documents = _without_users_paths(documents)
     aliases: dict[str, str] = {}
     for document in documents.values():
         rename_hosts(document, aliases)

@@ -31,6 +31,7 @@ _MODES = {
     "learner-threads": "a learner thread for each network",
     "pipelined": "pipelined threads",
     "asynchronous": "asynchronous threads",
+    "gpu-learner": "rollout threads, GPU learner",
 }
 
 

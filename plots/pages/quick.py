@@ -68,6 +68,8 @@ def _left_out(records: RecordSet) -> list[Block]:
     for name, reason in records.missing.items():
         cell = records.plan["cells"][name]
         part = "with MPI" if cell["collect"] == "mpi" else _PARTS.get(cell["group"], literal(cell["title"]))
+        if cell.get("only_with_gpu"):
+            part = "with a learner on the GPU"
         rows.append(Row((part, reason)))
     return [Table("left_out", "Rows that are left out", ("rows", "reason"), tuple(dict.fromkeys(rows)))] if rows else []
 

@@ -53,6 +53,11 @@ CODE = {"mine.py", "rewards.py", "world/__init__.py", "world/physics.py", "world
         ({"env": "gym:mine:Mine-v0"}, CODE),
         ({"program": ["python", "-m", "mine"]}, CODE),
         ({"env": "py:far away/env.py:make"}, {"far away/env.py", "far away/neighbour.py"}),
+        ({"network": "py:mine.py:make", "network-arg": {"map": "map.txt"}}, CODE | {"map.txt"}),
+        (
+            {"env": "py:far away/env.py:make", "network": "py:mine:make"},
+            CODE | {"far away/env.py", "far away/neighbour.py"},
+        ),
         ({"config": "run.toml"}, CODE | {"run.toml", "1.policy", "map.txt"}),
         ({"config": "loop.toml"}, {"loop.toml"}),
         ({"initial-policy": "{replicate}.policy", "env-arg": "map=map.txt"}, {"1.policy", "map.txt"}),

@@ -1,6 +1,7 @@
 """`prl reproduce --env`: the study that it writes for a problem of known cost."""
 
 import re
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -8,6 +9,7 @@ from program import PRL
 from scripted_clock import ScriptedClock
 
 from experiments.costs.calibration import StepCosts
+from experiments.machine.build import describe_build
 from experiments.planning.study import load_study
 from experiments.problem import design, probe, request
 from experiments.problem.probe import Probe
@@ -72,9 +74,46 @@ def test_edits_are_kept_and_other_options_are_refused(task_for):
 
 def test_options_come_back_from_the_file_as_they_were_typed():
     words = ["--env", "py:my é.py:E", "--env-arg", 'a={"b": "\\"}', "--env-arg", "c={d}", "--initial-log-std", "-1"]
+    words += ["--network", "py:net.py:make", "--network-arg", "sizes=[8, 8]", "--network-arg", "name={e}"]
     text = study_text({"options": options_of(words)}, [], [Group("only", "", {}, {"serial": {}})])
     (cell,) = load_study(Path("mine.toml"), outside=True, source=text).cells
     assert cell.arguments({}, 1, StepCosts()) == ["train", *words, "--seed", "1"]
+
+
+def on_machine(monkeypatch, memory_bytes=1e12, **fields):
+    build = describe_build(PRL)
+    build = replace(build, machine=build.machine | {"memory_bytes": memory_bytes}, **fields)
+    monkeypatch.setattr("experiments.command_line.describe_build", lambda _: build)
+
+
+@pytest.mark.parametrize("budget", ["90s", "2h"])
+def test_a_gpu_gets_rows_unasked_and_a_machine_without_one_hears_nothing_of_it(task_for, monkeypatch, budget):
+    def planned(*words, **machine):
+        on_machine(monkeypatch, **machine)
+        task = task_for("--budget", budget, "--dry-run", *words)
+        return task.outside.source, {run.cell.workers for run in runs_of(task) if run.cell.learns_on_gpu}
+
+    assert 8 in planned(gpus=("A100",), cuda_reason="")[1]
+    assert not planned("--device", "cpu", gpus=("A100",), cuda_reason="")[1]
+    assert not re.search(
+        "gpu|cuda", planned(gpus=(), cuda_reason="no driver")[0].partition("directory")[2].lower().partition("\n")[2]
+    )
+    source, rows = planned(gpus=("A100",), cuda_reason="no LibTorch")
+    assert not rows and "no LibTorch" in source
+    monkeypatch.setitem(CONFIGURATION, "network", "py:net.py:make")
+    assert 8 in planned(gpus=("A100",), cuda_reason="no LibTorch")[1]
+
+
+def test_the_interpreters_of_a_module_count_in_the_budget_and_in_memory(task_for, monkeypatch):
+    def runs():
+        return runs_of(task_for("--budget", "3h", "--dry-run"))
+
+    on_machine(monkeypatch, memory_bytes=1.5e9, gpus=())
+    plain = runs()
+    monkeypatch.setitem(CONFIGURATION, "network", "py:net.py:make")
+    with_module = runs()
+    assert [max(run.cell.workers for run in each) for each in (plain, with_module)] == [8, 4]
+    assert with_module[0].estimate_seconds > plain[0].estimate_seconds + 1
 
 
 def test_what_was_left_out_is_not_said_of_other_runs(task_for):

@@ -74,6 +74,17 @@ def test_other_profiles_plan_no_cell_of_the_grid(profile):
     assert names(profile) == {cell.name for study in STUDIES for cell in study.cells} - grid
 
 
+@pytest.mark.parametrize("profile", [QUICK, "default"])
+def test_only_a_machine_with_a_gpu_plans_rows_that_learn_on_it(profile):
+    (study,) = (study for study in studies_of_profile(STUDIES, profile, 2) if study.name == "workers")
+    without = study.plan(model_build())
+    with_gpu = study.plan(replace(model_build(), gpus=("A100",)))
+    added = with_gpu["cells"].keys() - without["cells"].keys()
+    assert added and all(with_gpu["cells"][name]["options"]["device"] == "cuda" for name in added)
+    assert "cuda" not in json.dumps(without) and not added & with_gpu["unavailable"].keys()
+    assert added <= study.reasons(replace(model_build(), gpus=("A100",), cuda_reason="no LibTorch")).keys()
+
+
 def test_the_stored_digests_are_those_of_the_planned_runs():
     assert serial_runs(PROFILE, model_build()) == sorted(STORED["digests"])
 
@@ -143,6 +154,17 @@ def test_a_run_with_another_digest_fails_the_command_and_is_named(measured, tmp_
     printed = capsys.readouterr().out
     assert f"FAILED: {matched - 1} of {matched} " in printed.splitlines()[-1]
     assert re.search(r"grid_sac-mpi-all-reduce-\d+ .* 0123", printed)
+
+
+def test_rows_on_a_gpu_do_not_decide_whether_a_run_passes(measured, tmp_path):
+    records = shutil.copytree(measured / "records", tmp_path / "records")
+    plan = json.loads((records / "plan.json").read_text())
+    run = next(run for run in plan["runs"] if "grid_sac-processes" in run["cell"])
+    plan["failures"][run["record"]] = "out of memory"
+    for on_gpu in (False, True):
+        plan["cells"][run["cell"]]["only_with_gpu"] = on_gpu
+        (records / "plan.json").write_text(json.dumps(plan))
+        assert check_digests(records).passed == on_gpu
 
 
 def with_other_digests(measured, folder, may_differ):

@@ -23,8 +23,9 @@ from plots.records import Record, RecordSet
 from plots.render.formats import percent
 from prl.machine_load import RUN_LIMIT
 from prl.measuring.estimates import FEWEST
+from prl.modes import network_name
 
-_NAMED_BY_MODE = frozenset({*MODE_OPTIONS, "schedule"})
+_NAMED_BY_MODE = frozenset({*MODE_OPTIONS, "schedule", "device"})
 # How a mode's name gives each setting. Defaults are left out.
 _WORDS = {
     "collect": {"mpi": "MPI", "gpu": "GPU"},
@@ -145,13 +146,16 @@ def unbeaten(race: Fastest) -> tuple[str, ...]:
 
 
 def workload_name(configurations: Iterable[dict[str, Any]]) -> str:
-    """The algorithms and environments of these records' configurations, without the folder of a user's file."""
+    """The algorithms, environments and modules of these configurations, without the folders of a user's files."""
     names = []
     for configuration in configurations:
         environment = configuration.get("environment", "")
         if environment.startswith("py:"):
             environment = environment.removeprefix("py:").rpartition("/")[2]
-        names.append(" on ".join(filter(None, (configuration.get("algorithm"), environment))))
+        name = " on ".join(filter(None, (configuration.get("algorithm"), environment)))
+        if network := network_name(configuration):
+            name += f" with {network}"
+        names.append(name)
     return ", ".join(dict.fromkeys(filter(None, names)))
 
 
@@ -179,6 +183,8 @@ def _mode(settings: dict[str, Any]) -> str:
     parts = [words.get(settings[key], settings[key]) for key, words in _WORDS.items() if key in settings]
     if settings.get("learner_threads", 1) > 1 and settings.get("agreement", "none") == "none":
         parts.append(f"{settings['learner_threads']} learner threads")
+    if settings.get("device", "cpu").startswith("cuda"):
+        parts.append("GPU learner")
     return " + ".join(filter(None, parts))
 
 

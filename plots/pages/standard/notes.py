@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from typing import Any
 
 from experiments.criteria import run_traits
 from plots.pages.standard.groups import Cell, Group
@@ -11,9 +12,10 @@ from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, percent, time_text, whole
 from plots.render.text import literal
 from prl.machine_load import RUN_LIMIT
+from prl.modes import network_name
 
 _MOST_NAMES = 8
-_SETTINGS = ("algorithm", "environment", "preset", "environments", "steps_per_round", "minibatch", "steps")
+_SIZES = ("environments", "steps_per_round", "minibatch", "steps")
 # A row's remark brings its warning to the top of the page, where the terminal prints it too.
 _WARNINGS = {
     "out of turn": "Some runs **did not take turns** with their baseline's, so a change in the machine's speed would "
@@ -54,6 +56,8 @@ def _worker_environments(cell: Cell) -> float:
 
 
 def _learns_the_same(cell: Cell, baseline: Cell) -> bool:
+    if not all(run.get("module", {}).get("exact", True) for run in cell.runs.values()):
+        return False
     digests = {replicate: run.get("parameters_digest") for replicate, run in baseline.runs.items()}
     return all(digests.get(replicate) == run.get("parameters_digest", "") for replicate, run in cell.runs.items())
 
@@ -141,13 +145,21 @@ def warnings_table(records: RecordSet, study: str) -> list[Table]:
     return [Table(f"{study}.warnings", "Warnings of the runs", ("warning", "configurations"), rows)] if rows else []
 
 
+def _settings_of(cell: Cell) -> dict[str, Any]:
+    configuration = cell.configuration
+    network = " ".join([network_name(configuration) or "prl's own", *configuration.get("network_arguments", ())])
+    return {**configuration, **configuration.get("hyperparameters", {}), "network": network}
+
+
 def settings_table(groups: Sequence[Group]) -> Table:
     """The settings that the runs of each of these groups share."""
+    has_modules = any("network" in cell.configuration for group in groups for cell in group.measured)
+    names = ["algorithm", "environment", *(["network"] if has_modules else []), "preset"]
     rows = []
     for group in groups:
-        settings = [cell.configuration | cell.configuration.get("hyperparameters", {}) for cell in group.measured]
+        settings = list(map(_settings_of, group.measured))
         cells = [literal(group.title)]
-        for key in _SETTINGS:
+        for key in (*names, *_SIZES):
             values = {entry.get(key) or NOTHING for entry in settings}
             value = values.pop() if len(values) == 1 else "varies"
             cells.append(whole(value) if isinstance(value, int) else literal(value))
@@ -156,8 +168,9 @@ def settings_table(groups: Sequence[Group]) -> Table:
     title = (
         f"Settings of the runs, started on {literal(records.plan['machine']['cpu'])} with {records.usable_cores} cores"
     )
-    columns = ("group", *(key.replace("_", " ") for key in _SETTINGS))
-    return Table(f"{groups[0].study}.settings", title, columns, tuple(rows), frozenset(range(4, len(columns))))
+    columns = ("group", *(key.replace("_", " ") for key in (*names, *_SIZES)))
+    numeric = frozenset(range(1 + len(names), len(columns)))
+    return Table(f"{groups[0].study}.settings", title, columns, tuple(rows), numeric)
 
 
 def communication_notes(group: Group) -> Iterator[str]:
@@ -171,3 +184,5 @@ def communication_notes(group: Group) -> Iterator[str]:
         yield "In a pipeline, waiting is the learner's wait for rollouts."
     if any(entry.get("environment", "").startswith(("gym:", "py:")) for entry in settings):
         yield "What a worker exchanges with its own Python interpreter counts as collection time."
+    if any("network" in entry and entry.get("device", "cpu") == "cpu" for entry in settings):
+        yield "The table omits the hand-over to a module's interpreter on the CPU. The losses count it as transfer."

@@ -16,13 +16,25 @@ from plots.verdicts.rules import Rules
 run_section = precision_blocks
 
 
-def sweep_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
+def _modes_of(rules: Rules, group: str) -> Iterator[Values]:
     """The rows come from the plan, since they depend on the machine that ran it."""
+    prefix = f"workers.{group}-"
+    cells = [cell for name, cell in rules.records.plan["cells"].items() if name.startswith(prefix)]
+    for cell in sorted(cells, key=lambda cell: (cell["workers"], cell["agreement"] != "none", cell["collect"])):
+        mode = cell["collect"].replace("mpi", "MPI") + ("" if cell["agreement"] == "none" else ", all-reduce")
+        if cell.get("only_with_gpu"):
+            mode += ", GPU learner"
+        yield {"cell": cell["name"].partition(".")[2], "name": cell["name"].removeprefix(prefix), "mode": mode}
+
+
+def network_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
+    return _modes_of(rules, "transformer")
+
+
+def sweep_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
     for group, workload in parameters["workloads"].items():
-        cells = [cell for name, cell in rules.records.plan["cells"].items() if name.startswith(f"workers.{group}-")]
-        for cell in sorted(cells, key=lambda cell: (cell["workers"], cell["agreement"] != "none", cell["collect"])):
-            mode = cell["collect"].replace("mpi", "MPI") + ("" if cell["agreement"] == "none" else ", all-reduce")
-            yield {"cell": cell["name"].partition(".")[2], "group": group, "workload": workload, "mode": mode}
+        for row in _modes_of(rules, group):
+            yield {**row, "group": group, "workload": workload}
 
 
 def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block]:

@@ -1,0 +1,100 @@
+"""A user's PyTorch module in studies and in advice."""
+
+import json
+import lzma
+import shutil
+
+import pytest
+from program import PRL, ROOT
+
+from experiments import reproduce
+from experiments.planning.study import study_named
+from experiments.running import packing
+from plots import report
+from prl.advice import answer, checks
+from prl.advice.candidates import SERIAL, Candidate, candidates
+from prl.advice.other_trainers import subject_of
+from prl.advice.problem import Budget, Problem
+from prl.advice.race import Race
+from prl.advice.workload import Workload
+from prl.errors import Error
+
+STUDY = """
+[options]
+env = "CartPole-v1"
+network = "py:{folder}/secret/net.py:mlp"
+network-arg = {{ width = 8, action_values = false }}
+envs = 2
+steps-per-round = 64
+epochs = 1
+rounds = 2
+evaluate-every = 0
+final-episodes = 1
+
+[groups.modes]
+replicates = 1
+cells = {{ serial = {{}}, threads = {{ collect = "threads", workers = 2 }} }}
+"""
+IDENTICAL = "bitwise identical"
+
+
+def test_a_page_names_the_module_and_calls_it_exact_only_if_its_record_does(tmp_path, monkeypatch):
+    pytest.importorskip("torch")
+    (tmp_path / "secret").mkdir()
+    shutil.copy(ROOT / "examples/my_net.py", tmp_path / "secret/net.py")
+    (tmp_path / "mine.toml").write_text(STUDY.format(folder=tmp_path))
+    output = tmp_path / "out"
+    monkeypatch.setattr(reproduce, "stop_by_signals", lambda: None)
+    # The check would start PyTorch twice more.
+    monkeypatch.setattr("experiments.planning.runner_check.ask_runner", lambda *_: {})
+    assert reproduce.main(["--study", str(tmp_path / "mine.toml"), "--prl", str(PRL), "--output", str(output)]) == 0
+    page = (output / "report.md").read_text().replace("\\", "")
+    assert "| net.py:mlp " in page and "width=8" in page and IDENTICAL in page
+
+    packing.pack(output / "records", tmp_path / "packed.tar.xz")
+    packed = lzma.decompress((tmp_path / "packed.tar.xz").read_bytes()).decode()
+    assert "py:net.py:mlp" in packed and "secret" not in packed and tmp_path.name not in packed
+
+    (path,) = (output / "records").glob("*threads*")
+    record = json.loads(path.read_text())
+    record["module"]["exact"] = False
+    path.write_text(json.dumps(record))
+    report.write_report(output / "records", output)
+    assert IDENTICAL not in (output / "report.md").read_text()
+
+
+def test_the_transformer_task_differs_from_its_partner_only_in_the_network():
+    cells = {cell.name: dict(cell.options) for cell in study_named("workers").cells}
+    tasks = {name: options for name, options in cells.items() if name.startswith("workers.transformer-")}
+    assert tasks
+    for name, options in tasks.items():
+        assert options == cells[name.replace("transformer", "native")] | {"network": options["network"]}
+
+
+def test_advice_starts_no_more_interpreters_than_cores_or_memory_can_use():
+    def most_workers(cpu_share, **configuration):
+        profile = {"configuration": configuration, "cpu_share": cpu_share, "networks": 1}
+        workload = Workload("", 256, 2048, 1.0, 1.0, 1, 4, profile | {"machine": {"memory_bytes": 8e9}})
+        return max(mode.workers for mode in candidates(workload, 4))
+
+    assert most_workers(1.0) == 256
+    assert most_workers(1.0, network="py:net.py:make") == 4
+    assert 4 < most_workers(0.1, network="py:net.py:make") < 8e9 / 0.23e9
+
+
+@pytest.mark.parametrize("exact", [True, False])
+def test_advice_calls_a_module_exact_only_if_its_record_does(monkeypatch, exact):
+    threads = Candidate("threads", 2)
+    record = {"configuration": {"shards": 1}, "steps_per_second": 1.0, "parameters_digest": "0"}
+    monkeypatch.setattr(Problem, "launch", lambda *_: record | {"module": {"exact": exact}})
+    race = Race(Problem(PRL, ()), "", Budget(60))
+    race.time_all([SERIAL, threads], 1.0)
+    monkeypatch.setattr(race, "leader", lambda: threads)
+    found = {"reproducibility": checks.reproducibility(race), "advised": {"mode": threads.mode.label}}
+    assert (IDENTICAL in " ".join(answer._sameness(found))) == exact
+
+
+def test_another_trainer_refuses_a_module_that_it_would_not_time():
+    problem = Problem(PRL, ("--network", "py:net.py:make"))
+    with pytest.raises(Error, match="--network"), subject_of(problem, "sb3", Budget(60)):
+        pass
