@@ -14,6 +14,8 @@ from experiments.running.gpu_result import STAND_IN, is_stand_in
 
 def why_not(build: Build, options: dict[str, str]) -> str:
     """Why cells that are compared on a GPU are not run here; empty if they are."""
+    if options.get("device", "").startswith("cuda") and "network" not in options and build.cuda_reason:
+        return build.cuda_reason
     in_place = options.get("gpu-learner") == "in-place"
     return build.gpu_reason or (build.gpu_learner_reason if in_place else "") or build.reason_refused(options)
 

@@ -89,6 +89,9 @@ def _may_differ(subjects: list[Configuration], baseline: Configuration) -> tuple
     if keys - PLACING_OPTIONS:
         # An option may set hyperparameters of other names, as a preset does.
         keys |= {"preset", "algorithm", "env"} if "config" in keys else {"preset"}
+    if "device" in keys:
+        # A learner on the GPU takes its gradients from LibTorch.
+        keys.add("backpropagation")
     if "program" in keys:
         # A program may give the run only some of the cores, as emulated hosts do.
         keys.add("the machine")

@@ -15,6 +15,8 @@ CELLS = [
     for study in load_studies()
     for cell in study.cells
     if cell.option("collect") == "gpu" or cell.option("device") == "cuda"
+    # A module needs the stand-in in its interpreter, which test_device_modules.py sets up.
+    if not cell.option("network")
 ]
 SIZES = {"--envs": "16", "--steps-per-round": "64", "--minibatch": "64", "--rounds": "1", "--final-episodes": "0"}
 
@@ -31,7 +33,7 @@ def test_it_trains_with_the_learner_that_it_names_or_is_left_out(tmp_path, build
     collects = cell.option("collect") == "gpu"
     # With `auto`, a synchronous row's learner would depend on the build.
     assert learner or not collects or cell.option("schedule") == "pipelined"
-    _, *words = cell.arguments(study.amounts_of(load_profile("smoke")), 1, StepCosts())
+    _, *words = cell.arguments(study.amounts_of(load_profile("smoke")) | {"workers": 2}, 1, StepCosts())
     options = dict(zip(words[::2], words[1::2], strict=True))
     options.pop("--steps", None)
     options |= SIZES | {"--record": "run.json"}
