@@ -104,7 +104,7 @@ int cuDeviceGetAttribute(int* value, int attribute, int /*device*/) {
 }
 
 int cuDeviceTotalMem_v2(std::size_t* bytes, int /*device*/) {
-  *bytes = std::size_t{16} << 30;
+  *bytes = std::size_t{16} << 30U;
   return 0;
 }
 }

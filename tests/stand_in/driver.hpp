@@ -19,7 +19,7 @@ int visible_gpus();
 int driver_version();
 void log_copy(const char* direction, std::size_t bytes);
 
-inline constexpr std::uintptr_t kDeviceBit = std::uintptr_t{1} << 55;
+inline constexpr std::uintptr_t kDeviceBit = std::uintptr_t{1} << 55U;
 
 inline bool is_on_device(const void* address) { return (reinterpret_cast<std::uintptr_t>(address) & kDeviceBit) != 0; }
 

@@ -94,7 +94,7 @@ CudaDeviceAnswer find_cuda_device() {
                      .multiprocessors = 1,
                      .memory_bytes = gpu.memory_bytes,
                      .free_bytes = gpu.memory_bytes,
-                     .multiprocessor_shared_bytes = std::size_t{64} << 10},
+                     .multiprocessor_shared_bytes = std::size_t{64} << 10U},
           ""};
 }
 
