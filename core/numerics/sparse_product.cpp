@@ -7,6 +7,7 @@
 
 #include "core/numerics/epilogue.hpp"
 #include "core/numerics/lanes.hpp"
+#include "core/numerics/loop_hints.hpp"
 
 namespace prl {
 
@@ -20,6 +21,9 @@ constexpr int kColumns = kRegisters * kLaneCount;
 // The number of terms that are taken at once. This many rows of B fit the first-level cache.
 constexpr int kBlock = 64;
 constexpr int kMostNonzero = 46;  // with more nonzero terms among 64, the dense product is faster
+// This many rows of A and C stay in the second-level cache while the blocks of B pass.
+constexpr int kRowsAtOnce = 4 * kBlock;
+constexpr int kFewestRowsToCopy = 18;  // with fewer rows, copying B costs more than the zeros save
 
 // Bit k says whether a row's term k is not zero.
 using Terms = std::uint64_t;
@@ -76,9 +80,22 @@ inline void multiply_row(Terms terms, const float* a, std::ptrdiff_t a_stride, c
   }
 }
 
-// `p` is passed by value so that the compiler knows that no store changes it.
+using Block = std::array<float, std::size_t{kBlock} * kColumns>;
+
+// Lines that are a power of two apart share few sets of the first-level cache, so they are copied next to each other.
+const float* copy_block(const float* from, std::ptrdiff_t stride, int lines, Block& block) {
+  float* to = block.data();
+  for (int line = 0; line < lines; ++line, from += stride, to += kColumns) {
+    for (int j = 0; j < kColumns; j += kLaneCount) Lanes::load(from + j).store(to + j);
+  }
+  return block.data();
+}
+
+// The next two functions multiply by one block of B, whose rows are contiguous. `p` is passed by value so that the
+// compiler knows that no store changes it. They are not inlined, since GCC aligns only a function's hottest loops, and a
+// loop over terms that touches three cache lines can take a sixth longer.
 template <Epilogue Kind>
-void multiply_by_rows(const MatrixProduct p) {
+PRL_OUT_OF_LINE void multiply_by_rows(const MatrixProduct p) {
   Terms next = terms_of_row(p.a);
   for (int row = 0; row < p.rows; ++row) {
     const float* const a = p.a + row * p.a_row_stride;
@@ -90,42 +107,105 @@ void multiply_by_rows(const MatrixProduct p) {
   }
 }
 
-void multiply_by_columns(const MatrixProduct p) {
+PRL_OUT_OF_LINE void multiply_by_columns(const MatrixProduct p) {
+  // A is read less often than B, so a copy pays only if all of its lines fall into the same sets of the cache.
+  constexpr std::ptrdiff_t kSameSetsFloats = 1024;
+  const bool copies = p.a_depth_stride % kSameSetsFloats == 0;
+  const std::ptrdiff_t stride = copies ? kBlock : p.a_depth_stride;
+  alignas(64) Block copy;
   std::array<Terms, kBlock> terms;
-  for (int first = 0; first < p.depth; first += kBlock) {
-    const float* a = p.a + first * p.a_depth_stride;
-    const float* const b = p.b + first * p.b_stride;
-    terms_of_columns(a, p.a_depth_stride, std::min(kBlock, p.depth - first), terms);
-    std::ptrdiff_t offset = 0;
+  for (int first = 0; first < p.rows; first += kBlock) {
+    const float* a = copies ? copy_block(p.a + first, p.a_depth_stride, p.depth, copy) : p.a + first;
+    terms_of_columns(a, stride, p.depth, terms);
+    std::ptrdiff_t offset = first * p.c_stride;
     for (const Terms row_terms : terms) {
-      const float* const start = p.adds || first > 0 ? p.c + offset : p.bias;
-      multiply_row<Epilogue::kNone>(row_terms, a++, kBlock, b, start, p.c, nullptr, offset);
+      const float* const start = p.adds ? p.c + offset : p.bias;
+      multiply_row<Epilogue::kNone>(row_terms, a++, stride, p.b, start, p.c, nullptr, offset);
       offset += p.c_stride;
     }
   }
 }
 
-// Judges sparsity from up to four lines of 64 values, since the lines of one batch differ widely.
-bool is_sparse(const float* values, std::ptrdiff_t stride, int lines) {
-  const int sampled = std::min(lines, 4);
+struct Range {
+  int begin;
+  int end;
+  int size() const { return end - begin; }
+};
+
+// The part of a product that computes some rows and columns of C from some terms. It goes on from the sums of earlier
+// terms, and only the last terms are followed by the epilogue.
+inline MatrixProduct part_of(const MatrixProduct& p, Range rows, Range columns, Range terms) {
+  const std::ptrdiff_t offset = rows.begin * p.c_stride + columns.begin;
+  return {.rows = rows.size(),
+          .columns = columns.size(),
+          .depth = terms.size(),
+          .a = p.a + rows.begin * p.a_row_stride + terms.begin * p.a_depth_stride,
+          .a_row_stride = p.a_row_stride,
+          .a_depth_stride = p.a_depth_stride,
+          .b = p.b + terms.begin * p.b_stride + columns.begin,
+          .b_stride = p.b_stride,
+          .bias = p.bias != nullptr ? p.bias + columns.begin : nullptr,
+          .c = p.c + offset,
+          .c_stride = p.c_stride,
+          .adds = p.adds || terms.begin > 0,
+          .epilogue = terms.end == p.depth ? p.epilogue : Epilogue::kNone,
+          .activations = p.activations != nullptr ? p.activations + offset : nullptr};
+}
+
+bool is_transposed(const MatrixProduct& p) { return p.a_depth_stride != 1; }
+
+void multiply_block(MatrixProduct p) {
+  alignas(64) Block copy;
+  if (p.b_stride != kColumns) p.b = copy_block(p.b, p.b_stride, p.depth, copy);
+  if (is_transposed(p)) return multiply_by_columns(p);
+  with_epilogue(p.epilogue, [&]<Epilogue Kind>() { multiply_by_rows<Kind>(p); });
+}
+
+// Computes the first `rows` and `columns` of C from the first `depth` terms.
+void multiply_blocks(const MatrixProduct& p, int rows, int columns, int depth) {
+  for (int row = 0; row < rows; row += kRowsAtOnce) {
+    const Range block_rows{row, std::min(row + kRowsAtOnce, rows)};
+    for (int k = 0; k < depth; k += kBlock) {
+      const Range terms{k, std::min(k + kBlock, depth)};
+      for (int column = 0; column < columns; column += kColumns) {
+        multiply_block(part_of(p, block_rows, {column, column + kColumns}, terms));
+      }
+    }
+  }
+}
+
+// Judges sparsity from up to four runs of 64 values, since the rows of one batch and the units of one layer differ
+// widely. A has `lines` contiguous lines of `length` values.
+bool is_sparse(const float* values, std::ptrdiff_t stride, int lines, int length) {
+  constexpr int kMostSampled = 4;
+  const int sampled = std::min(lines, kMostSampled);
   int nonzero = 0;
-  for (int line = 0; line < sampled; ++line) nonzero += std::popcount(terms_of_row(values + line * stride));
+  for (int line = 0; line < sampled; ++line) {
+    const int first = (length - kBlock) * line / kMostSampled;
+    nonzero += std::popcount(terms_of_row(values + line * stride + first));
+  }
   return nonzero <= kMostNonzero * sampled;
+}
+
+bool is_worth_skipping_zeros(const MatrixProduct& p) {
+  if (p.columns < kColumns || p.rows < (p.b_stride == kColumns ? 1 : kFewestRowsToCopy)) return false;
+  if (!is_transposed(p)) return p.depth >= kBlock && is_sparse(p.a, p.a_row_stride, p.rows, p.depth);
+  if (p.a_row_stride != 1 || p.rows < kBlock || p.depth == 0 || p.epilogue != Epilogue::kNone) return false;
+  return is_sparse(p.a, p.a_depth_stride, p.depth, p.rows);
 }
 
 }  // namespace
 
 bool multiply_sparse(const MatrixProduct& p) {
-  const bool by_rows = p.a_depth_stride == 1 && p.depth == kBlock && p.rows > 0;
-  const bool by_columns = p.a_row_stride == 1 && p.a_depth_stride == kBlock && p.rows == kBlock && p.depth > 0 &&
-                          p.epilogue == Epilogue::kNone;
-  if (p.columns != kColumns || p.b_stride != kColumns || !(by_rows || by_columns)) return false;
-  if (!is_sparse(p.a, by_rows ? p.a_row_stride : kBlock, by_rows ? p.rows : p.depth)) return false;
-  if (by_rows) {
-    with_epilogue(p.epilogue, [&]<Epilogue Kind>() { multiply_by_rows<Kind>(p); });
-  } else {
-    multiply_by_columns(p);
-  }
+  if (!is_worth_skipping_zeros(p)) return false;
+  // The blocks take whole runs of 64 values from A and B. The dense product takes the edges that are left.
+  const int columns = p.columns / kColumns * kColumns;
+  const int rows = is_transposed(p) ? p.rows / kBlock * kBlock : p.rows;
+  const int depth = is_transposed(p) ? p.depth : p.depth / kBlock * kBlock;
+  multiply_blocks(p, rows, columns, depth);
+  if (depth < p.depth) multiply(part_of(p, {0, rows}, {0, columns}, {depth, p.depth}));
+  if (rows < p.rows) multiply(part_of(p, {rows, p.rows}, {0, columns}, {0, p.depth}));
+  if (columns < p.columns) multiply(part_of(p, {0, p.rows}, {columns, p.columns}, {0, p.depth}));
   return true;
 }
 

@@ -8,7 +8,7 @@
 
 namespace prl {
 
-// Computes C and returns true where that is faster than the dense product: with AVX2, for the usual 64 columns, and for an A
+// Computes C and returns true where that is faster than the dense product: with AVX2, for at least 64 columns, and for an A
 // whose first values are sparse enough.
 bool multiply_sparse(const MatrixProduct& p);
 

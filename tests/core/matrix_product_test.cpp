@@ -39,14 +39,15 @@ struct Shape {
 
 // Rows of A, B and C lie apart by more than their length, and each starts `offset` floats after a vector's address.
 // Compares every element with its chain and sees that nothing between the rows of C is written.
-void check_product(const Shape& shape, bool transposed, bool with_bias, std::size_t offset) {
+void check_product(const Shape& shape, bool transposed, bool with_bias, std::size_t offset, bool sparse = false) {
   const auto [rows, columns, depth] = shape;
-  CAPTURE(rows, columns, depth, transposed, with_bias, offset);
+  CAPTURE(rows, columns, depth, transposed, with_bias, offset, sparse);
   const std::ptrdiff_t a_length = (transposed ? rows : depth) + 1;
   const std::ptrdiff_t b_stride = columns + 3;
   const std::ptrdiff_t c_stride = columns + 2;
   const auto a_floats = static_cast<std::size_t>(a_length * (transposed ? depth : rows));
-  const std::vector<float> a = random_floats(a_floats + offset, 1);
+  std::vector<float> a = random_floats(a_floats + offset, 1);
+  for (float& value : a) value = sparse && value < 0.0F ? 0.0F : value;
   const std::vector<float> b = random_floats(static_cast<std::size_t>(depth * b_stride) + offset, 2);
   const std::vector<float> bias = random_floats(static_cast<std::size_t>(columns) + offset, 3);
   std::vector<float> c(static_cast<std::size_t>(rows * c_stride) + offset, kUntouched);
@@ -117,13 +118,25 @@ TEST_CASE("Leaving out the zeros behind a ReLU changes no element, also of a pro
   }
 }
 
+TEST_CASE("Leaving out the zeros of a wide layer changes no element, in its blocks or at its edges") {
+  const bool transposed = GENERATE(false, true);
+  const bool with_bias = GENERATE(false, true);
+  for (const int rows : {18, 64, 323}) {
+    for (const int columns : {64, 139}) {
+      for (const int depth : {5, 64, 128, 131}) check_product({rows, columns, depth}, transposed, with_bias, 1, true);
+    }
+  }
+  // A's lines are 1,024 floats apart, at which a transposed A is copied too.
+  check_product({1023, 64, 70}, transposed, with_bias, 1, true);
+}
+
 TEST_CASE("An epilogue is applied once, to the finished sum, whichever kernel takes the product") {
   using prl::Epilogue;
   const Epilogue epilogue = GENERATE(Epilogue::kRelu, Epilogue::kReluDerivative, Epilogue::kTanhDerivative);
   const bool sparse = GENERATE(false, true);
   const bool transposed = GENERATE(false, true);
   for (const Shape& shape : {Shape{7, 64, 1}, Shape{7, 128, 4}, Shape{11, 37, 5}, Shape{64, 64, 64}, Shape{20, 33, 150},
-                             Shape{300, 19, 530}, Shape{2, 600, 500}}) {
+                             Shape{300, 19, 530}, Shape{2, 600, 500}, Shape{260, 128, 128}, Shape{19, 139, 131}}) {
     CAPTURE(epilogue, sparse, transposed, shape.rows, shape.columns, shape.depth);
     std::vector<float> a = random_floats(prl::area(shape.rows, shape.depth), 1);
     for (float& value : a) value = sparse && value < 0.0F ? 0.0F : value;
