@@ -1,11 +1,37 @@
 #include "algorithms/networks/dense_passes.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/numerics/matrix_product.hpp"
 #include "core/numerics/transpose.hpp"
 
 namespace prl {
+namespace {
+
+struct Columns {
+  int first;
+  int count;
+};
+
+// pass_back_product() for some columns of dx, from those columns of W^T as [outputs][columns.count].
+void pass_back_columns(int rows, int outputs, int inputs, Columns columns, const float* d_outputs,
+                       const float* transposed_weights, Activated x, float* d_inputs) {
+  const Epilogue derivative = x.activation == Activation::kTanh ? Epilogue::kTanhDerivative : Epilogue::kReluDerivative;
+  multiply({.rows = rows,
+            .columns = columns.count,
+            .depth = outputs,
+            .a = d_outputs,
+            .a_row_stride = outputs,
+            .b = transposed_weights,
+            .b_stride = columns.count,
+            .c = d_inputs + columns.first,
+            .c_stride = inputs,
+            .epilogue = x.values != nullptr ? derivative : Epilogue::kNone,
+            .activations = x.values != nullptr ? x.values + columns.first : nullptr});
+}
+
+}  // namespace
 
 void dense_gradient(const DenseLayer& layer, const float* inputs, const float* d_outputs, int rows,
                     std::span<float> gradient, bool adds) {
@@ -74,18 +100,7 @@ void head_gradient(const DenseLayer& head, const float* inputs, const float* d_o
 
 void pass_back_product(int rows, int outputs, int inputs, const float* d_outputs, const float* transposed_weights,
                        Activated x, float* d_inputs) {
-  const Epilogue derivative = x.activation == Activation::kTanh ? Epilogue::kTanhDerivative : Epilogue::kReluDerivative;
-  multiply({.rows = rows,
-            .columns = inputs,
-            .depth = outputs,
-            .a = d_outputs,
-            .a_row_stride = outputs,
-            .b = transposed_weights,
-            .b_stride = inputs,
-            .c = d_inputs,
-            .c_stride = inputs,
-            .epilogue = x.values != nullptr ? derivative : Epilogue::kNone,
-            .activations = x.values});
+  pass_back_columns(rows, outputs, inputs, {0, inputs}, d_outputs, transposed_weights, x, d_inputs);
 }
 
 void Delta::pass_back(const DenseLayer& layer, const float* parameters, int rows) {
@@ -97,9 +112,18 @@ void Delta::pass_back(const DenseLayer& layer, const float* parameters, int rows
   float* transposed = transposed_.data();
   float* below = below_.data();
   // dx = dy W^T is computed as (W dy^T)^T if the layer has more outputs than rows, so that less has to be transposed.
-  if (layer.outputs <= rows) {
-    transpose(weights, layer.inputs, layer.outputs, transposed);
-    pass_back_product(rows, layer.outputs, layer.inputs, values_.data(), transposed, x, below);
+  // But a product skips zeros only in its first factor, which behind a ReLU gains more unless the rows are few.
+  constexpr int kFewestSparseRows = 96;
+  const bool skips_zeros = x.activation == Activation::kRelu && rows >= kFewestSparseRows;
+  if (layer.outputs <= rows || skips_zeros) {
+    // W is transposed in parts, which are still in the cache when the product reads them.
+    constexpr int kInputsAtOnce = 64;
+    static_assert(kInputsAtOnce <= kFewestSparseRows, "A part must fit a buffer of [rows][width].");
+    for (int first = 0; first < layer.inputs; first += kInputsAtOnce) {
+      const Columns columns{first, std::min(kInputsAtOnce, layer.inputs - first)};
+      transpose(weights + area(first, layer.outputs), columns.count, layer.outputs, transposed);
+      pass_back_columns(rows, layer.outputs, layer.inputs, columns, values_.data(), transposed, x, below);
+    }
     std::swap(values_, below_);
   } else {
     transpose(values_.data(), rows, layer.outputs, transposed);

@@ -102,7 +102,7 @@ const float* FlatNetwork::features_of_head(std::size_t head) const {
 Activated FlatNetwork::activated(const std::vector<DenseLayer>& layers,
                                  const std::vector<AlignedBuffer<float>>& activations, std::size_t count,
                                  Block block) const {
-  if (count == 0) return {};
+  if (count == 0) return {layout_.spec.activation, nullptr};
   return {layout_.spec.activation, activations[count - 1].data() + area(block.first, layers[count - 1].outputs)};
 }
 
