@@ -49,13 +49,17 @@ void Mlp::backward(const float* parameters, const float* d_outputs, std::span<fl
                    const float* d_features) {
   const DenseLayer& head = layout_.head;
   if (!gradient.empty()) head_gradient(head, features(), d_outputs, rows_, head_scratch_.data(), gradient);
-  multiply_whole(rows_, head.outputs, head.inputs, d_outputs, head_weights_.data(), delta_.data());
-  if (d_features != nullptr) add_to(delta_.data(), d_features, area(rows_, head.inputs));
+  // A further derivative has to be added before the activation's derivative is applied.
+  const Activated last = d_features == nullptr ? Activated{activation_, features()} : Activated{};
+  pass_back_product(rows_, head.outputs, head.inputs, d_outputs, head_weights_.data(), last, delta_.data());
+  if (d_features != nullptr) {
+    add_to(delta_.data(), d_features, area(rows_, head.inputs));
+    pass_back_activation(activation_, features(), area(rows_, head.inputs), delta_.data());
+  }
   for (std::size_t l = activations_.size(); l-- > 0;) {
     const DenseLayer& layer = layout_.hidden[l];
-    pass_back_activation(activation_, activations_[l].data(), area(rows_, layer.outputs), delta_.data());
     if (!gradient.empty()) dense_gradient(layer, inputs_of(l), delta_.data(), rows_, gradient);
-    if (l > 0) delta_.pass_back(layer, parameters, rows_);
+    if (l > 0) delta_.pass_back(layer, parameters, rows_, {activation_, inputs_of(l)});
   }
 }
 

@@ -5,7 +5,6 @@
 
 #include "core/numerics/matrix_product.hpp"
 #include "core/numerics/transpose.hpp"
-#include "core/policies/policy_kernel.hpp"
 
 namespace prl {
 
@@ -112,8 +111,8 @@ const float* ImageEncoder::forward(const float* parameters, const float* observa
                 .b_stride = layer.outputs(),
                 .bias = parameters + layer.place.filters.bias_offset,
                 .c = outputs,
-                .c_stride = layer.outputs()});
-      activate(Activation::kRelu, outputs, area(count, layer.outputs()));
+                .c_stride = layer.outputs(),
+                .epilogue = Epilogue::kRelu});
     }
     for (int row = 0; layer.first_feature >= 0 && row < rows; ++row) {
       transpose(layer.activations.data() + area(row, 1) * layer.place.activations, layer.positions(), layer.outputs(),
