@@ -109,6 +109,11 @@ class Network:
             x = np.tanh(x) if self.header["activation"] == "tanh" else np.maximum(x, 0)
         return x
 
+    def _heads_and_features(self, observation: Any) -> tuple[Floats, Any]:
+        """The outputs, and the head's inputs, on which the deviations of SAC and gSDE depend."""
+        features = self._last_hidden(observation)
+        return self._layer("head", features)[..., : self.header["head_size"]], features
+
     def outputs(self, observation: Any) -> Floats:
         """Logits, means before any squashing, or for DQN scores that rank as its values do. An LSTM takes a step."""
-        return self._layer("head", self._last_hidden(observation))[..., : self.header["head_size"]]
+        return self._heads_and_features(observation)[0]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import warnings
 from collections.abc import Mapping
@@ -13,7 +14,7 @@ from numpy.typing import ArrayLike
 from prl import network
 from prl.errors import Error
 from prl.observation_parts import MASK_KEYS, flat_mask
-from prl.policy_file import Floats, read_policy
+from prl.policy_file import Floats, PolicyFile, read_policy_file
 
 if TYPE_CHECKING:
     from prl.torch_policy import TorchPolicy
@@ -115,8 +116,7 @@ class Policy(network.Network):
         return flat_mask(mask, self._action_keys, shape[:-1])
 
     def _choose(self, observation: Any, action_mask: Any, rng: np.random.Generator | None) -> Any:
-        hidden = self._last_hidden(observation)
-        outputs = self._layer("head", hidden)[..., : self.header["head_size"]]
+        outputs, hidden = self._heads_and_features(observation)
         if self.squashed and self.header.get("sde"):
             outputs = np.clip(outputs, -SDE_MEAN_BOUND, SDE_MEAN_BOUND)
         if action_mask is not None:
@@ -156,13 +156,47 @@ class Policy(network.Network):
         return TorchPolicy(self)
 
 
-def load_policy(path: str | os.PathLike[str], env: Any = None) -> Policy:
+class ModulePolicy(Policy):
+    """`module` is the user's, with its trained tensors. `tensors` has only prl's own, such as log_std."""
+
+    def __init__(self, file: PolicyFile, env: Any, factory: Any, arguments: Any) -> None:
+        if factory is None:
+            named = {key: file.header["network"].get(key) for key in ("callable", "arguments")}
+            raise Error(
+                f"the policy's network is {json.dumps(named)}, and prl imports no code that a file names: "
+                "give it as network and network_args"
+            )
+        try:
+            from prl.module_policy import TorchModulePolicy, load_module
+        except ModuleNotFoundError as error:
+            raise Error(f"a policy with a PyTorch module needs {error.name}: pip install {error.name}") from None
+        super().__init__(file.header, file.tensors, env)
+        self.module = load_module(file, factory, arguments)
+        self._in_torch = TorchModulePolicy(self, self.module)
+
+    def _heads_and_features(self, observation: Any) -> tuple[Floats, Any]:
+        return self._in_torch.outputs_in_numpy(self.inputs(observation)), None
+
+    def to_torch(self) -> TorchPolicy:
+        """A module from observations to actions. It contains `module` itself, and not a copy."""
+        return self._in_torch
+
+
+def load_policy(
+    path: str | os.PathLike[str], env: Any = None, *, network: Any = None, network_args: Any = None
+) -> Policy:
     """Opens what `--save-policy` wrote. Raises Error.
 
     With a Gymnasium or PettingZoo `env`, predict() takes one member of its observation space, such as a dictionary, and
-    returns one of its action space.
+    returns one of its action space. A policy with a PyTorch module needs its `network` and `network_args`, as
+    prl.train takes them.
     """
+    file = read_policy_file(path)
+    if "network" in file.header:
+        return ModulePolicy(file, env, network, network_args)
+    if network is not None or network_args:
+        raise Error(f"{path} has one of prl's own networks: omit network and network_args")
     try:
-        return Policy(*read_policy(path), env)
+        return Policy(file.header, file.tensors, env)
     except (ValueError, KeyError, TypeError):
         raise Error(f"{path} describes no action space: give a file that --save-policy wrote") from None

@@ -1,10 +1,11 @@
-"""Reads prl-policy-1 to -4 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
+"""Reads prl-policy-1 to -5 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
 
 from __future__ import annotations
 
 import json
 import math
 import os
+from dataclasses import dataclass
 from itertools import accumulate, pairwise, starmap
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,17 @@ from prl.errors import Error
 
 Floats = NDArray[np.float32]
 _FORMATS = ("prl-policy-1", "prl-policy-2", "prl-policy-3", "prl-policy-4")
+_MODULE_FORMAT = "prl-policy-5"
+
+
+@dataclass(frozen=True)
+class PolicyFile:
+    """With a user's module, `tensors` has only what prl keeps beside it; stored_module.py names the module's own."""
+
+    header: dict[str, Any]
+    tensors: dict[str, Floats]
+    parameters: Floats  # the flat buffer
+    constants: bytes  # a module's frozen parameters and buffers
 
 
 def _checksum(content: bytes) -> str:
@@ -33,17 +45,22 @@ def planes_of(header: dict[str, Any]) -> tuple[int, int, int]:
     return math.prod(shape) // (height * width), height, width
 
 
+def images_of(header: dict[str, Any]) -> list[dict[str, Any]]:
+    """Each image's shape, as planes_of takes it."""
+    return [header, *header.get("further_images", [])] if "image_shape" in header else []
+
+
 def encoders_of(header: dict[str, Any]) -> list[tuple[dict[str, Any], range]]:
     """Each image's shape, as planes_of takes it, and which of the convolutions are its own."""
     if "image_shape" not in header:
         return []
     ends = accumulate(header.get("convolutions_of_image", [len(header["convolutions"])]), initial=0)
-    return list(zip([header, *header.get("further_images", [])], starmap(range, pairwise(ends)), strict=True))
+    return list(zip(images_of(header), starmap(range, pairwise(ends)), strict=True))
 
 
 def vector_size(header: dict[str, Any]) -> int:
     """The size of the observation without its images, whose bytes count as words of four in the header's size."""
-    words = sum((math.prod(image["image_shape"]) + 3) // 4 for image, _ in encoders_of(header))
+    words = sum((math.prod(image["image_shape"]) + 3) // 4 for image in images_of(header))
     return int(header["observation_size"] - words)
 
 
@@ -57,8 +74,8 @@ def _has_value_network(header: dict[str, Any]) -> bool:
     return not is_squashed(header)
 
 
-def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
-    """Splits the flat parameters into named tensors. Weights are [outputs][inputs], as PyTorch has them."""
+def _layer_tensors(header: dict[str, Any], flat: Floats) -> tuple[dict[str, Floats], int]:
+    """The named tensors of prl's own layers, and the floats that they take. Weights are [outputs][inputs]."""
     tensors: dict[str, Floats] = {}
     used = 0
 
@@ -105,10 +122,27 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
         layer("value_head", value_features, 1)
     if not header["discrete"] and not head_has_log_std:
         tensors["log_std"] = take(features, actions) if sde else take(actions)
+    return tensors, used
+
+
+def _module_log_std(header: dict[str, Any], flat: Floats) -> tuple[dict[str, Floats], int]:
+    """The log standard deviations that follow a module's parameters, and the floats that both take."""
+    begin = header["network"]["parameters"]
+    if header["discrete"]:
+        return {}, begin
+    end = begin + header["head_size"]
+    return {"log_std": flat[begin:end]}, end
+
+
+def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
+    """Splits the flat parameters into named tensors."""
+    tensors, used = _module_log_std(header, flat) if "network" in header else _layer_tensors(header, flat)
+    size = vector_size(header)
     normalised = size * header.get("normalise_observations", False)
     if statistics := normalised + header.get("normalise_rewards", False):
-        take(used % 2 + 1)  # padding, and the count of samples
-        means, variances = take(2, statistics)
+        begin = used + used % 2 + 1  # after padding, and the count of samples
+        used = begin + 2 * statistics
+        means, variances = flat[begin:used].reshape(2, statistics)
         if normalised:
             tensors["observation_mean"], tensors["observation_variance"] = means[:size], variances[:size]
     if used != len(flat):
@@ -116,23 +150,40 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
     return tensors
 
 
-def read_policy(path: str | os.PathLike[str]) -> tuple[dict[str, Any], dict[str, Floats]]:
-    """Reads a policy file's header and tensors. Raises Error."""
+def _is_known(header: dict[str, Any]) -> bool:
+    if "network" in header:
+        return bool(header["format"] == _MODULE_FORMAT)
+    return header["format"] in _FORMATS and header["activation"] in ("tanh", "relu")
+
+
+def read_policy_file(path: str | os.PathLike[str]) -> PolicyFile:
+    """Reads and checks a policy file, and runs none of the code that it names. Raises Error."""
     try:
         line, _, content = Path(path).read_bytes().partition(b"\n")
     except OSError as error:
         raise Error(f"{path} cannot be read: {error.strerror}") from None
     try:
         header = json.loads(line)
-        if header["format"] not in _FORMATS or header["activation"] not in ("tanh", "relu"):
+        if not _is_known(header):
             raise Error(f"{path} is no policy that this prl reads: give a file that --save-policy wrote")
-        if len(content) != 4 * header["parameters"]:
+        parameter_bytes = 4 * header["parameters"]
+        constant_bytes = header["network"]["constant_bytes"] if "network" in header else 0
+        if len(content) != parameter_bytes + constant_bytes:
             raise Error(f"{path} is cut short or has extra bytes")
-        if "checksum" in header and header["checksum"] != _checksum(content):
+        parameters, constants = content[:parameter_bytes], content[parameter_bytes:]
+        if "checksum" in header and header["checksum"] != _checksum(parameters):
             raise Error(f"{path} is damaged: its checksum does not match")
-        flat = np.frombuffer(content, "<f4").astype(np.float32)
+        if "network" in header and header["network"]["constants_checksum"] != _checksum(constants):
+            raise Error(f"{path} is damaged: the checksum of its frozen parameters and buffers does not match")
+        flat = np.frombuffer(parameters, "<f4").astype(np.float32)
         if not np.isfinite(flat).all():
             raise Error(f"{path} has parameters that are not finite")
-        return header, _tensors(header, flat)
+        return PolicyFile(header, _tensors(header, flat), flat, constants)
     except (ValueError, KeyError, TypeError, IndexError, ArithmeticError, RecursionError):
         raise Error(f"{path} is no policy file: give a file that --save-policy wrote") from None
+
+
+def read_policy(path: str | os.PathLike[str]) -> tuple[dict[str, Any], dict[str, Floats]]:
+    """Reads a policy file's header and tensors. Raises Error."""
+    file = read_policy_file(path)
+    return file.header, file.tensors

@@ -10,7 +10,7 @@ import torch
 from prl.errors import Error
 from prl.network import OBSERVATION_BOUND, SDE_MEAN_BOUND, Network
 from prl.observation_parts import MASK_KEYS, entry_at, is_in_parts
-from prl.policy_file import encoders_of, planes_of, vector_size
+from prl.policy_file import encoders_of, images_of, planes_of, vector_size
 
 
 def _linear(policy: Network, name: str) -> torch.nn.Linear:
@@ -47,6 +47,15 @@ class TorchPolicy(torch.nn.Module):
         super().__init__()
         self.header, self.squashed, self.action_counts = policy.header, policy.squashed, policy.action_counts
         self.normalises = policy.scale is not None
+        self.lstm: torch.nn.LSTMCell | None = None
+        self._add_layers(policy)
+        for name in ("observation_mean", "observation_variance") if self.normalises else ():
+            self.register_buffer(name, torch.tensor(policy.tensors[name]))
+        self.register_buffer("low", torch.tensor(policy.low), persistent=False)
+        self.register_buffer("high", torch.tensor(policy.high), persistent=False)
+        self.action_space = policy.action_space
+
+    def _add_layers(self, policy: Network) -> None:
         self.convolutions = torch.nn.ModuleList(
             _convolution(policy, i, stride) for i, (_, _, stride) in enumerate(self.header.get("convolutions", ()))
         )
@@ -56,11 +65,10 @@ class TorchPolicy(torch.nn.Module):
             _linear(policy, f"head_hidden.{i}") for i in range(len(self.header.get("policy_hidden", ())))
         )
         self.head = _linear(policy, "head")
-        for name in ("observation_mean", "observation_variance") if self.normalises else ():
-            self.register_buffer(name, torch.tensor(policy.tensors[name]))
-        self.register_buffer("low", torch.tensor(policy.low), persistent=False)
-        self.register_buffer("high", torch.tensor(policy.high), persistent=False)
-        self.action_space = policy.action_space
+
+    def _weight(self) -> torch.Tensor:
+        """A parameter, whose device and dtype the observations get."""
+        return self.head.weight
 
     def _features(self, image: dict[str, Any], layers: range, images: torch.Tensor) -> torch.Tensor:
         x = images.movedim(-1, -3) if image["channels_last"] else images
@@ -79,7 +87,7 @@ class TorchPolicy(torch.nn.Module):
         """One part of the observations, converted as observation_parts.split does it, but differentiably."""
         if part["kind"] == "other":
             raise Error("only its space can flatten this observation: give the module what policy.inputs() returns")
-        x, shape = torch.as_tensor(entry_at(observations, part["path"]), device=self.head.weight.device), part["shape"]
+        x, shape = torch.as_tensor(entry_at(observations, part["path"]), device=self._weight().device), part["shape"]
         batch = x.shape[: x.ndim - len(shape)]
         if list(x.shape[len(batch) :]) != shape:
             raise Error(f"an observation has shape {tuple(x.shape)}, and the policy takes {tuple(shape)}")
@@ -89,7 +97,7 @@ class TorchPolicy(torch.nn.Module):
         return torch.cat([torch.nn.functional.one_hot(index - start, count) for index, start, count in columns], -1)
 
     def _inputs(self, observations: Any) -> list[torch.Tensor]:
-        parts, weight = self.header.get("observation_parts"), self.head.weight
+        parts, weight = self.header.get("observation_parts"), self._weight()
         if isinstance(observations, tuple) and parts and parts[0]["path"]:
             # A tuple may also hold what inputs() gives, which is the images and then one vector.
             in_parts = not self._are_inputs(observations)
@@ -104,11 +112,11 @@ class TorchPolicy(torch.nn.Module):
             given = observations if isinstance(observations, list | tuple) else [observations]
             return [torch.as_tensor(x).to(weight.dtype) for x in given]
         values = [self._part(part, observations).to(weight.dtype) for part in parts]
-        images = len(encoders_of(self.header))
+        images = len(images_of(self.header))
         return values[:images] + ([torch.cat(values[images:], -1)] if values[images:] else [])
 
     def _are_inputs(self, given: Sequence[Any]) -> bool:
-        shapes = [image["image_shape"] for image, _ in encoders_of(self.header)]
+        shapes = [image["image_shape"] for image in images_of(self.header)]
         shapes += [[size] for size in [vector_size(self.header)] if size]
         return len(given) == len(shapes) and all(
             isinstance(x, torch.Tensor)

@@ -2,11 +2,7 @@
 
 from __future__ import annotations
 
-import contextlib
-import hashlib
-import json
 import os
-import re
 import signal
 import subprocess
 import sys
@@ -15,13 +11,14 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from prl import keyword_arguments, network_factory
 from prl.env_host import caller, pickled
 from prl.errors import Error
 from prl.program import checked_program, variables
 from prl.records import Record, load_record, read_json
 from prl.sb3_keywords import ALGORITHMS, KEYWORDS, announced, translated
 
-LONGEST_ARGUMENT = 100_000  # Linux takes 128 KiB
+LONGEST_ARGUMENT = keyword_arguments.LONGEST_ARGUMENT
 
 
 def _plain(value: Any) -> Any:
@@ -63,47 +60,43 @@ def _from_sb3(options: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
     return made | others, warnings
 
 
-def _literal(value: Any) -> str | None:
-    """A text that the workers read back as this value, types included, or None if there is none."""
-    from prl.env_host.loading import parse_value  # imports Gymnasium
-
-    for spell in (json.dumps, repr):
-        with contextlib.suppress(TypeError, ValueError):
-            if len(text := spell(value)) <= LONGEST_ARGUMENT and repr(parse_value(text)) == repr(value):
-                return text
-    return None
-
-
-def _arguments(given: Any, folder: str, environment: dict[str, str]) -> list[str]:
-    """KEY=VALUE for each environment argument. A value without a literal is pickled, and its text is only a label."""
-    if not isinstance(given, Mapping):
-        return [] if given is None else [given] if isinstance(given, str) else list(map(str, given))
-    if odd := [key for key in given if not isinstance(key, str) or not re.fullmatch(r"[^=\s]+", key)]:
-        raise Error(f"env_arg has the key {odd[0]!r}: give the name of a keyword argument")
-    texts = {key: _literal(value) for key, value in given.items()}
-    if objects := {key: given[key] for key, text in texts.items() if text is None}:
+def _environment_arguments(given: Any, folder: str, environment: dict[str, str]) -> list[str]:
+    texts, objects = keyword_arguments.spelled("env_arg", given)
+    if objects:
         environment[pickled.ARGUMENTS_VARIABLE] = f"{folder}/arguments.pickle"
         _pickle("env_arg", objects, environment[pickled.ARGUMENTS_VARIABLE])
-    return [f"{key}={text or _label(given[key])}" for key, text in texts.items()]
+    return [f"--env-arg={text}" for text in texts]
 
 
-def _label(value: Any) -> str:
-    """A label for a pickled value. It is the same in every process, so runs can resume, and fits a command line."""
-    try:
-        text = json.dumps(value, default=lambda odd: odd.tolist() if hasattr(odd, "tolist") else str(odd))
-    except (TypeError, ValueError):
-        text = json.dumps(str(value))
-    text = re.sub(r" at 0x[0-9a-f]+", "", text)
-    return text if len(text) <= LONGEST_ARGUMENT else f"sha256:{hashlib.sha256(text.encode()).hexdigest()}"
+def _network_options(options: dict[str, Any], folder: str, environment: dict[str, str]) -> list[str]:
+    """Takes the network and its arguments out of the options, and pickles what a command line cannot hold."""
+    network = options.pop("network", None)
+    arguments = options.pop("network_args", None)
+    named_as_option = options.pop("network_arg", None)
+    if arguments is None:
+        arguments = named_as_option
+    elif named_as_option is not None:
+        raise Error("network_args and network_arg are the same option: give one of them")
+    texts, objects = keyword_arguments.spelled("network_args", arguments)
+    words = [f"--network-arg={text}" for text in texts]
+    if network is None:
+        if objects:
+            raise Error(f"network_args has no literal for {min(objects)}, so it must be pickled: give network too")
+        return words
+    if objects or not isinstance(network, str):
+        factory = network_factory.Factory(network, objects)
+        environment[network_factory.VARIABLE] = f"{folder}/network.pickle"
+        _pickle("network", factory, environment[network_factory.VARIABLE])
+        network = factory.name_for_workers()
+    return [f"--network={network}", *words]
 
 
 def _pickle(what: str, value: Any, path: str) -> None:
     try:
         pickled.write(value, path)
     except Exception as error:  # an object's own __reduce__ may raise anything
-        raise Error(
-            f"{what} cannot be sent to the workers ({error}): create such things inside the environment"
-        ) from None
+        place = "its factory" if what == "network" else "the environment"
+        raise Error(f"{what} cannot be sent to the workers ({error}): create such things inside {place}") from None
 
 
 def _hand_over(environment: Any, path: str) -> str:
@@ -125,7 +118,8 @@ def _run(command: list[str], options: dict[str, Any], folder: str, output: Any =
     if ":" in str(options.get("env")):
         environment[caller.VARIABLE] = f"{folder}/caller.pickle"
         caller.write(str(options["env"]), environment[caller.VARIABLE])
-    words = [f"--env-arg={text}" for text in _arguments(options.pop("env_arg", None), folder, environment)]
+    words = _environment_arguments(options.pop("env_arg", None), folder, environment)
+    words += _network_options(options, folder, environment)
     words += [f"--{name.replace('_', '-')}={text}" for name, value in options.items() for text in _texts(value)]
     said = []
     with subprocess.Popen(
@@ -156,7 +150,8 @@ def train(**options: Any) -> Record:
     """Runs `prl train` and returns its record. Raises Error with the program's message and exit status.
 
     Keywords are the options, like `steps=100_000`, `hidden=[64, 64]` and `env_arg={"size": 8}`; None leaves one out.
-    `env` may be a class or a factory. After Ctrl-C the run writes its files before KeyboardInterrupt is raised.
+    `env` and `network` may be classes or factories, and `network_args` has the keyword arguments of the latter.
+    After Ctrl-C the run writes its files before KeyboardInterrupt is raised.
     """
     with tempfile.TemporaryDirectory() as folder:
         record = options.get("record") or Path(folder, "record.json")
