@@ -52,7 +52,8 @@ if(TARGET prl_mujoco_headers)
 endif()
 
 # Programs that also have benchmarks of MPI ranks.
-add_library(prl_mpi_benchmark STATIC micro/support/isolated_rounds.cpp micro/support/mpi_harness.cpp)
+add_library(prl_mpi_benchmark STATIC micro/support/isolated_rounds.cpp micro/support/mpi_harness.cpp
+  micro/support/timed_rounds.cpp)
 target_link_libraries(prl_mpi_benchmark PUBLIC prl_benchmark prl_mpi prl_runner)
 
 prl_add_benchmark(micro/transport prl_mpi_benchmark)
@@ -62,7 +63,10 @@ prl_add_benchmark(micro/parameter_meetings prl_mpi_benchmark)
 prl_add_benchmark(micro/parameter_server prl_mpi_benchmark)
 prl_add_benchmark(micro/table_agreements prl_mpi_benchmark)
 prl_add_benchmark(micro/training_round prl_mpi_benchmark)
-target_sources(training_round PRIVATE micro/round_matrix.cpp micro/support/timed_rounds.cpp)
+target_sources(training_round PRIVATE micro/round_matrix.cpp)
+prl_add_benchmark(micro/user_module prl_mpi_benchmark)
+# That program looks for its networks beside itself, so it holds no path of the checkout.
+configure_file(../examples/my_net.py my_net.py COPYONLY)
 
 add_subdirectory(limits)
 add_subdirectory(steady)

@@ -29,7 +29,7 @@ from experiments.running.freshness import write_json, write_whole
 ROOT = Path(__file__).resolve().parent.parent
 _TIMEOUT_SECONDS = 1800.0
 # Hundreds of rows, and those that start interpreters for one figure, run only where a filter asks for them.
-_BY_FILTER = re.compile(r"^(?!ppo/)[^/]+/round/|^gpu/|^ppo/round/gpu|/update/(lstm|masks)|/dict/|gym:(Taxi|CartPole)|/vector:")
+_BY_FILTER = re.compile(r"^(?!ppo/)[^/]+/round/|^gpu/|^ppo/round/gpu|/update/(lstm|masks)|/dict/|gym:(Taxi|CartPole)|/vector:|/module")
 
 
 def parse_arguments() -> argparse.Namespace:

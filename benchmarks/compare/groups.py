@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Protocol
 
-from benchmarks.compare import atari, fastest, half_cheetah, ppo, sac_trpo, selection, simulators, stepping, tanh
+from benchmarks.compare import atari, fastest, half_cheetah, ppo, sac_trpo, selection, simulators, stepping, tanh, user_module
 from benchmarks.compare.entrants import PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line, missing
 from benchmarks.compare.passes import CONTROL, launch_all
@@ -55,6 +55,7 @@ GROUPS: dict[str, Group] = {
     "sac-trpo": sac_trpo,
     "atari": atari,
     "tanh": tanh,
+    "module": user_module,
 }
 
 

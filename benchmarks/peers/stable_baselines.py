@@ -24,6 +24,7 @@ from benchmarks.peers.evaluation import Evaluation
 from benchmarks.peers.fast_preset import FAST, FastPreset
 from benchmarks.peers.stepping import random_actions, time_stepping
 from benchmarks.peers.training import GOALS, STEPS_PER_ROUND, Search
+from examples import my_net
 from prl.trainers.sb3 import RoundCallback
 
 _WIDTH = 256
@@ -40,6 +41,18 @@ class SharedTrunk(BaseFeaturesExtractor):
 
     def forward(self, observations: torch.Tensor) -> torch.Tensor:
         return self.layers(observations)
+
+
+class ExampleBody(BaseFeaturesExtractor):
+    """The body of a network of examples/my_net.py. The library adds the same two linear heads."""
+
+    def __init__(self, observation_space: gymnasium.spaces.Box, factory: str) -> None:
+        module = getattr(my_net, factory)(observation_space, gymnasium.spaces.Discrete(1))
+        super().__init__(observation_space, module.policy.in_features)
+        self.body = module.body
+
+    def forward(self, observations: torch.Tensor) -> torch.Tensor:
+        return self.body(observations)
 
 
 _NETWORKS: dict[str, dict[str, Any]] = {
@@ -97,6 +110,23 @@ def train(arguments: argparse.Namespace) -> Document:
         seed=arguments.seed,
     )
     return time_rounds(model, arguments.rounds)
+
+
+def train_module(arguments: argparse.Namespace) -> Document:
+    """As `train`, with the network of examples/my_net.py that `--form` names."""
+    torch.set_num_threads(arguments.threads)
+    (environments,) = arguments.environments
+    steps = arguments.steps_per_round or STEPS_PER_ROUND
+    batch = make_vec_env(arguments.environment, n_envs=environments, seed=arguments.seed)
+    network = {
+        "features_extractor_class": ExampleBody,
+        "features_extractor_kwargs": {"factory": arguments.form or "make"},
+        "net_arch": [],
+        "ortho_init": False,
+    }
+    settings = {"n_steps": steps // environments, "batch_size": 64, "n_epochs": 10, "policy_kwargs": network}
+    model = PPO("MlpPolicy", batch, device="cpu", seed=arguments.seed, **settings)
+    return time_rounds(model, arguments.rounds, steps)
 
 
 def _vector_form(arguments: argparse.Namespace) -> dict[str, Any]:
@@ -178,6 +208,7 @@ _WORKS = {
     "step": Work(step, "DummyVecEnv; resets in the same step, as ours do"),
     "train": Work(train, "the same network; DummyVecEnv; the same number of samples and gradient steps"),
     "normalised": Work(train_normalised, "the same networks, samples and gradient steps; VecNormalize"),
+    "module": Work(train_module, "the same PyTorch module, samples and gradient steps; DummyVecEnv"),
     "atari": Work(train_atari, "the same network, samples and gradient steps; AtariWrapper and VecFrameStack"),
     "reach": Work(reach, "fast is as ours; published are the settings of RL Baselines3 Zoo, 100,000 steps"),
     **sac_trpo.WORKS,

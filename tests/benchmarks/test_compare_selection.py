@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from scripted_clock import ScriptedClock
 
-from benchmarks.compare import selection
+from benchmarks.compare import selection, user_module
 from benchmarks.compare.entrants import OURS
 from benchmarks.compare.time_limit import share_time
 from benchmarks.targets.setting import Setting
@@ -23,6 +23,17 @@ def test_both_sides_have_the_same_cores_and_kind_of_simulator(peer: str, tmp_pat
         if entrant.side == OURS and "--env" in command:
             in_python = command[command.index("--env") + 1].startswith("gym:")
             assert in_python == (peer not in ("Rejax", "RLtools"))
+
+
+def test_both_sides_have_the_same_module_on_the_same_core(tmp_path: Path) -> None:
+    setting = Setting(tmp_path / "prl", tmp_path, tmp_path / "python", False, 2)
+    entrants = user_module.entrants(setting, "Stable-Baselines3", 0)
+    assert len({entrant.row.name for entrant in entrants}) == len(entrants) > 0
+    for ours, theirs in zip(entrants[::2], entrants[1::2], strict=True):
+        file, factory = ours.row.command[-1].removeprefix("--network=py:").split(":")
+        assert f"def {factory}(" in Path(file).read_text()
+        assert theirs.row.command[theirs.row.command.index("--form") + 1] == factory
+        assert ours.work == theirs.work and ours.row.command[:3] == theirs.row.command[:3]
 
 
 def test_measurements_share_a_time_limit_and_keep_it(monkeypatch: pytest.MonkeyPatch) -> None:

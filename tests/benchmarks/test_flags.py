@@ -40,6 +40,7 @@ ROWS = {
     "training_round": "^(a2c/round/(serial|processes|mpi|mpi_split|mpi_gossip_free)"
     "|q-learning/round/mpi_model_experience)/workers:[12](/[im]|$)",
     "transport": "round_trip/.*/bytes:(1|16)/",
+    "user_module": "module:mlp/batch:16/",
     "limits/bare_stepping": "stepping/CartPole.*environments:256/.*threads:1$",
     "limits/hand_over": "sleeping",
     "limits/matrix_product": "rows:64/units:64/.*threads:1$",
