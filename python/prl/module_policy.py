@@ -48,6 +48,8 @@ def load_module(file: PolicyFile, network: Any, network_args: Any) -> torch.nn.M
     keywords = keywords_of(texts)
     try:
         with seeded(stored["seed"]):
+            factory.import_source()
+        with seeded(stored["seed"]):
             module = factory(observation_space_of(header), action_space_of(header), **keywords)
             if not isinstance(module, torch.nn.Module):
                 raise Error(f"network returned a {type(module).__name__}: return a torch.nn.Module")

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import Any
 
 from prl.env_host import pickled
@@ -31,7 +31,7 @@ class Factory:
             raise Error(f"network is a {type(network).__name__}: give a name, a class or a function that makes one")
         if isinstance(network, str) and not network.startswith("py:"):
             raise Error(f"network {network!r} is not py:FILE_OR_MODULE:CALLABLE: give one like py:my_net.py:make")
-        self._network = network
+        self._network: Any = network
         self._objects = dict(objects)
 
     def name_for_workers(self) -> str:
@@ -40,18 +40,18 @@ class Factory:
         usable = name.isidentifier() and not name.startswith("__") and name not in globals()
         return f"py:{__name__}:{name if usable else 'make_network'}"
 
-    def _callable(self) -> Callable[..., Any]:
+    def import_source(self) -> None:
+        """Replaces a name by what it names. An import may draw random numbers, so it precedes the factory's seed."""
         if not isinstance(self._network, str):
-            given: Callable[..., Any] = self._network
-            return given
+            return
         from prl.env_host.loading import find_callable  # imports Gymnasium
 
         if os.getcwd() not in sys.path:
             sys.path.insert(0, os.getcwd())
-        return find_callable(self._network.removeprefix("py:"))
+        self._network = find_callable(self._network.removeprefix("py:"))
 
     def __call__(self, observation_space: Any, action_space: Any, /, **keywords: Any) -> Any:
-        return self._callable()(observation_space, action_space, **(keywords | self._objects))
+        return self._network(observation_space, action_space, **(keywords | self._objects))
 
 
 def __getattr__(name: str) -> Any:
@@ -59,4 +59,6 @@ def __getattr__(name: str) -> Any:
         raise AttributeError(name)
     if not (path := os.environ.get(VARIABLE)):
         raise ContractError(f"{name} was given to prl.train as an object: do so again, or give py:FILE:{name}")
-    return globals().setdefault(name, pickled._read(path, name, f"give py:FILE:{name}"))
+    factory = pickled._read(path, name, f"give py:FILE:{name}")
+    factory.import_source()
+    return globals().setdefault(name, factory)
