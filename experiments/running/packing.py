@@ -21,7 +21,7 @@ _KEPT_OF_ACCOUNTING = ("rounds", "ideal_speedup", "shares", "thread_gradient_byt
 _FAILED = "the run failed, and the packed run leaves out its message"
 _PATH = re.compile(r"(?<![\w.])/[^\s:;,'`]+")
 
-# These are the folder in py:FOLDER/FILE:CALLABLE, the path in KEY=PATH, and the folder in which a study's runs start.
+# A user's paths appear in py:FOLDER/FILE:CALLABLE, in KEY=PATH, and in the key `directory` of a study's file.
 _FOLDER_OF_CODE = re.compile(r"""(?<![\w.])py:[^:"\n]*/(?=[^:/\n]*\.py:)""")
 _PATH_OF_ARGUMENT = re.compile(r"""(\w=['"]?)(?:~|\.\.)?/[^\s'"]+""")
 _DIRECTORY = re.compile(r"^directory *=.*\n", re.MULTILINE)

@@ -15,7 +15,7 @@ FEWEST_LAUNCHES = FEWEST
 MODE_OPTIONS = ("--collect", "--inference", "--agreement", "--schedule", "--record", "--progress")
 TABULAR = ("q-learning", "sarsa")
 PLACES = {"threads": "threads", "processes": "processes", "mpi": "MPI ranks"}
-# With --network, each worker has an interpreter with PyTorch. These are its memory and the time that it takes to start.
+# With --network, each worker has an interpreter with PyTorch, which takes about this much memory and time to start.
 INTERPRETER_BYTES = 0.23e9
 INTERPRETER_START_SECONDS = 2.0
 

@@ -13,6 +13,8 @@ from prl.advice.phrases import ratio_text as ratio_text
 from prl.losses import LOSS_NAMES
 from prl.records import Record
 
+_UNTESTED_MODEL = "Predicted speeds were tested only with prl's own networks, and may be far off for a module."
+
 
 def _spread(times: Record | None) -> str:
     """A median time with its 99th percentile. A reset is timed as the excess over a usual step, so it can be 0."""
@@ -95,7 +97,7 @@ def _rival(row: Record, best: Record) -> str:
 
 def _tested_errors(found: Record, *kinds: str) -> list[str]:
     if _has_module(found):
-        return ["The model was tested only with prl's own networks, and may be far off for a module."]
+        return [_UNTESTED_MODEL]
     errors = found.get("prediction_errors") or {}
     figures = [
         f"{errors[kind]['median']:.0%} for {kind} (largest {errors[kind]['largest']:.0%})"
@@ -212,7 +214,11 @@ def sections(found: Record) -> list[Section]:
         )
         made.append((f"The budget was too small for three launches of each mode: {remedy}.", []))
     if any(found.get(key) for key in ("changing_learning", "advised_to_target", "more_environments", "start")):
-        made.append(learning_answer.changing_learning(found))
+        title, lines = learning_answer.changing_learning(found)
+        is_unmeasured = any(not row["speed_over_advised"] for row in found.get("more_environments", ()))
+        if _has_module(found) and (is_unmeasured or found.get("start")):
+            lines = [*lines, _UNTESTED_MODEL]
+        made.append((title, lines))
     if found.get("search"):
         made.append(learning_answer.soonest(found))
     if found["other_machine"]:
