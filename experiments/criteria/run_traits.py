@@ -17,7 +17,8 @@ _UNEVEN_MEAN = 1.5
 # Rare slow steps move the mean less, but each of them holds up all synchronous workers.
 _UNEVEN_MEAN_WITH_TAIL = 1.2
 _LONG_TAIL = 5.0
-# Interrupts alone give the cheapest steps a long tail.
+# Interrupts alone give the cheapest steps a high mean and a long tail.
+_SHORTEST_MEAN_SECONDS = 5e-6
 _SHORTEST_TAIL_SECONDS = 1e-4
 _NUMBER = re.compile(r"-?\b\d[\d.,e+-]*")
 
@@ -65,7 +66,7 @@ def are_uneven(step_seconds: Record | None) -> bool:
         return False
     has_long_tail = step_seconds.get("p99", 0.0) > max(_LONG_TAIL * step_seconds["median"], _SHORTEST_TAIL_SECONDS)
     limit = _UNEVEN_MEAN_WITH_TAIL if has_long_tail else _UNEVEN_MEAN
-    return bool(step_seconds["mean"] > limit * step_seconds["median"])
+    return bool(step_seconds["mean"] > max(limit * step_seconds["median"], _SHORTEST_MEAN_SECONDS))
 
 
 def _has_uneven_steps(record: Record) -> bool:

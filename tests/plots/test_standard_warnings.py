@@ -125,6 +125,13 @@ def test_uneven_steps_are_named_with_their_percentiles(mean, is_named):
     assert ("uneven" in caveats(study, records)) == ("20.0 ms" in printed(study, records)) == is_named
 
 
+def test_steps_of_nanoseconds_are_not_called_uneven():
+    study, records = study_and_records(PAIR, seeds=1)
+    times = {"count": STEPS, "mean": 3e-7, "median": 3e-8, "p99": 1e-6, "max": 0.004}
+    change(records, "serial", accounting={"step_seconds": times})
+    assert "uneven" not in caveats(study, records)
+
+
 @pytest.mark.parametrize(
     ("fields", "p99", "is_named"),
     [
