@@ -28,8 +28,10 @@ def _generators_in(value: Any, with_spaces: bool) -> Iterator[Any]:
     elif type(value) is np.random.RandomState and value is not np.random.mtrand._rand:  # see global_random.py
         yield value._bit_generator
     elif with_spaces and issubclass(type(value), Space):
-        yield from _generators_in(vars(value).get("_np_random"), with_spaces)
         parts = vars(value).get("spaces", ())
+        # A space with parts draws their seeds when prl seeds it. Its samples show in the parts' generators.
+        if not parts:
+            yield from _generators_in(vars(value).get("_np_random"), with_spaces)
         for part in parts.values() if isinstance(parts, dict) else parts:
             yield from _generators_in(part, with_spaces)
 
