@@ -1,6 +1,8 @@
 """The host of a user's PyTorch module, within the test's own process."""
 
 import json
+import os
+import struct
 import sys
 import tempfile
 
@@ -29,13 +31,17 @@ REQUEST = {
 }
 
 
-def describe(monkeypatch, factory, *arguments):
+def load(monkeypatch, memory, name, *arguments, seed=1):
     monkeypatch.setattr(sys, "path", list(sys.path))
-    request = {**REQUEST, "callable": f"py:user_networks:{factory}", "arguments": arguments}
+    request = {**REQUEST, "callable": f"py:{name}", "arguments": arguments, "seed": seed}
+    memory.write(json.dumps(request).encode() + b"\n\n")
+    memory.flush()
+    return hosting.load(memory.fileno(), lambda: None)
+
+
+def describe(monkeypatch, factory, *arguments):
     with tempfile.TemporaryFile() as memory:
-        memory.write(json.dumps(request).encode() + b"\n\n")
-        memory.flush()
-        return hosting.load(memory.fileno(), lambda: None)[1]
+        return load(monkeypatch, memory, f"user_networks:{factory}", *arguments)[1]
 
 
 @pytest.mark.parametrize(
@@ -49,6 +55,10 @@ def describe(monkeypatch, factory, *arguments):
         ("sequence first", "other rows"),
         ("spectral norm", "changes its buffer"),
         ("lstm", "LSTMCell.*recurrent"),
+        ("plain list", "not among its parameters"),
+        ("clamped weight", r"parameter policy\.weight"),
+        ("replaced weight", r"parameter policy\.weight"),
+        ("dropped gradient", r"parameter policy\.weight"),
         ("one output", r"\(logits, values\)"),
         ("wide", r"values of shape \[7, 2\]"),
         ("half outputs", "float16"),
@@ -60,6 +70,44 @@ def describe(monkeypatch, factory, *arguments):
 def test_a_flawed_module_is_refused_with_the_cause(monkeypatch, flaw, named):
     with pytest.raises(ContractError, match=named):
         describe(monkeypatch, "flawed", f"flaw={flaw}")
+
+
+@pytest.mark.parametrize(
+    ("flaw", "named"),
+    [
+        ("none", ""),
+        ("softmax", "probabilities"),
+        ("own deviation", "log_std"),
+        ("nan", "returned NaN"),
+        ("root of 0", "gradient of body.0.weight"),
+    ],
+)
+def test_a_module_that_will_not_learn_as_meant_gets_one_warning(monkeypatch, capsys, flaw, named):
+    with tempfile.TemporaryFile() as memory:
+        passes, _ = load(monkeypatch, memory, "user_networks:flawed", f"flaw={flaw}")
+        os.ftruncate(memory.fileno(), passes.rows_offset + 4096)
+        os.pwrite(memory.fileno(), struct.pack("qq", 4, 4), 0)  # prl asks for four rows in one block
+        for _ in range(2):
+            passes.forward()
+            passes.backward()
+    warnings = capsys.readouterr().err
+    assert named in warnings and len(warnings.splitlines()) == (1 if named else 0)
+
+
+def test_the_top_of_a_users_file_overrides_neither_the_seed_nor_the_threads(monkeypatch, tmp_path):
+    file = tmp_path / "script.py"
+    file.write_text(
+        "import torch\n"
+        "from user_networks import mlp\n"
+        "torch.manual_seed(0)\n"
+        "torch.set_num_threads(torch.get_num_threads() + 1)\n"
+    )
+    parameters = []
+    for name, seed in ((file, 1), (file, 2), ("user_networks", 2)):
+        with tempfile.TemporaryFile() as memory:
+            parameters.append(load(monkeypatch, memory, f"{name}:mlp", seed=seed)[0].parameters)
+        assert torch.get_num_threads() == REQUEST["threads"]
+    assert not parameters[0].equal(parameters[1]) and parameters[1].equal(parameters[2])
 
 
 def test_a_module_whose_bits_depend_on_a_rows_place_gets_no_blocks(monkeypatch):

@@ -157,6 +157,23 @@ class Applying(nn.Module):
         return self.function(features)
 
 
+class Listed(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.layers = [nn.Linear(16, 16)]
+
+    def forward(self, features):
+        return self.layers[0](features)
+
+
+def _clamp_weight(layer, inputs):
+    layer.weight.data.clamp_(-0.1, 0.1)
+
+
+def _replace_weight(layer, inputs):
+    layer.weight.data = layer.weight.data.clone()
+
+
 def flawed(observation_space, action_space, flaw):
     layers = {
         "dropout": nn.Dropout(0.1),
@@ -167,9 +184,23 @@ def flawed(observation_space, action_space, flaw):
         "sequence first": Tokens(16, 16, batch_first=False),
         "spectral norm": nn.utils.parametrizations.spectral_norm(nn.Linear(16, 16)),
         "lstm": nn.LSTMCell(16, 16),
+        "plain list": Listed(),
+        "nan": Applying(lambda features: (features - 2).log()),
+        "root of 0": Applying(lambda features: (0 * features).sqrt()),
+    }
+    hooks = {
+        "clamped weight": _clamp_weight,
+        "replaced weight": _replace_weight,
+        "dropped gradient": lambda layer, inputs: layer.zero_grad(),
     }
     module = mlp(observation_space, action_space, action_values=flaw == "one output")
     module.body.append(layers.get(flaw, nn.Identity()))
+    if flaw in hooks:
+        module.policy.register_forward_pre_hook(hooks[flaw])
+    if flaw == "softmax":
+        module.policy = nn.Sequential(module.policy, nn.Softmax(1))
+    if flaw == "own deviation":
+        module.log_std = nn.Parameter(torch.zeros(2))
     if flaw == "wide":
         module.value = nn.Linear(16, 2)
     if flaw == "half outputs":

@@ -17,15 +17,19 @@ from prl.env_host.loading import find_callable, parse_value
 from prl.env_host.network.spaces import Header, action_space_of, observation_space_of
 
 
+def _seed_generators(seed: int) -> None:
+    random.seed(seed)
+    np.random.seed(seed % 2**32)
+    torch.manual_seed(seed)
+
+
 @contextlib.contextmanager
 def seeded(seed: int) -> Iterator[None]:
     """Seeds the global generators, and restores them afterwards for the environments in this interpreter."""
     of_python = random.getstate()
     of_numpy = np.random.get_state()
     of_torch = torch.get_rng_state()
-    random.seed(seed)
-    np.random.seed(seed % 2**32)
-    torch.manual_seed(seed)
+    _seed_generators(seed)
     try:
         yield
     finally:
@@ -62,6 +66,8 @@ def make_module(name: str, arguments: Sequence[str], header: Header) -> torch.nn
     """The module of py:FILE_OR_MODULE:CALLABLE with KEY=VALUE arguments, in the mode that the factory left it in."""
     sys.path.insert(0, os.getcwd())
     factory = find_callable(name.removeprefix("py:"))
+    # The import may have seeded the generators or drawn from them, unless an environment had imported the file before.
+    _seed_generators(header["seed"])
     keywords = {}
     for argument in arguments:
         key, _, text = argument.partition("=")

@@ -13,6 +13,7 @@ import torch
 from prl.env_host.errors import ContractError
 from prl.env_host.network.building import make_module, seeded
 from prl.env_host.network.gpu import prepare_gpu
+from prl.env_host.network.gradient_flow import unreached_parameters, warn_of_unreached
 from prl.env_host.network.inputs import Inputs
 from prl.env_host.network.passes import Passes
 from prl.env_host.network.state import State
@@ -36,6 +37,7 @@ def _describe(request: dict[str, Any], trials: Trials, state: State, passes: Pas
     # A last layer that starts at zero would hide all that the trials look for.
     passes.parameters.add_(torch.randn_like(initial), alpha=_TRIAL_NOISE)
     trials.check(state)
+    trials.warn_of_probabilities()
     balanced = trials.balanced_block(state)
     acting_block = trials.exact_block(balanced, request["environments"]) if request["exact"] else 0
     passes.parameters.copy_(initial)
@@ -58,12 +60,14 @@ def load(descriptor: int, report_progress: Callable[[], None]) -> tuple[Passes, 
     inputs = Inputs(request, device)
     with seeded(request["seed"]):
         module = make_module(request["callable"], request["arguments"], request)
+        torch.set_num_threads(request["threads"])  # the user's file may have set another number
         if device.type == "cuda":
             prepare_gpu()
         module.to(device)
         report_progress()
         trials = Trials(module, request, inputs)
         trials.warm_up()
+        unreached = unreached_parameters(module)
         state = State(module)
         passes = Passes(module, state, request, inputs, descriptor)
         if known_entries:
@@ -74,6 +78,7 @@ def load(descriptor: int, report_progress: Callable[[], None]) -> tuple[Passes, 
             return passes, ""
         report_progress()
         description = _describe(request, trials, state, passes)
+        warn_of_unreached(unreached)
     with open(os.dup(descriptor), "r+b") as file:
         file.seek(passes.rows_offset)
         file.writelines(state.constants().values())

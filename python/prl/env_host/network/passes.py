@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import mmap
 import os
 from collections.abc import Callable
@@ -12,6 +13,7 @@ import numpy as np
 import torch
 from numpy.typing import NDArray
 
+from prl.env_host.network.gradient_flow import warn_of_infinite_gradient
 from prl.env_host.network.inputs import Inputs, Reader
 from prl.env_host.network.outputs import Match, Outputs
 from prl.env_host.network.spaces import Header
@@ -56,6 +58,7 @@ class Passes:
         state.bind(self.parameters, self._gradient)
         self._blocks: dict[tuple[int, int], list[tuple[Reader, Outputs]]] = {}
         self._kept: tuple[Match, ...] = ()
+        self._has_warned = False
         self.by_request: dict[bytes, Callable[[], None]] = {b"i": self.infer, b"f": self.forward, b"b": self.backward}
 
     def _make_blocks(self, rows: int, block: int) -> list[tuple[Reader, Outputs]]:
@@ -125,9 +128,12 @@ class Passes:
                 for output, derivative in self._kept
                 if output.requires_grad
             ]
-        self._kept = ()
         if products:
             torch.autograd.backward(products)
+        if not self._has_warned and not math.isfinite(self._gradient.sum()):
+            self._has_warned = True
+            warn_of_infinite_gradient(self._module, [output for output, _ in self._kept])
+        self._kept = ()
         del products  # freeing the graph is the module's time too
         self._await_device()
         self._times[_SECONDS] = perf_counter() - began

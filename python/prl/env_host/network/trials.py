@@ -13,6 +13,7 @@ import torch
 from numpy.typing import NDArray
 
 from prl.env_host.errors import ContractError
+from prl.env_host.network.gradient_flow import require_registered, warn_of_module
 from prl.env_host.network.inputs import Inputs, Rows
 from prl.env_host.network.outputs import Match, Outputs
 from prl.env_host.network.spaces import Header
@@ -39,6 +40,16 @@ def _same_bits(first: NDArray[np.float32], second: NDArray[np.float32]) -> bool:
 def _close(first: NDArray[np.float32], second: NDArray[np.float32]) -> bool:
     scale = np.abs(first[np.isfinite(first)]).max(initial=0.0)
     return bool(np.allclose(first, second, rtol=0.0, atol=_TOLERANCE * scale, equal_nan=True))
+
+
+def _parameter_marks(module: torch.nn.Module) -> dict[str, tuple[int, int, bytes]]:
+    """A mark holds the addresses of a trainable parameter and of its gradient, and the parameter's bytes."""
+    marks = {}
+    for name, parameter in module.named_parameters():
+        if parameter.requires_grad:
+            gradient_address = 0 if parameter.grad is None else parameter.grad.data_ptr()
+            marks[name] = (parameter.data_ptr(), gradient_address, parameter.detach().cpu().numpy().tobytes())
+    return marks
 
 
 class Trials:
@@ -68,6 +79,7 @@ class Trials:
         with torch.enable_grad():
             sums = [output.sum() for output, _ in self._forward(self._rows()) if output.requires_grad]
         if sums:
+            require_registered(self._module, sums)
             torch.autograd.backward(sums)
         elif any(parameter.requires_grad for parameter in self._module.parameters()):
             raise ContractError("its outputs have no gradient: compute them from its parameters, outside no_grad()")
@@ -76,6 +88,7 @@ class Trials:
         """Raises ContractError unless a row's outputs depend on nothing but that row and the parameters."""
         rows = self._rows()
         constants = state.constants()
+        marks = _parameter_marks(self._module)
         generator_state = torch.get_rng_state()
         acting = self._results(rows)
         learning = self._results(rows, learning=True)
@@ -90,6 +103,13 @@ class Trials:
                     f"forward() changes its buffer {name}, as batch norm does in training mode, so workers would "
                     "drift apart: call eval() on that layer, or remove it"
                 )
+        for name, mark in _parameter_marks(self._module).items():
+            if mark != marks.get(name):
+                raise ContractError(
+                    f"forward() changes or replaces its parameter {name} or that one's gradient, which only prl's "
+                    "optimiser may do: compute with a changed copy, as torch.nn.utils.parametrize does, and give an "
+                    "Embedding no max_norm"
+                )
         if not _close(acting, self._results(rows)) or not _close(acting, learning):
             raise ContractError(
                 "forward() gives other results for the same observations: it must keep no state, draw no random "
@@ -101,6 +121,15 @@ class Trials:
                 "a row's result depends on the other rows of its batch, as with batch norm: reduce over no batch "
                 "axis, and give attention layers batch_first=True"
             )
+
+    def warn_of_probabilities(self) -> None:
+        """Probabilities are valid logits, but a policy that takes them as such can never become sure of an action."""
+        if not self._header["discrete"] or self._header["action_values"]:
+            return
+        logits = self._results(self._rows())[:, : self._header["head_size"]]
+        actions = len(self._header.get("action_counts") or [1])
+        if logits.shape[1] > actions and (logits >= 0).all() and np.allclose(logits.sum(1), actions):
+            warn_of_module("forward() seems to return probabilities, and prl takes them as logits: remove the softmax")
 
     def balanced_block(self, state: State) -> int:
         """The rows whose arithmetic costs about as much as the calls of the layers, as a power of two.
