@@ -45,7 +45,7 @@ const float* EpisodeRecorder::act(const float* parameters, const float* observat
   }
   policy_->act(parameters,
                {live_observations_.data(), numbers_.span().first(static_cast<std::size_t>(live_count_)),
-                first_step_ + static_cast<std::uint64_t>(t)},
+                first_step_ + static_cast<std::uint64_t>(t), t},
                {live_actions_.data(), log_probs_.data(), values_.data()});
   for (int l = 0; l < live_count_; ++l) {
     const int i = live_[static_cast<std::size_t>(l)];
