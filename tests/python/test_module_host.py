@@ -84,14 +84,14 @@ def test_a_flawed_module_is_refused_with_the_cause(monkeypatch, flaw, named):
 )
 def test_a_module_that_will_not_learn_as_meant_gets_one_warning(monkeypatch, capsys, flaw, named):
     with tempfile.TemporaryFile() as memory:
-        passes, _ = load(monkeypatch, memory, "user_networks:flawed", f"flaw={flaw}")
+        passes, description = load(monkeypatch, memory, "user_networks:flawed", f"flaw={flaw}")
         os.ftruncate(memory.fileno(), passes.rows_offset + 4096)
         os.pwrite(memory.fileno(), struct.pack("qq", 4, 4), 0)  # prl asks for four rows in one block
         for _ in range(2):
             passes.forward()
             passes.backward()
-    warnings = capsys.readouterr().err
-    assert named in warnings and len(warnings.splitlines()) == (1 if named else 0)
+    warnings = description.splitlines()[3:] + capsys.readouterr().err.splitlines()
+    assert [named in warning for warning in warnings] == ([True] if named else [])
 
 
 def test_the_top_of_a_users_file_overrides_neither_the_seed_nor_the_threads(monkeypatch, tmp_path):

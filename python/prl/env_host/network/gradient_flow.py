@@ -13,7 +13,7 @@ from prl.env_host.errors import ContractError
 _MOST_NAMES = 5
 
 
-def warn_of_module(text: str) -> None:
+def _warn(text: str) -> None:
     print(f"prl: warning: --network: {text}", file=sys.stderr, flush=True)
 
 
@@ -51,19 +51,19 @@ def unreached_parameters(module: torch.nn.Module) -> list[str]:
     return [name for name, parameter in module.named_parameters() if parameter.requires_grad and parameter.grad is None]
 
 
-def warn_of_unreached(names: Sequence[str]) -> None:
+def warnings_of_unreached(names: Sequence[str]) -> list[str]:
     """This is no refusal, because a module may use a layer only for some observations."""
     if not names:
-        return
+        return []
     text = f"in a trial, no gradient reached {_listed(names)}; what forward() does not use is not trained"
     if any("std" in name.lower() for name in names):
         text += ", and prl learns a log standard deviation of its own, which starts at --initial-log-std"
-    warn_of_module(text)
+    return [text]
 
 
 def warn_of_infinite_gradient(module: torch.nn.Module, outputs: Sequence[torch.Tensor]) -> None:
     if not all(output.isfinite().all() for output in outputs):
-        warn_of_module(
+        _warn(
             "forward() returned NaN or infinity: look for a division by 0 or the log or root of a negative number, "
             "and mask logits with a finite number like -1e8"
         )
@@ -71,7 +71,7 @@ def warn_of_infinite_gradient(module: torch.nn.Module, outputs: Sequence[torch.T
     gradients = {name: parameter.grad for name, parameter in module.named_parameters()}
     names = [name for name, gradient in gradients.items() if gradient is not None and not gradient.isfinite().all()]
     if names:
-        warn_of_module(
+        _warn(
             f"forward() returned finite numbers, but the gradient of {_listed(names)} is not finite: unless training "
             "has diverged, look for a root or log of 0, also in a branch that torch.where() drops"
         )

@@ -13,7 +13,7 @@ import torch
 from prl.env_host.errors import ContractError
 from prl.env_host.network.building import make_module, seeded
 from prl.env_host.network.gpu import prepare_gpu
-from prl.env_host.network.gradient_flow import unreached_parameters, warn_of_unreached
+from prl.env_host.network.gradient_flow import unreached_parameters, warnings_of_unreached
 from prl.env_host.network.inputs import Inputs
 from prl.env_host.network.passes import Passes
 from prl.env_host.network.state import State
@@ -31,13 +31,13 @@ def _prepare_torch(threads: int) -> None:
         attention.set_fastpath_enabled(False)
 
 
-def _describe(request: dict[str, Any], trials: Trials, state: State, passes: Passes) -> str:
+def _describe(request: dict[str, Any], trials: Trials, state: State, passes: Passes, unreached: list[str]) -> str:
     """Checks the module, and returns the lines that parse_module() in module_interpreter.cpp reads."""
     initial = passes.parameters.clone()
     # A last layer that starts at zero would hide all that the trials look for.
     passes.parameters.add_(torch.randn_like(initial), alpha=_TRIAL_NOISE)
     trials.check(state)
-    trials.warn_of_probabilities()
+    warnings = trials.warnings_of_probabilities() + warnings_of_unreached(unreached)
     balanced = trials.balanced_block(state)
     acting_block = trials.exact_block(balanced, request["environments"]) if request["exact"] else 0
     passes.parameters.copy_(initial)
@@ -45,7 +45,7 @@ def _describe(request: dict[str, Any], trials: Trials, state: State, passes: Pas
     for matrix in state.matrices():
         sizes.extend(matrix)
     software = f"Python {platform.python_version()}, PyTorch {torch.__version__}"
-    return "\n".join([" ".join(map(str, sizes)), software, json.dumps(state.entries)])
+    return "\n".join([" ".join(map(str, sizes)), software, json.dumps(state.entries), *warnings])
 
 
 def load(descriptor: int, report_progress: Callable[[], None]) -> tuple[Passes, str]:
@@ -77,8 +77,7 @@ def load(descriptor: int, report_progress: Callable[[], None]) -> tuple[Passes, 
                 state.load_constants(constants)
             return passes, ""
         report_progress()
-        description = _describe(request, trials, state, passes)
-        warn_of_unreached(unreached)
+        description = _describe(request, trials, state, passes, unreached)
     with open(os.dup(descriptor), "r+b") as file:
         file.seek(passes.rows_offset)
         file.writelines(state.constants().values())

@@ -13,7 +13,7 @@ import torch
 from numpy.typing import NDArray
 
 from prl.env_host.errors import ContractError
-from prl.env_host.network.gradient_flow import require_registered, warn_of_module
+from prl.env_host.network.gradient_flow import require_registered
 from prl.env_host.network.inputs import Inputs, Rows
 from prl.env_host.network.outputs import Match, Outputs
 from prl.env_host.network.spaces import Header
@@ -122,14 +122,15 @@ class Trials:
                 "axis, and give attention layers batch_first=True"
             )
 
-    def warn_of_probabilities(self) -> None:
+    def warnings_of_probabilities(self) -> list[str]:
         """Probabilities are valid logits, but a policy that takes them as such can never become sure of an action."""
         if not self._header["discrete"] or self._header["action_values"]:
-            return
+            return []
         logits = self._results(self._rows())[:, : self._header["head_size"]]
         actions = len(self._header.get("action_counts") or [1])
         if logits.shape[1] > actions and (logits >= 0).all() and np.allclose(logits.sum(1), actions):
-            warn_of_module("forward() seems to return probabilities, and prl takes them as logits: remove the softmax")
+            return ["forward() seems to return probabilities, and prl takes them as logits: remove the softmax"]
+        return []
 
     def balanced_block(self, state: State) -> int:
         """The rows whose arithmetic costs about as much as the calls of the layers, as a power of two.
