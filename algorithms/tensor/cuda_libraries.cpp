@@ -5,14 +5,16 @@
 
 #include <array>
 #include <climits>
-#include <span>
+#include <fstream>
 #include <string_view>
 #include <system_error>
+#include <vector>
 
 namespace prl {
 namespace {
 
 constexpr const char* kTorchCuda = "libtorch_cuda.so";
+constexpr const char* kDigits = "0123456789";
 
 // A library comes after those that it needs.
 constexpr auto kNvidiaLibraries = std::to_array<std::string_view>(
@@ -28,17 +30,45 @@ std::string escaped_for_glob(const std::string& text) {
   return escaped;
 }
 
-// pip puts these libraries into nvidia/PACKAGE/lib beside the torch package. A failure is left to the library that needs
-// the file, since the folder may also hold those of other packages.
+std::vector<std::filesystem::path> files_matching(const std::filesystem::path& pattern) {
+  std::vector<std::filesystem::path> files;
+  glob_t found{};
+  if (glob(pattern.c_str(), 0, nullptr, &found) == 0) files.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+  globfree(&found);
+  return files;
+}
+
+// The result is "cu13" for a torch whose version.py has a line like cuda: Optional[str] = '13.0', and "" without one.
+std::string package_of_cuda_version(const std::filesystem::path& torch_folder) {
+  std::ifstream file(torch_folder / "../version.py");
+  for (std::string line; std::getline(file, line);) {
+    const std::size_t major = line.find_first_of(kDigits);
+    if (!line.starts_with("cuda") || major == std::string::npos) continue;
+    return "cu" + line.substr(major, line.find('.', major) - major);
+  }
+  return "";
+}
+
+bool is_package_of_a_version(const std::string& package) {
+  return package.starts_with("cu") && package.find_first_not_of(kDigits, 2) == std::string::npos;
+}
+
+// pip puts these libraries into nvidia/PACKAGE/lib beside the torch package. From CUDA 13 on, most share a package like
+// cu13. pip leaves those of a replaced torch behind, and cuSPARSE, cuRAND and cuFile have the same soname in CUDA 12 and
+// 13, so only the files of this torch's version are taken. A failure is left to the library that needs the file.
 void load_nvidia_wheels(const std::filesystem::path& torch_folder) {
-  const std::string folders = escaped_for_glob((torch_folder / "../../nvidia").string()) + "/*/lib/";
+  const std::filesystem::path nvidia = escaped_for_glob((torch_folder / "../../nvidia").string());
+  const std::string version_package = package_of_cuda_version(torch_folder);
   for (const std::string_view name : kNvidiaLibraries) {
-    const std::string pattern = folders + "lib" + std::string(name) + ".so.*[0-9]";
-    glob_t found{};
-    if (glob(pattern.c_str(), 0, nullptr, &found) == 0) {
-      for (const char* path : std::span(found.gl_pathv, found.gl_pathc)) dlopen(path, RTLD_LAZY | RTLD_LOCAL);
+    const std::string file = "lib/lib" + std::string(name) + ".so.*[0-9]";
+    std::vector<std::filesystem::path> libraries = files_matching(nvidia / version_package / file);
+    if (libraries.empty()) {
+      libraries = files_matching(nvidia / "*" / file);
+      std::erase_if(libraries, [](const std::filesystem::path& library) {
+        return is_package_of_a_version(library.parent_path().parent_path().filename().string());
+      });
     }
-    globfree(&found);
+    for (const std::filesystem::path& library : libraries) dlopen(library.c_str(), RTLD_LAZY | RTLD_LOCAL);
   }
 }
 

@@ -102,7 +102,12 @@ def compile_library(path, source, *needed):
     return path
 
 
+def name_cuda_version(packages, version):
+    (packages / "torch/version.py").write_text(f"__version__ = '2.13.0'\ncuda: Optional[str] = '{version}'\n")
+
+
 def test_the_wheels_own_cublas_wins_over_the_systems(tmp_path, packages):
+    name_cuda_version(packages, "13.0")
     new = compile_library(packages / "nvidia/cu13/lib/libcublas.so.13", "void newer(void) {}")
     old = compile_library(tmp_path / "toolkit/libcublas.so.13", "void older(void) {}")
     compile_library(packages / "torch/lib" / TORCH_CUDA.name, "void newer(void); void use(void) { newer(); }", new)
@@ -111,3 +116,13 @@ def test_the_wheels_own_cublas_wins_over_the_systems(tmp_path, packages):
     assert "finds no GPU" in listed(tmp_path, PRL, **variables)["gpu"]["cuda"]["reason"]
     new.unlink()
     assert "newer" in listed(tmp_path, PRL, **variables)["gpu"]["cuda"]["reason"]
+
+
+@pytest.mark.parametrize(("version", "wanted", "left"), [("12.6", "cusparse", "cu13"), ("13.0", "cu13", "cusparse")])
+def test_the_libraries_that_a_replaced_torch_left_behind_are_not_loaded(tmp_path, packages, version, wanted, left):
+    name_cuda_version(packages, version)
+    # cuSPARSE has this soname in CUDA 12 and in CUDA 13.
+    needed = compile_library(packages / f"nvidia/{wanted}/lib/libcusparse.so.12", "void fits(void) {}")
+    compile_library(packages / f"nvidia/{left}/lib/libcusparse.so.12", "void other(void) {}")
+    compile_library(packages / "torch/lib" / TORCH_CUDA.name, "void fits(void); void use(void) { fits(); }", needed)
+    assert "finds no GPU" in listed(tmp_path, PRL, **with_torch_of(packages))["gpu"]["cuda"]["reason"]
