@@ -1,6 +1,7 @@
 // The device that a network computes on, and its copy of the flat parameters. On the CPU there is no copy.
 #pragma once
 
+#include <c10/core/AutogradState.h>
 #include <torch/torch.h>
 
 #include <cstdint>
@@ -19,6 +20,9 @@ inline void use_this_thread_alone() {
   static std::mutex mutex;
   thread_local bool done = false;
   if (std::exchange(done, true)) return;
+  // A GPU's backward passes would otherwise run in one thread of LibTorch's. All learners would queue for it, and cuBLAS
+  // would warn that it has no CUDA context.
+  c10::AutogradState::get_tls_state().set_multithreading_enabled(false);
   const std::lock_guard lock(mutex);
   at::set_num_threads(1);
 }

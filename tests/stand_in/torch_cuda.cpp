@@ -176,7 +176,11 @@ Tensor readable(const Tensor& tensor) {
   return at::from_blob(host_address(tensor.data_ptr()), tensor.sizes(), tensor.strides(), tensor.scalar_type());
 }
 
+// CUDA gives a thread its context at the first copy or launch. cuBLAS does not, and LibTorch warns if it comes first.
+thread_local bool has_context = false;
+
 Tensor& copy(Tensor& to, const Tensor& from, bool /*non_blocking*/) {
+  has_context = true;
   if (to.numel() == 0) return to;
   readable(to).copy_(readable(from));
   if (in_operator) return to;
@@ -200,6 +204,9 @@ void compute_on_cpu(const c10::OperatorHandle& operation, torch::jit::Stack* sta
   for (const c10::IValue& argument : torch::jit::last(*stack, operation.schema().arguments().size())) {
     if (argument.isTensor()) require_on_device(argument.toTensor());
     if (argument.isTensorList()) std::ranges::for_each(argument.toTensorVector(), require_on_device);
+  }
+  if (!has_context && operation.schema().name() == "aten::mm") {
+    TORCH_WARN_ONCE("this thread has no CUDA context");
   }
   in_operator = true;
   try {

@@ -107,6 +107,12 @@ def test_every_copy_of_the_autograd_learner_is_counted(tmp_path):
     assert counted(record, "gradients")[0] > 4 * record["counts"]["parameters"] * record["counts"]["updates"] > 0
 
 
+def test_a_backward_pass_runs_in_a_thread_with_a_cuda_context(tmp_path):
+    words = "train --algorithm a2c --shards 2 --learner-threads 2 --device cuda --rounds 1"
+    outcome = run(words.split(), tmp_path, program=STAND_IN)
+    assert outcome.status == 0 and "CUDA context" not in outcome.errors
+
+
 @pytest.mark.parametrize("options", [f"{NORMALISED} {ANNEALED}", "--algorithm a2c --anneal-learning-rate true"])
 def test_a_checkpoint_goes_on_with_either_device(tmp_path, options):
     def resume(*more):
