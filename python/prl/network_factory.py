@@ -59,6 +59,6 @@ def __getattr__(name: str) -> Any:
         raise AttributeError(name)
     if not (path := os.environ.get(VARIABLE)):
         raise ContractError(f"{name} was given to prl.train as an object: do so again, or give py:FILE:{name}")
-    factory = pickled._read(path, name, f"give py:FILE:{name}")
+    factory = pickled.read(path, name, f"give py:FILE:{name}")
     factory.import_source()
     return globals().setdefault(name, factory)

@@ -23,7 +23,7 @@ def write(factory: Any, path: str) -> None:
         cloudpickle.dump(factory, file)
 
 
-def _read(path: str, what: str, remedy: str) -> Any:
+def read(path: str, what: str, remedy: str) -> Any:
     with open(path, "rb") as file:
         folders, version = pickle.load(file)
         if version != sys.version_info[:2]:
@@ -35,7 +35,7 @@ def _read(path: str, what: str, remedy: str) -> Any:
 def arguments() -> dict[str, Any]:
     """Fresh copies of the keyword arguments that cannot be written as literals."""
     path = os.environ.get(ARGUMENTS_VARIABLE)
-    return _read(path, "a value of env_arg", "give literals") if path else {}
+    return read(path, "a value of env_arg", "give literals") if path else {}
 
 
 def __getattr__(name: str) -> Any:
@@ -43,4 +43,4 @@ def __getattr__(name: str) -> Any:
         raise AttributeError(name)
     if not (path := os.environ.get(VARIABLE)):
         raise ContractError(f"{name} was given to prl.train as an object: do so again, or give py:FILE:{name}")
-    return globals().setdefault(name, _read(path, name, f"give py:FILE:{name}"))
+    return globals().setdefault(name, read(path, name, f"give py:FILE:{name}"))
