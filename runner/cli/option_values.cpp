@@ -62,6 +62,7 @@ CLI::Validator gpu_number_into(std::optional<int>& number) {
   const auto take_number = [&number](std::string& text) {
     constexpr std::string_view kPrefix = "cuda:";
     number.reset();
+    if (text == "gpu") return std::string("a GPU is named cuda, or with its number, like cuda:1");
     if (!text.starts_with(kPrefix)) return std::string();
     int given = 0;
     if (!parse_whole(std::string_view(text).substr(kPrefix.size()), given) || given < 0) {

@@ -34,7 +34,7 @@ LearnerChoice automatic_learner(const RunConfiguration& c) {
     return {"processor", fmt::format("an update has {} rows, and a GPU is taken from {} on", rows, kLeastRowsForGpu)};
   }
   const std::string not_in_kernels = why_not_in_kernels(c);
-  if (not_in_kernels.empty()) return {"kernels", "they take the fewest launches for an update"};
+  if (not_in_kernels.empty()) return {"kernels", "it needs the fewest launches for an update"};
   if (const std::string obstacle = why_no_torch_gpu(); !obstacle.empty()) return {"processor", obstacle};
   return {"in-place", "LibTorch has the GPU, and the kernels cannot learn this run (" + not_in_kernels + ")"};
 }

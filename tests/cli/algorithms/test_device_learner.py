@@ -141,6 +141,7 @@ def test_a_preset_with_one_environment_gets_one_for_each_worker(tmp_path):
 @pytest.mark.parametrize(
     ("options", "named"),
     [
+        ("--device gpu", "cuda:1"),
         ("--device cuda:x", "cuda:1"),
         ("--device cuda:-1", "cuda:1"),
         ("--device cuda:1", "cuda:0"),
