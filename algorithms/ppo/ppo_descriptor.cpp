@@ -9,14 +9,13 @@ Descriptor describe(const PpoSetting& setting) {
           .presets = [](std::string_view environment, ActionKind) { return ppo_presets(environment); },
           .make_learner = construct_learner<PpoLearner, PpoSetting>,
           .check_round = check_steps_of<PpoSetting>,
-          .capabilities = {
-              .why_not_on_tensors = "",
-              .why_not_sde = why_not_sde(setting.backpropagation),
-              .images = true,
-              .splits_networks = setting.backpropagation == Backpropagation::kFlat,
-              .minibatch = setting.minibatch,
-              .recurrent = true,
-              .why_not_module = ""}};
+          .capabilities = {.why_not_on_tensors = "",
+                           .why_not_sde = why_not_sde(setting.backpropagation),
+                           .images = true,
+                           .splits_networks = setting.backpropagation == Backpropagation::kFlat,
+                           .minibatch = setting.minibatch,
+                           .recurrent = true,
+                           .why_not_module = ""}};
 }
 
 }  // namespace prl

@@ -52,7 +52,9 @@ void expect_largest(std::initializer_list<Demand> demands, double share) {
   if (share * advise_on_largest(demands).bytes > memory_bytes()) throw std::bad_alloc();
 }
 
-const char* option_of_network(const RunConfiguration& c) { return c.network.module != nullptr ? "--network" : "--hidden"; }
+const char* option_of_network(const RunConfiguration& c) {
+  return c.network.module != nullptr ? "--network" : "--hidden";
+}
 
 // Each worker of a module has an interpreter with PyTorch. Ranks may be on other hosts, and are left out.
 Demand demand_of_interpreters(const RunConfiguration& c) {
