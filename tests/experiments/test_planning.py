@@ -19,9 +19,9 @@ from plots.records import load_records
 
 
 def stages(study, cpus=2, cores=2):
-    build = Build(
-        Path("prl"), synthetic.BUILD, {**synthetic.MACHINE, "usable_cores": cpus, "physical_cores": cores}, ()
-    )
+    # Rows with a PyTorch module are left out where the memory cannot hold an interpreter for each worker.
+    sizes = {"usable_cores": cpus, "physical_cores": cores, "memory_bytes": cores * 2**32}
+    build = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE | sizes, ())
     return study_named(study).stages(load_profile("default"), build, StepCosts())
 
 
