@@ -71,6 +71,8 @@ class Blocks {
   std::size_t peak_bytes_ = 0;
 };
 
+// NOLINTBEGIN(bugprone-throwing-static-initialization): LibTorch finds a device through static objects.
+
 // Tensors may be freed after static objects, so these are never destroyed.
 Blocks& device_blocks = *new Blocks;
 Blocks& pinned_blocks = *new Blocks;
@@ -155,6 +157,7 @@ Tensor empty_strided(at::IntArrayRef sizes, at::IntArrayRef strides, std::option
   return at::detail::empty_strided_generic(sizes, strides, &gpu_allocator, keys, c10::dtype_or_default(type));
 }
 
+// NOLINTBEGIN(bugprone-return-const-ref-from-parameter): the dispatcher prescribes this signature.
 const Tensor& resize(const Tensor& tensor, at::IntArrayRef sizes, std::optional<at::MemoryFormat> /*format*/) {
   if (tensor.sizes() == sizes) return tensor;
   tensor.unsafeGetTensorImpl()->set_sizes_contiguous(sizes);
@@ -167,6 +170,7 @@ const Tensor& resize(const Tensor& tensor, at::IntArrayRef sizes, std::optional<
   storage.set_nbytes(bytes);
   return tensor;
 }
+// NOLINTEND(bugprone-return-const-ref-from-parameter)
 
 // An operator's own copies to the CPU's kernel and back are none that a GPU would make.
 thread_local bool in_operator = false;
@@ -218,10 +222,11 @@ void compute_on_cpu(const c10::OperatorHandle& operation, torch::jit::Stack* sta
   in_operator = false;
 }
 
-const c10::AllocatorRegisterer<c10::kCUDA> allocator_registration(&gpu_allocator);
-const c10::impl::DeviceGuardImplRegistrar guard_registration(c10::kCUDA, new Guard);
-const at::RegistererCUDAHooksRegistry hooks_registration("CUDAHooks", at::CUDAHooksRegistry(),
+const c10::AllocatorRegisterer<c10::kCUDA> kAllocatorRegistration(&gpu_allocator);
+const c10::impl::DeviceGuardImplRegistrar kGuardRegistration(c10::kCUDA, new Guard);
+const at::RegistererCUDAHooksRegistry kHooksRegistration("CUDAHooks", at::CUDAHooksRegistry(),
                                                          at::RegistererCUDAHooksRegistry::DefaultCreator<Hooks>);
+// NOLINTEND(bugprone-throwing-static-initialization)
 
 TORCH_LIBRARY_IMPL(aten, CUDA, library) {
   library.impl("empty.memory_format", empty);
