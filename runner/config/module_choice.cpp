@@ -53,8 +53,9 @@ void require_same_tensors(const ModuleDescription& stored, const ModuleDescripti
   const auto first = static_cast<std::size_t>(
       std::mismatch(of_file.begin(), of_file.end(), of_module.begin(), of_module.end()).first - of_file.begin());
   throw UsageError(
-      fmt::format("{} has {}, where {} has {}: give the --network and --network-arg that it was trained with", source,
-                  tensor_in_words(of_file, first), built.name, tensor_in_words(of_module, first)));
+      fmt::format("{} has {}, where {} has {}: give the --network and --network-arg that it was trained with, and "
+                  "check whether the module's code has changed",
+                  source, tensor_in_words(of_file, first), built.name, tensor_in_words(of_module, first)));
 }
 
 }  // namespace

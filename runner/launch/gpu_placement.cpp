@@ -133,7 +133,10 @@ std::string why_no_visible_gpu() { return ask_cuda_driver().reason; }
 void require_learner_on_gpu(const RunConfiguration& c, bool forks_later) {
   const auto question = c.network.module != nullptr ? why_no_visible_gpu : why_no_torch_gpu;
   const std::string obstacle = forks_later ? answer_of_child(question) : question();
-  if (!obstacle.empty()) throw DeviceError("--device cuda: " + obstacle);
+  if (obstacle.empty()) return;
+  const char* const remedy =
+      c.checkpoint.resume.empty() ? "" : "; to resume a GPU's checkpoint on the CPU, give --device cpu";
+  throw DeviceError("--device cuda: " + obstacle + remedy);
 }
 
 }  // namespace
