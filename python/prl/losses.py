@@ -212,14 +212,6 @@ def _rarer_exchanges(configuration: Record) -> str:
     return _larger_updates(configuration) if _shares_updates(configuration) else _larger_rounds(configuration)
 
 
-def _mostly_simulates(run: Record) -> bool:
-    """Whether two thirds of the work are steps of a simulator, which takes its environments one by one."""
-    if "simulator" not in run:
-        return False
-    seconds = work_seconds(run)
-    return seconds["steps"] > 2 * (seconds["inference"] + seconds["learning"])
-
-
 def _option_against(loss: str, runs: Sequence[Record]) -> str:
     configuration = runs[0]["configuration"]
     has_cores = not runs[0].get("oversubscribed")
@@ -230,8 +222,6 @@ def _option_against(loss: str, runs: Sequence[Record]) -> str:
     if not has_cores:
         # Threads that wait for a core delay every exchange too.
         return "fewer --workers"
-    if loss == "slower_work" and _in_most(runs, _mostly_simulates):
-        return ""
     if loss == "slower_work":
         return _larger_updates(configuration) if _shares_updates(configuration) else "more --envs"
     sends_gradients = configuration.get("agreement") == "all-reduce" and configuration.get("collect") == "mpi"

@@ -123,12 +123,6 @@ def test_longer_rollouts_are_no_remedy_for_a_worker_that_is_always_slow(fast_wor
     assert remedy("uneven", [run(2, threads=threads, configuration=configuration, uneven=0.8)]) == option
 
 
-@pytest.mark.parametrize(("steps", "has_option"), [(0.9, False), (0.3, True)])
-def test_larger_batches_are_no_cure_for_slower_steps_of_a_simulator(steps, has_option):
-    record = run(threads=[thread("both", environments=steps, gradients=1 - steps)] * 4) | {"simulator": "MuJoCo"}
-    assert bool(remedy("slower_work", [record])) == has_option
-
-
 def test_workers_without_cores_are_told_to_be_fewer():
     assert remedy("slower_work", [run() | {"oversubscribed": True}]) == "fewer --workers"
 
