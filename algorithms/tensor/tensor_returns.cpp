@@ -51,7 +51,7 @@ ReturnTensors tensor_vtrace(const RewardTensors& steps, const torch::Tensor& log
   const torch::Tensor ratios = log_ratios.exp();
   const torch::Tensor rho = ratios.clamp_max(coefficients.rho_bar);
   const torch::Tensor traces = coefficients.lambda * ratios.clamp_max(coefficients.c_bar);
-  // These are v_t - V(s_t).
+  // The corrections are v_t - V(s_t).
   const torch::Tensor corrections = scan_backwards(rho * differences, gamma * traces, cut);
   const torch::Tensor later_corrections = one_step_later(corrections).masked_fill(cut, 0.0);
   return {rho * (differences + gamma * later_corrections), steps.values + corrections};

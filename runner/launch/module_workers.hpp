@@ -17,10 +17,10 @@ class PythonModule;
 
 class ModuleWorkers {
  public:
-  // It must be made before workers are forked, and must outlive them.
+  // This object must be made before workers are forked, and must outlive them.
   explicit ModuleWorkers(const RunConfiguration& configuration);
 
-  // These actors start their process's interpreters. Once the module has failed, they give their round up.
+  // The returned actors start their process's interpreters. Once the module has failed, they give their round up.
   ActorFactory guarded(ActorFactory actors) const;
 
   // Starts worker 0's interpreters and waits for those of the other workers, and then calls `learner_main`.
