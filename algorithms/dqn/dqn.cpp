@@ -12,6 +12,7 @@
 #include "algorithms/optimisers/gradient_step.hpp"
 #include "algorithms/replay/n_step_assembler.hpp"
 #include "core/policies/policy_kernel.hpp"
+#include "core/process/parallel_for.hpp"
 
 namespace prl {
 namespace {
@@ -77,7 +78,8 @@ struct DqnLearner::Shard {
 
   int index;  // of all shards, not only the local ones
   int first_environment;
-  int rows;  // of each batch
+  int rows;       // of each batch
+  int added = 0;  // transitions of the last segment
   ReplayBuffer replay;
   std::optional<PrioritisedReplay> priorities;
   std::vector<int> cuts;                   // of each environment in this segment so far
@@ -125,9 +127,13 @@ void DqnLearner::ingest(const SegmentView& segment) {
   for (int i = 0; i < segment.count(); ++i) {
     if (segment.restarted(i)) lose_steps(segment.first() + i, 1);
   }
+  parallel_for(static_cast<int>(shards_.size()), [&](int index) {
+    Shard& shard = *shards_[static_cast<std::size_t>(index)];
+    shard.added = take_steps(segment, shard);
+  });
   for (const auto& shard : shards_) {
     shard->loss = shard->batches = 0.0;
-    joint_[kAdded] += take_steps(segment, *shard);
+    joint_[kAdded] += shard->added;
     joint_[kHeld] += shard->replay.size();
     if (shard->replay.size() >= shard->rows) joint_[kReadyShards] += 1.0;
   }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <functional>
 
+#include "core/process/parallel_for.hpp"
+
 namespace prl {
 
 RunningMoments::RunningMoments(const NetworkLayout& layout, float gamma, int environments)
@@ -13,35 +15,41 @@ RunningMoments::RunningMoments(const NetworkLayout& layout, float gamma, int env
       gamma_(static_cast<double>(gamma)),
       values_(layout.buffers.size()),
       discounted_returns_(static_cast<std::size_t>(environments)),
-      sums_(values_.size()),
-      shard_sums_(values_.size()) {}
+      sums_(values_.size()) {}
 
 std::span<double> RunningMoments::measure(const SegmentView& segment, int shards) {
-  std::fill(sums_.begin(), sums_.end(), 0.0);
+  while (shard_sums_.size() < static_cast<std::size_t>(shards)) shard_sums_.emplace_back(sums_.size());
   double* const discounted_returns = discounted_returns_.data() + segment.first();
-  int i = 0;
-  for (long shard = 1; shard <= shards; ++shard) {
-    std::fill(shard_sums_.begin(), shard_sums_.end(), 0.0);
-    for (; i < shard * segment.count() / shards; ++i) {
+  const auto first_of = [&](long shard) { return static_cast<int>(shard * segment.count() / shards); };
+  parallel_for(shards, [&](int shard) {
+    const std::span<double> sums = shard_sums_[static_cast<std::size_t>(shard)].span();
+    std::ranges::fill(sums, 0.0);
+    for (int i = first_of(shard); i < first_of(shard + 1); ++i) {
       const TrajectoryView trajectory = segment.trajectory(i);
-      if (segment.restarted(i)) discounted_returns[i] = 0.0;
-      add_trajectory(trajectory, present_steps(trajectory.ends, segment.layout().steps), discounted_returns[i]);
+      const int steps = present_steps(trajectory.ends, segment.layout().steps);
+      double discounted_return = segment.restarted(i) ? 0.0 : discounted_returns[i];
+      add_trajectory(trajectory, steps, discounted_return, sums.data());
+      discounted_returns[i] = discounted_return;
     }
-    std::transform(sums_.begin(), sums_.end(), shard_sums_.begin(), sums_.begin(), std::plus<>());
+  });
+  std::fill(sums_.begin(), sums_.end(), 0.0);
+  for (std::size_t shard = 0; shard < static_cast<std::size_t>(shards); ++shard) {
+    std::ranges::transform(sums_, shard_sums_[shard].span(), sums_.begin(), std::plus<>());
   }
   return sums_;
 }
 
-void RunningMoments::add_trajectory(const TrajectoryView& trajectory, int steps, double& discounted_return) {
+void RunningMoments::add_trajectory(const TrajectoryView& trajectory, int steps, double& discounted_return,
+                                    double* sums) const {
   const float* const means = values_.data() + 1;
-  double* const deviations = shard_sums_.data() + 1;
+  double* const deviations = sums + 1;
   double* const squares = deviations + features_;
   const auto add = [&](std::size_t feature, double value) {
     const double deviation = value - static_cast<double>(means[feature]);
     deviations[feature] += deviation;
     squares[feature] += deviation * deviation;
   };
-  shard_sums_[0] += steps;
+  sums[0] += steps;
   for (int t = 0; t < steps; ++t) {
     const float* observation = vector_.of(trajectory.observations + area(t, 1) * row_size_);
     for (std::size_t k = 0; k < observed_; ++k) add(k, static_cast<double>(observation[k]));

@@ -14,6 +14,7 @@
 #include <span>
 #include <vector>
 
+#include "core/numerics/aligned_buffer.hpp"
 #include "core/policies/network_layout.hpp"
 #include "core/rollouts/segment.hpp"
 
@@ -36,7 +37,7 @@ class RunningMoments {
   void merge();
 
  private:
-  void add_trajectory(const TrajectoryView& trajectory, int steps, double& discounted_return);
+  void add_trajectory(const TrajectoryView& trajectory, int steps, double& discounted_return, double* sums) const;
 
   std::size_t features_;
   std::size_t observed_;  // features that are observations; a further one is G
@@ -45,8 +46,8 @@ class RunningMoments {
   double gamma_;
   std::vector<float> values_;
   std::vector<double> discounted_returns_;
-  std::vector<double> sums_;  // b, then sum (x - mean) and sum (x - mean)^2 of every feature
-  std::vector<double> shard_sums_;
+  std::vector<double> sums_;                       // b, then sum (x - mean) and sum (x - mean)^2 of every feature
+  std::vector<AlignedBuffer<double>> shard_sums_;  // the same of each shard, which threads may take at once
 };
 
 }  // namespace prl

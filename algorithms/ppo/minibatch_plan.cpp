@@ -43,9 +43,9 @@ int MinibatchPlan::rows(int update, int shard) const {
 }
 
 int MinibatchPlan::total_rows(int update) const {
-  int total = 0;
-  for (int shard = 0; shard < shards_; ++shard) total += rows(update, shard);
-  return total;
+  // The shards' runs of longer parts follow each other from the first minibatch on (part_begin()).
+  const int longer = samples_ % minibatches_;
+  return samples_ / minibatches_ + (update % minibatches_ < longer ? 1 : 0);
 }
 
 int MinibatchPlan::most_rows() const {
@@ -57,16 +57,18 @@ int MinibatchPlan::most_rows() const {
 }
 
 void MinibatchPlan::shuffle(std::uint64_t seed, std::uint64_t round, int shard, std::span<int> order) const {
-  const int count = count_of(order.size());
-  for (int epoch = 0; epoch < epochs_; ++epoch) {
-    const auto part = order.subspan(static_cast<std::size_t>(epoch) * static_cast<std::size_t>(count),
-                                    static_cast<std::size_t>(count));
-    std::iota(part.begin(), part.end(), 0);
-    Rng rng(seed, RandomPurpose::kShuffle, static_cast<std::uint32_t>(shard),
-            round * static_cast<std::uint64_t>(epochs_) + static_cast<std::uint64_t>(epoch));
-    for (std::size_t i = part.size(); i > 1; --i) {
-      std::swap(part[i - 1], part[rng.below(static_cast<std::uint32_t>(i))]);
-    }
+  for (int epoch = 0; epoch < epochs_; ++epoch) shuffle_epoch(seed, round, shard, epoch, order);
+}
+
+void MinibatchPlan::shuffle_epoch(std::uint64_t seed, std::uint64_t round, int shard, int epoch,
+                                  std::span<int> order) const {
+  const auto count = static_cast<std::size_t>(count_of(order.size()));
+  const auto part = order.subspan(static_cast<std::size_t>(epoch) * count, count);
+  std::iota(part.begin(), part.end(), 0);
+  Rng rng(seed, RandomPurpose::kShuffle, static_cast<std::uint32_t>(shard),
+          round * static_cast<std::uint64_t>(epochs_) + static_cast<std::uint64_t>(epoch));
+  for (std::size_t i = part.size(); i > 1; --i) {
+    std::swap(part[i - 1], part[rng.below(static_cast<std::uint32_t>(i))]);
   }
 }
 

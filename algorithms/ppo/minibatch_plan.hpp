@@ -36,6 +36,8 @@ class MinibatchPlan {
   // Shuffles the samples of `shard` for every epoch of round `round`; `order` holds epochs * n indices into the shard's n
   // samples, which are sample_count(shard), or fewer in a round that was cut early.
   void shuffle(std::uint64_t seed, std::uint64_t round, int shard, std::span<int> order) const;
+  // The same for one epoch, whose part of `order` alone it writes.
+  void shuffle_epoch(std::uint64_t seed, std::uint64_t round, int shard, int epoch, std::span<int> order) const;
 
   // The rows of `order` that make up this shard's part of `update`.
   std::span<const int> part(std::span<const int> order, int update, int shard) const;

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
+#include <functional>
 
 #include "algorithms/networks/policy_deviations.hpp"
 #include "algorithms/networks/sequences.hpp"
 #include "algorithms/optimisers/gradient_step.hpp"
 #include "algorithms/returns/explained_variance.hpp"
+#include "core/process/parallel_for.hpp"
 
 namespace prl {
 namespace {
@@ -53,8 +55,10 @@ struct alignas(kCacheLineBytes) PpoLearner::Part {
 };
 
 struct PpoLearner::Shard {
-  Shard(const NetworkLayout& layout, const PpoSetting& setting, const MinibatchPlan& plan, int unit, int shard_index)
+  Shard(const NetworkLayout& layout, const PpoSetting& setting, const MinibatchPlan& plan, int steps, int unit,
+        int shard_index)
       : index(shard_index),
+        sampler(layout.spec, steps, setting.gamma, setting.gae_lambda),
         samples(layout.spec, plan.sample_count(shard_index) * unit),
         sequences(layout.spec, plan.sample_count(shard_index), unit),
         order(static_cast<std::size_t>(plan.sample_count(shard_index)) * static_cast<std::size_t>(setting.epochs)),
@@ -72,9 +76,11 @@ struct PpoLearner::Shard {
 
   int index;  // of all shards, not only the local ones
   int rows = 0;
+  AdvantageSampler sampler;
   SampleColumns samples;
   Sequences sequences;
   std::vector<int> order;
+  std::vector<double> statistics;  // this shard's terms of the learner's
   AlignedBuffer<float> heads;
   AlignedBuffer<float> values;
   AlignedBuffer<float> d_heads;
@@ -88,7 +94,6 @@ PpoLearner::PpoLearner(const NetworkLayout& layout, const PpoSetting& setting, c
                        LearnerStorage storage)
     : layout_(layout),
       setting_(setting),
-      sampler_(layout.spec, plan.steps, setting.gamma, setting.gae_lambda),
       seed_(plan.seed),
       total_rounds_(std::max(1L, plan.total_rounds)),
       storage_(std::move(storage)),
@@ -100,32 +105,45 @@ PpoLearner::PpoLearner(const NetworkLayout& layout, const PpoSetting& setting, c
       advantage_sums_(setting.normalise_advantages ? 2 * static_cast<std::size_t>(plan_.updates()) : 0),
       statistics_(advantage_sums_ + (absent_steps_ ? static_cast<std::size_t>(plan_.updates()) : 0)) {
   for (int s = 0; s < plan.shards.count; ++s) {
-    shards_.push_back(std::make_unique<Shard>(layout_, setting_, plan_, unit_, plan.shards.first + s));
+    shards_.push_back(std::make_unique<Shard>(layout_, setting_, plan_, plan.steps, unit_, plan.shards.first + s));
+    shards_.back()->statistics.resize(statistics_.size());
   }
 }
 
 PpoLearner::~PpoLearner() = default;
 
 void PpoLearner::ingest(const SegmentView& segment) {
+  parallel_for(static_cast<int>(shards_.size()),
+               [&](int shard) { ingest_shard(segment, *shards_[static_cast<std::size_t>(shard)]); });
   std::fill(statistics_.begin(), statistics_.end(), 0.0);
   for (const auto& shard : shards_) {
-    const int first = plan_.first_sample(shard->index);
-    const int end = plan_.first_sample(shard->index + 1);
-    shard->rows = sampler_.take(segment, first * unit_, end * unit_, shard->samples);
-    shard->sequences.clear();
-    for (int environment = first; layout_.spec.recurrent && environment < end; ++environment) {
-      const TrajectoryView trajectory = segment.trajectory(environment - segment.first());
-      shard->sequences.add(trajectory, present_steps(trajectory.ends, unit_));
-    }
-    const int count = layout_.spec.recurrent ? end - first : shard->rows;
-    shard->order.resize(static_cast<std::size_t>(count) * static_cast<std::size_t>(setting_.epochs));
-    plan_.shuffle(seed_, static_cast<std::uint64_t>(round_), shard->index, shard->order);
-    for (const auto& part : shard->parts) {
-      part->terms = {};
-      part->minibatches = 0.0;
-    }
-    if (!statistics_.empty()) add_statistics(*shard);
+    std::ranges::transform(statistics_, shard->statistics, statistics_.begin(), std::plus<>());
   }
+}
+
+void PpoLearner::ingest_shard(const SegmentView& segment, Shard& shard) const {
+  const int first = plan_.first_sample(shard.index);
+  const int end = plan_.first_sample(shard.index + 1);
+  shard.rows = shard.sampler.take(segment, first * unit_, end * unit_, shard.samples);
+  shard.sequences.clear();
+  for (int environment = first; layout_.spec.recurrent && environment < end; ++environment) {
+    const TrajectoryView trajectory = segment.trajectory(environment - segment.first());
+    shard.sequences.add(trajectory, present_steps(trajectory.ends, unit_));
+  }
+  for (const auto& part : shard.parts) {
+    part->terms = {};
+    part->minibatches = 0.0;
+  }
+  const int count = layout_.spec.recurrent ? end - first : shard.rows;
+  shard.order.resize(static_cast<std::size_t>(count) * static_cast<std::size_t>(setting_.epochs));
+  // Threads that share a single shard divide its epochs.
+  parallel_for(setting_.epochs, [&](int epoch) {
+    plan_.shuffle_epoch(seed_, static_cast<std::uint64_t>(round_), shard.index, epoch, shard.order);
+    if (statistics_.empty()) return;
+    for (int minibatch = 0; minibatch < plan_.minibatches(); ++minibatch) {
+      take_statistics(shard, epoch * plan_.minibatches() + minibatch);
+    }
+  });
 }
 
 std::span<const int> PpoLearner::rows_of(const Shard& shard, int update, Part& part) const {
@@ -140,23 +158,29 @@ std::span<const int> PpoLearner::rows_of(const Shard& shard, int update, Part& p
   return part.rows;
 }
 
-void PpoLearner::add_statistics(const Shard& shard) {
-  for (int update = 0; update < plan_.updates(); ++update) {
-    const std::span<const int> rows = rows_of(shard, update, *shard.parts.front());
-    if (absent_steps_) {
-      statistics_[advantage_sums_ + static_cast<std::size_t>(update)] += static_cast<double>(rows.size());
+void PpoLearner::take_statistics(Shard& shard, int update) const {
+  double sum = 0.0;
+  double square_sum = 0.0;
+  int rows = 0;
+  const auto add_row = [&](int row) {
+    const auto advantage = static_cast<double>(shard.samples.advantages[static_cast<std::size_t>(row)]);
+    sum += advantage;
+    square_sum += advantage * advantage;
+    ++rows;
+  };
+  const std::span<const int> drawn = plan_.part(shard.order, update, shard.index);
+  if (layout_.spec.recurrent) {
+    for (const int sequence : drawn) {
+      for (int t = 0; t < shard.sequences.length(sequence); ++t) add_row(shard.sequences.begin(sequence) + t);
     }
-    if (!setting_.normalise_advantages) continue;
-    double sum = 0.0;
-    double square_sum = 0.0;
-    for (const int row : rows) {
-      const auto advantage = static_cast<double>(shard.samples.advantages[static_cast<std::size_t>(row)]);
-      sum += advantage;
-      square_sum += advantage * advantage;
-    }
-    statistics_[2 * static_cast<std::size_t>(update)] += sum;
-    statistics_[2 * static_cast<std::size_t>(update) + 1] += square_sum;
+  } else {
+    for (const int row : drawn) add_row(row);
   }
+  const auto place = static_cast<std::size_t>(update);
+  if (absent_steps_) shard.statistics[advantage_sums_ + place] = rows;
+  if (!setting_.normalise_advantages) return;
+  shard.statistics[2 * place] = sum;
+  shard.statistics[2 * place + 1] = square_sum;
 }
 
 void PpoLearner::gather_rows(const Shard& shard, std::span<const int> rows, int part, Part& to) const {
@@ -212,7 +236,8 @@ void PpoLearner::compute_gradient_part(int update, int local_shard, int part_ind
   const auto rows = rows_of(shard, update, part);
   const int row_count = static_cast<int>(rows.size());
   gather_rows(shard, rows, part_index, part);
-  part.minibatches += static_cast<double>(row_count) / total_rows(update);
+  const int joined_rows = total_rows(update);
+  part.minibatches += static_cast<double>(row_count) / joined_rows;
   if (has_policy(part_index)) normalise(part, update, row_count);
   const NetworkSpec& spec = layout_.spec;
   DifferentiableNetwork& network = *shard.network;
@@ -223,7 +248,7 @@ void PpoLearner::compute_gradient_part(int update, int local_shard, int part_ind
   // An empty minibatch takes one pass too, which writes a gradient of zeros.
   for (int first = 0; first == 0 || first < row_count; first += block_rows) {
     const PpoRows block{std::min(block_rows, row_count - first),
-                        total_rows(update),
+                        joined_rows,
                         shard.heads.data(),
                         shard.values.data(),
                         part.batch.actions.data() + area(first, spec.action_size()),

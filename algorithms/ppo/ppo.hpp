@@ -72,7 +72,8 @@ class PpoLearner final : public Learner {
   // Which networks a part holds.
   bool has_policy(int part) const { return part == 0; }
   bool has_value(int part) const { return part == gradient_parts() - 1; }
-  void add_statistics(const Shard& shard);
+  void ingest_shard(const SegmentView& segment, Shard& shard) const;
+  void take_statistics(Shard& shard, int update) const;
   // Valid until the next call with that part, which gets their sequences.
   std::span<const int> rows_of(const Shard& shard, int update, Part& part) const;
   void gather_rows(const Shard& shard, std::span<const int> rows, int part, Part& to) const;
@@ -84,7 +85,6 @@ class PpoLearner final : public Learner {
 
   NetworkLayout layout_;
   PpoSetting setting_;
-  AdvantageSampler sampler_;
   std::uint64_t seed_;
   long total_rounds_;
   LearnerStorage storage_;

@@ -34,7 +34,7 @@ void add_range(std::vector<ParameterRange>& ranges, ParameterRange range) {
 
 int threads_of_a_part(int threads, int parts) { return threads / std::gcd(threads, parts); }
 
-ThreadUpdate::ThreadUpdate(Learner& learner, int shards, int threads)
+ThreadUpdate::ThreadUpdate(Learner& learner, int shards, int threads, ThreadTeam* team)
     : learner_(learner),
       shards_(shards),
       threads_(checked(threads, shards, learner.gradient_parts())),
@@ -43,25 +43,15 @@ ThreadUpdate::ThreadUpdate(Learner& learner, int shards, int threads)
       sum_(shards == 1 && !one_barrier_ ? 0 : learner.parameters().size()),
       shares_(static_cast<std::size_t>(threads)),
       barrier_(threads),
-      turns_(threads - 1),
-      waiter_(waiter_for(threads)) {
+      waiter_(waiter_for(threads)),
+      team_(team) {
   divide_blocks();
   if (one_barrier_) divide_by_parts();
   exchanged_bytes_ = count_exchanged_bytes();
-  try {
-    for (int thread = 1; thread < threads; ++thread) workers_.emplace_back([this, thread] { serve(thread); });
-  } catch (...) {
-    end_.store(true);
-    turns_.start();
-    for (std::thread& worker : workers_) worker.join();
-    throw;
-  }
+  if (team_ == nullptr || team_->size() != threads) team_ = &started_team_.emplace(threads, waiter_);
 }
 
 ThreadUpdate::~ThreadUpdate() {
-  end_.store(true);
-  turns_.start();
-  for (std::thread& worker : workers_) worker.join();
   if (threads_ > 1) leave_core_share();
 }
 
@@ -100,6 +90,7 @@ void ThreadUpdate::divide_blocks() {
       const bool joint = std::binary_search(joint_blocks_.begin(), joint_blocks_.end(), own[k]);
       Share& share = shares_[static_cast<std::size_t>(column * rows_ + row)];
       if (!joint) share.blocks.push_back(own[k]);
+      if (joint && rows_ > 1) share.joint_blocks.push_back(own[k]);
       if (!one_barrier_) add_range(share.ranges, blocks_[own[k]]);
     }
   }
@@ -127,26 +118,35 @@ std::size_t ThreadUpdate::count_exchanged_bytes() const {
     for (const std::size_t block : share.blocks) floats += blocks_[block].size() * foreign_shards;
     for (const ParameterRange range : share.ranges) floats += range.size() * static_cast<std::size_t>(rows_ - 1);
   }
-  // Whichever thread comes last reads the joint blocks, so they count whole.
+  // Any thread may be the one that reads a joint block, so those count whole.
   const std::size_t copies = one_barrier_ ? 1 : static_cast<std::size_t>(shards_);
   for (const std::size_t block : joint_blocks_) floats += blocks_[block].size() * copies;
   return floats * sizeof(float) + blocks_.size() * sizeof(double);
 }
 
-void ThreadUpdate::serve(int thread) {
-  for (std::uint32_t turn = 0;;) {
-    turn = turns_.await_turn(turn, waiter_);
-    if (end_.load()) return;
-    run_updates(thread);
-    turns_.report();
-  }
+void ThreadUpdate::enter_as_learner(int thread) const {
+  take_role(ThreadRole::kLearner);
+  if (threads_ > 1) keep_to_core_share(thread, threads_);  // one thread stays where its caller has it
+}
+
+void ThreadUpdate::ingest(const SegmentView& segment) {
+  const LoopThreadsScope lending(threads_ > 1 ? this : nullptr);
+  learner_.ingest(segment);
+}
+
+// Contiguous ranges give a thread the shards whose environments it has stepped, if it is a rollout worker too.
+void ThreadUpdate::divide(int count, IndexedWork body) {
+  team_->run([&](int thread) {
+    enter_as_learner(thread);
+    const PartScope working(TimePart::kOther);
+    const auto first_of = [&](long number) { return static_cast<int>(number * count / threads_); };
+    for (int index = first_of(thread); index < first_of(thread + 1); ++index) body(index);
+  });
 }
 
 void ThreadUpdate::run() {
   if (one_barrier_) learner_.separate_parts();
-  turns_.start();
-  run_updates(0);
-  turns_.await_followers(waiter_);
+  team_->run([this](int thread) { run_updates(thread); });
   if (one_barrier_) learner_.join_parts();
   if (one_barrier_ && learner_.updates_due() > 0) finish_update();
   if (!error_) return;
@@ -168,9 +168,8 @@ void ThreadUpdate::guard(const Phase& phase) {
 }
 
 void ThreadUpdate::run_updates(int thread) {
-  take_role(ThreadRole::kLearner);
+  enter_as_learner(thread);
   const PartScope learning(TimePart::kOther);
-  if (threads_ > 1) keep_to_core_share(thread, threads_);  // one thread stays where its caller has it
   Share& share = shares_[static_cast<std::size_t>(thread)];
   const std::span<const float> gradient = summed_gradient(share);
   for (int update = 0; update < learner_.updates_due() && !leave_; ++update) {
@@ -221,17 +220,19 @@ void ThreadUpdate::sum_range(ParameterRange range, Share& share) {
   sum_gradients(share.gradients.span(), range.size(), sum_.data() + range.begin);
 }
 
-void ThreadUpdate::sum_share(Share& share) {
-  for (const ParameterRange piece : share.pieces) sum_range(piece, share);
-  const std::span<const float> gradient = summed_gradient(share);
-  for (const std::size_t block : share.blocks) {
-    const ParameterRange range = blocks_[block];
-    if (shards_ > 1) sum_range(range, share);
-    block_square_sums_[block] = square_sum(gradient.subspan(range.begin, range.size()));
-  }
+void ThreadUpdate::sum_block(std::size_t block, Share& share) {
+  const ParameterRange range = blocks_[block];
+  if (shards_ > 1) sum_range(range, share);
+  block_square_sums_[block] = square_sum(summed_gradient(share).subspan(range.begin, range.size()));
 }
 
-void ThreadUpdate::finish_sums(Share& share) {
+void ThreadUpdate::sum_share(Share& share) {
+  for (const ParameterRange piece : share.pieces) sum_range(piece, share);
+  for (const std::size_t block : share.blocks) sum_block(block, share);
+  for (const std::size_t block : share.joint_blocks) sum_block(block, share);
+}
+
+void ThreadUpdate::sum_joint_blocks(Share& share) {
   const std::span<const float> gradient = one_barrier_ ? sum_.span() : summed_gradient(share);
   if (shards_ > 1 && !one_barrier_ && !joint_blocks_.empty()) {
     // A joint block holds gradients of other threads.
@@ -242,6 +243,11 @@ void ThreadUpdate::finish_sums(Share& share) {
     const ParameterRange range = blocks_[block];
     block_square_sums_[block] = square_sum(gradient.subspan(range.begin, range.size()));
   }
+}
+
+void ThreadUpdate::finish_sums(Share& share) {
+  // With one row no barrier precedes the threads' sums, so the joint blocks were not complete before this one.
+  if (rows_ == 1) sum_joint_blocks(share);
   gradient_square_sum_ = 0.0;
   std::size_t block = 0;
   for (const std::size_t end : range_ends_) {

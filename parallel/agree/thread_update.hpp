@@ -20,29 +20,33 @@
 #include <atomic>
 #include <exception>
 #include <mutex>
+#include <optional>
 #include <span>
-#include <thread>
 #include <vector>
 
 #include "core/learner.hpp"
 #include "core/numerics/aligned_buffer.hpp"
+#include "core/process/parallel_for.hpp"
 #include "parallel/transport/shared_barrier.hpp"
-#include "parallel/transport/turn_gate.hpp"
+#include "parallel/transport/thread_team.hpp"
 
 namespace prl {
 
 // Threads that share one part's shards, for that many threads and parts.
 int threads_of_a_part(int threads, int parts);
 
-class ThreadUpdate {
+class ThreadUpdate : private LoopThreads {
  public:
-  // `learner` holds `shards` shards and must outlive this. Starts threads - 1 threads, which sleep between rounds;
-  // thread 0 is the caller of run(). Throws std::invalid_argument where threads would have nothing to do,
-  // std::system_error where threads cannot be had.
-  ThreadUpdate(Learner& learner, int shards, int threads);
-  ~ThreadUpdate();
+  // `learner` holds `shards` shards and must outlive this. Works with `team` if that has `threads` threads, and starts
+  // threads - 1 otherwise; thread 0 is the caller of run(). `team` must outlive this, and be idle during the calls below.
+  // Throws std::invalid_argument where threads would have nothing to do, std::system_error where threads cannot be had.
+  ThreadUpdate(Learner& learner, int shards, int threads, ThreadTeam* team = nullptr);
+  ~ThreadUpdate() override;
   ThreadUpdate(const ThreadUpdate&) = delete;
   ThreadUpdate& operator=(const ThreadUpdate&) = delete;
+
+  // The learner's ingest(), whose parallel_for() loops the threads divide among them.
+  void ingest(const SegmentView& segment);
 
   // All updates_due() of the round, each with finish_update(). finish_round() is left to the caller. Rethrows what the
   // learner throws in any thread; the learner is then not to be used any more.
@@ -62,6 +66,7 @@ class ThreadUpdate {
     IndexRange parts;
     IndexRange shards;
     std::vector<std::size_t> blocks;        // whose sums it makes
+    std::vector<std::size_t> joint_blocks;  // whose sums it makes too, where all gradients are complete by then
     std::vector<ParameterRange> ranges;     // that it steps
     std::vector<ParameterRange> pieces;     // of joint blocks, which it sums where there is one barrier
     AlignedBuffer<const float*> gradients;  // scratch, one a shard
@@ -70,14 +75,17 @@ class ThreadUpdate {
   void divide_blocks();
   void divide_by_parts();
   std::size_t count_exchanged_bytes() const;
-  void serve(int thread);
+  void divide(int count, IndexedWork body) override;
+  void enter_as_learner(int thread) const;
   void run_updates(int thread);
   void compute_gradients(int update, const Share& share);
   void sum_share(Share& share);
+  void sum_block(std::size_t block, Share& share);
   void sum_range(ParameterRange range, Share& share);
   std::span<const float> summed_gradient(const Share& share);
   // By one thread, while the others wait at the barrier.
   void finish_sums(Share& share);
+  void sum_joint_blocks(Share& share);
   void finish_update();
   // Runs one phase of a thread's update; a phase that throws makes all threads leave at the end of the update.
   template <typename Phase>
@@ -97,14 +105,13 @@ class ThreadUpdate {
   std::vector<Share> shares_;              // by thread
   alignas(kCacheLineBytes) double gradient_square_sum_ = 0.0;
   SharedBarrier barrier_;
-  TurnGate turns_;
   Waiter waiter_;
-  std::atomic<bool> end_{false};
   std::atomic<bool> failed_{false};
   bool leave_ = false;  // written by the last thread at an update's last barrier
   std::mutex error_mutex_;
   std::exception_ptr error_;
-  std::vector<std::thread> workers_;
+  std::optional<ThreadTeam> started_team_;  // where none was lent
+  ThreadTeam* team_;
 };
 
 }  // namespace prl

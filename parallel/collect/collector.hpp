@@ -13,6 +13,8 @@
 
 namespace prl {
 
+class ThreadTeam;
+
 // Environments [first, first + count) of worker `worker`: as even as whole environments allow, in order.
 struct EnvironmentRange {
   int first = 0;
@@ -68,6 +70,9 @@ class Collector {
   // The parameters that act in the round after the last collect(): those that parameters() are to be, or, where that
   // round has begun, those that it began with.
   virtual std::span<const float> parameters_of_next_round() { return parameters(); }
+
+  // The workers' threads, which others may use between rounds; null if the collector has none to lend.
+  virtual ThreadTeam* idle_threads() { return nullptr; }
 
   // Waits until nobody collects ahead.
   virtual void pause() {}

@@ -75,10 +75,23 @@ void ThreadCollector::collect_part(Part& part, const std::atomic<bool>& stop) {
   part.collecting_seconds = monotonic_seconds() - start_seconds;
 }
 
-bool ThreadCollector::collect(const std::atomic<bool>& stop) {
-  const double start_seconds = monotonic_seconds();
-  double started_seconds = start_seconds;
-  const TimePart before = switch_to(TimePart::kWaiting);
+ThreadTeam* ThreadCollector::idle_threads() {
+  if (plan_.grain > 0) return nullptr;
+  if (!team_) team_.emplace(plan_.workers, waiter_for(plan_.working_together()));
+  return &*team_;
+}
+
+double ThreadCollector::collect_in_team(const std::atomic<bool>& stop) {
+  double started_seconds = 0.0;
+  idle_threads()->run([&](int worker) {
+    if (worker == 0) started_seconds = monotonic_seconds();
+    collect_part(parts_[static_cast<std::size_t>(worker)], stop);
+  });
+  return started_seconds;
+}
+
+double ThreadCollector::collect_by_stealing(const std::atomic<bool>& stop) {
+  double started_seconds = 0.0;
   arena_.execute([&] {
     tbb::task_group tasks;
     for (std::size_t p = 1; p < parts_.size(); ++p) {
@@ -87,6 +100,13 @@ bool ThreadCollector::collect(const std::atomic<bool>& stop) {
     started_seconds = monotonic_seconds();
     tasks.run_and_wait([this, &stop] { collect_part(parts_[0], stop); });
   });
+  return started_seconds;
+}
+
+bool ThreadCollector::collect(const std::atomic<bool>& stop) {
+  const double start_seconds = monotonic_seconds();
+  const TimePart before = switch_to(TimePart::kWaiting);
+  const double started_seconds = plan_.grain > 0 ? collect_by_stealing(stop) : collect_in_team(stop);
   switch_to(before);
   count_parts();
   if (plan_.workers > 1) {

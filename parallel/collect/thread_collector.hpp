@@ -1,11 +1,14 @@
-// Collecting in threads of one process, with oneTBB. Parameters are read and trajectories written where they lie, so
-// nothing is copied.
+// Collecting in threads of one process. Parameters are read and trajectories written where they lie, so nothing is
+// copied.
 //
-// Each worker has a range of environments of its own; or, with a grain, the environments are divided into parts of that
-// many, more than there are workers, and a worker that has finished one takes the next that nobody has begun (oneTBB's
-// work stealing): a slow worker then takes fewer, and the round waits for one part of it at most. A part has its own
-// environments and policy, and random numbers are the environments', so it does not matter to the bits who takes it. Or
-// the ranges change with the workers' speed (environment_division.hpp).
+// Each worker is a thread of a team (thread_team.hpp) and has a range of environments of its own. A learner with as many
+// threads borrows that team, so nobody has to be woken between collecting and learning.
+//
+// With a grain, the environments are divided into parts of that many, more than there are workers, and a worker that has
+// finished one takes the next that nobody has begun (oneTBB's work stealing): a slow worker then takes fewer, and the
+// round waits for one part of it at most. A part has its own environments and policy, and random numbers are the
+// environments', so it does not matter to the bits who takes it. Or the ranges change with the workers' speed
+// (environment_division.hpp).
 //
 // What is counted, for W workers and S bytes of parameters, a round:
 //   weights        (W - 1) S                           read in place by workers 1 .. W - 1
@@ -20,12 +23,14 @@
 #include <tbb/task_arena.h>
 
 #include <memory>
+#include <optional>
 
 #include "core/numerics/aligned_buffer.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/collect/collector.hpp"
 #include "parallel/collect/cut_rounds.hpp"
 #include "parallel/collect/environment_division.hpp"
+#include "parallel/transport/thread_team.hpp"
 
 namespace prl {
 
@@ -39,6 +44,8 @@ class ThreadCollector final : public Collector {
   ThreadCollector& operator=(const ThreadCollector&) = delete;
 
   std::span<float> parameters() override { return parameters_.span(); }
+  void await_start() override { idle_threads(); }
+  ThreadTeam* idle_threads() override;
   bool collect(const std::atomic<bool>& stop) override;
   SegmentView segment() const override { return segment_; }
   void charge_step_cost(bool charge) override;
@@ -61,6 +68,9 @@ class ThreadCollector final : public Collector {
 
   SegmentView part_of(const Part& part) const { return segment_.part(part.range.first, part.range.count); }
   void collect_part(Part& part, const std::atomic<bool>& stop);
+  // Both return the moment at which the other workers had been handed their work.
+  double collect_in_team(const std::atomic<bool>& stop);
+  double collect_by_stealing(const std::atomic<bool>& stop);
   // After a round: whose each part was.
   void count_parts();
   // After a whole round: what each worker takes in the next one.
@@ -79,6 +89,7 @@ class ThreadCollector final : public Collector {
   tbb::global_control threads_;
   tbb::task_arena arena_;
   CommunicationLedger ledger_;
+  std::optional<ThreadTeam> team_;  // without a grain, from its first use
 };
 
 }  // namespace prl

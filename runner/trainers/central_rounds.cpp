@@ -72,7 +72,7 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
   }
   learner_ = make_central_learner(c, layout, learner_plan(c, {c.shards, 0, c.shards}), std::move(storage));
   if (c.shards > 1 || c.learner_threads > 1) {
-    threads_ = std::make_unique<ThreadUpdate>(*learner_, c.shards, c.learner_threads);
+    threads_ = std::make_unique<ThreadUpdate>(*learner_, c.shards, c.learner_threads, collector_->idle_threads());
   }
   RunState state;
   add_learner_state(state);
@@ -162,8 +162,12 @@ void CentralRounds::pause() {
 }
 
 void CentralRounds::learn() {
-  learner_->ingest(collector_->segment());
-  if (threads_ == nullptr) return take_own_updates(*learner_);
+  if (threads_ == nullptr) {
+    learner_->ingest(collector_->segment());
+    take_own_updates(*learner_);
+    return;
+  }
+  threads_->ingest(collector_->segment());
   threads_->run();
   learner_->finish_round();
 }
