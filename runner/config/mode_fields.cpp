@@ -17,7 +17,8 @@ constexpr auto kDeviceNames = std::to_array({"cpu", "cuda"});
 constexpr auto kInferenceNames = std::to_array({"workers", "learner"});
 constexpr auto kAgreementNames = std::to_array({"none", "all-reduce", "hogwild", "server", "gossip"});
 constexpr auto kServerTakesNames = std::to_array({"parameters", "gradients"});
-constexpr auto kAllReduceNames = std::to_array({"direct", "ring", "halving-doubling", "library", "shared-memory"});
+constexpr auto kAllReduceNames =
+    std::to_array({"direct", "ring", "halving-doubling", "library", "shared-memory", "one-barrier", "auto"});
 constexpr auto kBroadcastNames = std::to_array({"ranks", "hosts"});
 constexpr auto kAveragesNames = std::to_array({"shared", "per-worker"});
 constexpr auto kScheduleNames = std::to_array({"lock-step", "pipelined", "free-running"});
@@ -78,7 +79,9 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
        "--server-takes gradients is for --agreement server --schedule async; for synchronous gradients give "
        "--agreement all-reduce"},
       {"all_reduce", choice_of(c.all_reduce, kAllReduceNames),
-       "all-reduce algorithm of MPI ranks; shared-memory needs one host [direct]",
+       "all-reduce algorithm of MPI ranks; shared-memory and one-barrier need one host; auto chooses by hosts and "
+       "size; "
+       "processes take one-barrier and auto too [direct]",
        "--all-reduce {} is for MPI ranks, while threads and processes sum gradients in shared memory: give "
        "--collect mpi --agreement all-reduce with it"},
       {"broadcast", choice_of(c.broadcast, kBroadcastNames),

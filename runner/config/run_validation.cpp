@@ -129,7 +129,7 @@ void validate_agreement(const RunConfiguration& c, const ModeDescriptor& mode, c
             fmt::format("--codec with {}: {}; omit it", c.algorithm(), can.why_not_compressed));
     refuse_fields(misplaced, {"codec"});
     require(
-        c.all_reduce == AllReduce::kDirect,
+        c.all_reduce == AllReduce::kDirect || c.all_reduce == AllReduce::kAuto,
         fmt::format("--all-reduce {} sums gradients while it passes them on, which compressed gradients do not allow: "
                     "omit it or --codec",
                     name_of(c.all_reduce)));
@@ -192,10 +192,10 @@ void validate(const RunConfiguration& c) {
   validate_settings(c);
   const ModeDescriptor mode = mode_of(c);
   validate_checkpoints(c, mode);
-  require(mode.why_not.empty(),
-          fmt::format("there is no {} with --collect {} --inference {} --agreement {} --schedule {}: {}", c.algorithm(),
-                      name_of(c.collect), name_of(c.inference), name_of(c.agreement), term_of(c.schedule),
-                      mode.why_not));
+  require(
+      mode.why_not.empty(),
+      fmt::format("there is no {} with --collect {} --inference {} --agreement {} --schedule {}: {}", c.algorithm(),
+                  name_of(c.collect), name_of(c.inference), name_of(c.agreement), term_of(c.schedule), mode.why_not));
   validate_recurrence(c, mode);
   validate_environment(c);
   validate_actions(c, mode);

@@ -11,6 +11,7 @@
 #include "parallel/agree/all_reduce/mpi_gradient_board.hpp"
 #include "parallel/agree/all_reduce/mpi_library_collective.hpp"
 #include "parallel/agree/all_reduce/power_sgd_gradients.hpp"
+#include "parallel/agree/all_reduce/replicated_gradients.hpp"
 #include "parallel/agree/all_reduce/shared_gradients.hpp"
 #include "parallel/agree/all_reduce/transport_gradients.hpp"
 #include "parallel/agree/share_parameters.hpp"
@@ -69,14 +70,37 @@ void learn_split_in_linked_processes(const CellParts& parts, const SplitLinkFact
   learner_main(*rounds);
 }
 
+bool takes_one_barrier(const CellParts& parts) {
+  const RunConfiguration& c = parts.configuration;
+  if (c.all_reduce == AllReduce::kAuto) return one_barrier_pays(c.workers, parts.layout.parameter_count);
+  return c.all_reduce == AllReduce::kOneBarrier;
+}
+
+int gradients_of_a_member(const CellParts& parts) { return takes_one_barrier(parts) ? ReplicatedGradients::kSlots : 1; }
+
+// `waiting` is a watch or a Waiter, as for SharedGradients.
+template <typename Waiting>
+SplitLink link_on_board(const CellParts& parts, GradientBoard& board, int member, Waiting waiting) {
+  SplitLink link;
+  if (takes_one_barrier(parts)) {
+    auto agreement = std::make_unique<ReplicatedGradients>(board, member, std::move(waiting));
+    link.storage = agreement->storage();
+    link.agreement = std::move(agreement);
+  } else {
+    link.storage.parameters = board.parameters();
+    link.storage.gradients.push_back(board.gradient(member, 0));
+    link.agreement = std::make_unique<SharedGradients>(board, member, std::move(waiting));
+  }
+  return link;
+}
+
 // Parameters and gradients lie on a board that all processes share.
 void learn_split_on_a_board(const CellParts& parts, const LearnerMain& learner_main) {
   const RunConfiguration& c = parts.configuration;
-  GradientBoard board(c.workers, 1, parts.layout.parameter_count);
+  GradientBoard board(c.workers, gradients_of_a_member(parts), parts.layout.parameter_count);
   const auto link_of = [&](int member, std::function<void()> watch) {
     if (member == 0) start_parameters(c, parts.layout, board.parameters());
-    return SplitLink{{board.parameters(), {board.gradient(member, 0)}},
-                     std::make_unique<SharedGradients>(board, member, std::move(watch))};
+    return link_on_board(parts, board, member, std::move(watch));
   };
   learn_split_in_linked_processes(parts, link_of, learner_main);
 }
@@ -138,14 +162,19 @@ void learn_as_linked_rank(const CellParts& parts, MpiSession& session, SplitLink
 
 // Parameters and gradients lie on a board that all ranks share.
 void learn_on_a_board_of_ranks(const CellParts& parts, MpiSession& session, const LearnerMain& learner_main) {
-  GradientBoard board = make_board_of_ranks(session, parts.layout.parameter_count);
+  GradientBoard board = make_board_of_ranks(session, parts.layout.parameter_count, gradients_of_a_member(parts));
   if (session.rank() == 0) start_parameters(parts.configuration, parts.layout, board.parameters());
   check_mpi(MPI_Barrier(session.communicator()), "start together");
   Waiter waiter = waiter_on_board(session);
   if (session.rank() == 0) waiter.watch = [&session] { pass_on_stop(session.stop()); };
-  auto agreement = std::make_unique<SharedGradients>(board, session.rank(), std::move(waiter));
-  LearnerStorage storage{board.parameters(), {board.gradient(session.rank(), 0)}};
-  learn_as_linked_rank(parts, session, {std::move(storage), std::move(agreement)}, learner_main);
+  learn_as_linked_rank(parts, session, link_on_board(parts, board, session.rank(), std::move(waiter)), learner_main);
+}
+
+bool ranks_share_a_board(const RunConfiguration& c, const MpiSession& session) {
+  if (c.all_reduce != AllReduce::kAuto) {
+    return c.all_reduce == AllReduce::kSharedMemory || c.all_reduce == AllReduce::kOneBarrier;
+  }
+  return c.codec.kind == CodecKind::kNone && session.ranks_on_host() == session.size();
 }
 
 std::unique_ptr<GradientAgreement> make_agreement_of_ranks(const CellParts& parts, MpiTransport& transport) {
@@ -165,7 +194,7 @@ void learn_split_in_processes(const CellParts& parts, const LearnerMain& learner
 
 void learn_split_as_rank(const CellParts& parts, MpiSession& session, const LearnerMain& learner_main) {
   const RunConfiguration& c = parts.configuration;
-  if (c.all_reduce == AllReduce::kSharedMemory) return learn_on_a_board_of_ranks(parts, session, learner_main);
+  if (ranks_share_a_board(c, session)) return learn_on_a_board_of_ranks(parts, session, learner_main);
   OwnStorage storage(parts.layout.parameter_count);
   MpiTransport transport(session);
   auto agreement = make_agreement_of_ranks(parts, transport);

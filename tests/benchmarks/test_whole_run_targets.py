@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.targets import mpi_overhead, whole_runs
+from benchmarks.targets import mpi_overhead, small_all_reduce, whole_runs
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.whole_run_row import whole_run_row
 from prl.launcher import BenchmarkError
@@ -35,3 +35,16 @@ def test_a_run_that_fails_gives_no_time():
     row = whole_run_row("pair", [sys.executable, "-c", "raise SystemExit('no such preset')"], "", copies=2)
     with pytest.raises(BenchmarkError, match="pair: no such preset"):
         row.launch()
+
+
+def test_small_all_reduces_are_compared_with_threads_and_one_barrier_with_three():
+    def seconds_of(row):
+        if "threads" in row.command:
+            return 0.9
+        return 1.0 if {"auto", "one-barrier"} & set(row.command) else 1.5
+
+    samples = {row.name: [{"rounds": [{"total": seconds_of(row)}]}] * 5 for row in small_all_reduce.rows(SETTING)}
+    targets = small_all_reduce.judge(samples, SETTING)
+    assert [target.estimate.value for target in targets if target.line] == pytest.approx([0.9, 0.9])
+    assert targets[0].estimate.value == pytest.approx(0.6)
+    assert targets[-1].estimate.value == pytest.approx(1.5)

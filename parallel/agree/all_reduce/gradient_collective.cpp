@@ -15,9 +15,11 @@ std::unique_ptr<GradientCollective> make_collective(AllReduce kind, Transport& t
     case AllReduce::kHalvingDoubling:
       return std::make_unique<HalvingDoublingCollective>(transport, parameter_count);
     case AllReduce::kDirect:
+    case AllReduce::kAuto:
       return std::make_unique<DirectCollective>(transport, parameter_count);
     case AllReduce::kLibrary:
     case AllReduce::kSharedMemory:
+    case AllReduce::kOneBarrier:
       break;
   }
   throw std::invalid_argument("not a collective of messages: make an MpiLibraryCollective or SharedGradients");

@@ -36,11 +36,12 @@ class GradientCollective {
   virtual void all_gather(std::span<float> parameters) = 0;
 };
 
-// How members join gradients.
-enum class AllReduce { kDirect, kRing, kHalvingDoubling, kLibrary, kSharedMemory };
+// How members join gradients. kAuto is kOneBarrier or kSharedMemory on one host, and kDirect across hosts.
+enum class AllReduce { kDirect, kRing, kHalvingDoubling, kLibrary, kSharedMemory, kOneBarrier, kAuto };
 
 // `transport` must outlive the collective. Throws std::invalid_argument for kLibrary, which needs MPI
-// (mpi_library_collective.hpp), and for kSharedMemory, which sends no messages (shared_gradients.hpp).
+// (mpi_library_collective.hpp), and for kSharedMemory and kOneBarrier, which send no messages (shared_gradients.hpp,
+// replicated_gradients.hpp).
 std::unique_ptr<GradientCollective> make_collective(AllReduce kind, Transport& transport, std::size_t parameter_count);
 
 }  // namespace prl

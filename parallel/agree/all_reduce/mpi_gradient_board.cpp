@@ -5,9 +5,10 @@
 
 namespace prl {
 
-GradientBoard make_board_of_ranks(const MpiSession& session, std::size_t parameter_count) {
-  const std::size_t bytes = GradientBoard::bytes_for(session.size(), 1, parameter_count);
-  GradientBoard board(share_region(session, "parameters and gradients", bytes), session.size(), 1, parameter_count);
+GradientBoard make_board_of_ranks(const MpiSession& session, std::size_t parameter_count, int shards_per_rank) {
+  const std::size_t bytes = GradientBoard::bytes_for(session.size(), shards_per_rank, parameter_count);
+  GradientBoard board(share_region(session, "parameters and gradients", bytes), session.size(), shards_per_rank,
+                      parameter_count);
   check_mpi(MPI_Barrier(session.communicator()), "start together");
   return board;
 }

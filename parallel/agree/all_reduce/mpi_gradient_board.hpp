@@ -10,9 +10,9 @@
 
 namespace prl {
 
-// Collective: a board with one shard a rank, ready for use. Throws std::runtime_error where a rank is on another host or
+// Collective: a board with `shards_per_rank` gradients a rank, ready for use. Throws std::runtime_error where a rank is on another host or
 // there is no memory.
-GradientBoard make_board_of_ranks(const MpiSession& session, std::size_t parameter_count);
+GradientBoard make_board_of_ranks(const MpiSession& session, std::size_t parameter_count, int shards_per_rank = 1);
 
 // How a rank waits for the others there.
 Waiter waiter_on_board(const MpiSession& session);

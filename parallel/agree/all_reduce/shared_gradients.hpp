@@ -32,9 +32,10 @@ class SharedGradients final : public GradientAgreement {
   void update(Learner& learner) override;
   ParameterRange stepped_range() const override { return range_of_member(member_); }
   CommunicationLedger& ledger() override { return board_.ledger(member_); }
+  // The board's barrier, whose time the ledger counts for `purpose`.
+  void wait_for_all(Purpose purpose);
 
  private:
-  void wait_for_all(Purpose purpose);
   void check_storage(Learner& learner) const;
   // Returns the whole buffer in which they now lie.
   std::span<const float> sum_own_ranges();

@@ -1,8 +1,11 @@
 // Joined gradients are the serial sum's bits, whoever computes them, and what crosses has its closed form.
 #include <cmath>
+#include <set>
 #include <thread>
 
+#include "algorithms/forwarding_learner.hpp"
 #include "parallel/agree/all_reduce/gradient_board.hpp"
+#include "parallel/agree/all_reduce/replicated_gradients.hpp"
 #include "parallel/agree/all_reduce/shared_gradients.hpp"
 #include "parallel/agree/all_reduce/transport_gradients.hpp"
 #include "parallel/agree/gradient_reduction.hpp"
@@ -59,6 +62,27 @@ std::vector<float> learn_by_messages(Transport& transport, std::size_t parameter
   }
   return parameters;
 }
+
+// Its ingest() is two nested loops that note which thread took each iteration.
+class LoopingLearner final : public ForwardingLearner {
+ public:
+  using ForwardingLearner::ForwardingLearner;
+
+  void ingest(const SegmentView&) override {
+    takers.assign(static_cast<std::size_t>(outer * kInner), {});
+    parallel_for(outer, [&](int i) {
+      parallel_for(kInner, [&](int j) {
+        if (i * kInner + j == fails_at) throw std::runtime_error("no such sample");
+        takers[static_cast<std::size_t>(i * kInner + j)] = std::this_thread::get_id();
+      });
+    });
+  }
+
+  static constexpr int kInner = 7;
+  int outer = 1;
+  int fails_at = -1;
+  std::vector<std::thread::id> takers;
+};
 
 }  // namespace
 
@@ -128,6 +152,31 @@ TEST_CASE("threads on a board end with the serial parameters for any split") {
         const auto k = static_cast<std::uint64_t>(shards_each);
         CHECK(gradient_bytes == kUpdates * (k + 1) * 4 * count * others);
         CHECK(control_bytes == kUpdates * 8 * k * (others + 1) * others);
+      }
+    }
+  }
+}
+
+TEST_CASE("members that step private copies all end with the serial parameters, and read each gradient whole") {
+  for (const std::size_t count : kLengths) {
+    for (const int members : {1, 2, 3, 5}) {
+      GradientBoard board(members, ReplicatedGradients::kSlots, count);
+      set_parameters(board.parameters(), 0);
+      std::vector<std::vector<float>> copies(static_cast<std::size_t>(members));
+      in_threads(members, [&](int member) {
+        ReplicatedGradients agreement(board, member, waiter_for(members));
+        const LearnerStorage storage = agreement.storage();
+        FakeLearner learner({members, member, 1}, kUpdates, storage.parameters, storage.gradients);
+        for (int update = 0; update < kUpdates; ++update) {
+          learner.compute_gradient(update, 0);
+          agreement.update(learner);
+        }
+        copies[static_cast<std::size_t>(member)] = copy_of(storage.parameters);
+      });
+      const auto others = static_cast<std::uint64_t>(members - 1);
+      for (int member = 0; member < members; ++member) {
+        CHECK((copies[static_cast<std::size_t>(member)] == joined_by_hand(count, members, kUpdates)));
+        CHECK(board.ledger(member).of(Purpose::kGradients).bytes == kUpdates * 4 * count * others);
       }
     }
   }
@@ -266,4 +315,33 @@ TEST_CASE("what a learner throws in any thread reaches the caller") {
   CHECK(error_of([&] {
           ThreadUpdate(learner, 3, 4);
         }).find("4 learner threads for 3 gradient shards of 1 parts: use 1 to 3 threads") == 0);
+}
+
+TEST_CASE("a lent team divides the outermost loop of ingest that has several iterations") {
+  std::vector<float> parameters(100);
+  std::vector<std::vector<float>> storage(3, std::vector<float>(100));
+  std::vector<std::span<float>> gradients(storage.begin(), storage.end());
+  LoopingLearner learner(std::make_unique<FakeLearner>(ShardPlan{3, 0, 3}, kUpdates, parameters, gradients));
+  ThreadTeam team(3, waiter_for(3));
+  std::vector<std::thread::id> members(3);
+  team.run([&](int thread) { members[static_cast<std::size_t>(thread)] = std::this_thread::get_id(); });
+  ThreadUpdate updates(learner, 3, 3, &team);
+  const auto takers = [&] { return std::set(learner.takers.begin(), learner.takers.end()); };
+
+  updates.ingest({});
+  CHECK((takers() == std::set(members.begin(), members.end())));
+
+  learner.outer = 3;
+  updates.ingest({});
+  for (std::size_t i = 0; i < learner.takers.size(); ++i) {
+    CHECK((learner.takers[i] == members[i / LoopingLearner::kInner]));
+  }
+
+  learner.fails_at = 20;
+  CHECK_THROWS_WITH(updates.ingest({}), "no such sample");
+  learner.fails_at = -1;
+  CHECK_NOTHROW(updates.ingest({}));
+
+  learner.ingest({});
+  CHECK((takers() == std::set{std::this_thread::get_id()}));
 }
