@@ -6,9 +6,11 @@
 
 #include <algorithm>
 #include <atomic>
+#include <functional>
 #include <new>
 #include <utility>
 
+#include "core/accounting/cpu_history.hpp"
 #include "core/accounting/part_history.hpp"
 #include "core/accounting/run_accounts.hpp"
 #include "core/accounting/update_parts.hpp"
@@ -28,7 +30,7 @@ struct UpdateSample {
 };
 
 struct alignas(kCacheLineBytes) ThreadAccount {
-  ThreadAccount(double start, bool warm_up) : warming_up(warm_up), history(start) {}
+  ThreadAccount(double start, double opened_at, bool warm_up) : warming_up(warm_up), history(start), cpu(opened_at) {}
 
   TimePart part = TimePart::kWaiting;
   std::uint8_t roles = 0;
@@ -42,6 +44,7 @@ struct alignas(kCacheLineBytes) ThreadAccount {
   UpdateSample update;
   StepCounts counts;
   PartHistory history;
+  CpuHistory cpu;
 };
 
 namespace {
@@ -110,6 +113,7 @@ void spend(ThreadAccount& account, TimePart part, double until) {
     account.history.spend(TimePart::kOptimiser, since + account.update.optimiser_share * (until - since));
   }
   account.history.spend(part, until);
+  account.cpu.read_if_due(until);
 }
 
 // Decides from the timed update that has just ended how many of the next ones are merged.
@@ -133,7 +137,8 @@ void open_account() {
   active_account = nullptr;
   if (board.header == nullptr) return;
   const std::size_t index = board.header->opened.fetch_add(1, std::memory_order_relaxed);
-  if (index < board.capacity) active_account = new (board.account(index)) ThreadAccount(board.start, board.warm_up);
+  if (index >= board.capacity) return;
+  active_account = new (board.account(index)) ThreadAccount(board.start, now(), board.warm_up);
 }
 
 // A clock that stands still while the thread is in another part, such as a reset within a step.
@@ -195,6 +200,14 @@ std::optional<std::vector<ThreadTimes>> read_accounts(TimeSpan span) {
   threads.reserve(opened);
   for (std::size_t index = 0; index < opened; ++index) threads.push_back(times_of(*board.account(index), span));
   return threads;
+}
+
+std::vector<double> read_cpu_seconds(TimeSpan span) {
+  std::vector<double> seconds(board.header->opened.load());
+  for (std::size_t index = 0; index < seconds.size(); ++index)
+    seconds[index] = board.account(index)->cpu.seconds_in(span);
+  std::ranges::sort(seconds, std::greater<>());
+  return seconds;
 }
 
 void take_role(ThreadRole role) {
@@ -261,9 +274,14 @@ void note_hosted_step(double seconds) {
   if (active_account != nullptr) active_account->hosted_step_seconds = seconds;
 }
 
-UntimedScope::UntimedScope(TimePart part) : scope_(part), account_(std::exchange(active_account, nullptr)) {}
+UntimedScope::UntimedScope(TimePart part) : scope_(part), account_(std::exchange(active_account, nullptr)) {
+  if (account_ != nullptr) account_->cpu.read(now());
+}
 
-UntimedScope::~UntimedScope() { active_account = account_; }
+UntimedScope::~UntimedScope() {
+  if (account_ != nullptr) account_->cpu.skip_to(now());
+  active_account = account_;
+}
 
 RolloutClock::RolloutClock(bool charged) {
   take_role(ThreadRole::kActor);

@@ -55,6 +55,8 @@ def _short_accounting(record: dict[str, Any]) -> dict[str, Any]:
     """What the losses need. One entry stands for all threads of a role, so more cores take no more room."""
     accounting = {key: record["accounting"][key] for key in _KEPT_OF_ACCOUNTING}
     accounting["threads"] = [{"role": role, "waiting": seconds} for role, seconds in waiting_by_role(record).items()]
+    if cpu_seconds := record["accounting"].get("cpu_seconds"):
+        accounting["cpu_seconds"] = [max(cpu_seconds)]
     return accounting
 
 

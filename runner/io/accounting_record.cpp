@@ -48,6 +48,7 @@ Json accounting_json(const Accounting& accounting) {
                  {"synchronisation", shares.synchronisation}}}};
   json["threads"] = Json::array();
   for (const ThreadTimes& thread : accounting.threads) json["threads"].push_back(thread_json(thread));
+  json["cpu_seconds"] = accounting.cpu_seconds.empty() ? Json(nullptr) : Json(accounting.cpu_seconds);
   json["merged"] = accounting.merged;
   json["step_seconds"] = accounting.counts ? step_seconds_json(*accounting.counts) : Json(nullptr);
   json["resets"] = accounting.counts ? Json(accounting.counts->resets) : Json(nullptr);

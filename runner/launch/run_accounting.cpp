@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/accounting/cpu_history.hpp"
 #include "runner/config/learner_choice.hpp"
 #include "runner/config/mode_descriptor.hpp"
 #include "runner/io/checkpoint.hpp"
@@ -98,6 +99,7 @@ std::optional<Accounting> finish_accounting(const RunConfiguration& c, const Tim
   accounting.shares = split_losses(*threads, division, window.collect, window.seconds);
   accounting.merged = merged_parts(c, threads->front(), counts);
   accounting.threads = std::move(*threads);
+  if (!mode_of(c).uses_mpi) accounting.cpu_seconds = read_cpu_seconds(timed_span());
   const bool includes_warm_up = begins_with_warm_up(c) && !actors_see_end_of_warm_up(c);
   if (!counts.times.empty() && !includes_warm_up) accounting.counts = counts;
   return accounting;

@@ -14,6 +14,7 @@ struct Accounting {
   int ideal_speedup = 1;
   TimeShares shares;
   std::vector<ThreadTimes> threads;  // the leader first, then by rank and process; processes are numbered from 0
+  std::vector<double> cpu_seconds;   // of each thread, busiest first; empty with MPI
   std::vector<std::string> merged;
   std::optional<StepCounts> counts;  // of all actors; none where their steps are not seen
 };

@@ -111,3 +111,13 @@ def test_the_summary_has_the_shares_in_one_line(tmp_path):
     outcome = run(["train", *SMALL, "--rounds", "2", "--progress", "plain"], tmp_path)
     names = ("work", "serial", "uneven", "transfer", "synchronisation")
     assert any(all(name in line for name in names) for line in outcome.output.splitlines())
+
+
+@pytest.mark.parametrize("mode", ["threads", "threads --agreement all-reduce", "processes --agreement all-reduce"])
+def test_every_worker_is_one_thread_with_the_cpu_time_of_its_steps(tmp_path, mode):
+    """A busy step lasts for a CPU time, and nothing outside the window counts, whatever the machine's load."""
+    window = "--warmup-rounds 1 --rounds 4 --evaluate-every 1 --evaluation-episodes 200"
+    accounting = train(tmp_path, f"--collect {mode} --workers 4 --step-cost busy:200us {window}")["accounting"]
+    assert len(accounting["cpu_seconds"]) == len(accounting["threads"]) == 4
+    assert min(accounting["cpu_seconds"]) >= 0.9 * ROUND_STEPS * 200e-6
+    assert max(accounting["cpu_seconds"]) <= 1.1 * accounting["window_seconds"]
