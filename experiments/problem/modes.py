@@ -11,7 +11,17 @@ from experiments.planning.worker_counts import worker_counts
 from experiments.problem.study_text import Options, options_of, words_of
 from prl import scaling_rule
 from prl.advice.workload import Workload
-from prl.modes import ALL_REDUCE, ASYNCHRONOUS, FORMS, INTERPRETER_START_SECONDS, PIPELINED, PLACES, SYNCHRONOUS, Form
+from prl.modes import (
+    ALL_REDUCE,
+    ASYNCHRONOUS,
+    FORMS,
+    INTERPRETER_START_SECONDS,
+    PIPELINED,
+    PLACES,
+    SYNCHRONOUS,
+    Form,
+    form_options,
+)
 from prl.options import given
 from prl.records import Record
 
@@ -62,7 +72,7 @@ class Mode:
 
     @property
     def options(self) -> Options:
-        return {"collect": self.place, **options_of(self.form.options.split())}
+        return {"collect": self.place, **options_of(form_options(self.place, self.form).split())}
 
     @property
     def asynchronous(self) -> bool:

@@ -54,6 +54,8 @@ def serial_equivalent(arguments: Sequence[str]) -> str:
         del options["shards"]
     if options.pop("agreement", "none") == "all-reduce":
         options["shards"] = options["workers"]
+    if options.get("all-reduce") == "auto":
+        del options["all-reduce"]
     return " ".join(f"--{name} {value}" for name, value in sorted(options.items()) if name not in _WITHOUT_EFFECT)
 
 

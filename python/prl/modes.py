@@ -49,10 +49,16 @@ class Mode:
     options: str
 
 
+def form_options(place: str, form: Form) -> str:
+    """The options of a form in that place. Processes and MPI ranks let prl choose the way of their all-reduce."""
+    if form == ALL_REDUCE and place in ("processes", "mpi"):
+        return f"{form.options} --all-reduce auto"
+    return form.options
+
+
 def mode_of(workers: int, place: str, form: Form) -> Mode:
-    return Mode(
-        f"{workers} {PLACES[place]}, {form.workers}", f"--collect {place} --workers {workers} {form.options}".strip()
-    )
+    options = f"--collect {place} --workers {workers} {form_options(place, form)}"
+    return Mode(f"{workers} {PLACES[place]}, {form.workers}", options.strip())
 
 
 def value_of(option: str, problem: Sequence[str]) -> str | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from types import SimpleNamespace
 from typing import Any
 
@@ -13,6 +14,7 @@ from plots.render.blocks import Row
 from plots.studies.simulated_scaling.simulation import Work, simulated_work
 from plots.studies.hosts.codecs import codecs_table
 from plots.studies.simulated_scaling.checks import Check, checks_tables
+from plots.studies.simulated_scaling.many_cores import speedup_bound
 from plots.verdicts import Kind
 from prl.statistics import Estimate
 
@@ -87,3 +89,12 @@ def test_learning_is_scaled_to_the_simulated_network() -> None:
     counts = {"environment_steps": 2048, "parameters": 2 * 67_331}
     run = {"counts": counts, "seconds": {"rounds": [{"collect": 1.0, "learn": 4.0}]}}
     assert simulated_work(SimpleNamespace(runs={"as_is.serial": {1: run}}), "as_is") == Work(1.0, 2.0)
+
+
+def test_the_bound_of_many_cores_compares_the_busiest_threads_step_by_step():
+    def record(steps, cpu_seconds):
+        return {"counts": {"environment_steps": steps}, "accounting": {"cpu_seconds": cpu_seconds}}
+
+    serial = record(1000, [8.0])
+    assert speedup_bound(record(2000, [0.5, 0.25, 0.25]), serial) == pytest.approx(32)
+    assert math.isnan(speedup_bound(record(1000, None), serial))
