@@ -79,9 +79,8 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
        "--server-takes gradients is for --agreement server --schedule async; for synchronous gradients give "
        "--agreement all-reduce"},
       {"all_reduce", choice_of(c.all_reduce, kAllReduceNames),
-       "all-reduce algorithm of MPI ranks; shared-memory and one-barrier need one host; auto chooses by hosts and "
-       "size; "
-       "processes take one-barrier and auto too [direct]",
+       "all-reduce algorithm of MPI ranks; shared-memory and one-barrier need one host; auto chooses by the hosts and "
+       "the network's size; processes take one-barrier and auto too [direct]",
        "--all-reduce {} is for MPI ranks, while threads and processes sum gradients in shared memory: give "
        "--collect mpi --agreement all-reduce with it"},
       {"broadcast", choice_of(c.broadcast, kBroadcastNames),
