@@ -1,4 +1,4 @@
-"""The comparisons behind the standard study page, which follow from a study's configurations (docs/estimates.md)."""
+"""The comparisons behind the standard page, which follow from a study's configurations (docs/writing-a-study.md)."""
 
 from __future__ import annotations
 

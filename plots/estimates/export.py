@@ -1,4 +1,4 @@
-"""All estimates of a set of records, and their unrounded form in estimates.json (docs/estimates.md)."""
+"""All estimates of a set of records, and their unrounded form in estimates.json (docs/run-record.md)."""
 
 from __future__ import annotations
 

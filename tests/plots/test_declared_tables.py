@@ -24,7 +24,7 @@ STUDY = """
 options = { algorithm = "ppo", env = "CartPole-v1", steps = "100k" }
 cells = { serial = {}, "threads-{workers}" = { collect = "threads" } }
 """
-(TABLE,) = re.findall(r"```toml\n(\[\[table\]\].*?)```", (ROOT / "docs/estimates.md").read_text(), re.DOTALL)
+(TABLE,) = re.findall(r"```toml\n(\[\[table\]\].*?)```", (ROOT / "docs/writing-a-study.md").read_text(), re.DOTALL)
 SPEEDS = {"serial": [1000, 1100, 1200], "threads-2": [1500, 2200, 2160], "threads-4": []}
 
 

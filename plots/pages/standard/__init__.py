@@ -1,1 +1,1 @@
-"""The standard study page: speedup, convergence and communication of any study (docs/estimates.md)."""
+"""The standard study page: speedup, convergence and communication of any study (docs/writing-a-study.md)."""
