@@ -11,7 +11,7 @@
 ## make bench [FILTER=regex]                    run the benchmarks: tables, a figure, one JSON file each
 ## make limits [FILTER=regex]                   measure this machine's peak rates, with which `make bench` then compares its figures
 ## make bench-targets                           measure what each parallel mode loses against an ideal (docs/speed-limits.md)
-## make modes [OPTIONS="--env ..."]             find the fastest parallel mode for a problem like yours (docs/advise.md)
+## make modes [OPTIONS="--env ..."]             find the fastest parallel mode for a problem like yours (docs/your-problem.md)
 ## make compare [ONLY=name,...]                 time other libraries beside prl on the same work (docs/other-libraries.md)
 ## make regress [BASE=commit|record]            fail if this tree is slower than its base, or if its byte or message counts differ
 ## make prl                                     build only the program, without LibTorch's autograd; this is the quickest start
