@@ -7,7 +7,10 @@ First give profiles default and full a `seed_offset` beyond all seeds used so fa
 run. A claim counts as tested while its parameters, its amendments, its study's options, the comparisons that its
 study's judge reads, and the meaning of the code that judges it stay as frozen, in records with those seeds that are not
 stale. A claim whose criterion, evidence and verdict in the reference run's verdicts.json stay the same can be carried
-over without new seeds.
+over without new seeds, and frozen.json keeps the reason.
+
+Other comparisons, comments, docstrings and code that only makes pages may change. A method counts as judging code if
+that code reads any attribute of its name.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 Such a group stays in plan.json with its earlier cells and runs, so that no table mixes its old and new records. Each
 entry of the plan's list `stale` names such `cells`, and has the build, machine, profile and calibrations of their runs.
+
+A configuration that fails, and that has no earlier result either, does not keep its group stale. A group that is no
+longer planned stays in the report until the rest of its study has been measured.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 A record's file name is readable and ends in a hash of everything that decides its content: arguments, compiled
 sources, flags, compiler, libraries, instruction set, processor and its caches, and the files and packages that the run
 reads (inputs.py). A changed one gives another name, so the old record is not found and the run is repeated.
+
+A record is damaged if it is cut off, or if a field that the report reads has the wrong type. `make reproduce` measures
+it again, while `make plots` names it and stops. A damaged record that is also stale is named and left out.
 """
 
 from __future__ import annotations

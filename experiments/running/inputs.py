@@ -1,4 +1,13 @@
-"""What decides a run's result beside its arguments and the build: files, Python code, interpreters and packages."""
+"""What decides a run's result beside its arguments and the build: files, Python code, interpreters and packages.
+
+An option that names a file adds that file's content, and that of the files which a TOML file names in turn. A Python
+environment, network or program adds its file and the local modules that it imports. It also adds the versions of the
+interpreter, of the imported packages and of the packages that those require. A built-in MuJoCo task adds the versions
+of MuJoCo and Gymnasium.
+
+Imports are found by reading the code. Folders, files that the code opens by itself and modules whose names it computes
+are not found, so a study lists those in its `sources`.
+"""
 
 from __future__ import annotations
 

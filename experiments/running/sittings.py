@@ -1,6 +1,9 @@
 """Finds the finished runs that must be repeated, so that both runs of a speedup's pair come from one sitting.
 
 A sitting is one call of `prl reproduce`. A pass is one replicate of the cells that are compared with each other.
+
+Each old record stays until its repeat has finished. A run that fails causes no repeats, and repeats that --budget or
+--only exclude wait for a later call. Groups with `shared_launch` and the built-in studies keep their finished runs.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Searches the learning rate of each cell that has `tuning_seeds`, for `prl reproduce --tune-learning-rates`."""
+"""Searches the learning rate of each cell that has `tuning_seeds`, for `prl reproduce --tune-learning-rates`.
+
+The search starts with two neighbouring RATES, and moves outwards until the best rate has a worse one on each side.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Inline text as LaTeX. No character is markup, and none needs a package or a particular font encoding."""
+"""Inline text as LaTeX. No character is markup, and none needs a package or a particular font encoding.
+
+pdfLaTeX sets Latin letters and common mathematical symbols, and shows other characters as code points, such as
+[U+73AF]. XeLaTeX and LuaLaTeX get those characters unchanged.
+"""
 
 from __future__ import annotations
 
