@@ -115,6 +115,7 @@ def _strong_counts(cores: int, environments: int) -> list[int]:
 
 
 def _counts_of(form: Form, cores: int, environments: int) -> list[int]:
+    """The worker counts of a form. With more than two cores, a learner that runs beside its actors keeps one."""
     counts = _strong_counts(cores, environments)
     if form not in _BESIDE_A_LEARNER or cores <= 2:
         return counts

@@ -20,6 +20,7 @@ from prl.advice.workload import Workload
 from prl.modes import ALL_REDUCE, ASYNCHRONOUS
 from prl.records import Record, read_json
 
+# Answers quote these errors. `python -m benchmarks.advice_quality --part predictions --publish` measures them again.
 ERRORS = Path(__file__).with_name("prediction_errors.json")
 _SERIAL_SHARE = 0.1  # f, the share of learning that threads cannot divide
 _LINES_OF_A_HAND_OVER = 4  # cache lines that cross between cores in sequence

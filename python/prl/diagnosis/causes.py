@@ -1,4 +1,8 @@
-"""The usual causes of a slow script. Each has a criterion, the share of the time that it costs, and a next step."""
+"""The usual causes of a slow script. Each has a criterion, the share of the time that it costs, and a next step.
+
+One criterion was adjusted on the planted script `own code` of benchmarks.diagnosis, so that script is no independent
+test of them.
+"""
 
 from __future__ import annotations
 

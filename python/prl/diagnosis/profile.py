@@ -1,4 +1,8 @@
-"""Groups the script's threads by what they do, and finds the heaviest lines of each group in each phase."""
+"""Groups the script's threads by what they do, and finds the heaviest lines of each group in each phase.
+
+A sample belongs to the innermost line of the user's code, and a phase's time is divided among the lines as its samples
+are. The samples cover the whole watch, including a warm-up that the phases leave out.
+"""
 
 from __future__ import annotations
 
