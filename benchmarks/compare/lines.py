@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from dataclasses import asdict, dataclass
 from statistics import median
@@ -17,6 +18,8 @@ from prl.measuring.estimates import fastest_over_fastest
 from prl.statistics import Estimate
 
 COLUMNS = ("work", "peer", "ours", "peer's", "ours better, times", "95 % interval", "n", "verdict and variants, or why there is none")
+# With no passes held out, all of them choose the variants and give the speedup, whose interval is widened for the choice.
+NONE_HELD_OUT = 0
 
 
 @dataclass(frozen=True)
@@ -61,6 +64,17 @@ def fastest(variants: Sequence[Taken], rate: Callable[[Sample], float]) -> tuple
     return max(((one, rates[one.variant]) for one in variants if one.variant in rates), key=lambda pair: median(pair[1]), default=None)
 
 
+def _speeds_with_ratio(ours: Sequence[float], theirs: Sequence[float], ratio: Estimate) -> tuple[float, float]:
+    """Both sides' speeds in a typical one of the pairs that gave the ratio.
+
+    A pair has a level, which is the geometric mean of its speeds, and a ratio. The two sides' own medians would come
+    from different pairs, so a drift of the machine could put their quotient outside the ratio's interval.
+    """
+    pairs = list(zip(ours, theirs, strict=False))[-ratio.n :]
+    level = median(math.sqrt(our_speed * their_speed) for our_speed, their_speed in pairs)
+    return level * math.sqrt(ratio.value), level / math.sqrt(ratio.value)
+
+
 def speed_line(work: str, peer: str, own: Sequence[Taken], others: Sequence[Taken], rate: Callable[[Sample], float]) -> Line:
     """Steps/s, each side with its better variant."""
     ours, theirs = _rates(own, rate), _rates(others, rate)
@@ -68,6 +82,9 @@ def speed_line(work: str, peer: str, own: Sequence[Taken], others: Sequence[Take
         raise ValueError(f"{work}: the suite's own launches are missing")
     if not theirs:
         return missing(work, peer, next(other.failure for other in others if other.failure), whole(max(map(median, ours.values()))))
-    chosen, other, ratio = fastest_over_fastest(ours, theirs)
+    # Earlier releases timed only the chosen variants after the first passes, so their samples hold those passes out.
+    all_ran_throughout = len({len(rates) for rates in (*ours.values(), *theirs.values())}) == 1
+    chosen, other, ratio = fastest_over_fastest(ours, theirs, NONE_HELD_OUT if all_ran_throughout else None)
+    our_speed, their_speed = _speeds_with_ratio(ours[chosen], theirs[other], ratio)
     remark = f"{compared(ratio).value}; ours {chosen}; {peer} {other}".rstrip()
-    return Line(work, peer, whole(median(ours[chosen])), whole(median(theirs[other])), ratio, remark, chosen, other)
+    return Line(work, peer, whole(our_speed), whole(their_speed), ratio, remark, chosen, other)

@@ -2,27 +2,40 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from pathlib import Path
 
 from benchmarks.compare.entrants import OURS, PEERS, Entrant, Taken, why_it_failed
 from benchmarks.compare.fastest import rate
+from benchmarks.compare.lines import NONE_HELD_OUT
 from benchmarks.targets.setting import Setting
 from prl.core_distance import CoreDistance
 from prl.interleave import Row, Sample, interleaved_passes
-from prl.measuring.series import Speedup
+from prl.measuring.series import Question, Speedup
 
 CONTROL = "control"  # as an entrant's work and side
 
 
-def _questions(entrants: Sequence[Entrant], passes: int) -> list[Speedup[str, Sample]]:
+def _all_variants_until_precise(ours: Sequence[str], theirs: Sequence[str]) -> Question[str, Sample]:
+    """Every variant stays in every pass, since a few noisy passes can favour the slower one."""
+    speedup = Speedup(ours, theirs, rate, NONE_HELD_OUT)
+
+    def question(samples: Mapping[str, Sequence[Sample]]) -> list[str]:
+        working = [name for name in (*ours, *theirs) if name in samples]
+        has_begun = all(samples[name] for name in working)
+        return working if not has_begun or speedup(samples) else []
+
+    return question
+
+
+def _questions(entrants: Sequence[Entrant]) -> list[Question[str, Sample]]:
     """One for each work of ours that a peer does in timed rounds."""
     questions = []
     for work in dict.fromkeys(one.work for one in entrants if one.side == OURS):
         ours = [one.row.name for one in entrants if (one.work, one.side) == (work, OURS)]
         peers = [one for one in entrants if one.side != OURS and one.work in (work, work.removeprefix("gym:"))]
         if theirs := [one.row.name for one in peers if "--rounds" in one.row.command]:
-            questions.append(Speedup(ours, theirs, rate, passes))
+            questions.append(_all_variants_until_precise(ours, theirs))
     return questions
 
 
@@ -49,7 +62,7 @@ def launch_all(
         passes,
         cores,
         lambda name: taken[name].side != OURS,
-        _questions(first, passes),
+        _questions(first),
         budget_seconds,
     ):
         for name, kept in taken.items():

@@ -12,11 +12,11 @@ from plots.render.formats import seconds
 
 TITLE = "Other libraries at the suite's work"
 HOW = (
-    "All sides have the same cores and take turns, A B C, C B A. A ratio above 1 says that ours is better. It is the median "
-    "of n pairs, or of n seeds where a launch has one of its own. Each side counts with its faster variant, which is chosen on "
-    "other pairs where there are enough. Steps/s and seconds are medians, and true of this run only. A peer learns with the "
-    "suite's settings (fast), and with its own (published) where it has any. Start-up is not part of any figure and stands "
-    "under the table."
+    "All sides have the same cores and take turns, A B C, C B A. A ratio above 1 says that ours is better. It is the typical one "
+    "of n pairs, or of n seeds where a launch has one of its own. Each side counts with its fastest variant, and the interval "
+    "allows for that choice. Steps/s are those of a typical pair, seconds are medians, and both are true of this run only. A "
+    "peer learns with the suite's settings (fast), and with its own (published) where it has any. Start-up is not part of any "
+    "figure and stands under the table."
 )
 
 
