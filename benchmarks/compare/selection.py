@@ -89,6 +89,23 @@ _COMPARISONS = {
         )
     ],
     "Gymnasium": [
+        # On one core, prl can gain little from an environment in Python, and has to hand every step to its interpreter.
+        Comparison(
+            "stepping gym:HalfCheetah-v5, 8 environments",
+            Stepping(
+                "simulator_stepping", "simulator/step/gym:HalfCheetah-v5/environments:8/workers:1/sync:256", "serial"
+            ),
+            4096,
+            "step --environment HalfCheetah-v5 --environments 8",
+            {"SyncVectorEnv": "--form sync"},
+        ),
+        Comparison(
+            "stepping gym:CartPole-v1, 8 environments",
+            Stepping("simulator_stepping", "simulator/step/gym:CartPole-v1/environments:8/workers:1/sync:1", "serial"),
+            16384,
+            "step --environment CartPole-v1 --environments 8",
+            {"SyncVectorEnv": "--form sync"},
+        ),
         Comparison(
             "stepping gym:LunarLander-v3, 8 environments",
             Stepping(
