@@ -30,6 +30,7 @@ from benchmarks.targets import (
     exchanges,
     free_running,
     mpi_overhead,
+    peak,
     pipelined,
     second_core,
     small_all_reduce,
@@ -71,6 +72,7 @@ GROUPS: dict[str, ModuleType] = {
     "whole_runs": whole_runs,
     "mpi_overhead": mpi_overhead,
     "exchanges": exchanges,
+    "peak": peak,
 }
 
 
@@ -111,6 +113,8 @@ def check_programs(setting: Setting, groups: list[str]) -> None:
         needed.append((setting.benchmark_programs / "parameter_server", "`make build`"))
     if "speed" in groups:
         needed += [(setting.benchmark_programs / name, "`make build`") for name in speed.LIMITS | speed.ON_ONE_CORE | speed.ON_TWO_CORES]
+    if "peak" in groups:
+        needed += [(setting.benchmark_programs / name, "`make build`") for name in peak.PROGRAMS]
     if "end_to_end" in groups:
         needed.append((setting.peer_python, "`make peers`, or name another with --peer-python"))
     if setting.prl_before is not None:
