@@ -1,11 +1,14 @@
-"""The manual's measured tables, from the sample files of benchmarks.compare and benchmarks.speed_targets."""
+"""The manual's measured tables, from a quick run and the samples of benchmarks.compare and benchmarks.speed_targets."""
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from pathlib import Path
 
 from experiments.running.freshness import read_json
+from plots.pages.mode_limits import mode_limit_tables, share_text
+from plots.records import load_records
 from plots.records.archive import unpacked
 from plots.render.blocks import Block, Bullets, Details, Paragraph, Row, Table
 from plots.render.formats import NOTHING, interval, number
@@ -13,6 +16,27 @@ from prl.records import Record
 from prl.statistics import Estimate
 
 _NO_SAMPLES = Paragraph("No samples are stored for this table.")
+_UNRELATED_RUNS = "two unrelated serial runs at the same time"
+_PEAK = "the core's peak rate of multiply-adds"
+_PEAK_WITH_ZEROS = f"{_PEAK}; those that prl skips count as done, so this share can exceed 100 %"
+# The work and the limit of each speed target that is a share of a limit, by the target's name.
+_SHARES = {
+    "PPO tuned, Pendulum-v1: two cores over two unrelated runs": (
+        "a whole PPO run on Pendulum-v1, with a learner thread for each network",
+        _UNRELATED_RUNS,
+    ),
+    "PPO cleanrl, HalfCheetah-v5: two cores over two unrelated runs": (
+        "a whole PPO run on HalfCheetah-v5, with a learner thread for each network",
+        _UNRELATED_RUNS,
+    ),
+    "8 CartPole-v1: of the bare loop": (
+        "collection from 8 `gym:CartPole-v1`, with the inference of two 64x64 networks",
+        "a bare Python loop that takes random actions",
+    ),
+    "ppo/update/sb3/flat/threads:1": ("a PPO update, 64x64 with tanh", _PEAK),
+    "sac/update/zoo": ("a SAC update, 256x256 with ReLU", _PEAK_WITH_ZEROS),
+    "image/gradient/batch:256": ("a gradient of the Nature CNN with ReLU, batch 256", _PEAK_WITH_ZEROS),
+}
 
 
 def _documents(folder: Path, pattern: str, kind: str) -> list[Record]:
@@ -73,17 +97,49 @@ def libraries(folder: Path) -> list[Block]:
     return [table, _origin(documents), Details("Versions of the libraries", (versions,))]
 
 
-def overheads(folder: Path) -> list[Block]:
-    """Every group of speed targets in the folder."""
+def _share_row(target: Record) -> Row:
+    low, high = target["interval"] or (math.nan, math.nan)
+    share = share_text(Estimate(target["value"], low, high, target["n"]))
+    if target["caveat"]:
+        share += f" ({target['caveat']})"
+    return Row((*_SHARES[target["what"]], share, str(target["n"])))
+
+
+def _target_blocks(folder: Path) -> list[Block]:
+    """Every speed target in the folder. Those that are no share of a limit are folded away."""
     documents = _documents(folder, "targets_*.json", "speed targets")
     if not documents:
         return [_NO_SAMPLES]
-    rows = []
+    shares = []
+    others = []
     for document in documents:
         for target in document["targets"]:
-            goal = NOTHING
-            if target["line"] is not None:
-                goal = f"{target['direction']} {target['line']:g}: {target['verdict']}"
-            rows.append(Row((f"`{document['group']}`", target["what"], *_figure_and_pairs(target), goal)))
-    columns = ("group", "quantity", "measured", "pairs", "goal")
-    return [Table("overheads", "The overheads of prl", columns, tuple(rows), frozenset({2, 3})), _origin(documents)]
+            if target["what"] in _SHARES and target["value"] is not None:
+                shares.append(_share_row(target))
+            else:
+                others.append(Row((f"`{document['group']}`", target["what"], *_figure_and_pairs(target))))
+    blocks: list[Block] = []
+    figures = frozenset({2, 3})
+    if shares:
+        title = "The speed of prl as a share of limits that were timed beside it"
+        columns = ("work", "limit", "share of the limit", "pairs")
+        blocks.append(Table("overheads", title, columns, tuple(shares), figures))
+    if others:
+        table = Table("ratios", "Ratios of speeds", ("group", "quantity", "measured", "pairs"), tuple(others), figures)
+        blocks.append(Details("Further figures of these timings", (table,)))
+    return [*blocks, _origin(documents)]
+
+
+def _mode_blocks(quick_run: Path) -> list[Block]:
+    if not quick_run.is_file():
+        return []
+    records = load_records(quick_run)
+    tables = mode_limit_tables(records)
+    return [*tables, _origin([records.plan])] if tables else []
+
+
+def overheads(folder: Path) -> list[Block]:
+    """The folder's speed targets. In results/reference/bench-MACHINE, that machine's parallel modes come first."""
+    machine = folder.name.removeprefix("bench-")
+    quick_run = folder.parent.parent / "machines" / f"{machine}.tar.xz"
+    return [*_mode_blocks(quick_run), *_target_blocks(folder)]

@@ -9,10 +9,15 @@ from pathlib import Path
 import pytest
 
 from benchmarks.compare.groups import read_measured
+from benchmarks.targets import bridge, peak, whole_runs
+from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from experiments.running.freshness import write_json
 from plots.pages import manual
+from plots.pages.grid import grid_of
+from plots.pages.mode_limits import mode_limit_tables, speedup_limit
 from plots.readme import COMPARE_SAMPLES, ROOT, manual_pages
+from plots.records import load_records
 from plots.records.archive import unpacked
 from plots.render.formats import interval, number
 from plots.render.markdown import render_markdown
@@ -54,14 +59,15 @@ def test_every_stored_sample_file_names_its_commit() -> None:
     assert names and not untraceable
 
 
-def store_target(folder: Path, group: str, commit: str) -> None:
+def store_target(folder: Path, group: str, commit: str, targets: list[Target] | None = None) -> None:
+    targets = targets or [Target("a ratio", Estimate(1.5, 1.25, 1.75, 9), None)]
     document = {
         "schema_version": 1,
         "kind": "speed targets",
         "group": group,
         "build": {"commit": commit},
         "machine": {"cpu": "a CPU", "usable_cores": 2},
-        "targets": [Target("a ratio", Estimate(1.5, 1.25, 1.75, 9), None).document()],
+        "targets": [target.document() for target in targets],
     }
     write_json(folder / f"targets_{group}.json", document)
 
@@ -73,3 +79,62 @@ def test_a_table_names_its_whole_commit_and_refuses_a_second_one(tmp_path: Path)
     store_target(tmp_path, "wait", "ba9876543210")
     with pytest.raises(ValueError, match="ba9876543210"):
         manual.overheads(tmp_path)
+
+
+def test_the_groups_shares_are_shown_without_goals_and_marked_above_their_limit(tmp_path: Path) -> None:
+    setting = Setting(Path("prl"), Path("benchmarks"), Path("python"), False, 2)
+    runs = {row.name: [{"runs": [{"seconds": 1.0}] * row.copies}] * 6 for row in whole_runs.rows(setting)}
+    store_target(tmp_path, "whole_runs", "0123456789ab", whole_runs.judge(runs, setting))
+
+    collected = {"steps_per_round": 700, "rounds": [{"collect": 1.0}]}
+    samples = {"CartPole-v1, 8": [collected] * 6, "CartPole-v1, 8, bare": [{"steps": 1000, "seconds": 1.0}] * 6}
+    store_target(tmp_path, "cheap_bridge", "0123456789ab", [bridge.shares(samples)["CartPole-v1, 8"]])
+
+    second = {"real_time": 1.0, "time_unit": "s"}
+    results = [
+        {"name": "limit/multiply_add/real_time/threads:1", "flops/s": 100.0, **second},
+        {"name": "ppo/update/sb3/flat/threads:1", "work_flops": 60.0, **second},
+        {"name": "sac/update/zoo", "work_flops": 90.0, **second},
+        {"name": "image/gradient/batch:256", "work_flops": 120.0, **second},
+    ]
+    store_target(tmp_path, "peak", "0123456789ab", peak.judge({"all": [{"results": results}] * 6}, setting))
+
+    blocks = manual.overheads(tmp_path)
+    shares = [row.cells[2] for row in blocks[0].rows]
+    assert [int(share.split()[0]) for share in shares] == [70, 60, 90, 120, 50, 50]
+    assert ["above" in share for share in shares] == [False, False, False, True, False, False]
+    assert "missed" not in render_markdown(blocks)
+
+
+@pytest.mark.parametrize(
+    "mode, collection_share, cores, limit",
+    [
+        ({}, 0.8, 4, 2.5),
+        ({}, 0.8, 2, 1 / 0.6),
+        ({"agreement": "all-reduce"}, 0.1, 8, 4.0),
+        ({"agreement": "all-reduce"}, 0.1, 2, 2.0),
+        ({"learner_threads": 2}, 0.4, 4, 2.5),
+        ({"schedule": "pipelined"}, 0.5, 8, 2.0),
+        ({"schedule": "async"}, 0.9, 8, 4 / 0.9),
+        ({"schedule": "async"}, 0.9, 4, 4.0),
+    ],
+)
+def test_the_limit_of_four_workers(mode, collection_share, cores, limit) -> None:
+    configuration = {"workers": 4, "agreement": "none", "learner_threads": 1, "schedule": "lock-step"} | mode
+    assert speedup_limit(configuration, collection_share, cores) == pytest.approx(limit)
+
+
+def test_every_mode_of_the_stored_grid_has_its_speedup_over_its_limit() -> None:
+    records = load_records(ROOT / "results/machines/amd-epyc-avx2-2-cores.tar.xz")
+    grid = grid_of(records)
+    _, table = mode_limit_tables(records)
+    shares = {row.cells[0]: row.cells[1:] for row in table.rows}
+    assert list(shares) == [grid.label(mode) for mode in grid.speedups]
+    for index, task in enumerate(grid.serial_speeds):
+        # The serial run's rounds give its share of learning independently of its totals.
+        rollouts = grid.speedups["threads"][task]
+        rounds = [entry for run in records.runs[rollouts.baseline].values() for entry in run["seconds"]["rounds"]]
+        learning = sum(entry["learn"] for entry in rounds) / sum(entry["total"] for entry in rounds)
+        for mode, limit in {"threads": 2 / (1 + learning), "threads-all-reduce": 2}.items():
+            shown = float(shares[grid.label(mode)][index].split()[0])
+            assert shown == pytest.approx(100 * grid.speedups[mode][task].value / limit, rel=0.03)
