@@ -33,7 +33,7 @@ _SHARES = {
         "collection from 8 `gym:CartPole-v1`, with the inference of two 64x64 networks",
         "a bare Python loop that takes random actions",
     ),
-    "ppo/update/sb3/flat/threads:1": ("a PPO update, 64x64 with tanh", _PEAK),
+    "ppo/update/sb3/flat/threads:1": ("PPO's updates, 256x256 with tanh", _PEAK),
     "sac/update/zoo": ("a SAC update, 256x256 with ReLU", _PEAK_WITH_ZEROS),
     "image/gradient/batch:256": ("a gradient of the Nature CNN with ReLU, batch 256", _PEAK_WITH_ZEROS),
 }
