@@ -21,7 +21,8 @@ from typing import Any
 from experiments.running.freshness import read_run_record, write_json
 
 # Later options override earlier ones, so these go last.
-_SERIAL = ["--collect", "serial", "--workers", "1", "--agreement", "none", "--schedule", "lock-step"]
+_SERIAL = ["--collect", "serial", "--workers", "1", "--schedule", "lock-step"]
+_SERIAL += ["--agreement", "none", "--all-reduce", "direct"]
 _PROBE = [*_SERIAL, "--rounds", "3"]
 
 

@@ -13,6 +13,7 @@ from plots.studies.learning_at_scale import figures, tables
 from plots.studies.learning_at_scale.answer import answers
 from plots.studies.learning_at_scale.critical_batch import critical_batches
 from plots.studies.learning_at_scale.results import Results
+from plots.studies.whole_training.tuned_serial import tuning_sentence
 from prl.statistics import Estimate
 
 
@@ -27,6 +28,8 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> It
         return
     critical = critical_batches(results)
     yield Answer(answers(results, critical))
+    if tuning := tuning_sentence(records):
+        yield Caveat(tuning)
     if warning := load_warning(records, (cell.name for cell in study.cells)):
         yield Caveat(f"**{warning}**")
     for draw in (figures.seconds_figure, figures.rounds_figure, figures.equal_batch_figure, figures.lag_figure):

@@ -7,10 +7,11 @@ from collections.abc import Mapping
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.records import RecordSet
-from plots.render.blocks import Answer, Block, Figure, FilesOnly, Heading, Paragraph, Table
+from plots.render.blocks import Answer, Block, Caveat, Figure, FilesOnly, Heading, Paragraph, Table
 from plots.studies.whole_training.headline import NAME, fastest_figure, opening_sentences
 from plots.studies.whole_training.rankings import headline_rankings
 from plots.studies.whole_training.tables import fastest_table, headline_table
+from plots.studies.whole_training.tuned_serial import tuning_sentence
 
 _SERIAL_SETTINGS = (
     "These speedups compare wall time per step. The serial runs have their presets' settings, and better settings can "
@@ -21,7 +22,8 @@ _SERIAL_SETTINGS = (
 def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block | None]:
     if not headline_rankings(records)[0].whole_training:
         return []
-    return [Answer(tuple(opening_sentences(records))), fastest_figure(records)]
+    tuning = tuning_sentence(records)
+    return [Answer(tuple(opening_sentences(records))), Caveat(tuning) if tuning else None, fastest_figure(records)]
 
 
 def readme_tables(records: RecordSet) -> dict[str, Table]:
@@ -31,4 +33,5 @@ def readme_tables(records: RecordSet) -> dict[str, Table]:
 def overview_section(records: RecordSet, figures: Mapping[str, Figure]) -> list[Block]:
     tables = FilesOnly("", tuple({table.id: table for table in readme_tables(records).values()}.values()))
     figure = figures.get(NAME) or fastest_figure(records)
-    return [Heading(2, "Real workloads"), figure, Paragraph(_SERIAL_SETTINGS), tables] if figure else [tables]
+    limits = Paragraph(f"{_SERIAL_SETTINGS} {tuning_sentence(records)}".strip())
+    return [Heading(2, "Real workloads"), figure, limits, tables] if figure else [tables]

@@ -26,8 +26,37 @@ def holds_target(record: Record) -> bool:
     return math.isfinite(steps_to_target(record))
 
 
+def training_seconds_to_target(record: Record) -> float:
+    """The seconds of collecting and learning up to the first of the evaluations that end the run."""
+    return held_from(record, target_of(record), _IN_A_ROW, "seconds")
+
+
+def _training_seconds_at(record: Record, point: Record) -> float:
+    """A point without a time of its own is placed by the run's mean speed."""
+    return float(point.get("seconds", point["steps"] / record["steps_per_second"]))
+
+
+def wall_seconds_until(record: Record, steps: float) -> float:
+    """The seconds from the launch until the run had taken these steps and evaluated them.
+
+    A record has only the total time of its evaluations, so each later evaluation is subtracted with their mean.
+    """
+    curve = record["curve"]
+    reached = next(point for point in curve if point["steps"] >= steps)
+    later_training = _training_seconds_at(record, curve[-1]) - _training_seconds_at(record, reached)
+    evaluated = [point["steps"] for point in curve if point.get("evaluation_return") is not None]
+    later_evaluations = sum(taken > steps for taken in evaluated)
+    later_evaluating = record["seconds"]["evaluate"] * later_evaluations / max(1, len(evaluated))
+    return float(record["wall_seconds"] - later_training - later_evaluating)
+
+
 def wall_seconds_to_target(record: Record) -> float:
-    """The seconds from launch to exit; infinite for a run that never held its target."""
+    """The seconds from the launch to the first of the five evaluations; infinite for a run that misses its target."""
+    return wall_seconds_until(record, steps_to_target(record)) if holds_target(record) else math.inf
+
+
+def wall_seconds_to_exit(record: Record) -> float:
+    """The seconds from launch to exit; infinite for a run that misses its target."""
     return float(record["wall_seconds"]) if holds_target(record) else math.inf
 
 

@@ -56,9 +56,16 @@ def seeds_at_target(rules: Rules, row: Values) -> str:
     return f"{sum(map(holds_target, runs))} of {len(runs)}"
 
 
-def time_to_target(rules: Rules, row: Values) -> Measured | str | None:
-    seconds = rules.estimates.of("whole_training.wall_seconds_to_target", row["cell"])
+def _if_held(seconds: Measured | None) -> Measured | str | None:
     return "not held" if seconds and math.isinf(seconds.value) else seconds
+
+
+def time_to_target(rules: Rules, row: Values) -> Measured | str | None:
+    return _if_held(rules.estimates.of("whole_training.wall_seconds_to_target", row["cell"]))
+
+
+def time_to_exit(rules: Rules, row: Values) -> Measured | str | None:
+    return _if_held(rules.estimates.of("whole_training.wall_seconds_to_exit", row["cell"]))
 
 
 def linked_mode(rules: Rules, row: Values) -> str:

@@ -5,12 +5,20 @@ import re
 
 import pytest
 
+from experiments.planning.study import study_named
 from plots.estimates.estimates import Estimates
 from plots.records import RecordSet
 from plots.studies.whole_training.headline import opening_sentences
-from plots.studies.whole_training.quantities import start_up_seconds, steps_taken, steps_to_target
+from plots.studies.whole_training.quantities import (
+    start_up_seconds,
+    steps_taken,
+    steps_to_target,
+    wall_seconds_to_exit,
+    wall_seconds_to_target,
+)
 from plots.studies.whole_training.rankings import headline_rankings
 from plots.studies.whole_training.tables import headline_table, seeds_at_target
+from plots.studies.whole_training.tuned_serial import tuning_sentence
 from plots.verdicts.rules import Rules
 
 SERIAL = "whole_training.pendulum-serial"
@@ -85,3 +93,30 @@ def test_start_up_includes_a_wait_in_the_first_round_but_no_evaluation():
 
 def test_the_steps_to_the_target_leave_out_those_that_only_confirm_it():
     assert (steps_to_target(training(100)), steps_taken(training(100))) == (200, 1000)
+
+
+def with_times(record, seconds):
+    return record | {"curve": [point | {"seconds": at} for point, at in zip(record["curve"], seconds, strict=True)]}
+
+
+def test_the_time_to_the_target_ends_with_the_first_of_the_five_evaluations():
+    record = with_times(training(100, launch=0.5, evaluation=5.0), [4, 6, 8, 9, 10])
+    assert wall_seconds_to_target(record) == pytest.approx(0.5 + 4 + 1)
+    assert wall_seconds_to_exit(record) == pytest.approx(0.5 + 10 + 5)
+
+
+def test_the_gain_of_the_best_serial_batch_stands_beside_that_of_the_fastest_mode():
+    records = records_of(training(150), training(120))
+    assert tuning_sentence(records) == ""
+    records.runs[SERIAL] = dict.fromkeys(range(1, 15), with_times(training(100), [2, 4, 6, 8, 10]))
+    costs = {"counts": {"environment_steps": 1000}, "seconds": {"collect": 0.5, "learn": 1.5}}
+    studied = {"round-native": costs, "batch-16": training(100, steps=2000), "batch-64": training(100, steps=500)}
+    for setting, record in studied.items():
+        records.runs[f"learning_at_scale.pendulum-{setting}"] = dict.fromkeys(range(1, 9), record)
+    assert re.findall(r" ([\d.]*\d)", tuning_sentence(records)) == ["10", "1.5", "2.0", "0.20"]
+
+
+@pytest.mark.parametrize("study", ["whole_training", "long_training", "workers", "real_workloads"])
+def test_all_reduce_between_processes_or_ranks_has_one_setting_in_the_studies_that_rank_modes(study):
+    cells = [cell for cell in study_named(study).cells if cell.option("agreement") == "all-reduce"]
+    assert {cell.option("all-reduce") for cell in cells if cell.option("collect") != "threads"} == {"auto"}
