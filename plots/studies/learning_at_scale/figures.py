@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from itertools import product
 from typing import Any
 
 from plots.figures.curves import Line, Panel, line_through, lines_figure
-from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY
+from plots.figures.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY
 from plots.render.blocks import Block
 from plots.studies.learning_at_scale.projection import REGIMES, projected_seconds
 from plots.studies.learning_at_scale.results import BASE, Results
@@ -41,15 +42,21 @@ def seconds_figure(results: Results) -> list[Block]:
     panels = []
     for regime, task in product(REGIMES, tasks):
         serial = projected_seconds(results, task, regime, serial=True)
+        parallel = projected_seconds(results, task, regime)
+        measured = results.curve("seconds", task, regime)
+        # All three rest on the same seeds, so one set of intervals stands for them all.
         lines = [
-            line_through("serial run with the same batch, projected", GREY, serial, "-"),
-            line_through("workers with a core each, projected", BLUE, projected_seconds(results, task, regime), "--"),
-            line_through("measured in whole runs", BLACK, results.curve("seconds", task, regime), "o", bars=True),
+            replace(line_through("serial run with the same batch, projected", ORANGE, serial, "s-"), band=None),
+            line_through("workers with a core each, projected", BLUE, parallel, ".--", bars=True),
+            replace(line_through("workers, measured in whole runs", BLACK, measured, "x"), band=None),
         ]
         steps = "native cost" if regime == "native" else "emulated, blocking steps"
         title = f"{results.labels[task]}:\n{steps}"
-        panels.append(_panel(lines, "workers\n(the batch grows too)", [1, 4, 16, 64, 256], "seconds", title=title))
-    caption = "The workers' gain is the gap between the two lines, since a larger batch changes a serial run too."
+        panels.append(_panel(lines, "workers; the batch grows too", [1, 4, 16, 64, 256], "seconds", title=title))
+    caption = (
+        "The workers' gain is the gap between the two lines, since a larger batch changes a serial run too. "
+        "Both lines rest on the same seeds, so only one has bars for the intervals."
+    )
     return _figure(SECONDS, panels, "Seconds to the target by the number of workers", caption, rows=2)
 
 

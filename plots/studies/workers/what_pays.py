@@ -72,7 +72,7 @@ def _situation(records: RecordSet, stated: dict[str, Any]) -> Situation:
         gain = Estimates(records).of(stated["comparison"], cell, stated["base"])
         if gain and not gain.oversubscribed:
             if gain.basis != "native":
-                basis = gain.basis
+                basis = f"{gain.basis} {stated.get('emulated', '')}".strip()
             if (hosts := (records.cell(cell) or {}).get("hosts", 1)) > 1:
                 label += f" on {hosts} hosts"
             way, rules = Way(label, gain), Rules(records, cell.partition(".")[0])

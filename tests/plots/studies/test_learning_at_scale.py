@@ -115,4 +115,5 @@ def test_the_figure_has_the_serial_run_at_each_batch_and_keeps_open_intervals(mo
     blocking = drawings[0].axes[1]
     serial, workers = (list(line.get_ydata()) for line in blocking.lines if len(line.get_ydata()))
     assert (serial, workers) == (pytest.approx([0.17, 0.17]), pytest.approx([0.17, 0.02]))
-    assert all(band.get_xy()[:, 1].max() > blocking.get_ylim()[1] for band in blocking.patches) and blocking.patches
+    is_open = {bar.get_xy()[0, 0]: bar.get_xy()[:, 1].max() > blocking.get_ylim()[1] for bar in blocking.patches}
+    assert is_open == {1: False, 16: True}
