@@ -14,6 +14,7 @@ import numpy as np
 from gymnasium import Space
 
 from prl.env_host import unseeded_generators
+from prl.env_host.attributes import own_attribute, own_values
 from prl.env_host.warn import Kind, layers_of, warn
 
 # Without a seed, NumPy takes 128 bits from the system and PyTorch at least 53. Seeds that people choose are smaller.
@@ -28,27 +29,39 @@ def _generators_in(value: Any, with_spaces: bool) -> Iterator[Any]:
     elif type(value) is np.random.RandomState and value is not np.random.mtrand._rand:  # see global_random.py
         yield value._bit_generator
     elif with_spaces and issubclass(type(value), Space):
-        parts = vars(value).get("spaces", ())
+        parts = own_attribute(value, "spaces", ())
         # A space with parts draws their seeds when prl seeds it. Its samples show in the parts' generators.
         if not parts:
-            yield from _generators_in(vars(value).get("_np_random"), with_spaces)
+            yield from _generators_in(own_attribute(value, "_np_random"), with_spaces)
         for part in parts.values() if isinstance(parts, dict) else parts:
             yield from _generators_in(part, with_spaces)
 
 
-def _generators_of(environment: Any, with_spaces: bool) -> dict[Any, tuple[str, bool]]:
-    """Maps each generator to the innermost attribute that holds it, and whether that is a class's or a module's."""
-    found: dict[Any, tuple[str, bool]] = {}
+def _holders_of(environment: Any) -> Iterator[tuple[Any, str, bool]]:
+    """Each module, layer and class from the outside in, with its name and whether instances share it."""
     for layer in layers_of(environment):
-        module = sys.modules.get(type(layer).__module__)
-        for holder in (module, layer, *type(layer).__mro__):
-            owner = type(layer).__module__ if holder is module else type(layer).__name__
-            for attribute, value in list(getattr(holder, "__dict__", {}).items()):
-                name = "np_random" if attribute == "_np_random" else attribute
-                for generator in _generators_in(value, with_spaces):
-                    shared = holder is not layer or found.get(generator, ("", False))[1]
-                    found[generator] = (f"{owner}.{name}", shared)
+        kind = type(layer)
+        yield sys.modules.get(kind.__module__), kind.__module__, True
+        yield layer, kind.__name__, False
+        for base in kind.__mro__:
+            yield base, kind.__name__, True
+
+
+def _generators_of(environment: Any, with_spaces: bool) -> dict[Any, bool]:
+    """Maps each generator to whether a class or a module holds it."""
+    found: dict[Any, bool] = {}
+    for holder, _, shared in _holders_of(environment):
+        for value in own_values(holder):
+            for generator in _generators_in(value, with_spaces):
+                found[generator] = shared or found.get(generator, False)
     return found
+
+
+def _noted_places(with_spaces: bool) -> dict[Any, str]:
+    places = unseeded_generators.places.copy()
+    if with_spaces:
+        places.update(unseeded_generators.places_of_spaces)
+    return places
 
 
 def _seed_of(generator: Any) -> Any:
@@ -71,8 +84,9 @@ class GeneratorWatch:
         self._torch_state: Any = None
         self._first_states: dict[Any, Any] = {}
         # Constructors often sample a space only to learn a shape, so those draws do not count.
-        for generator, (name, _) in self._generators(with_spaces=False).items():
+        for generator in self._generators(with_spaces=False):
             if _is_unseeded(generator) and self._has_drawn(generator):
+                name = self._name_of(generator, with_spaces=False)
                 warn(
                     Kind.EARLY_RANDOM,
                     f"making the environment drew from the random generator of {name}, which has no seed; if the "
@@ -84,30 +98,40 @@ class GeneratorWatch:
     def look(self) -> None:
         self.next_look *= 4
         self._look_at_torch()
-        for generator, (name, shared) in self._generators(with_spaces=True).items():
+        for generator, shared in self._generators(with_spaces=True).items():
             if not (shared or _is_unseeded(generator)) or not self._has_drawn(generator):
                 continue
             if shared:
                 fault = "which all instances share, so results depend on the number of workers"
             else:
                 fault = "whose seed does not come from --seed, so a run may not repeat"
+            name = self._name_of(generator, with_spaces=True)
             warn(
                 Kind.OWN_GENERATOR,
                 f"the environment draws from the random generator of {name}, {fault}: "
                 "use self.np_random, and call super().reset(seed=seed) in reset()",
             )
 
-    def _generators(self, with_spaces: bool) -> dict[Any, tuple[str, bool]]:
-        """Maps each generator to its attribute, or else the line that made it, and whether instances share it."""
-        held: dict[Any, tuple[str, bool]] = {}
+    def _generators(self, with_spaces: bool) -> dict[Any, bool]:
+        """Maps each generator to whether instances share it."""
+        held: dict[Any, bool] = {}
         for environment in self._environments:
-            for generator, (name, of_class) in _generators_of(environment, with_spaces).items():
-                held[generator] = (name, of_class or generator in held)
-        places = unseeded_generators.places.copy()
-        if with_spaces:
-            places.update(unseeded_generators.places_of_spaces)
-        noted = {generator: (place, False) for generator, place in places.items()}
-        return noted | held
+            for generator, of_class in _generators_of(environment, with_spaces).items():
+                held[generator] = of_class or generator in held
+        return dict.fromkeys(_noted_places(with_spaces), False) | held
+
+    def _name_of(self, generator: Any, with_spaces: bool) -> str:
+        """The innermost attribute that holds the generator, or else the line that made it.
+
+        Only a warning asks for a name, since reading names slows an environment down (attributes.py).
+        """
+        name = _noted_places(with_spaces).get(generator, "an unknown place")
+        for environment in self._environments:
+            for holder, owner, _ in _holders_of(environment):
+                for attribute, value in list(getattr(holder, "__dict__", {}).items()):
+                    if generator in _generators_in(value, with_spaces):
+                        name = f"{owner}.{'np_random' if attribute == '_np_random' else attribute}"
+        return name
 
     def _has_drawn(self, generator: Any) -> bool:
         first_state = self._first_states.get(generator)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from prl.env_host.attributes import own_attribute
 from prl.env_host.warn import Kind, layers_of, warn
 
 # One length counts as a limit if it has this many truncations, and this share of all truncations.
@@ -18,7 +19,7 @@ _LEAST_SHARE = 0.75
 class InnerLimitWatch:
     def __init__(self, environment: Any, imposed_limit: int) -> None:
         self._imposed_limit = imposed_limit
-        self._of_wrappers = [vars(layer).get("_max_episode_steps") for layer in layers_of(environment)[:-1]]
+        self._of_wrappers = [own_attribute(layer, "_max_episode_steps") for layer in layers_of(environment)[:-1]]
         self._longest = 0
         self._truncations = 0
         self._truncations_at_longest = 0

@@ -10,6 +10,7 @@ from gymnasium import spaces
 from numpy.typing import NDArray
 
 from prl.env_host.actions import head_of
+from prl.env_host.attributes import own_attribute
 from prl.env_host.errors import ContractError
 from prl.env_host.warn import Kind, warn
 from prl.observation_parts import MASK_KEYS, flat_mask
@@ -23,7 +24,7 @@ def mask_method(environment: Any) -> Callable[[], Any] | None:
         if callable(method := getattr(environment, "action_masks", None)):
             found: Callable[[], Any] = method
             return found
-        inner = getattr(environment, "__dict__", {}).get("env")
+        inner = own_attribute(environment, "env")
         environment = None if inner is environment else inner
     return None
 

@@ -6,6 +6,8 @@ from collections.abc import Iterable, Iterator
 from enum import IntEnum
 from typing import Any
 
+from prl.env_host.attributes import own_attribute
+
 
 class Kind(IntEnum):
     """WarningKind of envs/runtime/environment_warnings.hpp."""
@@ -48,8 +50,7 @@ def layers_of(environment: Any) -> list[Any]:
     while environment is not None and not any(environment is layer for layer in layers):
         layers.append(environment)
         # getattr() is avoided, since a wrapper may pass unknown names on.
-        attributes = getattr(environment, "__dict__", {})
-        environment = attributes.get("env", attributes.get("venv"))
+        environment = own_attribute(environment, "env", own_attribute(environment, "venv"))
     return layers
 
 
