@@ -1,4 +1,4 @@
-"""Loads prl's inference into this interpreter; envs/external/interpreter_policy.hpp explains why."""
+"""Loads prl's inference and stepping loop into this interpreter; envs/external/interpreter_policy.hpp explains why."""
 
 from __future__ import annotations
 
@@ -8,6 +8,18 @@ from typing import Any
 
 VARIABLE = "PRL_ACTING_LIBRARY"
 
+# NativeSteps::step_all() of envs/external/native_steps.hpp, which explains the arguments.
+StepAll = Callable[..., object]
+
+
+def _built_in(maker: str) -> Any:
+    """The built-in function that the library's function of this name makes."""
+    import ctypes
+
+    make = ctypes.PyDLL(os.environ[VARIABLE])[maker]
+    make.restype = ctypes.py_object
+    return make()
+
 
 class _AdvanceWithModule:
     """Lets the library call a module back. ctypes would only print the module's exception, so it is raised later."""
@@ -15,7 +27,7 @@ class _AdvanceWithModule:
     def __init__(self, library: Any, memory: int, infer: Callable[[], None]) -> None:
         import ctypes
 
-        self._advance: Callable[[], int] = library.prl_advance
+        self._advance: Callable[[], int] = _built_in("prl_make_advance")
         self._infer = infer
         self._error: BaseException | None = None
         self._callback = ctypes.PYFUNCTYPE(None)(self._call_back)
@@ -46,7 +58,13 @@ def load_policy(memory: int, module: tuple[int, Callable[[], None]] | None = Non
 
         # Unlike CDLL, PyDLL keeps the GIL, whose release would cost more than a small policy.
         library = ctypes.PyDLL(path)
-        advance = _AdvanceWithModule(library, *module) if module else library.prl_advance
+        advance = _AdvanceWithModule(library, *module) if module else _built_in("prl_make_advance")
         return advance if library.prl_open(memory) else None
     except (ImportError, OSError, AttributeError):
         return None
+
+
+def load_step_all() -> StepAll:
+    """The library's loop over the environments. It may be called once load_policy() has succeeded."""
+    step_all: StepAll = _built_in("prl_make_step_all")
+    return step_all

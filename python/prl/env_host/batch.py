@@ -12,6 +12,7 @@ from typing import Any
 from gymnasium.spaces import Box
 
 from prl.env_host import inspection
+from prl.env_host.acting import StepAll
 from prl.env_host.actions import action_size, choices_of, head_of, reader_of
 from prl.env_host.description import Description
 from prl.env_host.errors import ContractError
@@ -80,7 +81,9 @@ class Batch:
         own = setting.rescale and not isinstance(first, World)
         self._read_actions = reader_of([each.action_space for each in environments], own)
         self._choices = choices_of([each.action_space for each in environments])
+        self._choice_list = list(self._choices.values())
         self._writers: list[Writer] = []
+        self._native_step_all: StepAll | None = None
 
     @property
     def description(self) -> Description:
@@ -104,68 +107,86 @@ class Batch:
         self._mask_rows = list(shared.observations[:, self._found.fields.size :])
         self._whole_rows = [row.data for row in shared.observations]
         self._final_rows = [row.data for row in shared.final_observations]
+        self._chosen = shared.actions.reshape(-1).data
         return shared
 
-    def run(self, shared: SharedBatch, again: Callable[[], int] = bool) -> None:
-        """Carries out the shared commands, and repeats that for as long as again() returns true.
+    def use_native_steps(self, step_all: StepAll) -> None:
+        self._native_step_all = step_all
 
-        A cheap environment's step is only a few hundred bytecodes, so the usual step avoids calls and lookups.
-        """
-        progress, commands, rewards, ends = shared.progress, shared.commands, shared.rewards, shared.ends
-        seeded, rows, writers, choices = self._seeded, self._rows, self._writers, self._choices
-        chosen, members = shared.actions.reshape(-1).data, range(len(seeded))
-        whole = slice(None)
+    def run(self, shared: SharedBatch, again: Callable[[], int] = bool) -> None:
+        """Carries out the shared commands, and repeats that for as long as again() returns true."""
+        take_result = functools.partial(self._take_result, shared)
+        # The library keeps neither the lengths nor the infos of episodes, so it resets only if those are not needed.
+        take_reset = None if self._time_limit or self._info_keys else self._begin
+        # The library seeds no environment, and it copies nothing but plain vectors.
+        suits_library = min(shared.commands) >= STEP and all(self._rows) and self._found.masks is None
+        step_all = self._native_step_all if suits_library else None
+        are_choices = bool(self._choices)
         while True:
             self._steps += 1
-            attentive = self._found.masks is not None or self._late_mask.left > 0
-            actions = None if choices else self._read_actions(shared.actions)
-            for i in members:
-                progress[0] = i + 1
-                if (command := commands[i]) < STEP:
-                    if command == RESET:
-                        # Many simulators take no larger seed than a C int.
-                        began = perf_counter()
-                        self._seed(i, shared.seeds[i] & LARGEST_INT)
-                        shared.reset_seconds[0] += perf_counter() - began
-                    continue
-                try:
-                    result = seeded[i].step(choices[chosen[i]] if actions is None else actions[i])
-                except ValueError as error:
-                    # A wrapper fails to unpack the old API's four values before they get here.
-                    if "expected 5, got 4" in str(error):
-                        raise ValueError(f"{error}; if step() returns 4 values, {OLD_API}") from error
-                    raise
-                try:
-                    observation, reward, terminated, truncated, info = result
-                except (TypeError, ValueError):
-                    raise _step_error(result) from None
-                if (row := rows[i]) is None:
-                    writers[i](observation)
+            try:
+                if step_all is None or self._late_mask.left:
+                    self._run_commands(shared)
                 else:
-                    try:
-                        row[whole] = observation  # takes only float32 of the row's own shape
-                    except (TypeError, ValueError, NotImplementedError):
-                        rows[i] = None
-                        writers[i](observation)
-                try:
-                    rewards[i] = reward
-                except TypeError:
-                    rewards[i] = scalar_reward(reward)
-                try:
-                    if not (terminated or truncated or attentive or command == LAST_STEP):
-                        ends[i] = 0
-                        continue
-                    end = (TERMINATED if terminated else 0) | (TRUNCATED if truncated or command == LAST_STEP else 0)
-                except ValueError:
-                    raise ContractError("step() returned an array as terminated or truncated, not a bool") from None
-                ends[i] = end
-                self._after_step(shared, i, observation, info, end)
+                    actions = self._choice_list if are_choices else self._read_actions(shared.actions)
+                    step_all(self._seeded, actions, are_choices, take_result, take_reset)
+            except ValueError as error:
+                # A wrapper fails to unpack the old API's four values before they get here.
+                if "expected 5, got 4" in str(error):
+                    raise ValueError(f"{error}; if step() returns 4 values, {OLD_API}") from error
+                raise
             if self._steps - self._seeded_at == self._late_use.next_look:
                 self._look_for_late_use()
             if self._steps == self._generators.next_look:
                 self._generators.look()
             if not again():
                 return
+
+    def _run_commands(self, shared: SharedBatch) -> None:
+        progress, seeded, choices, chosen = shared.progress, self._seeded, self._choices, self._chosen
+        actions = None if choices else self._read_actions(shared.actions)
+        for i, command in enumerate(shared.commands):
+            progress[0] = i + 1
+            if command >= STEP:
+                result = seeded[i].step(choices[chosen[i]] if actions is None else actions[i])
+                self._take_result(shared, i, result)
+            elif command == RESET:
+                began = perf_counter()
+                # Many simulators take no larger seed than a C int.
+                self._seed(i, shared.seeds[i] & LARGEST_INT)
+                shared.reset_seconds[0] += perf_counter() - began
+
+    def _take_result(self, shared: SharedBatch, i: int, result: Any) -> None:
+        """Checks and stores what step() returned, and resets the environment if its episode has ended."""
+        try:
+            observation, reward, terminated, truncated, info = result
+        except (TypeError, ValueError):
+            raise _step_error(result) from None
+        if (row := self._rows[i]) is None:
+            self._writers[i](observation)
+        else:
+            try:
+                row[:] = observation  # takes only float32 of the row's own shape
+            except (TypeError, ValueError, NotImplementedError):
+                self._rows[i] = None
+                self._writers[i](observation)
+        try:
+            shared.rewards[i] = reward
+        except TypeError:
+            shared.rewards[i] = scalar_reward(reward)
+        try:
+            end = TERMINATED if terminated else 0
+            if truncated or shared.commands[i] == LAST_STEP:
+                end |= TRUNCATED
+        except ValueError:
+            raise ContractError("step() returned an array as terminated or truncated, not a bool") from None
+        shared.ends[i] = end
+        if self._found.masks is not None:
+            self._write_mask(i, observation, info, end)
+        elif self._late_mask.left:
+            self._late_mask.after_step(info)
+        if end:
+            self._end_episode(shared, i, info, end)
 
     def _look_for_late_use(self) -> None:
         if all(map(operator.is_, self._seeded, self._environments)):
@@ -180,21 +201,16 @@ class Batch:
         seeded = self._began_at[i] == self._seeded_at + 1
         self._inner_limit.after_episode(self._steps - self._began_at[i], truncated, seeded)
 
-    def _after_step(self, shared: SharedBatch, i: int, observation: Any, info: Any, end: int) -> None:
-        if self._found.masks is not None:
-            self._write_mask(i, observation, info, end)
-        elif self._late_mask.left:
-            self._late_mask.after_step(info)
-        if end:
-            if self._time_limit:
-                self._check_length(i, end == TRUNCATED and shared.commands[i] != LAST_STEP)
-            self._final_rows[i][:] = self._whole_rows[i]
-            if self._info_keys:
-                shared.infos[i] = [number_of(info, key) for key in self._info_keys]
-            shared.progress[0] = len(self._seeded) + i + 1
-            began = perf_counter()
-            self._begin(i, self._seeded[i].reset())
-            shared.reset_seconds[0] += perf_counter() - began
+    def _end_episode(self, shared: SharedBatch, i: int, info: Any, end: int) -> None:
+        if self._time_limit:
+            self._check_length(i, end == TRUNCATED and shared.commands[i] != LAST_STEP)
+        self._final_rows[i][:] = self._whole_rows[i]
+        if self._info_keys:
+            shared.infos[i] = [number_of(info, key) for key in self._info_keys]
+        shared.progress[0] = len(self._seeded) + i + 1
+        began = perf_counter()
+        self._begin(i, self._seeded[i].reset())
+        shared.reset_seconds[0] += perf_counter() - began
 
     def _seed(self, i: int, seed: int) -> None:
         environment = self._environments[i]
@@ -226,7 +242,7 @@ class Batch:
         self._began_at[i] = self._steps
         observation, info = result
         try:
-            self._rows[i][:] = observation  # as in run()
+            self._rows[i][:] = observation  # as in _take_result()
         except (TypeError, ValueError, NotImplementedError):
             self._writers[i](observation)
         if self._found.masks is not None:

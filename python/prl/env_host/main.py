@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from prl.env_host import caller, ending, warn
-from prl.env_host.acting import load_policy
+from prl.env_host.acting import load_policy, load_step_all
 from prl.env_host.errors import ContractError, explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
 from prl.env_host.setting import split_words
@@ -165,6 +165,8 @@ def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
         if request == b"l":
             advance = load_policy(MEMORY, (MODULE_MEMORY, passes.infer) if passes else None)
             last_answer = b"\0" if advance else b"N\0"
+            if advance and hasattr(batch, "use_native_steps"):
+                batch.use_native_steps(load_step_all())
         elif request == b"a" and advance:
             advance()
             run(shared, advance)
