@@ -9,12 +9,14 @@ from experiments.planning.quick import GRID_STUDY
 from plots.estimates.losses import ByComparison
 from plots.figures.loss_bars import loss_figure
 from plots.pages.grid import Grid
+from plots.pages.grid_amdahl import amdahl_limits
 from plots.pages.standard import losses
 from plots.pages.standard.groups import Cell, groups_of
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
 from plots.pages.standard.tables import Column
 from plots.records import RecordSet
-from plots.render.blocks import Block, Details, Heading, Paragraph, Row, Table
+from plots.render.blocks import Block, Details, Figure, Heading, Paragraph, Row, Table
+from plots.render.formats import percent
 from plots.render.text import literal
 
 _Cells = dict[tuple[str, str], Cell]  # by task and mode
@@ -34,22 +36,44 @@ def _table(name: str, title: str, cells: _Cells, columns: Sequence[Column]) -> T
     return replace(losses.with_text_columns(table), data=data_table(data))
 
 
-def grid_loss_blocks(grid: Grid, records: RecordSet) -> list[Block]:
-    """None for records without `accounting`."""
+def _cells(grid: Grid, records: RecordSet) -> _Cells:
     known = {cell.name: cell for group in groups_of(records, GRID_STUDY) for cell in group.with_losses}
     cells: _Cells = {}
-    panels: dict[str, dict[str, ByComparison]] = {}
     for task in grid.serial_speeds:
         for mode, by_task in grid.speedups.items():
             if task in by_task and (cell := known.get(by_task[task].subject)):
                 cells[task, grid.label(mode)] = cell
-                panels.setdefault(task, {})[grid.label(mode)] = cell.estimates
-    if not cells:
+    return cells
+
+
+def grid_loss_figure(grid: Grid, records: RecordSet) -> Figure | None:
+    """None for records without `accounting`."""
+    limits = amdahl_limits(grid, records)
+    panels: dict[str, dict[str, ByComparison]] = {}
+    for (task, mode), cell in _cells(grid, records).items():
+        share = limits[task].collection_share.value
+        title = f"{task}\n{percent(share)} collection"
+        panels.setdefault(title, {})[mode] = cell.estimates
+    if not panels:
+        return None
+    cores = "1 core" if records.usable_cores == 1 else f"{records.usable_cores} cores"
+    pairs = min(bar["speedup"].n for bars in panels.values() for bar in bars.values())
+    setting = (
+        f"{grid.workers} workers on {cores}, measured at native cost (no emulation), with at least {pairs} timings for "
+        "each bar.\nThe percentage is the share of the serial run's time that goes to collecting experience."
+    )
+    return loss_figure("losses", panels, "the serial run", setting)
+
+
+def grid_loss_blocks(grid: Grid, records: RecordSet) -> list[Block]:
+    figure = grid_loss_figure(grid, records)
+    if figure is None:
         return []
+    cells = _cells(grid, records)
     sizes = _table("loss_sizes", "Each speedup and its losses, which add up to the ideal", cells, losses.SIZE_COLUMNS)
     return [
         Heading(2, "Why the speedups are below the ideal"),
-        loss_figure("losses", panels, "the serial run"),
+        figure,
         Paragraph(losses.METHOD),
         _table("losses", "The largest loss of each task and mode", cells, losses.LARGEST_COLUMNS),
         Details("The sizes of all losses", (sizes,)),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import cached_property
 from pathlib import Path
 
 from experiments.criteria.documents import load_documents
@@ -11,7 +12,9 @@ from experiments.planning.study import study_named
 from experiments.running.digest_check import DigestCheck
 from experiments.running.freshness import RecordError
 from plots.estimates.estimates import FinalRecords
+from plots.estimates.measured import Measured
 from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure
+from plots.pages.grid_amdahl import amdahl_limits, amdahl_table
 from plots.pages.grid_losses import grid_loss_blocks
 from plots.pages.headline import answered_tables_of
 from plots.pages.not_run import without_empty_rows
@@ -48,6 +51,16 @@ _PPO_TABLES = {
 }
 
 
+class _QuickMaterial(Material):
+    @cached_property
+    def estimates(self) -> list[Measured]:
+        estimates = list(super().estimates)
+        if grid := grid_of(self.records):
+            for limit in amdahl_limits(grid, self.records).values():
+                estimates += [limit.collection_share, limit.speedup]
+        return estimates
+
+
 def quick_material(folder: Path) -> Material:
     """A quick run's material, which has no claims, since the profile has too few runs to judge them."""
     records = load_records(folder)
@@ -55,7 +68,7 @@ def quick_material(folder: Path) -> Material:
     final = FinalRecords(**vars(replace(records, missing=missing)))
     studies = tuple(map(study_named, _STUDIES))
     experiments = {name: experiment for study in studies for name, experiment in study.by_id.items()}
-    return Material(final, load_documents(), experiments, [], studies, _STUDIES)
+    return _QuickMaterial(final, load_documents(), experiments, [], studies, _STUDIES)
 
 
 def _machine(records: RecordSet) -> str:
@@ -102,7 +115,7 @@ def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]
     if reference and theirs:
         title = f"The reference for comparison: {theirs.workers} workers on {_machine(reference)}"
         blocks += [_figures_only(grid_table(theirs, "reference_grid", title)), *grid_caveats(theirs, reference)]
-    return [*blocks, *grid_loss_blocks(grid, records)]
+    return [*blocks, amdahl_table(grid, records), *grid_loss_blocks(grid, records)]
 
 
 def _beside(table: Table, reference: Table, heading: str) -> Table:
