@@ -19,11 +19,12 @@ exclude_patterns = [".*", "build*"]
 
 
 def _navigation(_: object, page: str, source: list[str]) -> None:
-    """The README's list of pages is the site's menu, so the pages stay plain Markdown and are listed only once."""
+    """The README's table of pages is the site's menu, so the pages stay plain Markdown and are listed only once."""
     if page == root_doc:
-        for group in source[0].partition("\n## The manual\n")[2].split("\n### ")[1:]:
-            pages = "\n".join(re.findall(r"^- \[.*?\]\((.*?)\.md\)", group, re.MULTILINE))
-            source[0] += f"\n```{{toctree}}\n:hidden:\n:caption: {group.splitlines()[0]}\n\n{pages}\n```\n"
+        table = source[0].partition("\n## The manual\n")[2]
+        for topic, links in re.findall(r"^\| (.*?) \| (\[.*) \|$", table, re.MULTILINE):
+            pages = "\n".join(re.findall(r"\]\((.*?)\.md\)", links))
+            source[0] += f"\n```{{toctree}}\n:hidden:\n:caption: {topic}\n\n{pages}\n```\n"
     elif page.startswith("results/reference/"):
         source[0] = f"---\norphan: true\nnosearch: true\n---\n{source[0]}"
 

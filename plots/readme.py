@@ -1,8 +1,7 @@
-"""Writes the stored figures into README.md and the manual, between the comments that name them.
+"""Writes the stored results into README.md and the manual.
 
-A part begins with <!-- KIND: NAME --> and ends with <!-- end -->. The kind `table` is a table of the report's first
-page, `short` is the same with fewer columns, and `text` is made of sentences. A study's module adds tables by
-defining `readme_tables(records)`. The manual's tables are made in plots/pages/manual.py.
+It fills the parts between comments (plots/pages/parts.py), refreshes the figures that sentences quote
+(plots/pages/quoted_figures.py), and draws the README's figure from the stored run of the quick profile.
 """
 
 from __future__ import annotations
@@ -10,31 +9,43 @@ from __future__ import annotations
 import argparse
 import re
 import sys
-from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 
 from experiments import freeze
 from experiments.running.freshness import read_json, write_whole
-from plots.pages import manual
-from plots.pages.answers import answers
+from plots.pages import manual, quick
+from plots.pages.answers import tally_table
+from plots.pages.grid import grid_of
+from plots.pages.grid_losses import grid_loss_figure
 from plots.pages.headline import answered_tables
-from plots.render.blocks import Block, Bullets, Paragraph
+from plots.pages.parts import with_parts
+from plots.pages.quoted_figures import figures_without_estimate, with_current_figures
+from plots.render.blocks import Block
 from plots.render.markdown import render_markdown
-from plots.verdicts.material import Material, gather
+from plots.verdicts.amendments import Amendments, amendments_of
+from plots.verdicts.material import Material
+from plots.verdicts.material import gather as gather
 from prl.advice import answer
 
 ROOT = Path(__file__).resolve().parent.parent
+README = ROOT / "README.md"
+GRID_FIGURE = ROOT / "docs/grid.svg"
 REFERENCE = freeze.REFERENCE
 BENCH_SAMPLES = REFERENCE.with_name(f"bench-{REFERENCE.name}")
 COMPARE_SAMPLES = REFERENCE.with_name(f"compare-{REFERENCE.name}")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
-_PART = re.compile(r"<!-- (\w+: \w+) -->\n(?:(?!<!--).)*(<!-- end -->)?", re.DOTALL)
+_TALLY = "table: tally"
 _ONLY_IN_THE_REPORT = ("steps/s,", "ms,", "final return,", "verdict", "reason")
+_CONVERGENCE = (
+    "Convergence of PPO on Pendulum-v1, without emulation: steps to the first of five evaluations in a row "
+    "that reach a return of -200"
+)
 
 
-def _markdown(*blocks: Block) -> str:
-    text = re.sub(r" <!-- \w+ -->", "", render_markdown(blocks))
-    return text.replace("](studies/", f"]({REFERENCE.relative_to(ROOT)}/studies/")
+def part_text(*blocks: Block) -> str:
+    """Markdown without the tables' ids, since a part cannot hold comments."""
+    return re.sub(r" <!-- \w+ -->", "", render_markdown(blocks))
 
 
 def _advice() -> str:
@@ -45,61 +56,73 @@ def _advice() -> str:
     return "```text\n" + "\n\n".join("\n  ".join([sentence, *lines]) for sentence, lines in sections) + "\n```\n"
 
 
-def _parts(material: Material) -> dict[str, str]:
-    tables = answered_tables(material)
-    parts = {"text: answers": _markdown(Bullets(answers(material, tables)))}
-    for hook in material.hooks("readme_tables"):
-        parts |= {f"table: {name}": _markdown(table) for name, table in hook(material.records).items()}
-    for one in tables:
-        parts[f"table: {one.table.id}"] = _markdown(Paragraph(one.answer), one.table)
-        parts[f"short: {one.table.id}"] = _markdown(Paragraph(one.answer), one.table.without(*_ONLY_IN_THE_REPORT))
+def sample_parts() -> dict[str, str]:
+    return {
+        "table: libraries": part_text(*manual.libraries(COMPARE_SAMPLES)),
+        "table: overheads": part_text(*manual.overheads(BENCH_SAMPLES)),
+        "text: advice": _advice(),
+    }
+
+
+def document_parts(reference: Material) -> dict[str, str]:
+    """The source documents' tables, with fewer columns than the report gives them."""
+    parts = {}
+    for answered in answered_tables(reference):
+        table = answered.table.without(*_ONLY_IN_THE_REPORT)
+        if table.id == "convergence":
+            table = replace(table, title=_CONVERGENCE)
+        parts[f"short: {table.id}"] = part_text(table)
     return parts
 
 
-def _names_of_parts(page: str, text: str) -> list[str]:
-    if not (places := _PART.findall(text)):
-        raise ValueError(f"{page} has no comment such as <!-- table: speedup -->")
-    if endless := [name for name, end in places if not end]:
-        raise ValueError(f"{page} lacks the <!-- end --> of <!-- {endless[0]} -->")
-    return [name for name, _ in places]
-
-
-def _filled(page: str, text: str, parts: Mapping[str, str]) -> str:
-    if unknown := [name for name in _names_of_parts(page, text) if name not in parts]:
-        raise ValueError(f"{page} asks for '{unknown[0]}', which is not one of {', '.join(parts)}")
-    return _PART.sub(lambda place: f"<!-- {place[1]} -->\n\n{parts[place[1]]}\n{place[2]}", text)
-
-
-def with_tables(text: str, records: Path) -> str:
-    """Raises ValueError if the text has no part, an unknown one, or one without an end."""
-    names = _names_of_parts("README.md", text)
-    parts = _parts(gather(records))
-    if "text: advice" in names:
-        parts["text: advice"] = _advice()
-    return _filled("README.md", text, parts)
+def _filled(page: Path, parts: dict[str, str | None]) -> str:
+    return with_parts(str(page.relative_to(ROOT)), page.read_text(encoding="utf-8"), parts)
 
 
 def manual_pages() -> dict[Path, str]:
-    """The pages that have measured tables, as the stored samples give them. Raises ValueError."""
-    parts = {
-        "table: libraries": _markdown(*manual.libraries(COMPARE_SAMPLES)),
-        "table: overheads": _markdown(*manual.overheads(BENCH_SAMPLES)),
+    """The manual's pages, with the parts that come from the samples of benchmarks. Raises ValueError."""
+    parts = {**sample_parts(), _TALLY: None}
+    return {page: _filled(page, parts) for page in sorted(ROOT.glob("docs/*.md"))}
+
+
+def _grid_figure(quick_run: Material) -> str:
+    grid = grid_of(quick_run.records)
+    figure = grid_loss_figure(grid, quick_run.records) if grid else None
+    if figure is None:
+        raise ValueError(f"{quick.REFERENCE.name} has no losses to draw")
+    return figure.svg.decode()
+
+
+def published_files(reference: Material, amendments: Amendments) -> dict[Path, str]:
+    """The README, its figure and the manual's pages, as the stored results give them. Raises ValueError."""
+    quick_run = quick.quick_material(quick.REFERENCE)
+    stored = {
+        str(REFERENCE.relative_to(ROOT)): reference.estimates,
+        str(quick.REFERENCE.relative_to(ROOT)): quick_run.estimates,
     }
-    pages = ("docs/other-libraries.md", "docs/speed-limits.md")
-    return {ROOT / page: _filled(page, (ROOT / page).read_text(encoding="utf-8"), parts) for page in pages}
+    tally = part_text(tally_table(reference.claims, amendments))
+    parts: dict[str, str | None] = {**sample_parts(), **document_parts(reference), _TALLY: tally}
+    files = {}
+    for page in (README, *sorted(ROOT.glob("docs/*.md"))):
+        files[page] = with_current_figures(_filled(page, parts), stored)
+    if loose := figures_without_estimate(files[README]):
+        raise ValueError(f"README.md links these figures to no estimate: {', '.join(loose)}")
+    return files | {GRID_FIGURE: _grid_figure(quick_run)}
 
 
 def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="plots.readme", description=__doc__)
     parser.add_argument("--records", type=Path, default=REFERENCE / "records", help="default: the reference run's")
-    parser.add_argument("--manual-only", action="store_true", help="leave README.md as it is")
+    parser.add_argument("--manual-only", action="store_true", help="write only what comes from benchmarks' samples")
     options = parser.parse_args(arguments)
-    readme = ROOT / "README.md"
     try:
-        for page, text in manual_pages().items():
-            write_whole(page, text)
-        if not options.manual_only:
-            write_whole(readme, with_tables(readme.read_text(encoding="utf-8"), options.records))
+        if options.manual_only:
+            files = manual_pages()
+        else:
+            reference = gather(options.records)
+            files = published_files(reference, amendments_of(reference))
+        for path, text in files.items():
+            write_whole(path, text)
     except (ValueError, OSError) as error:
         print(f"plots.readme: {error}", file=sys.stderr)
         return 2

@@ -1,13 +1,10 @@
-"""What opens the first page and the README: the studies' own sentences, and how the claims fared."""
+"""What opens the first page: the studies' own sentences, and how the claims fared."""
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable
 
 from plots.estimates.measured import FAILED_CHECK
-from plots.pages.headline import Answered
-from plots.pages.standard.notes import listed
 from plots.render.blocks import Row, Table
 from plots.render.formats import whole
 from plots.verdicts import EMULATED, Kind
@@ -19,21 +16,6 @@ from plots.verdicts.material import Material
 def stated_claims(claims: Iterable[Judged]) -> list[Judged]:
     """Ids such as D4.f1 are proposals for future work, which claim nothing."""
     return [claim for claim in claims if not claim.id.startswith("D4.f")]
-
-
-def claims_sentence(claims: Iterable[Judged], scope: str = "") -> str:
-    verdicts = [claim.verdict for claim in stated_claims(claims)]
-    if len(verdicts) == 1:
-        return f"The documents' one claim{scope} was {verdicts[0].kind.value}."
-    counts = Counter(verdict.kind for verdict in verdicts)
-    emulated = Counter(verdict.kind for verdict in verdicts if "emulated" in verdict.reason)
-    parts = [
-        f"{counts[kind]} {'was' if counts[kind] == 1 else 'were'} {kind.value}"
-        + f" ({emulated[kind]} with emulated steps)" * (kind in (Kind.CONFIRMED, Kind.REFUTED) and emulated[kind] > 0)
-        for kind in Kind
-        if counts[kind]
-    ]
-    return f"Of the documents' {len(verdicts)} claims{scope}, {listed(parts)}."
 
 
 def tally_table(claims: Iterable[Judged], amendments: Amendments) -> Table:
@@ -56,7 +38,3 @@ def opening(material: Material) -> tuple[str, ...]:
     if any(estimate.faults for estimate in material.estimates):
         sentences.append(f"**Some estimates failed a check.** They are marked '{FAILED_CHECK}' and decide nothing.")
     return tuple(sentences)
-
-
-def answers(material: Material, tables: Iterable[Answered]) -> tuple[str, ...]:
-    return (*opening(material), claims_sentence(material.claims))

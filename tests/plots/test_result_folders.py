@@ -18,7 +18,7 @@ from experiments.check_report import missing
 from plots import difference
 from plots.pages.headline import headline_tables
 from plots.pages.study import study_page
-from plots.readme import REFERENCE, with_tables
+from plots.readme import README, REFERENCE, published_files, with_tables
 from plots.render.formats import NOTHING
 from plots.render.markdown import render_markdown
 from plots.report import terminal_text, write_report
@@ -78,9 +78,20 @@ def test_the_tables_of_an_earlier_release_have_what_it_measured_and_no_more():
     assert all(row.cells[-1].kind.value != "not run" for row in speedup.rows)
 
 
+@pytest.fixture(scope="module")
+def amendments(reference):
+    return amendments_of(reference)
+
+
+def test_the_readme_its_figure_and_the_manual_show_the_stored_results(reference, amendments):
+    files = published_files(reference, amendments)
+    assert README in files and any(path.suffix == ".svg" for path in files)
+    assert [path.name for path, text in files.items() if path.read_text() != text] == [], "run python -m plots.readme"
+
+
 def test_the_readme_has_the_tables_of_the_reference(reference, monkeypatch):
     monkeypatch.setattr("plots.readme.gather", lambda _: reference)
-    readme = (ROOT / "README.md").read_text()
+    readme = README.read_text()
     stale = re.sub(r"\[[\d.,]+, [\d.,]+\]", "[0, 0]", readme)
     assert stale != readme and with_tables(stale, REFERENCE / "records") == readme
 
@@ -142,10 +153,9 @@ def test_the_kept_results_stay_within_15_megabytes():
     assert 0 < sum((ROOT / name).stat().st_size for name in kept.splitlines()) <= 15e6
 
 
-def test_amendments_name_experiments_and_judge_those_of_41c9800a_again(reference):
+def test_amendments_name_experiments_and_judge_those_of_41c9800a_again(reference, amendments):
     entries = tomllib.loads((ROOT / "experiments/amendments.toml").read_text())["amendment"]
     assert {name for entry in entries for name in entry.get("of", [])} <= reference.experiments.keys()
-    amendments = amendments_of(reference)
     for claim in ("D0.c5", "D0.c6", "D3.c5", "D3.c7", "D4.c2"):
         (one,) = [one for one in amendments[claim] if one.commit == "41c9800a"]
         assert one.then and one.outcome.startswith(("confirmed", "refuted", "mixed", "inconclusive", "not comparable"))

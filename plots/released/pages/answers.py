@@ -1,14 +1,18 @@
-"""Sentences on the fastest mode and on the documents' figures."""
+"""Sentences on the fastest mode and on the documents' figures and claims."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
 
+from plots.pages.answers import opening, stated_claims
 from plots.pages.headline import Answered
+from plots.pages.standard.notes import listed
 from plots.render.formats import with_interval
 from plots.studies.whole_training.headline import opening_sentences
 from plots.verdicts import Kind
+from plots.verdicts.evidence import Judged
+from plots.verdicts.material import Material
 from prl.measuring.decisions import Side, compared
 from prl.statistics import Estimate
 
@@ -39,3 +43,22 @@ def figures_sentence(tables: Iterable[Answered]) -> str:
         f"Of {tested} figures tested from the documents, {kinds[Kind.MATCHED]} held within 10 %, {different} came out "
         f"differently, and {tested - kinds[Kind.MATCHED] - different} remained undecided."
     )
+
+
+def claims_sentence(claims: Iterable[Judged], scope: str = "") -> str:
+    verdicts = [claim.verdict for claim in stated_claims(claims)]
+    if len(verdicts) == 1:
+        return f"The documents' one claim{scope} was {verdicts[0].kind.value}."
+    counts = Counter(verdict.kind for verdict in verdicts)
+    emulated = Counter(verdict.kind for verdict in verdicts if "emulated" in verdict.reason)
+    parts = [
+        f"{counts[kind]} {'was' if counts[kind] == 1 else 'were'} {kind.value}"
+        + f" ({emulated[kind]} with emulated steps)" * (kind in (Kind.CONFIRMED, Kind.REFUTED) and emulated[kind] > 0)
+        for kind in Kind
+        if counts[kind]
+    ]
+    return f"Of the documents' {len(verdicts)} claims{scope}, {listed(parts)}."
+
+
+def answers(material: Material, tables: Iterable[Answered]) -> tuple[str, ...]:
+    return (*opening(material), claims_sentence(material.claims))

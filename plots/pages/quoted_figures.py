@@ -1,0 +1,82 @@
+"""Measured figures in hand-written Markdown. Each is a link, whose definition names its estimate:
+
+    Two threads were [1.5][threads] times as fast.
+
+    [threads]: results/reference/MACHINE/studies/workers.md "workers.speedup:threads-2/serial, from 1.2 to 2"
+
+The target lies in the stored run that has the estimate. The sentence is true while the estimate stays in the range.
+A figure keeps the decimals that it is written with, and one that ends in % is a share.
+A quotient such as A / (B + C) / 1000 may stand in the place of one estimate.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterable, Mapping
+
+from plots.estimates.measured import Measured
+
+# The estimates of the stored runs, by each run's path from the root of the repository.
+StoredEstimates = Mapping[str, Iterable[Measured]]
+
+_QUOTE = re.compile(r"\[[\d,]+(?:\.(?P<decimals>\d+))?(?P<percent> %)?\]\[(?P<label>[\w-]+)\]")
+_DEFINITION = re.compile(r'^\[([\w-]+)\]: (?:\.\./)?(\S+) "(.+), from ([\d.]+) to ([\d.]+)"$', re.MULTILINE)
+_NOT_RESULTS = re.compile(r"<!-- not results: (.*?) -->", re.DOTALL)
+# Generated parts, comments, code, the targets of links and the numbers of a list.
+_NOT_PROSE = re.compile(r"<!-- \w+: \w+ -->.*?<!-- end -->|<!--.*?-->|```.*?```|`.*?`|\]\(.*?\)|\n\d\. ", re.DOTALL)
+# A number that is no part of a name such as Pendulum-v1, or a factor in words.
+_FIGURE = re.compile(
+    r"(?<![\w.+])(?<!\w-)\d+(?:[.,]\d+)*|\b(?:twice|(?:two|three|four|five|six|seven|eight|nine|ten)(?: times|fold))\b",
+    re.IGNORECASE,
+)
+
+
+def _term(estimates: Mapping[str, Measured], name: str) -> float:
+    if re.fullmatch(r"[\d.]+", name):
+        return float(name)
+    if name not in estimates:
+        raise ValueError(f"the linked run has no estimate {name}")
+    if estimates[name].faults or estimates[name].oversubscribed:
+        raise ValueError(f"{name} failed a check or was oversubscribed, so no sentence may rest on it")
+    return estimates[name].value
+
+
+def _value(stored: StoredEstimates, target: str, formula: str, low: str, high: str) -> float:
+    estimates = {estimate.id: estimate for run in stored if target.startswith(run) for estimate in stored[run]}
+    sums = []
+    for terms in formula.split(" / "):
+        sums.append(sum(_term(estimates, name) for name in terms.strip("()").split(" + ")))
+    value = sums[0] / math.prod(sums[1:])
+    if not float(low) <= value <= float(high):
+        raise ValueError(f"{formula} is {value:.3g}, but its sentence holds only from {low} to {high}")
+    return value
+
+
+def with_current_figures(text: str, stored: StoredEstimates) -> str:
+    """Raises ValueError if a figure has no estimate, or its sentence no longer holds."""
+    values = {label: _value(stored, *definition) for label, *definition in _DEFINITION.findall(text)}
+
+    def current(quote: re.Match[str]) -> str:
+        label = quote["label"]
+        if label not in values:
+            raise ValueError(f'{quote[0]} lacks a line such as [{label}]: PAGE "ESTIMATE, from 1.2 to 2"')
+        decimals = len(quote["decimals"] or "")
+        if quote["percent"]:
+            return f"[{100 * values[label]:.{decimals}f} %][{label}]"
+        return f"[{values[label]:,.{decimals}f}][{label}]"
+
+    return _QUOTE.sub(current, text)
+
+
+def figures_without_estimate(text: str) -> list[str]:
+    """The figures of the prose that are neither such links nor listed in <!-- not results: Debian 12; 95 % -->."""
+    prose = text
+    for pattern in (_DEFINITION, _QUOTE, _NOT_PROSE):
+        prose = pattern.sub(" ", prose)
+    prose = " ".join(prose.split())
+    for phrases in _NOT_RESULTS.findall(text):
+        for phrase in phrases.split(";"):
+            words = re.escape(" ".join(phrase.split()))
+            prose = re.sub(rf"(?<![\w.]){words}(?!\w)", " ", prose)
+    return _FIGURE.findall(prose)

@@ -1,0 +1,59 @@
+"""Figures in hand-written sentences follow their estimates, and the quick page has those that the README quotes."""
+
+from dataclasses import replace
+
+import pytest
+
+from plots.estimates.measured import Measured
+from plots.pages import quick
+from plots.pages.quoted_figures import figures_without_estimate, with_current_figures
+
+PAGE = """Threads gained [1.50][gain] on Pendulum-v1, where collection is [4 %][share] of the time.
+
+[gain]: results/a/page.md "s.gain:threads/serial, from 1.2 to 2"
+[share]: ../results/b.tar.xz "s.share:serial, from 0 to 0.5"
+"""
+GAIN = Measured(1.678, 1.6, 1.7, 6, id="s.gain:threads/serial")
+SHARE = Measured(0.123, 0.1, 0.2, 6, id="s.share:serial")
+
+
+def test_a_figure_takes_the_estimate_of_the_run_that_it_links_to():
+    stored = {"results/b.tar.xz": [replace(GAIN, value=1.3), SHARE], "results/a": [GAIN]}
+    assert with_current_figures(PAGE, stored) == PAGE.replace("1.50", "1.68").replace("4 %", "12 %")
+
+
+@pytest.mark.parametrize(
+    "change",
+    [{"value": 1.1}, {"value": 2.1}, {"value": float("nan")}, {"id": ""}, {"faults": ("x",)}, {"oversubscribed": True}],
+)
+def test_a_sentence_that_its_estimate_no_longer_supports_is_named(change):
+    with pytest.raises(ValueError, match=GAIN.id):
+        with_current_figures(PAGE, {"results/a": [replace(GAIN, **change)], "results/b.tar.xz": [SHARE]})
+
+
+def test_a_figure_may_be_a_quotient_of_estimates():
+    definition = f'[ratio]: results/a "{GAIN.id} / ({SHARE.id} + 0.877) / 0.1, from 2 to 50"'
+    assert with_current_figures(f"[9][ratio]\n\n{definition}", {"results/a": [GAIN, SHARE]}).startswith("[17][ratio]")
+
+
+def test_a_link_whose_definition_names_no_estimate_is_refused():
+    with pytest.raises(ValueError, match="gain"):
+        with_current_figures("It gained [1.5][gain].\n\n[gain]: results/a/page.md\n", {"results/a": [GAIN]})
+
+
+def test_only_figures_without_an_estimate_are_found():
+    harmless = "\n1. C++20 on Debian\n12: `--workers 2`, [D4](a-2.md)\n<!-- short: a -->\n| 5.5 |\n<!-- end -->\n"
+    harmless += "```sh\nmake -j 8\n```\n<!-- not results: Debian 12; 95 % -->\n"
+    assert figures_without_estimate(PAGE + harmless) == []
+    loose = "It ran 1.7 times, 3x or Ten times as fast, in [12](a.md) s or 195 % of 30,720 steps, to -200.\n"
+    found = figures_without_estimate(PAGE + loose + harmless)
+    assert found == ["1.7", "3", "Ten times", "12", "195", "30,720", "200"]
+
+
+def test_amdahls_limit_follows_from_the_phases_of_the_serial_run():
+    material = quick.quick_material(quick.REFERENCE)
+    for run in material.records.runs["workers.grid_cheetah-serial"].values():
+        run["seconds"] |= {"collect": 3.0, "learn": 1.0}
+    estimates = {estimate.id: estimate.value for estimate in material.estimates}
+    assert estimates["workers.collection_share:grid_cheetah-serial"] == pytest.approx(0.75)
+    assert estimates["workers.amdahl_limit:grid_cheetah-serial"] == pytest.approx(4 / (3 / 2 + 1))
