@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import shlex
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +13,7 @@ from experiments.machine import gpu
 from experiments.reference import compact, names_in, plan_of_study, rename_hosts
 from experiments.running.archive_file import write_archive
 from experiments.running.freshness import read_json
-from prl.losses import waiting_by_role
+from prl.thread_traits import traits_of
 
 FILE_NAME = "packed.tar.xz"
 # Diagnostics and the distances between cores make most of a record's size, and warnings may quote paths.
@@ -52,9 +53,9 @@ def _without_kernel_names(document: Any) -> None:
 
 
 def _short_accounting(record: dict[str, Any]) -> dict[str, Any]:
-    """What the losses need. One entry stands for all threads of a role, so more cores take no more room."""
+    """What the losses need. The threads' traits stand for their times."""
     accounting = {key: record["accounting"][key] for key in _KEPT_OF_ACCOUNTING}
-    accounting["threads"] = [{"role": role, "waiting": seconds} for role, seconds in waiting_by_role(record).items()]
+    accounting["traits"] = asdict(traits_of(record))
     if cpu_seconds := record["accounting"].get("cpu_seconds"):
         accounting["cpu_seconds"] = [max(cpu_seconds)]
     return accounting

@@ -13,11 +13,11 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from statistics import fmean
 
 from prl.measuring.estimates import typical
 from prl.option_conflicts import with_conditions
 from prl.records import Record
+from prl.thread_traits import ACTORS, LEARNER, traits_of
 
 # The words for each loss. The first four keys are those of a record's shares.
 LOSS_NAMES = {
@@ -29,14 +29,6 @@ LOSS_NAMES = {
 }
 _MEASURED_LOSSES = ("serial", "uneven", "transfer", "synchronisation")
 _CLEARLY = 1.1
-# The parts of a thread's time that make each kind of work.
-_WORK = {
-    "steps": ("environments", "resets"),
-    "inference": ("inference",),
-    "learning": ("gradients", "optimiser", "other"),
-}
-LEARNER = "learner"
-ACTORS = "actors"
 # The algorithms that learn from rollouts of any length, as --cut-stragglers needs.
 _CAN_CUT_ROLLOUTS = ("ppo", "a2c", "vtrace", "ippo", "mappo")
 
@@ -79,44 +71,20 @@ def losses_of(runs: Sequence[Record], speedup: float) -> Losses:
     return Losses(speedup, sizes)
 
 
-def work_seconds(record: Record) -> dict[str, float]:
-    """The seconds that all threads together spent on steps, on inference and on learning."""
-    threads = record["accounting"]["threads"]
-    return {kind: sum(thread[part] for thread in threads for part in parts) for kind, parts in _WORK.items()}
-
-
-def waiting_by_role(record: Record) -> dict[str, float]:
-    """The mean seconds that a thread of each role waited."""
-    seconds: dict[str, list[float]] = {}
-    for thread in record["accounting"]["threads"]:
-        seconds.setdefault(thread["role"], []).append(thread["waiting"])
-    return {role: fmean(waits) for role, waits in seconds.items()}
-
-
 def _is_synchronous(configuration: Record) -> bool:
     return bool(configuration.get("schedule", "lock-step") == "lock-step")
 
 
 def waiting_side(runs: Sequence[Record]) -> str:
     """LEARNER or ACTORS, whichever waits longer in most runs. It is empty unless the two work side by side."""
-    waits = [waiting_by_role(run) for run in runs]
-    if _is_synchronous(runs[0]["configuration"]) or not all({"learner", "actor"} <= wait.keys() for wait in waits):
+    sides = [traits_of(run).waiting_side for run in runs]
+    if _is_synchronous(runs[0]["configuration"]) or not all(sides):
         return ""
-    starved_runs = sum(wait["learner"] > wait["actor"] for wait in waits)
-    return LEARNER if 2 * starved_runs > len(runs) else ACTORS
+    return LEARNER if 2 * sides.count(LEARNER) > len(runs) else ACTORS
 
 
 def _in_most(runs: Sequence[Record], holds: Callable[[Record], bool]) -> bool:
     return 2 * sum(map(holds, runs)) > len(runs)
-
-
-def _actors_wait_much(run: Record) -> bool:
-    """Whether all actors together wait half as long as the learner. Two never wait longer than an idle learner."""
-    seconds = {"actor": 0.0, "learner": 0.0}
-    for thread in run["accounting"]["threads"]:
-        if thread["role"] in seconds:
-            seconds[thread["role"]] += thread["waiting"]
-    return 2 * seconds["actor"] > seconds["learner"]
 
 
 def actors_wait_for_each_other(runs: Sequence[Record]) -> bool:
@@ -126,17 +94,7 @@ def actors_wait_for_each_other(runs: Sequence[Record]) -> bool:
     """
     if runs[0]["configuration"].get("schedule") != "pipelined" or waiting_side(runs) != LEARNER:
         return False
-    return _in_most(runs, _actors_wait_much)
-
-
-def _has_straggler(run: Record) -> bool:
-    """Whether the workers' totals explain most of the uneven work. Longer rollouts would not average that out."""
-    accounting = run["accounting"]
-    actors = [thread for thread in accounting["threads"] if thread["role"] in ("actor", "both")]
-    totals = [thread["environments"] + thread["resets"] for thread in actors]
-    idle_seconds = len(totals) * max(totals, default=0.0) - sum(totals)
-    uneven_seconds = accounting["shares"]["uneven"] * accounting["ideal_speedup"] * accounting["window_seconds"]
-    return bool(2 * idle_seconds > uneven_seconds)
+    return _in_most(runs, lambda run: traits_of(run).actors_wait_much)
 
 
 def _against_serial_work(configuration: Record) -> str:
@@ -164,7 +122,7 @@ def _can_begin_to_steal(configuration: Record) -> bool:
 def _against_uneven_all_reduce(runs: Sequence[Record]) -> str:
     """This mode has no asynchronous form."""
     configuration = runs[0]["configuration"]
-    if not _in_most(runs, _has_straggler):
+    if not _in_most(runs, lambda run: traits_of(run).has_straggler):
         # Longer rollouts average uneven steps out.
         return _larger_rounds(configuration)
     if _can_begin_to_steal(configuration):
@@ -212,6 +170,23 @@ def _rarer_exchanges(configuration: Record) -> str:
     return _larger_updates(configuration) if _shares_updates(configuration) else _larger_rounds(configuration)
 
 
+def _mostly_simulates(run: Record) -> bool:
+    """Whether most of the work is steps of a simulator, which takes its environments one by one."""
+    return bool(run.get("simulator")) and traits_of(run).mostly_steps
+
+
+def _against_transfer(run: Record) -> str:
+    configuration = run["configuration"]
+    ranks_sum_gradients = configuration.get("agreement") == "all-reduce" and configuration.get("collect") == "mpi"
+    if not ranks_sum_gradients or configuration.get("codec", "none") != "none":
+        return _rarer_exchanges(configuration)
+    if len(run.get("hosts") or ()) > 1 or "link" in run:
+        return "--codec fp16"
+    # On one host a codec costs more time than it saves.
+    shares_memory = configuration.get("all_reduce") in ("auto", "shared-memory", "one-barrier")
+    return _rarer_exchanges(configuration) if shares_memory else "--all-reduce auto"
+
+
 def _option_against(loss: str, runs: Sequence[Record]) -> str:
     configuration = runs[0]["configuration"]
     has_cores = not runs[0].get("oversubscribed")
@@ -222,11 +197,12 @@ def _option_against(loss: str, runs: Sequence[Record]) -> str:
     if not has_cores:
         # Threads that wait for a core delay every exchange too.
         return "fewer --workers"
+    if loss == "slower_work" and _in_most(runs, _mostly_simulates):
+        return ""
     if loss == "slower_work":
         return _larger_updates(configuration) if _shares_updates(configuration) else "more --envs"
-    sends_gradients = configuration.get("agreement") == "all-reduce" and configuration.get("collect") == "mpi"
-    if loss == "transfer" and sends_gradients and configuration.get("codec", "none") == "none":
-        return "--codec fp16"
+    if loss == "transfer":
+        return _against_transfer(runs[0])
     return _rarer_exchanges(configuration)
 
 

@@ -28,6 +28,8 @@ _DIRECTED_GRAPHS = ("exponential", "one-peer", "random-peer")
 
 def _refused_keys(option: str, configuration: Record) -> list[str]:
     keys = [key for key in _REFUSED_WITH.get(option, ()) if configuration.get(key, _DEFAULTS[key]) != _DEFAULTS[key]]
+    if option == "--codec fp16" and configuration.get("all_reduce") == "auto":
+        keys.remove("all_reduce")
     if option == "--schedule async" and configuration.get("graph") in _DIRECTED_GRAPHS:
         keys.append("graph")
     if option == "--agreement all-reduce" and configuration.get("shards", 1) not in (1, configuration["workers"]):

@@ -21,6 +21,7 @@ from plots.pages.shape import shaped
 from plots.render.blocks import Answer, Figure, Table
 from plots.render.data import table_csv
 from plots.render.terminal import WIDTH, render_table
+from prl.losses import LOSS_NAMES, remedy
 from prl.row_tables import read_with_tables
 
 
@@ -169,6 +170,12 @@ def test_a_packed_run_of_64_cores_is_small_and_keeps_the_losses_of_the_whole_gri
     packed = tmp_path / packing.FILE_NAME
     packing.pack(records, packed)
     assert packed.stat().st_size <= 300e3
+    with report.unpacked(packed) as kept:
+        grid_runs = list(kept.glob("workers.*.json"))
+        assert grid_runs
+        for path in grid_runs:
+            short, whole = (read_with_tables((folder / path.name).read_text()) for folder in (kept, records))
+            assert all(remedy(loss, [short]) == remedy(loss, [whole]) for loss in LOSS_NAMES)
 
     blocks = quick_blocks(packed)
     tables = {block.id: block for block in blocks if isinstance(block, Table)}

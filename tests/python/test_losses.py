@@ -7,7 +7,8 @@ from scripted_accounting import accounting, thread
 from prl.advice import answer, findings, workload
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.race import Race
-from prl.losses import ACTORS, LEARNER, Losses, can_explain, losses_of, remedy, waiting_side
+from prl.losses import Losses, can_explain, losses_of, remedy, waiting_side
+from prl.thread_traits import ACTORS, LEARNER
 
 THREADS = {"collect": "threads", "workers": 4, "environments": 16, "hyperparameters": {"minibatch": 64}}
 
@@ -75,7 +76,8 @@ def test_the_side_that_waits_longer_for_each_thread_is_named(learner, side, opti
         ("uneven", {"environments": 4}, "--schedule async"),
         ("uneven", {"collect": "mpi"}, "--schedule async"),
         ("uneven", {"agreement": "all-reduce"}, "--steps-per-round"),
-        ("transfer", {"collect": "mpi", "agreement": "all-reduce"}, "--codec"),
+        ("transfer", {"collect": "mpi", "agreement": "all-reduce"}, "--all-reduce auto"),
+        ("transfer", {"collect": "mpi", "agreement": "all-reduce", "all_reduce": "auto"}, "--minibatch"),
         ("transfer", {"collect": "mpi", "agreement": "all-reduce", "codec": "int8"}, "--minibatch"),
         ("transfer", {"agreement": "gossip"}, "--agree-every"),
         ("synchronisation", {"inference": "learner"}, "--inference workers"),
@@ -121,6 +123,18 @@ def test_longer_rollouts_are_no_remedy_for_a_worker_that_is_always_slow(fast_wor
     threads = [thread("both", environments=1.0), thread("both", environments=fast_worker)]
     configuration = THREADS | {"algorithm": "ppo", "agreement": "all-reduce", "workers": 2} | settings
     assert remedy("uneven", [run(2, threads=threads, configuration=configuration, uneven=0.8)]) == option
+
+
+@pytest.mark.parametrize("network", [{"hosts": ["a", "b"]}, {"hosts": ["a"], "link": {}}])
+def test_gradients_that_cross_a_network_are_compressed(network):
+    configuration = THREADS | {"collect": "mpi", "agreement": "all-reduce", "all_reduce": "auto"}
+    assert remedy("transfer", [run(configuration=configuration) | network]) == "--codec fp16"
+
+
+@pytest.mark.parametrize(("steps", "has_option"), [(0.9, False), (0.3, True)])
+def test_larger_batches_are_no_cure_for_slower_steps_of_a_simulator(steps, has_option):
+    record = run(threads=[thread("both", environments=steps, gradients=1 - steps)] * 4) | {"simulator": "MuJoCo"}
+    assert bool(remedy("slower_work", [record])) == has_option
 
 
 def test_workers_without_cores_are_told_to_be_fewer():

@@ -12,7 +12,8 @@ from plots.pages.standard.tables import Column, baseline_words, estimate_column,
 from plots.render.blocks import Table
 from plots.render.cells import Format, number_cell
 from plots.render.formats import NOTHING, number, whole
-from prl.losses import ACTORS, LEARNER, LOSS_NAMES, actors_wait_for_each_other, remedy, waiting_side
+from prl.losses import LOSS_NAMES, actors_wait_for_each_other, remedy, waiting_side
+from prl.thread_traits import ACTORS, LEARNER
 
 METHOD = (
     "The ideal speedup is the number of threads that can work at once. Under serial work, some of them have nothing to "

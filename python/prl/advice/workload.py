@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from prl import core_distance
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.errors import Error
-from prl.losses import work_seconds
+from prl.thread_traits import work_seconds
 from prl.modes import network_name
 from prl.records import Record, void_timings
 
