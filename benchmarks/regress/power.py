@@ -5,7 +5,7 @@
     python -m benchmarks.regress.power runs --kernel none --runs 3
     python -m benchmarks.regress.power samples FILE [FILE ...]
 
-`goals` measures the tables of docs/regressions.md, and resumes where it was stopped (goals.py).
+`goals` measures which planted faults the check finds, and resumes where it was stopped (goals.py).
 `runs` builds HEAD, and again with the slowdown planted, and makes whole checks of the kernel's program, corrected for
 as many benchmarks as the quick set has. With `none` the whole quick set runs against itself. Every run leaves its
 samples in OUTPUT. `samples` takes those of `none` and multiplies head's times, so that every benchmark's power comes from the

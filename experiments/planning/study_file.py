@@ -56,6 +56,7 @@ CELL_KEYS = {
     "program": _TEXTS,
     "hosts": _either(_POSITIVE, _Kind('"all"', lambda value: value == "all")),
     "worker_counts": _list_of(_POSITIVE, "a list of whole numbers from 1"),
+    # The key near_cores has no effect, and is accepted for released study files.
     **dict.fromkeys(("near_cores", "only_with_gpu"), _FLAG),
     **dict.fromkeys(("when_oversubscribed", "headline_replicates", "tuning_seeds"), _COUNT),
     **dict.fromkeys(("omit_in", "sources", "shows"), _NAMES),
@@ -82,6 +83,7 @@ _STUDY_KEYS = {
     "table": _TABLES,
     "comparison": _either(_TABLES, _TABLE),  # load_comparisons explains a single table
 }
+# A question with `fastest` continues only the fastest cell. One with `threshold` stops once its interval excludes it.
 _QUESTION_KEYS = {"each": _NAMES, "fastest": _NAMES, "against": _TEXT, "threshold": _NUMBER}
 _EXPERIMENT_KEYS = {
     **dict.fromkeys(("id", "quantity", "line", "setting", "decides", "summary", "controls"), _TEXT),
