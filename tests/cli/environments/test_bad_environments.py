@@ -77,7 +77,9 @@ def two_rounds(tmp_path_factory):
 @pytest.mark.parametrize("fault", CAUSES)
 def test_each_fault_is_named(tmp_path, two_rounds, fault):
     options = PROCESSES, "--shards 2 --env-timeout 2 --checkpoint kept --checkpoint-every 1"
-    errors, _ = failed_run(tmp_path, user_env(tmp_path, "Faulty", fault=fault), *options)
+    # Two hanging interpreters may write their stacks into each other.
+    who = "first" if fault == "hang" else "all"
+    errors, _ = failed_run(tmp_path, user_env(tmp_path, "Faulty", fault=fault, who=who), *options)
     assert all(part in errors for part in [*CAUSES[fault], "--resume kept"]), errors
     assert np.array_equal(read_policy(tmp_path / "run.policy")[1], two_rounds)
 
