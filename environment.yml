@@ -1,4 +1,4 @@
-# The compiler and libraries from conda-forge, for a machine where you are not root. See docs/clusters.md.
+# The compiler and libraries from conda-forge, for a machine where you are not root. See docs/setting-up.md.
 name: prl
 channels:
   - conda-forge

@@ -20,7 +20,7 @@ from plots.pages.grid import grid_of
 from plots.pages.grid_losses import grid_loss_figure
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
-from plots.pages.quoted_figures import figures_without_estimate, with_current_figures
+from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
 from plots.render.blocks import Block
 from plots.render.markdown import render_markdown
 from plots.verdicts.amendments import Amendments, amendments_of
@@ -98,13 +98,15 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
     quick_run = quick.quick_material(quick.REFERENCE)
     stored = {
         str(REFERENCE.relative_to(ROOT)): reference.estimates,
-        str(quick.REFERENCE.relative_to(ROOT)): quick_run.estimates,
+        "docs/speed-limits.md": quick_run.estimates,
     }
     tally = part_text(tally_table(reference.claims, amendments))
     parts: dict[str, str | None] = {**sample_parts(), **document_parts(reference), _TALLY: tally}
     files = {}
     for page in (README, *sorted(ROOT.glob("docs/*.md"))):
         files[page] = with_current_figures(_filled(page, parts), stored)
+        if missing := [target for target in linked_pages(files[page]) if not (ROOT / target).exists()]:
+            raise ValueError(f"{page.name} links a figure to {missing[0]}, which does not exist")
     if loose := figures_without_estimate(files[README]):
         raise ValueError(f"README.md links these figures to no estimate: {', '.join(loose)}")
     return files | {GRID_FIGURE: _grid_figure(quick_run)}

@@ -11,10 +11,8 @@ they overlap, it is 1 / max(collection, learning, 1 / C).
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from statistics import median
-
 from plots.pages.grid import grid_of
+from plots.pages.grid_amdahl import amdahl_limits
 from plots.records import Record, RecordSet
 from plots.render.blocks import Row, Table, figures_table
 from plots.render.formats import NOTHING, inline, number, percent, percent_interval
@@ -49,11 +47,6 @@ def _kind_of_mode(configuration: Record) -> str:
     return "learner threads" if configuration["learner_threads"] > 1 else "rollout workers"
 
 
-def _collection_share(serial_runs: Iterable[Record]) -> float:
-    times = [run["seconds"] for run in serial_runs]
-    return float(median(seconds["collect"] / (seconds["collect"] + seconds["learn"]) for seconds in times))
-
-
 def _table(name: str, title: str, heading: str, tasks: list[str], cells: dict[str, dict[str, str]]) -> Table:
     rows = [Row((label, *(by_task.get(task, NOTHING) for task in tasks))) for label, by_task in cells.items()]
     return figures_table(name, title, (heading, *map(literal, tasks)), rows)
@@ -64,6 +57,7 @@ def mode_limit_tables(records: RecordSet) -> list[Table]:
     grid = grid_of(records)
     if grid is None:
         return []
+    serial_phases = amdahl_limits(grid, records)
     limits: dict[str, dict[str, str]] = {_COLLECTION: {}}
     shares: dict[str, dict[str, str]] = {}
     for mode, by_task in grid.speedups.items():
@@ -72,7 +66,7 @@ def mode_limit_tables(records: RecordSet) -> list[Table]:
             if configuration.get("device", "cpu") != "cpu":
                 # The cores set no limit to a learner on a GPU.
                 continue
-            collection_share = _collection_share(records.runs[speedup.baseline].values())
+            collection_share = serial_phases[task].collection_share.value
             limit = speedup_limit(configuration, collection_share, records.usable_cores)
             limits[_COLLECTION][task] = percent(collection_share)
             limits.setdefault(f"limit of {_kind_of_mode(configuration)}", {})[task] = number(limit)

@@ -4,7 +4,8 @@
 
     [threads]: results/reference/MACHINE/studies/workers.md "workers.speedup:threads-2/serial, from 1.2 to 2"
 
-The target lies in the stored run that has the estimate. The sentence is true while the estimate stays in the range.
+The target is a page that is made from the stored run with the estimate.
+The sentence is true while the estimate stays in the range.
 A figure keeps the decimals that it is written with, and one that ends in % is a share.
 A quotient such as A / (B + C) / 1000 may stand in the place of one estimate.
 """
@@ -17,7 +18,7 @@ from collections.abc import Iterable, Mapping
 
 from plots.estimates.measured import Measured
 
-# The estimates of the stored runs, by each run's path from the root of the repository.
+# The estimates of the stored runs, by the path from the root of the repository at which each run's pages begin.
 StoredEstimates = Mapping[str, Iterable[Measured]]
 
 _QUOTE = re.compile(r"\[[\d,]+(?:\.(?P<decimals>\d+))?(?P<percent> %)?\]\[(?P<label>[\w-]+)\]")
@@ -25,9 +26,11 @@ _DEFINITION = re.compile(r'^\[([\w-]+)\]: (?:\.\./)?(\S+) "(.+), from ([\d.]+) t
 _NOT_RESULTS = re.compile(r"<!-- not results: (.*?) -->", re.DOTALL)
 # Generated parts, comments, code, the targets of links and the numbers of a list.
 _NOT_PROSE = re.compile(r"<!-- \w+: \w+ -->.*?<!-- end -->|<!--.*?-->|```.*?```|`.*?`|\]\(.*?\)|\n\d\. ", re.DOTALL)
-# A number that is no part of a name such as Pendulum-v1, or a factor in words.
+_NUMBER_WORD = "(?:two|three|four|five|six|seven|eight|nine|ten|twenty|fifty|hundred|thousand)"
+# A number that is no part of a name such as Pendulum-v1 or C++20, or a factor or a share in words.
 _FIGURE = re.compile(
-    r"(?<![\w.+])(?<!\w-)\d+(?:[.,]\d+)*|\b(?:twice|(?:two|three|four|five|six|seven|eight|nine|ten)(?: times|fold))\b",
+    r"(?:(?<![\w.])|(?<=\bx))(?<!\+\+)(?<!\w-)\d+(?:[.,]\d+)*"
+    rf"|\b(?:twice|half|halves|doubles|triples|a (?:third|quarter|tenth)|{_NUMBER_WORD}(?: times|fold| per cent))\b",
     re.IGNORECASE,
 )
 
@@ -67,6 +70,11 @@ def with_current_figures(text: str, stored: StoredEstimates) -> str:
         return f"[{values[label]:,.{decimals}f}][{label}]"
 
     return _QUOTE.sub(current, text)
+
+
+def linked_pages(text: str) -> list[str]:
+    """The page of each figure, as a path from the root of the repository."""
+    return [target.partition("#")[0] for _, target, *_ in _DEFINITION.findall(text)]
 
 
 def figures_without_estimate(text: str) -> list[str]:

@@ -48,6 +48,8 @@ def test_only_figures_without_an_estimate_are_found():
     loose = "It ran 1.7 times, 3x or Ten times as fast, in [12](a.md) s or 195 % of 30,720 steps, to -200.\n"
     found = figures_without_estimate(PAGE + loose + harmless)
     assert found == ["1.7", "3", "Ten times", "12", "195", "30,720", "200"]
+    words = "It doubles, takes half or a third of the time, and gains +40 %, x3, ten per cent or a hundred times."
+    assert len(figures_without_estimate(words)) == 7
 
 
 def test_amdahls_limit_follows_from_the_phases_of_the_serial_run():

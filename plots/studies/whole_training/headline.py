@@ -1,4 +1,4 @@
-"""The sentences and the figure that say which mode is fastest, on the first page and in the README."""
+"""The sentences and the figure that say which mode is fastest on the first page."""
 
 from __future__ import annotations
 

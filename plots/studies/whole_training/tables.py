@@ -1,4 +1,4 @@
-"""The rows and columns of the study's declared tables, and the README's tables of the fastest modes."""
+"""The rows and columns of the study's declared tables, and the tables of the fastest modes."""
 
 from __future__ import annotations
 
