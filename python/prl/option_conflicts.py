@@ -42,6 +42,8 @@ def with_conditions(option: str, configuration: Record) -> str:
     workers = configuration["workers"]
     environments = configuration.get("environments", 0)
     words = option
+    if option == "--agreement all-reduce" and configuration.get("collect") == "mpi":
+        words += " --all-reduce auto"
     if option == "more --workers" and 0 < environments <= workers:
         words += " and --envs"
     if option == "--schedule async" and environments % workers:

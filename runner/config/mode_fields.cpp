@@ -80,9 +80,9 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
        "--agreement all-reduce"},
       {"all_reduce", choice_of(c.all_reduce, kAllReduceNames),
        "all-reduce algorithm of MPI ranks; shared-memory and one-barrier need one host; auto chooses by the hosts and "
-       "the network's size; processes take one-barrier and auto too [direct]",
-       "--all-reduce {} is for MPI ranks, while threads and processes sum gradients in shared memory: give "
-       "--collect mpi --agreement all-reduce with it"},
+       "the network's size; processes take those three too [direct]",
+       "--all-reduce {} does not suit this mode: give --collect mpi --agreement all-reduce with it; all-reduce between "
+       "processes takes only shared-memory, one-barrier and auto"},
       {"broadcast", choice_of(c.broadcast, kBroadcastNames),
        "send weights to every MPI rank, or once to each host [ranks]",
        "--broadcast hosts is for MPI ranks that all act with the same weights of a central learner: give --collect mpi "

@@ -128,11 +128,8 @@ void validate_agreement(const RunConfiguration& c, const ModeDescriptor& mode, c
     require(can.why_not_compressed.empty(),
             fmt::format("--codec with {}: {}; omit it", c.algorithm(), can.why_not_compressed));
     refuse_fields(misplaced, {"codec"});
-    require(
-        c.all_reduce == AllReduce::kDirect || c.all_reduce == AllReduce::kAuto,
-        fmt::format("--all-reduce {} sums gradients while it passes them on, which compressed gradients do not allow: "
-                    "omit it or --codec",
-                    name_of(c.all_reduce)));
+    require(c.all_reduce == AllReduce::kDirect || c.all_reduce == AllReduce::kAuto,
+            fmt::format("--all-reduce {} cannot sum compressed gradients: omit it or --codec", name_of(c.all_reduce)));
   }
   refuse_fields(misplaced, {"broadcast"});
 }

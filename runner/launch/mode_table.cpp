@@ -194,12 +194,12 @@ void describe_all_reduce(const RunConfiguration& c, ModeDescriptor& mode) {
   refuse_if(c.pipelined(), kPipelineNeedsCentralLearner, mode);
   refuse_if(mode.asynchronous, "all-reduce is synchronous; use --agreement none or hogwild", mode);
   take({"cut_stragglers"}, mode);
-  const bool suits_processes = c.all_reduce == AllReduce::kOneBarrier || c.all_reduce == AllReduce::kAuto;
+  const bool suits_processes = c.all_reduce == AllReduce::kSharedMemory || c.all_reduce == AllReduce::kOneBarrier ||
+                               c.all_reduce == AllReduce::kAuto;
   if (mode.uses_mpi || (mode.forks_workers && suits_processes)) take({"all_reduce"}, mode);
   mode.check_division = check_shard_of_each_worker;
   mode.default_shards = c.workers;
-  const bool in_rank_order =
-      c.all_reduce == AllReduce::kDirect || c.all_reduce == AllReduce::kSharedMemory || suits_processes;
+  const bool in_rank_order = c.all_reduce == AllReduce::kDirect || suits_processes;
   if (!in_rank_order) mode.defining_options = {"all_reduce"};
   if (c.codec.kind != CodecKind::kNone) mode.defining_options = {"codec"};
   mode.exact = mode.defining_options.empty() && !c.cut_stragglers;

@@ -71,6 +71,7 @@ def test_the_side_that_waits_longer_for_each_thread_is_named(learner, side, opti
     ("loss", "settings", "option"),
     [
         ("serial", {}, "--agreement all-reduce"),
+        ("serial", {"collect": "mpi"}, "--agreement all-reduce --all-reduce auto"),
         ("serial", {"learner_threads": 2}, "--learner-threads"),
         ("uneven", {}, "--grain"),
         ("uneven", {"environments": 4}, "--schedule async"),

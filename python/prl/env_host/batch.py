@@ -133,7 +133,8 @@ class Batch:
             except ValueError as error:
                 # A wrapper fails to unpack the old API's four values before they get here.
                 if "expected 5, got 4" in str(error):
-                    raise ValueError(f"{error}; if step() returns 4 values, {OLD_API}") from error
+                    hinted = ValueError(f"{error}; if step() returns 4 values, {OLD_API}")
+                    raise hinted.with_traceback(error.__traceback__) from None
                 raise
             if self._steps - self._seeded_at == self._late_use.next_look:
                 self._look_for_late_use()

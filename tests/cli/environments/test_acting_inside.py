@@ -58,6 +58,11 @@ STEP_FAULTS = {
     "raises": lambda result: 1 / 0,
 }
 RESET_FAULTS = {"info": lambda result: (result[0], 7), "bare": lambda result: result[0], "fails": lambda result: 1 / 0}
+RESET_FAULTS["unpacks"] = lambda result: [info for _, _, _, _, info in [range(4)]]
+
+class DoubledReward(tuple):
+    def __iter__(self):
+        return iter((self[0], 2 * self[1], *self[2:]))
 
 class Varying(gymnasium.Env):
     observation_space = gymnasium.spaces.Box(-1, 1, (2,))
@@ -85,7 +90,7 @@ class Varying(gymnasium.Env):
         if self.fault:
             return STEP_FAULTS.get(self.fault, tuple)(result)
         observation = OBSERVATIONS[self.steps % 5](result[0])
-        container = list if self.steps % 13 == 0 else tuple
+        container = {0: list, 1: DoubledReward}.get(self.steps % 13, tuple)
         return container((observation, REWARDS[self.steps % 4](action), *result[2:]))
 """
 VARYING_RUN = "--env py:varying.py:Varying --action-masks false --envs 4 --steps-per-round 512 --rounds 2"
@@ -112,6 +117,7 @@ FAULTS = {
     "info": "(observation, info)",
     "bare": "(observation, info)",
     "fails": "ZeroDivisionError",
+    "unpacks": "in reset",
 }
 
 

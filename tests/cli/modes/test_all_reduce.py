@@ -52,7 +52,7 @@ def test_ranks_that_share_memory_have_the_bits_of_those_that_send_messages(tmp_p
 def test_one_barrier_has_the_serial_bits_and_its_checkpoint_resumes_in_any_mode(tmp_path, work, mode):
     work += " --envs 8 --rounds 4"
     expected = serial_digest(tmp_path, work, "--shards 4")
-    three_barriers = "--collect processes --workers 4 --agreement all-reduce"
+    three_barriers = "--collect processes --workers 4 --agreement all-reduce --all-reduce shared-memory"
     one_barrier = f"--collect {mode} --workers 4 --agreement all-reduce --all-reduce one-barrier"
     for name, first, second in (("a", one_barrier, three_barriers), ("b", three_barriers, one_barrier)):
         train(tmp_path, work, first, f"--checkpoint {name} --stop-after 2")
