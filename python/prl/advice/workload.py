@@ -10,9 +10,9 @@ from dataclasses import dataclass, field, replace
 from prl import core_distance
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.errors import Error
-from prl.thread_traits import work_seconds
 from prl.modes import network_name
 from prl.records import Record, void_timings
+from prl.thread_traits import work_seconds
 
 # Two whole serial rounds may take this share of the budget. Slower steps are timed in shortened rounds.
 SERIAL_SHARE = 0.3
