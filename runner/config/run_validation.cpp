@@ -129,7 +129,9 @@ void validate_agreement(const RunConfiguration& c, const ModeDescriptor& mode, c
             fmt::format("--codec with {}: {}; omit it", c.algorithm(), can.why_not_compressed));
     refuse_fields(misplaced, {"codec"});
     require(c.all_reduce == AllReduce::kDirect || c.all_reduce == AllReduce::kAuto,
-            fmt::format("--all-reduce {} cannot sum compressed gradients: omit it or --codec", name_of(c.all_reduce)));
+            fmt::format("--all-reduce {} adds gradients without decoding them, which compressed gradients do not "
+                        "allow: omit it or --codec",
+                        name_of(c.all_reduce)));
   }
   refuse_fields(misplaced, {"broadcast"});
 }
