@@ -5,6 +5,8 @@
 add_library(stand_in_driver SHARED driver.cpp)
 target_link_libraries(stand_in_driver PRIVATE prl_settings prl_cold_code)
 set_target_properties(stand_in_driver PROPERTIES OUTPUT_NAME cuda SOVERSION 1 LIBRARY_OUTPUT_DIRECTORY driver)
+# The CUDA runtime closes a driver that it cannot use, which would unmap the code of this one's running thread.
+target_link_options(stand_in_driver PRIVATE LINKER:-z,nodelete)
 
 add_library(stand_in_torch SHARED torch_cuda.cpp)
 target_link_libraries(stand_in_torch PRIVATE prl_settings prl_cold_code prl_torch stand_in_driver prl_torch_library)
