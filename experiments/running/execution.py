@@ -6,7 +6,7 @@ import math
 import os
 import sys
 import time
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
@@ -35,6 +35,9 @@ _TIMEOUT_FACTOR = 20.0
 _TIMEOUT_AT_LEAST_SECONDS = 180.0
 _REPEAT_MARGIN = 1.25  # a repeat may be slower than the run that it replaces
 _LOAD_AT_LEAST_SECONDS = 0.3  # the kernel counts busy time in hundredths of a second
+# The system's own services disturb a single run now and then, so a warning takes several among the latest timed runs.
+_LATEST_RUNS = 12
+_DISTURBED_RUNS = 3
 
 
 def budget_key(stage: Stage) -> str:
@@ -58,6 +61,7 @@ class Execution:
     _taken: dict[str, float] = field(default_factory=dict)  # by cell: the seconds of its last run
     repeats_passes: bool = False  # so that each is from one sitting
     sitting: str = field(default_factory=lambda: datetime.now(UTC).isoformat())
+    _latest_loads: deque[float] = field(default_factory=lambda: deque(maxlen=_LATEST_RUNS))
     _warned_of_load: bool = False
 
     @property
@@ -264,10 +268,13 @@ class Execution:
         self._note(run, reason or self._accept(run, seen), time.monotonic() - begin, 1.0, progress)
 
     def _warn_if_busy(self, other_load: float, progress: Progress) -> None:
-        if other_load > RUN_LIMIT and not self._warned_of_load:
+        self._latest_loads.append(other_load)
+        high_loads = [load for load in self._latest_loads if load > RUN_LIMIT]
+        if len(high_loads) >= _DISTURBED_RUNS and not self._warned_of_load:
             self._warned_of_load = True
             progress.close()
-            warn(f"other processes took {100 * other_load:.0f} % of the cores during a timed run, so timings are unreliable")
+            least = f"{100 * min(high_loads):.0f} %"
+            warn(f"other processes took at least {least} of the cores in {len(high_loads)} timed runs, so timings are unreliable")
 
     @staticmethod
     def _timeout(run: Run) -> float:

@@ -97,6 +97,14 @@ def test_the_load_is_stored_and_a_busy_machine_is_named(call, monkeypatch, capsy
     assert ("warning" in capsys.readouterr().err) == bool(share)
 
 
+def test_one_disturbed_run_is_stored_without_a_warning(call, monkeypatch, capsys):
+    shares = iter([0.6])
+    monkeypatch.setattr(execution.LoadWatch, "load", lambda _: machine_load.Load(next(shares, 0.0), 0.0, 0.0, 2))
+    _, passes = call(STUDY)
+    assert max(record["other_load"] for records in passes for record in records) == 0.6
+    assert "warning" not in capsys.readouterr().err
+
+
 def test_only_the_usable_cores_count():
     ticks = os.sysconf("SC_CLK_TCK")
     text = "\n".join(f"cpu{name} {busy * ticks} 0 0 0 0 0 0 0" for name, busy in (("", 9), (0, 7), (1, 2)))
