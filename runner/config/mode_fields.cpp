@@ -81,8 +81,8 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
       {"all_reduce", choice_of(c.all_reduce, kAllReduceNames),
        "all-reduce algorithm of MPI ranks; shared-memory and one-barrier need one host; auto chooses by the hosts and "
        "the network's size; processes take those three too [direct]",
-       "--all-reduce {} does not suit this mode: give --collect mpi --agreement all-reduce with it; all-reduce between "
-       "processes takes only shared-memory, one-barrier and auto"},
+       "--all-reduce {} does not suit this mode: give --collect mpi --agreement all-reduce with it; shared-memory, "
+       "one-barrier and auto also suit --collect processes --agreement all-reduce"},
       {"broadcast", choice_of(c.broadcast, kBroadcastNames),
        "send weights to every MPI rank, or once to each host [ranks]",
        "--broadcast hosts is for MPI ranks that all act with the same weights of a central learner: give --collect mpi "

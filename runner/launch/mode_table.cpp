@@ -93,7 +93,11 @@ void describe_workers(const RunConfiguration& c, ModeDescriptor& mode) {
 // A central learner.
 
 void check_learner_threads(const RunConfiguration& c) {
-  const int each = threads_of_a_part(c.learner_threads, gradient_parts_of(c.rule, c.network));
+  const int networks = gradient_parts_of(c.rule, c.network);
+  const int each = threads_of_a_part(c.learner_threads, networks);
+  require(c.shards > 1 || networks > 1 || each == 1,
+          "--learner-threads with --shards 1 gives a thread to each network, which needs PPO, SAC or MAPPO with "
+          "prl's own separate policy and value networks: omit --shards to divide each minibatch instead");
   require(c.shards % each == 0,
           fmt::format("{} learner threads cannot share {} shards evenly: give a multiple of {} as --shards",
                       c.learner_threads, c.shards, each));
