@@ -219,8 +219,8 @@ class Design:
             )
             return []
         if cut := [mode for mode in wanted if mode not in trainings.modes]:
-            labels = ", ".join(" + ".join(mode.words) for mode in cut)
-            self.left_out.append(f"The budget has no room for whole trainings with {labels}.")
+            labels = "; ".join(" + ".join(mode.words) for mode in cut)
+            self.left_out.append(f"The budget has no room for whole trainings in these modes: {labels}.")
         if trainings.is_shortened:
             size = self._probe.configuration["steps_per_round"]
             self.left_out.append(

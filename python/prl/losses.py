@@ -115,6 +115,9 @@ def _larger_rounds(configuration: Record) -> str:
 
 
 def _can_begin_to_steal(configuration: Record) -> bool:
+    if "network" in configuration:
+        # A user's module would be called once for each stolen environment, which costs more than stealing saves.
+        return False
     has_spare_environments = configuration.get("environments", 0) > configuration["workers"]
     return configuration.get("collect") == "threads" and has_spare_environments and not configuration.get("grain")
 

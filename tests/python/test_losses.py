@@ -115,6 +115,7 @@ def test_more_workers_need_an_environment_each():
     ("fast_worker", "settings", "option"),
     [
         (0.2, {}, "--grain 1"),
+        (0.2, {"network": "py:net.py:make"}, "--cut-stragglers 0.5"),
         (0.2, {"collect": "mpi"}, "--cut-stragglers 0.5"),
         (0.2, {"collect": "mpi", "algorithm": "dqn"}, ""),
         (0.9, {}, "larger --steps-per-round"),

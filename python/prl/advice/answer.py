@@ -13,6 +13,7 @@ from prl.advice.phrases import ratio_text as ratio_text
 from prl.losses import LOSS_NAMES
 from prl.records import Record
 
+_STEP_WITH_HAND_OVER = "The step was timed alone, with a hand-over to Python. In training, many steps share that cost."
 _UNTESTED_MODEL = "Predicted speeds were tested only with prl's own networks, and may be far off for a module."
 
 
@@ -37,12 +38,15 @@ def _bottleneck(found: Record) -> Section:
         source = f"a round of {short:,} steps" if short else "single steps"
         length = f"Scaled from {source}, a serial round of {work['steps']:,.0f} steps would take {duration(whole)}."
         shares = shares if work["updates"] else "learning was not timed"
-    return f"Bottleneck: {found['bottleneck']}. {length}", [
+    lines = [
         shares,
         f"step {step}, {profile['cpu_share']:.0%} on the CPU",
         f"reset {reset}, inference {duration(profile['inference_seconds']['median'])}",
         f"weights {profile['weight_bytes'] / 1e3:,.1f} kB, rollouts {profile['rollout_bytes'] / 1e3:,.1f} kB a round",
     ]
+    if profile.get("simulator", "").startswith("Python"):
+        lines.append(_STEP_WITH_HAND_OVER)
+    return f"Bottleneck: {found['bottleneck']}. {length}", lines
 
 
 def _has_module(found: Record) -> bool:
