@@ -134,6 +134,11 @@ def _against_uneven_all_reduce(runs: Sequence[Record]) -> str:
     return "--cut-stragglers 0.5" if can_cut else ""
 
 
+def _may_wait_for_steps(run: Record) -> bool:
+    traits = traits_of(run)
+    return traits.has_straggler or traits.mostly_steps
+
+
 def _against_uneven_work(runs: Sequence[Record], has_cores: bool) -> str:
     configuration = runs[0]["configuration"]
     if actors_wait_for_each_other(runs):
@@ -150,6 +155,9 @@ def _against_uneven_work(runs: Sequence[Record], has_cores: bool) -> str:
         return _against_uneven_all_reduce(runs)
     if configuration.get("inference") == "learner":
         return "--inference workers"
+    if configuration.get("learner_threads", 1) > 1 and not _in_most(runs, _may_wait_for_steps):
+        # The learner's threads wait for each other, which no option for the collection changes.
+        return ""
     return "--grain 1" if agreement == "none" and _can_begin_to_steal(configuration) else "--schedule async"
 
 

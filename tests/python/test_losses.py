@@ -127,6 +127,13 @@ def test_longer_rollouts_are_no_remedy_for_a_worker_that_is_always_slow(fast_wor
     assert remedy("uneven", [run(2, threads=threads, configuration=configuration, uneven=0.8)]) == option
 
 
+@pytest.mark.parametrize(("steps", "option"), [(0.02, ""), (0.8, "--grain 1")])
+def test_stealing_is_no_remedy_for_learner_threads_that_wait_for_each_other(steps, option):
+    threads = [thread("both", environments=steps, gradients=0.9 - steps)] * 2
+    configuration = THREADS | {"workers": 2, "learner_threads": 2}
+    assert remedy("uneven", [run(2, threads=threads, configuration=configuration, uneven=0.2)]) == option
+
+
 @pytest.mark.parametrize("network", [{"hosts": ["a", "b"]}, {"hosts": ["a"], "link": {}}])
 def test_gradients_that_cross_a_network_are_compressed(network):
     configuration = THREADS | {"collect": "mpi", "agreement": "all-reduce", "all_reduce": "auto"}
