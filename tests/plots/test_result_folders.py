@@ -164,7 +164,9 @@ def test_amendments_name_experiments_and_judge_those_of_41c9800a_again(reference
 def test_schedules_are_compared_at_equal_numbers_of_updates(reference):
     parameters = {name: experiment.parameters for name, experiment in reference.experiments.items()}
     pairs = [("schedules", pair) for pair in (*parameters["D3.c6"]["convergence"], parameters["D4.f1"])]
-    pairs += [("rules", pair) for pair in parameters["D3.c3"]["ratios"]]
+    # The default profile has A3C with processes, and leaves the same pair with threads to the full one.
+    (a3c,) = [pair for pair in parameters["D3.c3"]["ratios"] if "processes" in pair["asynchronous"]]
+    pairs.append(("rules", a3c))
     sets = [(study, [pair["synchronous"], pair["asynchronous"]]) for study, pair in pairs]
     for study, cells in [*sets, ("three_ways", [way["cell"] for way in parameters["D3.c1"]["ways"]])]:
         counts = [Rules(reference.records, study).estimate(cell, updates).value for cell in cells]
