@@ -97,7 +97,8 @@ void check_learner_threads(const RunConfiguration& c) {
   const int each = threads_of_a_part(c.learner_threads, networks);
   require(c.shards > 1 || networks > 1 || each == 1,
           "--learner-threads with --shards 1 gives a thread to each network, which needs PPO, SAC or MAPPO with "
-          "prl's own separate policy and value networks: omit --shards to divide each minibatch instead");
+          "prl's own separate policy and value networks (--trunk separate); otherwise omit --shards, which divides "
+          "each minibatch and changes the rounding");
   require(c.shards % each == 0,
           fmt::format("{} learner threads cannot share {} shards evenly: give a multiple of {} as --shards",
                       c.learner_threads, c.shards, each));
