@@ -31,13 +31,34 @@ void ImageNetwork::forward_part(int /*part*/, const float* parameters, const flo
   rest_.forward(parameters, encoder_.forward(parameters, observations, rows), rows, heads, values);
 }
 
+void ImageNetwork::add_first_gradient(std::size_t l, int first_image, int images, std::span<float> gradient) {
+  const ImageEncoder::Layer& layer = encoder_.layers()[l];
+  const std::size_t activations = layer.place.activations;
+  for (int image = 0; image < images; ++image) {
+    const int row = first_image + image;
+    float* const delta = delta_.data() + area(image, 1) * activations;
+    pass_back_activation(Activation::kRelu, layer.activations.data() + area(row, 1) * activations, activations, delta);
+    const MatrixProduct product{.rows = layer.depth(),
+                                .columns = layer.outputs(),
+                                .depth = layer.positions(),
+                                .a = encoder_.scaled_pixels(layer, row),
+                                .b = delta,
+                                .b_stride = layer.outputs(),
+                                .c = filters_[l].gradient.data(),
+                                .c_stride = layer.outputs(),
+                                .adds = true};
+    multiply_indirect({product, layer.element_offsets.data(), layer.patch_offsets.data()});
+    bias_gradient(layer.place.filters, delta, layer.positions(), gradient, true);
+  }
+}
+
 void ImageNetwork::pass_back(std::size_t l, int first_image, int images, std::span<float> gradient) {
   const ImageEncoder::Layer& layer = encoder_.layers()[l];
   const int outputs = layer.outputs();
   const int channels = layer.place.channels;
   const int run = layer.place.kernel * channels;
   const std::size_t input_size = area(layer.height * layer.width, channels);
-  if (!layer.is_first()) std::fill_n(below_.data(), area(images, 1) * input_size, 0.0F);
+  std::fill_n(below_.data(), area(images, 1) * input_size, 0.0F);
   const int before = first_image * layer.positions();
   for (int first = 0; first < images * layer.positions(); first += ImageEncoder::kPatchesAtOnce) {
     const int count = std::min(ImageEncoder::kPatchesAtOnce, images * layer.positions() - first);
@@ -57,7 +78,6 @@ void ImageNetwork::pass_back(std::size_t l, int first_image, int images, std::sp
               .c_stride = outputs,
               .adds = true});
     bias_gradient(layer.place.filters, delta, count, gradient, true);
-    if (layer.is_first()) continue;
     multiply({.rows = count,
               .columns = layer.depth(),
               .depth = outputs,
@@ -100,7 +120,11 @@ void ImageNetwork::backward_part(int /*part*/, const float* parameters, const fl
         transpose(d_features + area(first + image, feature_count_) + layer.first_feature, layer.outputs(),
                   layer.positions(), delta_.data() + area(image, 1) * layer.place.activations);
       }
-      pass_back(l, first, images, gradient);
+      if (layer.is_first()) {
+        add_first_gradient(l, first, images, gradient);
+      } else {
+        pass_back(l, first, images, gradient);
+      }
     }
   }
   for (std::size_t l = 0; l < layers.size(); ++l) {

@@ -38,6 +38,8 @@ class ImageNetwork final : public DifferentiableNetwork {
 
   // Backpropagates through layer l: delta_ goes from the derivative by its activations to the derivative by its input.
   void pass_back(std::size_t l, int first_image, int images, std::span<float> gradient);
+  // An image's first layer needs only the gradient of its filters, for which it reads the pixels in place.
+  void add_first_gradient(std::size_t l, int first_image, int images, std::span<float> gradient);
 
   ImageEncoder encoder_;
   FlatNetwork rest_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <type_traits>
 
 #include "core/numerics/epilogue.hpp"
 #include "core/numerics/lanes.hpp"
@@ -29,10 +30,40 @@ constexpr int kPanel = registers_for(kTileRows) * kLaneCount;
 constexpr int kPanelDepth = (kLaneCount == 16 ? 6144 : 4096) / kPanel;
 constexpr std::ptrdiff_t kNearFloats = 1 << 12;  // of a B that stays in the first-level cache as it lies
 
+// The next two classes walk along the depth of a tile's rows of A.
+class StridedRows {
+ public:
+  StridedRows(const MatrixProduct& p, int row)
+      : a_(p.a + row * p.a_row_stride), row_stride_(p.a_row_stride), depth_stride_(p.a_depth_stride) {}
+
+  float operator[](int row) const { return a_[row * row_stride_]; }
+  void advance() { a_ += depth_stride_; }
+
+ private:
+  const float* a_;
+  std::ptrdiff_t row_stride_;
+  std::ptrdiff_t depth_stride_;
+};
+
+template <int Rows>
+class IndirectRows {
+ public:
+  IndirectRows(const IndirectProduct& p, int row) : depth_offset_(p.depth_offsets) {
+    for (int r = 0; r < Rows; ++r) rows_[r] = p.a + p.row_offsets[row + r];
+  }
+
+  float operator[](int row) const { return rows_[row][*depth_offset_]; }
+  void advance() { ++depth_offset_; }
+
+ private:
+  const float* rows_[Rows];
+  const int* depth_offset_;
+};
+
 // A tile of Rows by Registers * kLaneCount elements of C, starting at (row, column). `tail` counts the used lanes of
 // the last register; kLaneCount means all of them. Sums start from C itself where it holds those of earlier terms.
-template <int Rows, int Registers, bool Partial>
-inline void multiply_tile(const MatrixProduct& p, bool continued, int row, int column, int tail) {
+template <int Rows, int Registers, bool Partial, typename Product>
+inline void multiply_tile(const Product& p, bool continued, int row, int column, int tail) {
   constexpr int kLast = Registers - 1;
   constexpr bool kOperandsFit = Rows * Registers + Registers < kRegisterCount;
   const auto load = [tail](const float* from, int j) {
@@ -51,7 +82,7 @@ inline void multiply_tile(const MatrixProduct& p, bool continued, int row, int c
       }
     }
   }
-  const float* a = p.a + row * p.a_row_stride;
+  std::conditional_t<std::is_same_v<Product, IndirectProduct>, IndirectRows<Rows>, StridedRows> a(p, row);
   const float* b = p.b + column;
 #pragma GCC unroll 2
   for (int k = 0; k < p.depth; ++k) {
@@ -65,14 +96,14 @@ inline void multiply_tile(const MatrixProduct& p, bool continued, int row, int c
       }
 #pragma GCC unroll 16
       for (int r = 0; r < Rows; ++r) {
-        const Lanes x = Lanes::broadcast(a[r * p.a_row_stride]);
+        const Lanes x = Lanes::broadcast(a[r]);
 #pragma GCC unroll 16
         for (int j = 0; j < Registers; ++j) sum[r][j] = multiply_add(x, factor[j], sum[r][j]);
       }
     } else {
       Lanes x[Rows];
 #pragma GCC unroll 16
-      for (int r = 0; r < Rows; ++r) x[r] = Lanes::broadcast(a[r * p.a_row_stride]);
+      for (int r = 0; r < Rows; ++r) x[r] = Lanes::broadcast(a[r]);
 #pragma GCC unroll 16
       for (int j = 0; j < Registers; ++j) {
         Lanes factor = load(b, j);
@@ -81,7 +112,7 @@ inline void multiply_tile(const MatrixProduct& p, bool continued, int row, int c
         for (int r = 0; r < Rows; ++r) sum[r][j] = multiply_add(x[r], factor, sum[r][j]);
       }
     }
-    a += p.a_depth_stride;
+    a.advance();
     b += p.b_stride;
   }
   // Read once: for all the compiler knows, a store could change `p`.
@@ -106,8 +137,8 @@ inline void multiply_tile(const MatrixProduct& p, bool continued, int row, int c
 
 // All columns of Rows rows from `column` on: so many registers at a time, then the next lower power of two, down to one
 // that is partly filled. One register alone would be a chain in which every multiply-add waits for the one before.
-template <int Rows, int Registers = registers_for(Rows)>
-void multiply_rows(const MatrixProduct& p, bool continued, int row, int column = 0) {
+template <int Rows, int Registers = registers_for(Rows), typename Product>
+void multiply_rows(const Product& p, bool continued, int row, int column = 0) {
   for (; column + Registers * kLaneCount <= p.columns; column += Registers * kLaneCount) {
     multiply_tile<Rows, Registers, false>(p, continued, row, column, kLaneCount);
   }
@@ -119,8 +150,9 @@ void multiply_rows(const MatrixProduct& p, bool continued, int row, int column =
 }
 
 // Tiles of kTileRows rows, and one of those that are left.
-void multiply_all_rows(const MatrixProduct& p, bool continued) {
-  using Rows = void (*)(const MatrixProduct&, bool, int, int);
+template <typename Product>
+void multiply_all_rows(const Product& p, bool continued) {
+  using Rows = void (*)(const Product&, bool, int, int);
   constexpr std::array<Rows, 6> kRemaining{nullptr,          multiply_rows<1>, multiply_rows<2>,
                                            multiply_rows<3>, multiply_rows<4>, multiply_rows<5>};
   // With AVX2, a tile of 3 rows by 4 registers takes one load less than 6 by 2. It reads B twice as often, though.
@@ -174,11 +206,16 @@ void multiply_packed(const MatrixProduct& p) {
 }
 
 // B is taken so many rows at a time, so it is read from memory once and in the order in which it lies there.
-void multiply_streamed(const MatrixProduct& p, int depth_at_once) {
-  MatrixProduct part = p;
+template <typename Product>
+void multiply_streamed(const Product& p, int depth_at_once) {
+  Product part = p;
   for (int k = 0; k < p.depth; k += depth_at_once) {
     part.depth = std::min(depth_at_once, p.depth - k);
-    part.a = p.a + k * p.a_depth_stride;
+    if constexpr (std::is_same_v<Product, IndirectProduct>) {
+      part.depth_offsets = p.depth_offsets + k;
+    } else {
+      part.a = p.a + k * p.a_depth_stride;
+    }
     part.b = p.b + k * p.b_stride;
     part.epilogue = k + part.depth == p.depth ? p.epilogue : Epilogue::kNone;
     multiply_all_rows(part, k > 0 || p.adds);
@@ -249,6 +286,13 @@ void multiply(const MatrixProduct& product) {
   } else {
     multiply_packed(product);
   }
+}
+
+void multiply_indirect(const IndirectProduct& product) {
+  // The depth is divided into equal parts, whose rows of B stay in the first-level cache without being copied.
+  const auto parts = static_cast<int>((product.depth * product.b_stride - 1) / kNearFloats + 1);
+  if (parts == 1) return multiply_all_rows(product, product.adds);
+  multiply_streamed(product, (product.depth - 1) / parts + 1);
 }
 
 }  // namespace prl

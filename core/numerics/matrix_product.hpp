@@ -41,6 +41,15 @@ struct MatrixProduct {
 // Computes C. Operands must not overlap C; no alignment is needed. Does not allocate.
 void multiply(const MatrixProduct& product);
 
+// A product that finds A[r][k] at a[row_offsets[r] + depth_offsets[k]], and ignores A's strides. A convolution thus reads
+// its overlapping patches where they lie. Source: Dukhan, "The indirect convolution algorithm" (2019).
+struct IndirectProduct : MatrixProduct {
+  const int* row_offsets = nullptr;
+  const int* depth_offsets = nullptr;
+};
+
+void multiply_indirect(const IndirectProduct& product);
+
 // C = A B, of [rows][depth] and [depth][columns], all row-major.
 inline void multiply_whole(int rows, int depth, int columns, const float* a, const float* b, float* c) {
   multiply({.rows = rows,

@@ -1,12 +1,38 @@
 #include "core/policies/image_encoder.hpp"
 
 #include <algorithm>
-#include <cstring>
 
 #include "core/numerics/matrix_product.hpp"
 #include "core/numerics/transpose.hpp"
 
 namespace prl {
+namespace {
+
+void locate_pixels(ImageEncoder::Layer& layer) {
+  layer.for_patches(0, layer.positions(),
+                    [&](int /*number*/, int /*image*/, int offset) { layer.patch_offsets.push_back(offset); });
+  for (int channel = 0; channel < layer.place.channels; ++channel) {
+    for (int y = 0; y < layer.place.kernel; ++y) {
+      const int line = (channel * layer.height + y) * layer.width;
+      for (int x = 0; x < layer.place.kernel; ++x) layer.element_offsets.push_back(line + x);
+    }
+  }
+}
+
+// The product that computes the activations of `count` patches. Its caller says where the patches are.
+MatrixProduct product_of_patches(ImageEncoder::Layer& layer, const float* bias, int first, int count) {
+  return {.rows = count,
+          .columns = layer.outputs(),
+          .depth = layer.depth(),
+          .b = layer.weights.data(),
+          .b_stride = layer.outputs(),
+          .bias = bias,
+          .c = layer.activations.data() + area(first, layer.outputs()),
+          .c_stride = layer.outputs(),
+          .epilogue = Epilogue::kRelu};
+}
+
+}  // namespace
 
 ImageEncoder::ImageEncoder(const NetworkLayout& layout, int max_rows)
     : observation_size_(layout.spec.observation_size),
@@ -26,6 +52,7 @@ ImageEncoder::ImageEncoder(const NetworkLayout& layout, int max_rows)
       layers_.push_back({place, height, width, l == 0 ? pixels : TypedField<std::uint8_t>(), -1,
                          AlignedBuffer<float>(place.filters.weight_count()),
                          AlignedBuffer<float>(area(max_rows, 1) * place.activations)});
+      if (l == 0) locate_pixels(layers_.back());
       height = (height - place.kernel) / place.stride + 1;
       width = (width - place.kernel) / place.stride + 1;
       widest_patch = std::max(widest_patch, layers_.back().patch_stride());
@@ -46,32 +73,21 @@ void ImageEncoder::pack_weights(Layer& layer, const float* parameters) {
   }
 }
 
+const float* ImageEncoder::scaled_pixels(const Layer& layer, int row) {
+  const std::uint8_t* const pixels = layer.pixels.of(observations_ + area(row, observation_size_));
+  if (pixels != scaled_from_) {
+    std::transform(pixels, pixels + layer.pixels.size(), scaled_.data(),
+                   [](std::uint8_t pixel) { return static_cast<float>(pixel) * (1.0F / 255.0F); });
+    scaled_from_ = pixels;
+  }
+  return scaled_.data();
+}
+
 void ImageEncoder::unroll_pixels(const Layer& layer, int first, int count) {
-  constexpr int kNatureKernel = 8;
-  const int kernel = layer.place.kernel;
-  const int width = layer.width;
-  const int channels = layer.place.channels;
-  const std::size_t plane = area(layer.height, width);
   layer.for_patches(first, count, [&](int number, int image, int offset) {
-    if (const std::uint8_t* pixels = layer.pixels.of(observations_ + area(image, observation_size_));
-        pixels != scaled_from_) {
-      std::transform(pixels, pixels + layer.pixels.size(), scaled_.data(),
-                     [](std::uint8_t pixel) { return static_cast<float>(pixel) * (1.0F / 255.0F); });
-      scaled_from_ = pixels;
-    }
+    const float* const corner = scaled_pixels(layer, image) + offset;
     float* to = patches_.data() + area(number, layer.patch_stride());
-    const float* corner = scaled_.data() + offset;
-    const auto copy_rows = [&](auto side) {
-      for (int channel = 0; channel < channels; ++channel, corner += plane) {
-        for (int y = 0; y < side; ++y, to += side) std::memcpy(to, corner + area(y, width), area(side, sizeof(float)));
-      }
-    };
-    // A copy whose length the compiler knows is one instruction, and not a call.
-    if (kernel == kNatureKernel) {
-      copy_rows(std::integral_constant<int, kNatureKernel>());
-    } else {
-      copy_rows(kernel);
-    }
+    for (const int element : layer.element_offsets) *to++ = corner[element];
   });
 }
 
@@ -92,27 +108,37 @@ float* ImageEncoder::unroll(std::size_t layer, int first, int count) {
   return patches_.data();
 }
 
+void ImageEncoder::convolve_in_place(Layer& layer, const float* bias, int rows) {
+  for (int row = 0; row < rows; ++row) {
+    MatrixProduct product = product_of_patches(layer, bias, row * layer.positions(), layer.positions());
+    product.a = scaled_pixels(layer, row);
+    multiply_indirect({product, layer.patch_offsets.data(), layer.element_offsets.data()});
+  }
+}
+
+void ImageEncoder::convolve_unrolled(std::size_t l, const float* bias, int rows) {
+  Layer& layer = layers_[l];
+  const int patches = rows * layer.positions();
+  for (int first = 0; first < patches; first += kPatchesAtOnce) {
+    const int count = std::min(kPatchesAtOnce, patches - first);
+    MatrixProduct product = product_of_patches(layer, bias, first, count);
+    product.a = unroll(l, first, count);
+    product.a_row_stride = layer.patch_stride();
+    multiply(product);
+  }
+}
+
 const float* ImageEncoder::forward(const float* parameters, const float* observations, int rows) {
   observations_ = observations;
   scaled_from_ = nullptr;
   for (std::size_t l = 0; l < layers_.size(); ++l) {
     Layer& layer = layers_[l];
     pack_weights(layer, parameters);
-    const int patches = rows * layer.positions();
-    for (int first = 0; first < patches; first += kPatchesAtOnce) {
-      const int count = std::min(kPatchesAtOnce, patches - first);
-      float* const outputs = layer.activations.data() + area(first, layer.outputs());
-      multiply({.rows = count,
-                .columns = layer.outputs(),
-                .depth = layer.depth(),
-                .a = unroll(l, first, count),
-                .a_row_stride = layer.patch_stride(),
-                .b = layer.weights.data(),
-                .b_stride = layer.outputs(),
-                .bias = parameters + layer.place.filters.bias_offset,
-                .c = outputs,
-                .c_stride = layer.outputs(),
-                .epilogue = Epilogue::kRelu});
+    const float* const bias = parameters + layer.place.filters.bias_offset;
+    if (layer.is_first()) {
+      convolve_in_place(layer, bias, rows);
+    } else {
+      convolve_unrolled(l, bias, rows);
     }
     for (int row = 0; layer.first_feature >= 0 && row < rows; ++row) {
       transpose(layer.activations.data() + area(row, 1) * layer.place.activations, layer.positions(), layer.outputs(),

@@ -4,7 +4,8 @@
 //
 // Source: Chellapilla, Puri, Simard, "High performance convolutional neural networks for document processing" (2006),
 // which unrolls patches into the rows of a matrix. Activations have their channels last, so that a patch is a few long
-// runs, and only as many patches are unrolled at a time as the second-level cache holds.
+// runs, and only as many patches are unrolled at a time as the second-level cache holds. The first layer's patches
+// are many short runs, so its product reads them in place.
 //
 // An image's features are bitwise identical for any batch and register width. Nothing is allocated after construction.
 #pragma once
@@ -30,6 +31,9 @@ class ImageEncoder {
     int first_feature = -1;            // where an image's last layer puts its features
     AlignedBuffer<float> weights;      // [depth][outputs], in the order of a patch
     AlignedBuffer<float> activations;  // [rows][positions][outputs]
+    // In a first layer, element k of patch p is the image's pixel patch_offsets[p] + element_offsets[k].
+    std::vector<int> patch_offsets{};
+    std::vector<int> element_offsets{};
 
     bool is_first() const { return pixels.size() > 0; }
     int depth() const { return place.filters.inputs; }
@@ -72,9 +76,13 @@ class ImageEncoder {
   // overwrite them until the next call.
   const std::vector<Layer>& layers() const { return layers_; }
   float* unroll(std::size_t layer, int first, int count);
+  // One row's pixels for a first layer, divided by 255. They are valid until the next call.
+  const float* scaled_pixels(const Layer& layer, int row);
 
  private:
   void pack_weights(Layer& layer, const float* parameters);
+  void convolve_in_place(Layer& layer, const float* bias, int rows);
+  void convolve_unrolled(std::size_t l, const float* bias, int rows);
   void unroll_pixels(const Layer& layer, int first, int count);
 
   int observation_size_;

@@ -222,3 +222,41 @@ TEST_CASE("A product agrees with double precision within the rounding of its ter
     CHECK(std::abs(static_cast<double>(c[j]) - sum) < depth * 0x1p-24 * size);
   }
 }
+
+TEST_CASE("An indirect product has the elements of the product of its unrolled rows") {
+  const int rows = GENERATE(1, 5, 8, 13);
+  const int columns = GENERATE(3, 16, 32, 75);
+  const int depth = GENERATE(0, 1, 12, 401);
+  const bool adds = GENERATE(false, true);
+  CAPTURE(rows, columns, depth, adds);
+  std::vector<int> row_offsets;
+  std::vector<int> depth_offsets;
+  for (int r = 0; r < rows; ++r) row_offsets.push_back(r * 7 % 10);
+  for (int k = 0; k < depth; ++k) depth_offsets.push_back(k * 37 % 91);
+  const std::vector<float> pixels = random_floats(100, 1);
+  std::vector<float> unrolled;
+  for (const int row : row_offsets) {
+    for (const int term : depth_offsets) unrolled.push_back(pixels.at(static_cast<std::size_t>(row + term)));
+  }
+  const std::vector<float> b = random_floats(prl::area(depth + 1, columns), 2);
+  const std::vector<float> bias = random_floats(prl::area(1, columns), 3);
+  std::vector<float> expected = random_floats(prl::area(rows, columns), 4);
+  std::vector<float> computed = expected;
+  MatrixProduct product{.rows = rows,
+                        .columns = columns,
+                        .depth = depth,
+                        .a = unrolled.data(),
+                        .a_row_stride = depth,
+                        .b = b.data(),
+                        .b_stride = columns,
+                        .bias = bias.data(),
+                        .c = expected.data(),
+                        .c_stride = columns,
+                        .adds = adds,
+                        .epilogue = prl::Epilogue::kRelu};
+  prl::multiply(product);
+  product.a = pixels.data();
+  product.c = computed.data();
+  prl::multiply_indirect({product, row_offsets.data(), depth_offsets.data()});
+  REQUIRE(computed == expected);
+}
