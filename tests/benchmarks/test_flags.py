@@ -24,6 +24,7 @@ ROWS = {
     "environment_stepping": "CartPole-v1/float/environments:16$",
     "gpu_launches": "q_learning_swept/states:16/",
     "images": "forward/rows/batch:1$",
+    "layer_products": "ppo_64",
     "parameter_meetings": "(server|ring)/.*members:2",
     "parameter_server": "merge|messages",
     "policy_inference": "sb3/kernel/batch:1$",
