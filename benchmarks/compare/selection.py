@@ -78,15 +78,16 @@ _COMPARISONS = {
     ],
     "EnvPool": [
         Comparison(
-            "stepping HalfCheetah-v5, 8 environments",
+            "stepping HalfCheetah-v5, 256 environments",
             Stepping(
-                "simulator_stepping", "simulator/step/HalfCheetah-v5/environments:8/workers:2/sync:1", "2 workers"
+                "simulator_stepping", f"simulator/step/HalfCheetah-v5/environments:256/workers:{cores}/sync:1", variant
             ),
-            8000,
-            "step --environment HalfCheetah-v5 --environments 8",
-            {"1 thread": "--threads 1", "2 threads": "--threads 2"},
-            cores=2,
+            8192,
+            f"step --environment HalfCheetah-v5 --environments 256 --threads {cores}",
+            {f"{threads}, synchronous": "", f"{threads}, asynchronous": "--form async"},
+            cores=cores,
         )
+        for cores, variant, threads in ((1, "serial", "1 thread"), (2, "2 workers", "2 threads"))
     ],
     "Gymnasium": [
         # On one core, prl can gain little from an environment in Python, and has to hand every step to its interpreter.

@@ -1,6 +1,6 @@
 // Steps/s of the MuJoCo, Python and Atari back ends under random actions, observations and resets included.
 //
-// Eight environments are divided among the workers, which synchronise after every `sync` steps: after each one, as a
+// The environments are divided among the workers, which synchronise after every `sync` steps: after each one, as a
 // vector environment does, or after a rollout. The limit for MuJoCo is a bare loop of mj_step under the same actions.
 #include <benchmark/benchmark.h>
 #include <fmt/format.h>
@@ -23,6 +23,7 @@ namespace prl {
 namespace {
 
 constexpr int kEnvironments = 8;
+constexpr int kManyEnvironments = 256;
 constexpr int kRolloutSteps = 256;
 // A short cycle of actions would settle into a gait, whose contacts decide what a step costs.
 constexpr int kActionSets = 1024;
@@ -93,7 +94,7 @@ void time_workers(benchmark::State& state, std::vector<Worker>& workers, int ste
 }
 
 struct Team {
-  Team(const std::string& its_name, int count) : name(its_name) {
+  Team(const std::string& its_name, int count, int its_environments) : name(its_name), environments(its_environments) {
     const MujocoTask* task = find_mujoco_task(name);
     PythonRequest request{.name = name, .masks = "auto"};
     if (name.starts_with(kVector)) {
@@ -101,12 +102,17 @@ struct Team {
     }
     entry = make_simulator_entry(task != nullptr ? mujoco_backend(*task) : python_backend(request, kNever), kNever);
     workers.reserve(static_cast<std::size_t>(count));
-    const int each = kEnvironments / count;
-    // Gymnasium checks an environment in its first step.
-    for (int worker = 0; worker < count; ++worker) workers.emplace_back(*entry, worker * each, each).step(1);
+    const int each = environments / count;
+    // Gymnasium checks an environment in its first step. In a large batch, each environment is timed for only a few
+    // steps, so its body must have landed by then: steps without contacts are cheaper.
+    constexpr int kStepsToLand = 32;
+    const int warm_up_steps = environments == kManyEnvironments ? kStepsToLand : 1;
+    for (int worker = 0; worker < count; ++worker)
+      workers.emplace_back(*entry, worker * each, each).step(warm_up_steps);
   }
 
   std::string name;
+  int environments;
   std::shared_ptr<const EnvironmentEntry> entry;
   std::vector<Worker> workers;
 };
@@ -120,13 +126,15 @@ void skip(benchmark::State& state, const std::string& error) {
   state.SkipWithError(error.c_str());
 }
 
-void step_simulators(benchmark::State& state, const std::string& name, int count, int steps) try {
-  if (!last_team || last_team->name != name || std::ssize(last_team->workers) != count) last_team.emplace(name, count);
+void step_simulators(benchmark::State& state, const std::string& name, int count, int steps, int environments) try {
+  const bool is_kept = last_team && last_team->name == name && std::ssize(last_team->workers) == count &&
+                       last_team->environments == environments;
+  if (!is_kept) last_team.emplace(name, count, environments);
   const auto& entry = last_team->entry;
   std::vector<Worker>& workers = last_team->workers;
   time_workers(state, workers, steps);
   if (!entry->failure().empty()) throw EnvironmentError(entry->failure());
-  set_rate(state, "steps/s", static_cast<double>(state.iterations()) * steps * kEnvironments);
+  set_rate(state, "steps/s", static_cast<double>(state.iterations()) * steps * environments);
   label_oversubscribed(state, count);
 } catch (const EnvironmentError& error) {
   skip(state, error.what());
@@ -149,10 +157,10 @@ void step_bare(benchmark::State& state, const MujocoTask& task) try {
   skip(state, error.what());
 }
 
-void register_stepping(const std::string& environment, int workers, int steps) {
+void register_stepping(const std::string& environment, int workers, int steps, int environments = kEnvironments) {
   const std::string name =
-      fmt::format("simulator/step/{}/environments:{}/workers:{}/sync:{}", environment, kEnvironments, workers, steps);
-  benchmark::RegisterBenchmark(name.c_str(), step_simulators, environment, workers, steps)->UseRealTime();
+      fmt::format("simulator/step/{}/environments:{}/workers:{}/sync:{}", environment, environments, workers, steps);
+  benchmark::RegisterBenchmark(name.c_str(), step_simulators, environment, workers, steps, environments)->UseRealTime();
 }
 
 void register_all() {
@@ -165,6 +173,7 @@ void register_all() {
   for (const std::string name : {"gym:CartPole-v1", "gym:Taxi-v4", "vector:CartPole-v1"})
     register_stepping(name, 1, kRolloutSteps);
   register_stepping("gym:CartPole-v1", 1, 1);
+  for (const int workers : {1, 2}) register_stepping("HalfCheetah-v5", workers, 1, kManyEnvironments);
   for (const int workers : {1, 2}) register_stepping("ALE/Pong-v5", workers, kRolloutSteps);
 }
 
