@@ -3,20 +3,32 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 #include <mutex>
 #include <utility>
 #include <vector>
 
 #include "core/policies/policy_evaluation.hpp"
+#include "core/process/parallel_for.hpp"
 #include "envs/runtime/simulator_vector_env.hpp"
 #include "envs/runtime/simulator_workers.hpp"
 
 namespace prl {
 namespace {
 
-// The instances that one thread evaluates with. They take the episodes in turn, however they are divided.
+// The instances of one part of an evaluation. They take the episodes in turn, however they are divided.
 using EvaluationSimulators = std::vector<std::shared_ptr<Simulator>>;
+
+// The batches of episodes that each simulator plays, in order.
+std::vector<std::vector<EpisodeRange>> deal_episodes(EpisodeRange episodes, const EvaluationSimulators& simulators) {
+  std::vector<std::vector<EpisodeRange>> batches(simulators.size());
+  std::size_t next = 0;
+  for (int dealt = 0; dealt < episodes.count; next = (next + 1) % simulators.size()) {
+    const int count = std::min(simulators[next]->count(), episodes.count - dealt);
+    batches[next].push_back({episodes.first + dealt, count});
+    dealt += count;
+  }
+  return batches;
+}
 
 class SimulatorEntry final : public EnvironmentEntry {
  public:
@@ -88,32 +100,39 @@ class SimulatorEntry final : public EnvironmentEntry {
                                       .image_words = info.observation_size - info.fitted({}).vector_size()};
     EvaluationSimulators simulators = take_idle();
     if (simulators.empty()) simulators = start_simulators(std::min(episodes.count, kEvaluationBatch), *stop);
-    PlayedEpisodes played;
-    std::size_t turn = 0;
-    for (int done = 0; done < episodes.count; ++turn) {
-      const std::shared_ptr<Simulator>& simulator = simulators[turn % simulators.size()];
-      const EpisodeRange range{episodes.first + done, std::min(simulator->count(), episodes.count - done)};
-      SimulatorVectorEnv environments(simulator, setting, range.first, range.count);
-      const std::vector<double> part = play_episodes(environments, layout, parameters, range, seed, mode, *stop);
-      if (part.empty()) return {};
-      if (!limited && environments.reached_time_limit()) warn_of_cut_episode();
-      played.returns.insert(played.returns.end(), part.begin(), part.end());
-      std::copy_n(simulator->arrays().infos, part.size() * info.info_keys.size(), std::back_inserter(played.infos));
-      done += range.count;
-    }
+    const int keys = static_cast<int>(info.info_keys.size());
+    PlayedEpisodes played{std::vector<double>(area(episodes.count, 1)),
+                          std::vector<double>(area(episodes.count, keys))};
+    const auto batches = deal_episodes(episodes, simulators);
+    // A simulator plays the same episodes in the same order, whichever thread drives it.
+    parallel_for(static_cast<int>(simulators.size()), [&](int index) {
+      const std::shared_ptr<Simulator>& simulator = simulators[static_cast<std::size_t>(index)];
+      for (const EpisodeRange range : batches[static_cast<std::size_t>(index)]) {
+        SimulatorVectorEnv environments(simulator, setting, range.first, range.count);
+        const std::vector<double> part = play_episodes(environments, layout, parameters, range, seed, mode, *stop);
+        if (part.empty()) throw EnvironmentStopped();
+        if (!limited && environments.reached_time_limit()) warn_of_cut_episode();
+        const int offset = range.first - episodes.first;
+        std::ranges::copy(part, played.returns.begin() + offset);
+        std::copy_n(simulator->arrays().infos, area(range.count, keys), played.infos.data() + area(offset, keys));
+      }
+    });
     const std::lock_guard lock(mutex_);
     idle_.push_back(std::move(simulators));
     return played;
   }
 
-  // Simulators start one after another: on a single core, simultaneous imports would use up each other's time-out.
+  // Each thread starts one simulator at a time: simultaneous imports on one core would use up each other's time-out.
   EvaluationSimulators start_simulators(int instances, const std::atomic<bool>& stop) const {
     const int first = next_number_.fetch_add(instances);
-    const int most = evaluation_batch_.load();
-    EvaluationSimulators simulators;
-    for (int started = 0; started < instances; started += most) {
-      simulators.push_back(context_.backend.start(first + started, std::min(most, instances - started), stop));
-    }
+    const int most = std::min(evaluation_batch_.load(), kEvaluationBatch);
+    const int count = (instances + most - 1) / most;
+    EvaluationSimulators simulators(static_cast<std::size_t>(count));
+    parallel_for(count, [&](int index) {
+      const int before = index * most;
+      simulators[static_cast<std::size_t>(index)] =
+          context_.backend.start(first + before, std::min(most, instances - before), stop);
+    });
     return simulators;
   }
 

@@ -114,6 +114,7 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
     for (const ModeField& field : mode_fields_of(any))
       take(mode, std::string(field.name), option_name(field.name), options);
     for (const char* key : kBesideMode) take(mode, key, option_name(key), options);
+    if (mode.value("shared_evaluation", false)) options.erase("--evaluation-threads");
   }
   if (typed.contains("--checkpoint")) take(mode, "checkpoint_every", "--checkpoint-every", options);
   take(settings, "/steps", "--steps", options);

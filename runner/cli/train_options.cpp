@@ -100,7 +100,9 @@ void add_output_options(CLI::App& command, TrainOptions& o) {
   add_value(command, "--evaluate-every", evaluation.every_rounds, kWhole, "rounds between evaluations");
   add_value(command, "--evaluation-episodes", evaluation.episodes, kWhole, "episodes per evaluation");
   add_value(command, "--final-episodes", evaluation.final_episodes, kWhole, "evaluation episodes at the end");
-  add_value(command, "--evaluation-threads", evaluation.threads, kWhole, "threads that share an evaluation's episodes");
+  add_value(command, "--evaluation-threads", evaluation.threads, kWhole,
+            "threads that share an evaluation's episodes [those of the training]")
+      ->default_str("");
   add_value(command, "--stop-at-return", evaluation.stop_at_return, "X",
             "end the run once five evaluations in a row have reached X");
   add_value(command, "--solved-return", o.base.solved_return, "X",
@@ -357,6 +359,9 @@ RunConfiguration configure(const TrainOptions& typed) {
   fit_network(c);
   take_module(options, c);
   warn_of_unused_layers(options, c);
+  // Each further thread would need its own interpreter for a PyTorch module, or its own buffers on the GPU.
+  const bool own_cpu_policy = c.network.module == nullptr && (!info.image || c.network.device == Device::kCpu);
+  c.evaluation.shared = own_cpu_policy && !options.given.contains("--evaluation-threads");
   set_length(options, preset, info, c);
   const ModeDescriptor mode = mode_of(c);
   c.learner_threads = mode.learner_threads;

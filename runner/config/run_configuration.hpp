@@ -72,6 +72,7 @@ struct EvaluationSetting {
   int threads = 1;  // that share the episodes; returns are the same for any number
   EvaluationAction action = EvaluationAction::kMean;
   std::optional<double> stop_at_return = {};  // the run ends once it is held
+  bool shared = false;                        // the workers' cores decide the number of threads
 };
 
 // Where and how often a run is kept, from where it goes on and where it stops. Does not change the run, but for what it

@@ -228,6 +228,7 @@ Json configuration_json(const RunConfiguration& c) {
   json["merge_rate"] = c.merge_rate_or_mean();
   json.update(Json{
           {"evaluation_threads", c.evaluation.threads},
+          {"shared_evaluation", c.evaluation.shared},
           {"shards", c.shards},
           {"environments", c.environments},
           {"stagger_resets", c.stagger_resets},

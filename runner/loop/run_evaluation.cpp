@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <cmath>
 #include <numeric>
-#include <thread>
 
 #include "envs/runtime/simulator_entry.hpp"
-#include "parallel/transport/core_share.hpp"
+#include "runner/loop/evaluation_threads.hpp"
 
 namespace prl {
 
@@ -31,28 +30,20 @@ std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, co
   const bool final = purpose == EvaluationPurpose::kFinal;
   const int episodes = final ? c.evaluation.final_episodes : c.evaluation.episodes;
   const std::uint64_t salt = final ? kFinalEvaluationSalt : kCurveEvaluationSalt;
-  const int parts = std::min(c.evaluation.threads, episodes);
+  // Each part has instances of its own, so more parts could change the returns of an environment with hidden state. Its
+  // one part shares out its simulators instead (envs/runtime/simulator_entry.cpp).
+  const bool hides_state = is_hosted(c.environment) || environment.info().state_bytes == 0;
+  const int parts = std::min(hides_state ? c.evaluation.threads : evaluation_thread_count(c), episodes);
   environment.set_evaluation_batch(evaluation_instances(c));
   // Only prl's own convolutions are worth a trip to the GPU at every step.
   NetworkLayout playing = layout;
   if (!playing.spec.image || playing.spec.module != nullptr) playing.spec.device = Device::kCpu;
   std::vector<PlayedEpisodes> played(static_cast<std::size_t>(parts));
-  const auto evaluate_part = [&](int part) {
+  parallel_for(parts, [&](int part) {
     const EnvironmentRange range = environments_of(part, parts, episodes);
     played[static_cast<std::size_t>(part)] = environment.play(playing, parameters.data(), {range.first, range.count},
                                                               c.seed ^ salt, c.evaluation.action, stop);
-  };
-  {
-    // The evaluation starts its own threads, since a pool's would keep spinning for work during the next round.
-    std::vector<std::jthread> threads;
-    for (int part = 1; part < parts; ++part) {
-      threads.emplace_back([&evaluate_part, part] {
-        leave_core_share();  // the other workers wait, so their cores are free
-        evaluate_part(part);
-      });
-    }
-    evaluate_part(0);
-  }
+  });
   return joined_evaluation(played, environment.info().info_keys);
 }
 

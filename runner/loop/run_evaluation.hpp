@@ -11,7 +11,8 @@ enum class EvaluationPurpose : std::uint8_t { kCurve, kFinal };
 // more than it has in training, since some libraries keep one world in a process.
 int evaluation_instances(const RunConfiguration& configuration);
 
-// Evaluates the parameters. Returns nothing if the run was stopped or an environment failed.
+// Evaluates the parameters, with the threads that the caller has lent (evaluation_threads.hpp).
+// Returns nothing if the run was stopped or an environment failed.
 std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, const NetworkLayout& layout,
                                        const EnvironmentEntry& environment, std::span<const float> parameters,
                                        EvaluationPurpose purpose, const std::atomic<bool>& stop);

@@ -12,6 +12,7 @@
 #include "envs/runtime/environment_warnings.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/loop/curve_limit.hpp"
+#include "runner/loop/evaluation_threads.hpp"
 #include "runner/loop/run_evaluation.hpp"
 #include "runner/loop/run_statistics.hpp"
 #include "runner/process/turns.hpp"
@@ -67,10 +68,12 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     if (result.diverged_round == 0) result.parameters.assign(parameters.begin(), parameters.end());
     return result.diverged_round == 0;
   };
+  EvaluationThreads evaluation_threads(c);
   const auto evaluate = [&](EvaluationPurpose purpose) {
     const UntimedScope evaluating(TimePart::kEvaluation);
     const double begin = monotonic_seconds();
     const std::span<const float> parameters = rounds.parameters();
+    const LoopThreadsScope lending(&evaluation_threads);
     std::optional<Evaluation> evaluation = evaluate_run(c, layout, environment, parameters, purpose, stop);
     if (evaluation && evaluated) evaluated(*evaluation, parameters);
     result.evaluate_seconds += monotonic_seconds() - begin;
