@@ -22,11 +22,13 @@ from benchmarks.programs import BenchmarkError
 from prl.machine_load import LoadWatch
 from benchmarks.targets import (
     agreement,
+    barrier_limit,
     bridge,
     busy,
     cheap_bridge,
     communication,
     end_to_end,
+    evaluated_runs,
     exchanges,
     free_running,
     mpi_overhead,
@@ -73,6 +75,8 @@ GROUPS: dict[str, ModuleType] = {
     "mpi_overhead": mpi_overhead,
     "exchanges": exchanges,
     "peak": peak,
+    "evaluated_runs": evaluated_runs,
+    "barrier_limit": barrier_limit,
 }
 
 
@@ -115,6 +119,8 @@ def check_programs(setting: Setting, groups: list[str]) -> None:
         needed += [(setting.benchmark_programs / name, "`make build`") for name in speed.LIMITS | speed.ON_ONE_CORE | speed.ON_TWO_CORES]
     if "peak" in groups:
         needed += [(setting.benchmark_programs / name, "`make build`") for name in peak.PROGRAMS]
+    if "barrier_limit" in groups:
+        needed.append((setting.benchmark_programs / barrier_limit.PROGRAM, "`make build`"))
     if "end_to_end" in groups:
         needed.append((setting.peer_python, "`make peers`, or name another with --peer-python"))
     if setting.prl_before is not None:

@@ -12,6 +12,7 @@ from pathlib import Path
 from prl.interleave import Row, Sample
 from prl.launcher import OUTPUT, BenchmarkError, Child
 
+TWO_CORES = "--collect threads --workers 2 --learner-threads 2 --shards 1"
 _TIMEOUT_SECONDS = 300.0
 
 
@@ -47,5 +48,5 @@ def runs_per_second(samples: Sequence[Sample]) -> list[float]:
 
 
 def _of_record(record: Sample) -> Sample:
-    phases = {phase: record["seconds"][phase] for phase in ("start_up", "collect", "learn")}
+    phases = {phase: record["seconds"][phase] for phase in ("start_up", "collect", "learn", "evaluate")}
     return {"phases": phases, "commit": record["provenance"]["commit"]}

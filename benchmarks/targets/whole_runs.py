@@ -9,7 +9,7 @@ from __future__ import annotations
 from benchmarks.targets.rows import Row, Samples
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from benchmarks.targets.whole_run_row import runs_per_second, whole_run_row
+from benchmarks.targets.whole_run_row import TWO_CORES, runs_per_second, whole_run_row
 from prl.measuring.estimates import speedup
 
 TITLE = "whole runs on two cores"
@@ -19,7 +19,6 @@ _WORK = {
     "PPO tuned, Pendulum-v1": ("--env Pendulum-v1 --preset tuned --envs 16", 100_000),
     "PPO cleanrl, HalfCheetah-v5": ("--env HalfCheetah-v5 --preset cleanrl --envs 8", 30_000),
 }
-_TWO_CORES = "--collect threads --workers 2 --learner-threads 2 --shards 1"
 
 
 def rows(setting: Setting) -> list[Row]:
@@ -29,7 +28,7 @@ def rows(setting: Setting) -> list[Row]:
         serial = f"{options} --rounds 1" if setting.quick else f"{options} --steps {steps}"
         made += [
             whole_run_row(f"{work}: serial", program, serial),
-            whole_run_row(f"{work}: two cores", program, f"{serial} {_TWO_CORES}"),
+            whole_run_row(f"{work}: two cores", program, f"{serial} {TWO_CORES}"),
             whole_run_row(f"{work}: two unrelated runs", program, serial, copies=2),
         ]
     return made

@@ -16,19 +16,21 @@ from prl.records import Record
 from prl.statistics import Estimate
 
 _NO_SAMPLES = Paragraph("No samples are stored for this table.")
-_UNRELATED_RUNS = "two unrelated serial runs at the same time"
 _PEAK = "the core's peak rate of multiply-adds"
 _PEAK_WITH_ZEROS = f"{_PEAK}; those that prl skips count as done, so this share can exceed 100 %"
+_TWO_CORE_TASKS = {"PPO tuned, Pendulum-v1": "Pendulum-v1", "PPO cleanrl, HalfCheetah-v5": "HalfCheetah-v5"}
+_TWO_CORE_SHARES = {
+    "two cores over two unrelated runs": ("a whole PPO run", "two unrelated serial runs at the same time"),
+    "share of the barrier limit": ("steady PPO rounds", "two serial runs that share only a barrier"),
+    "whole over steady speedup": ("a whole PPO run with evaluations", "the speedup of its rounds alone"),
+}
 # The work and the limit of each speed target that is a share of a limit, by the target's name.
 _SHARES = {
-    "PPO tuned, Pendulum-v1: two cores over two unrelated runs": (
-        "a whole PPO run on Pendulum-v1, with a learner thread for each network",
-        _UNRELATED_RUNS,
-    ),
-    "PPO cleanrl, HalfCheetah-v5: two cores over two unrelated runs": (
-        "a whole PPO run on HalfCheetah-v5, with a learner thread for each network",
-        _UNRELATED_RUNS,
-    ),
+    **{
+        f"{task}: {share}": (f"{environment} on two threads: {work}", limit)
+        for task, environment in _TWO_CORE_TASKS.items()
+        for share, (work, limit) in _TWO_CORE_SHARES.items()
+    },
     "8 CartPole-v1: of the bare loop": (
         "collection from 8 `gym:CartPole-v1`, with the inference of two 64x64 networks",
         "a bare Python loop that takes random actions",
