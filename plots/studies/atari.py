@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from experiments.criteria.documents import load_documents
+from experiments.criteria.kinds import BYTES, MILLISECONDS, TIME_SHARE, measures
 from experiments.planning.table import Values
 from plots.records import Record
 from plots.render.formats import percent
@@ -16,14 +17,17 @@ def communication_seconds(record: Record) -> float:
     return hosts.communication_seconds(record) * hosts.exchanges(record)
 
 
+@measures(TIME_SHARE)
 def communication_share(record: Record) -> float:
     return communication_seconds(record) / float(record["seconds"]["collect"] + record["seconds"]["learn"])
 
 
+@measures(MILLISECONDS)
 def communication_milliseconds(record: Record) -> float:
     return 1e3 * communication_seconds(record) / float(record["counts"]["rounds"])
 
 
+@measures(BYTES)
 def experience_bytes(record: Record) -> float:
     """A round's trajectories, or under central inference its observations and actions."""
     kinds = record["communication"].keys() - {"weights", "gradients"}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from experiments.criteria.documents import Documents
+from experiments.criteria.kinds import COUNT, measures
 from experiments.planning.study import Study
 from plots.records import Record, RecordSet
 from plots.verdicts import not_judged
@@ -12,6 +13,7 @@ from plots.verdicts.rules import Rules
 _SPEEDUP = "future_work.speedup"
 
 
+@measures(COUNT)
 def updates_per_round(record: Record) -> float:
     return float(record["counts"]["updates"] / record["counts"]["rounds"])
 

@@ -9,6 +9,7 @@ from typing import Any
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
+from experiments.criteria.kinds import MEMORY, SPEED, TIME_SHARE, measures
 from experiments.planning.study import Study
 from experiments.running.gpu_result import ALL_CORES, STAND_IN, is_stand_in
 from plots.studies.ppo.timing import counted_seconds
@@ -25,6 +26,7 @@ from plots.verdicts import not_run
 _NO_FILE = "no CUDA device, and experiments/gpu.sh has left no figures of one"
 
 
+@measures(SPEED)
 def collected_per_second(record: Record) -> float:
     """Steps a second of collecting alone, copies to the learner included."""
     return float(record["counts"]["environment_steps"]) / float(record["seconds"]["collect"])
@@ -34,11 +36,13 @@ def share_of_round(part: float, record: Record) -> float:
     return part / counted_seconds(record)
 
 
+@measures(TIME_SHARE)
 def kernel_share(record: Record) -> float:
     """Of the round's seconds, those in which the kernel ran; nan where there is none."""
     return share_of_round(float(record["gpu"]["kernel_seconds"]), record) if "gpu" in record else math.nan
 
 
+@measures(TIME_SHARE)
 def copying_share(record: Record) -> float:
     """Of the round's seconds, those in which parameters and trajectories were moved; nan where that is not timed."""
     if record.get("gpu", {}).get("learner") == "in-place":
@@ -47,6 +51,7 @@ def copying_share(record: Record) -> float:
     return share_of_round(float(sum(moved)), record)
 
 
+@measures(MEMORY)
 def peak_memory_bytes(record: Record) -> float:
     """The most GPU memory that the run held, or nan if its record does not say."""
     peak = record.get("gpu", {}).get("peak_memory_bytes")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from experiments.criteria.documents import Documents
+from experiments.criteria.kinds import TIME_RATIO, measures
 from experiments.planning.comparison import match
 from experiments.planning.study import Study
 from experiments.planning.table import Values
@@ -20,6 +21,7 @@ from plots.verdicts.rules import Rules
 _STUDY = "long_training"
 
 
+@measures(TIME_RATIO)
 def seconds_ratio_at_equal_steps(subject: Record, baseline: Record) -> float:
     """The speedup up to the step at which the sooner run holds the target, or to the end if neither does."""
     steps = min(steps_to_target(subject), steps_to_target(baseline), steps_taken(subject), steps_taken(baseline))

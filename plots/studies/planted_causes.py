@@ -10,6 +10,7 @@ import math
 import re
 
 from experiments.criteria.documents import Documents
+from experiments.criteria.kinds import TIME_SHARE, measures
 from experiments.criteria.quantities import LOSS_QUANTITIES
 from experiments.planning.study import Study
 from experiments.planning.table import Values
@@ -43,6 +44,7 @@ def _link_share(subject: Record, baseline: Record, workers: int) -> float:
     return float(sending / (sending + working))
 
 
+@measures(TIME_SHARE)
 def predicted_share(subject: Record, baseline: Record) -> float:
     """It follows from the subject's settings and counts and from the serial run's times. A barrier has no formula."""
     configuration = subject["configuration"]

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from statistics import fmean
 
+from experiments.criteria.kinds import STEPS_TO_TARGET, measures
 from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.estimates.quantities import quantity_of
 from plots.records import Record
@@ -29,6 +30,7 @@ def per_worker(record: Record, steps: float) -> float:
     return float(min(steps, planned) / configuration["workers"])
 
 
+@measures(STEPS_TO_TARGET)
 def steps_per_worker(record: Record, target: float, in_a_row: int) -> float:
     return per_worker(record, steps_to(record, target, in_a_row))
 

@@ -10,6 +10,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
+from experiments.criteria.kinds import RETURN, SECONDS_TO_TARGET, STEPS, SUCCESS, measures
 from experiments.criteria.quantities import QUANTITIES, evaluation_returns
 from plots.estimates.estimates import Estimates, censored_median
 from plots.estimates.pairing import ratio_in_pairs
@@ -42,6 +43,7 @@ def seconds_to(record: Record, threshold: float, in_a_row: int = 1) -> float:
     return held_from(record, threshold, in_a_row, "seconds")
 
 
+@measures(STEPS)
 def steps_taken(record: Record) -> float:
     return float(record["counts"]["environment_steps"])
 
@@ -50,11 +52,13 @@ def seconds_taken(record: Record) -> float:
     return float(record["curve"][-1]["seconds"])
 
 
+@measures(SECONDS_TO_TARGET)
 def restricted_seconds_to_target(record: Record, target: float, in_a_row: int) -> float:
     """A seed that misses the target counts with its whole run."""
     return min(seconds_to(record, target, in_a_row), seconds_taken(record))
 
 
+@measures(RETURN)
 def mean_over_run(record: Record) -> float:
     """Mean of all evaluations' returns: the area under the learning curve."""
     return float(np.mean(evaluation_returns(record)))
@@ -69,6 +73,7 @@ def first_episode_steps(record: Record, above: float) -> float:
     return math.inf if first["steps"] is None else float(first["steps"])
 
 
+@measures(SUCCESS)
 def has_episode_above(record: Record, above: float) -> float:
     """1 or 0; nan where the record does not say."""
     steps = first_episode_steps(record, above)

@@ -8,6 +8,7 @@ import numpy as np
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
+from experiments.criteria.kinds import BYTES, SECONDS, TIME_SHARE, measures
 from experiments.planning.study import Study
 from experiments.planning.table import Values
 from plots.figures.curve_panels import curve_panels
@@ -28,20 +29,24 @@ from prl.statistics import Estimate
 _CONTROL = "one worker alone that has half of the environments and half of each minibatch"
 
 
+@measures(SECONDS)
 def moving_seconds(record: Record) -> float:
     """Of a round, from and to worker 0: transfer, encoding and decoding, waiting for others not."""
     return sum(per_round(record, purpose, "transfer_seconds") for purpose in ALL_PURPOSES)
 
 
+@measures(TIME_SHARE)
 def moving_share(record: Record) -> float:
     return share(record, ALL_PURPOSES)
 
 
+@measures(SECONDS)
 def overhead_seconds(record: Record) -> float:
     """Of a round: moving and waiting. Worker 0 does nothing else in them, unless actors run freely beside it."""
     return moving_seconds(record) + waiting_seconds(record)
 
 
+@measures(BYTES)
 def moved_bytes(record: Record) -> float:
     """A round, by worker 0."""
     return sum(per_round(record, purpose, "bytes") for purpose in ALL_PURPOSES)

@@ -90,9 +90,8 @@ def crossover_table(experiment: Experiment, records: RecordSet) -> Table:
             launches = costs.of(row["codec"], floats)
             rates = [crossover_bytes_per_second(4 * floats, cost, parameters["workers"]) / GIGABIT for cost in launches]
             name = f"communication.crossover.{row['codec'].replace(':', '-')}.{floats}"
-            rate = replace(
-                estimates.derived(name, estimates.method.estimate(rates), ["costs-measured"]), basis="projected"
-            )
+            rate = estimates.derived(name, estimates.method.estimate(rates), ["costs-measured"], timed=True)
+            rate = replace(rate, basis="projected")
             cost = costs.typical(row["codec"], floats)
             sizes = (whole(floats), size(cost.encoded_bytes), number(4 * floats / cost.encoded_bytes))
             seconds = (number(1e6 * cost.encode_seconds), number(1e6 * cost.decode_seconds))

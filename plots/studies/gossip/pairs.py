@@ -7,6 +7,7 @@ import math
 import numpy as np
 
 from experiments.criteria.definitions import Experiment
+from experiments.criteria.kinds import BYTES, LAG, measures
 from plots.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, estimate_cells, number
@@ -16,11 +17,13 @@ from plots.verdicts import Verdict, judge_above
 from prl.statistics import Estimate
 
 
+@measures(BYTES)
 def bytes_a_step(record: Record) -> float:
     """Of weights that all workers send."""
     return Traffic(record, "gossip").total / float(record["counts"]["environment_steps"])
 
 
+@measures(LAG)
 def late_lag(record: Record) -> float:
     """95th percentile of the averages' lags; their mean is 1 by counting. Nan where nobody had to be late."""
     lags = [entry["lag"] for entry in record["staleness"] for _ in range(entry["segments"])]

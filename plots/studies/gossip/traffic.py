@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from experiments.criteria.kinds import DEVIATION, measures
 from experiments.planning.table import Values
 from plots.records import Record
 from plots.render.formats import size
@@ -84,6 +85,7 @@ def includes_normaliser(record: Record) -> bool:
     return bool(settings.get("normalise_observations") or settings.get("normalise_rewards"))
 
 
+@measures(DEVIATION)
 def disagreement_over_run(record: Record) -> float:
     """Of the weights, as a mean over the evaluations before the last round; nan where the record does not have it."""
     if includes_normaliser(record):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from experiments.criteria.kinds import COUNT, SECONDS, TIME_RATIO, TIME_SHARE, measures
 from plots.records import Record, RecordSet
 from plots.verdicts.rules import Rules, steps_per_second
 from plots.verdicts import Verdict
@@ -22,6 +23,7 @@ def exchanges(record: Record) -> float:
     return float(record["counts"]["updates"] if splits_gradients(record) else record["counts"]["rounds"])
 
 
+@measures(SECONDS)
 def communication_seconds(record: Record) -> float:
     """For an exchange. A central learner's is what collecting takes beyond the slowest rank's own; split gradients' is
     rank 0's transfer and waiting."""
@@ -34,12 +36,14 @@ def communication_seconds(record: Record) -> float:
     return float(seconds) / exchanges(record)
 
 
+@measures(COUNT)
 def crossing(record: Record, what: str) -> float:
     """Bytes or messages of an exchange that rank 0 waits for, one after another."""
     purposes = _SPLIT if splits_gradients(record) else _CENTRAL
     return float(sum(record["communication"][purpose][what] for purpose in purposes)) / exchanges(record)
 
 
+@measures(SECONDS)
 def model_seconds(record: Record) -> float:
     """bytes / bandwidth + messages x delay, of an exchange."""
     bits_per_second = record["link"]["bits_per_second"] or record["measured_link"]["bits_per_second"]
@@ -47,10 +51,12 @@ def model_seconds(record: Record) -> float:
     return 8 * crossing(record, "bytes") / float(bits_per_second) + crossing(record, "messages") * float(delay_seconds)
 
 
+@measures(TIME_RATIO)
 def measured_over_model(record: Record) -> float:
     return communication_seconds(record) / model_seconds(record)
 
 
+@measures(TIME_SHARE)
 def share_of_round(record: Record) -> float:
     return communication_seconds(record) * exchanges(record) / sum(entry["total"] for entry in record["seconds"]["rounds"])
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import re
 
+from experiments.criteria.kinds import SECONDS_TO_TARGET, QuantityKind, measures
 from experiments.planning.study import Study
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
@@ -21,10 +22,12 @@ def batch_of(record: Record) -> int:
     return int(record["configuration"]["steps_per_round"])
 
 
+@measures(QuantityKind("rounds", "seed", more_is_better=False, from_returns=True))
 def rounds_to_target(record: Record, in_a_row: int) -> float:
     return steps_to_target(record, in_a_row) / batch_of(record)
 
 
+@measures(SECONDS_TO_TARGET)
 def seconds_to_target(record: Record, in_a_row: int) -> float:
     return held_from(record, target_of(record), in_a_row, "seconds")
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from experiments.criteria.kinds import BYTES, LAG, TIME_SHARE, measures
 from plots.records import Record
 
 
@@ -10,15 +11,18 @@ def segments(record: Record) -> int:
     return sum(entry["segments"] for entry in record["staleness"])
 
 
+@measures(BYTES)
 def bytes_per_segment(record: Record) -> float:
     moved = sum(record["communication"][purpose]["bytes"] for purpose in ("weights", "gradients"))
     return float(moved / segments(record))
 
 
+@measures(LAG)
 def mean_lag(record: Record) -> float:
     return sum(entry["lag"] * entry["segments"] for entry in record["staleness"]) / segments(record)
 
 
+@measures(TIME_SHARE)
 def share_at_server(record: Record) -> float:
     seconds = sum(record["communication"][purpose]["transfer_seconds"] for purpose in ("weights", "gradients"))
     return float(seconds / (record["seconds"]["collect"] + record["seconds"]["learn"]))

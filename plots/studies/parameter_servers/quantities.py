@@ -7,6 +7,7 @@ import math
 import numpy as np
 from numpy.typing import NDArray
 
+from experiments.criteria.kinds import COUNT, DEVIATION, STEPS, QuantityKind, measures
 from experiments.criteria.quantities import evaluation_returns
 from plots.verdicts.controls import per_worker
 from plots.records import Record
@@ -16,6 +17,7 @@ _FIT_FROM = 1 / 20  # of the run's updates
 _FIT_POINTS = 20
 
 
+@measures(STEPS)
 def transitions_to(record: Record, part: float) -> float:
     """Until ||Q - Q*|| is at most `part` of the largest |Q*|, at a look; infinity where it never was."""
     line = part * float(record["optimum"]["largest_value"])
@@ -27,14 +29,17 @@ def changes_of(record: Record) -> float:
     return float(record["counts"]["merges"] or record["counts"]["updates"])
 
 
+@measures(COUNT)
 def changes_to(record: Record, part: float) -> float:
     return transitions_to(record, part) * changes_of(record) / float(record["counts"]["environment_steps"])
 
 
+@measures(STEPS)
 def transitions_per_worker(record: Record, part: float) -> float:
     return per_worker(record, transitions_to(record, part))
 
 
+@measures(QuantityKind("0 or 1", "seed", more_is_better=True))
 def reaches(record: Record, part: float) -> float:
     return float(math.isfinite(transitions_to(record, part)))
 
@@ -51,10 +56,12 @@ def _fitted(record: Record) -> tuple[float, NDArray[np.float64]]:
     return float(slope), y - (slope * x + start)
 
 
+@measures(QuantityKind("exponent", "seed", more_is_better=False))
 def slope(record: Record) -> float:
     return _fitted(record)[0]
 
 
+@measures(DEVIATION)
 def oscillation(record: Record) -> float:
     """Standard deviation of log10 error about its line."""
     return float(np.std(_fitted(record)[1], ddof=2))
@@ -65,6 +72,7 @@ def ratio_of_medians(numerators: NDArray[np.float64], denominators: NDArray[np.f
         return np.asarray(median(numerators) / median(denominators))
 
 
+@measures(DEVIATION)
 def drawdown(record: Record) -> float:
     """The mean share by which an evaluation lies below the best one so far. Returns must be positive."""
     returns = np.array(evaluation_returns(record))

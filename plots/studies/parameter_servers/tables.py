@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
+from experiments.criteria.kinds import BYTES, LAG, SPEED, measures
 from experiments.planning.table import Values
 from plots.estimates.declared import built_in_table
 from plots.records import Record
@@ -51,14 +52,17 @@ def gain_table(rules: Rules, comparison: str, table: str) -> Table:
     return control_table(rules, f"parameter_servers.{comparison}", view.entry["rows"], "one worker alone")
 
 
+@measures(SPEED)
 def rate_with_cores(record: Record) -> float:
     return np.nan if record["oversubscribed"] else updates_per_second(record)
 
 
+@measures(BYTES)
 def bytes_per_update(record: Record) -> float:
     return float(record["counts"]["server_bytes"] / record["counts"]["updates"])
 
 
+@measures(LAG)
 def merge_lag(record: Record) -> float:
     return float(record["lag"]["mean"]) if "merged" in label(record) else np.nan
 

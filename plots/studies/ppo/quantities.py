@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from experiments.criteria.kinds import RETURN, SECONDS, TIME_RATIO, TIME_SHARE, measures
 from plots.records import Record
 from plots.studies.hosts import link as hosts
 from plots.studies.ppo.timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, rate, round_seconds, share
 
 
+@measures(SECONDS)
 def transfer_seconds(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) -> float:
     """The seconds that these transfers take in a round.
 
@@ -24,39 +26,47 @@ def transfer_seconds(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) 
     return float(8 * crossing / record["link"]["bits_per_second"])
 
 
+@measures(TIME_SHARE)
 def transfer_share(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) -> float:
     return transfer_seconds(record, purposes) / round_seconds(record)
 
 
+@measures(SECONDS)
 def waiting_seconds(record: Record) -> float:
     """The seconds that rank 0 waits for other ranks in a round."""
     return sum(per_round(record, purpose, "waiting_seconds") for purpose in ALL_PURPOSES)
 
 
+@measures(TIME_SHARE)
 def waiting_share(record: Record) -> float:
     return waiting_seconds(record) / round_seconds(record)
 
 
+@measures(TIME_SHARE)
 def exchange_share(record: Record) -> float:
     """The share of a round that goes into moving weights, trajectories and gradients."""
     return share(record, (*POLICY_PURPOSES, "gradients"))
 
 
+@measures(TIME_RATIO)
 def share_growth(many: Record, few: Record, doublings: int) -> float:
     """The growth of the transfers' share of a round for each doubling of the workers."""
     return (share(many, POLICY_PURPOSES) - share(few, POLICY_PURPOSES)) / doublings
 
 
+@measures(SECONDS)
 def loss_seconds(parallel: Record, serial: Record, workers: int) -> float:
     """T_W - T_1 / W. The serial run's rounds may be shorter, so its seconds are taken for as many steps."""
     speedup = rate(parallel) / rate(serial)
     return round_seconds(parallel) * (1 - speedup / workers)
 
 
+@measures(TIME_RATIO)
 def loss_explained(parallel: Record, serial: Record, workers: int) -> float:
     return transfer_seconds(parallel) / loss_seconds(parallel, serial, workers)
 
 
+@measures(RETURN)
 def best_round_return(record: Record) -> float:
     """The highest mean return of one round's training episodes."""
     returns = [point["training_return"] for point in record["curve"] if point.get("training_episodes")]

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from experiments.criteria.kinds import SECONDS, TIME_SHARE, measures
 from experiments.planning.quick import is_quick
 from plots.estimates.measured import Measured
 from plots.estimates.pairing import pairs_of
@@ -43,11 +44,13 @@ def counted_seconds(record: Record, phase: str = "total") -> float:
     return float(np.sum([sample[phase] for sample in record["seconds"]["rounds"]]))
 
 
+@measures(SECONDS)
 def round_seconds(record: Record) -> float:
     """Mean seconds of a counted round."""
     return counted_seconds(record) / rounds_of(record)
 
 
+@measures(TIME_SHARE)
 def learning_share(record: Record) -> float:
     """Of the counted rounds: what rollout workers cannot divide."""
     return counted_seconds(record, "learn") / counted_seconds(record)

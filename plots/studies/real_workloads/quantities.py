@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
+from experiments.criteria.kinds import MICROSECONDS, MILLISECONDS, TIME_RATIO, measures
 from experiments.criteria.quantities import LAST_EPISODES as LAST_EPISODES
 from experiments.criteria.quantities import last_training_return as last_training_return
 from plots.records import Record
@@ -14,14 +15,16 @@ def round_milliseconds(phase: str, record: Record) -> float:
     return float(1e3 * record["seconds"][phase] / record["counts"]["rounds"])
 
 
-collect_milliseconds = partial(round_milliseconds, "collect")
-learn_milliseconds = partial(round_milliseconds, "learn")
+collect_milliseconds = measures(MILLISECONDS)(partial(round_milliseconds, "collect"))
+learn_milliseconds = measures(MILLISECONDS)(partial(round_milliseconds, "learn"))
 
 
+@measures(MICROSECONDS)
 def step_cost_microseconds(record: Record) -> float:
     return 1e6 * step_cost_seconds(record)
 
 
+@measures(TIME_RATIO)
 def predicted_speedup(record: Record) -> float:
     """The speedup in a record of experiments/programs/stand_in.py."""
     return float(record["steps_per_second"] / record["serial_steps_per_second"])

@@ -10,6 +10,7 @@ import numpy as np
 
 from experiments.criteria.definitions import REGIME_NAMES, REGIMES, Experiment
 from experiments.criteria.documents import Documents
+from experiments.criteria.kinds import DEVIATION, measures
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.verdicts import judge_effect
 from plots.records import Record, RecordSet
@@ -95,6 +96,7 @@ def judge_d0_c2(experiment: Experiment, table: Experiment, documents: Documents,
     return conclude(experiment, documents, by_parts(verdict for verdict, _, _ in halves), evidence, decided)
 
 
+@measures(DEVIATION)
 def spread(record: Record, last_share: float) -> float:
     """Standard deviation of the epochs' mean returns over the last part of the training."""
     returns = training_returns(record)

@@ -20,6 +20,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from experiments.criteria.definitions import Experiment
+from experiments.criteria.kinds import RETURN, SECONDS, measures
 from plots.records import Record, RecordSet
 from plots.verdicts.rules import Family
 from prl.statistics import Estimate, bootstrap, mean
@@ -77,18 +78,21 @@ def compose(record: Record, held_out: int) -> Composition:
     return Composition(float(composed.sum()), factor, float(composed[held_out - 1] / seconds[held_out - 1]))
 
 
+@measures(SECONDS)
 def whole_seconds(record: Record) -> float:
     """Of the whole training; composed where only some epochs paid the step cost, of which the last is held out."""
     paid = record["configuration"]["cost_rounds"]
     return compose(record, max(paid)).seconds if paid else training_seconds(record)
 
 
+@measures(SECONDS)
 def break_even_seconds(pool: Record, serial: Record) -> float:
     """T where seconds + T times the busiest workers' steps are equal; negative where processes are faster at once."""
     saved = busiest_worker_steps(serial).sum() - busiest_worker_steps(pool).sum()
     return float((training_seconds(pool) - training_seconds(serial)) / saved)
 
 
+@measures(RETURN)
 def epoch_return(record: Record, index: int = -1) -> float:
     return training_returns(record)[index]
 

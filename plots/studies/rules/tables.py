@@ -6,6 +6,7 @@ from functools import partial
 
 import numpy as np
 
+from experiments.criteria.kinds import QuantityKind, measures
 from experiments.planning.table import Values
 from plots.records import Record
 from plots.render.formats import censored, percent
@@ -27,6 +28,7 @@ def share_without_lag(rules: Rules, row: Values) -> str:
     return percent(round(staleness.shares[0], 2) if 0 in staleness.lags else 0.0)
 
 
+@measures(QuantityKind("1/s, or samples per insert", "timing"))
 def replay_rate(record: Record, key: str) -> float:
     return float(record["replay"][key])
 

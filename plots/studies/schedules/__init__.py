@@ -11,6 +11,7 @@ import numpy as np
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
+from experiments.criteria.kinds import SECONDS, TIME_RATIO, TIME_SHARE, measures
 from experiments.planning.study import Study
 from plots.estimates.pairing import pairs_of
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
@@ -27,20 +28,24 @@ def longer_phase(record: Record, with_last_round: bool = False) -> float:
     return max(phase_seconds(record, phase, with_last_round) for phase in ("collect", "learn"))
 
 
+@measures(SECONDS)
 def round_seconds(record: Record) -> float:
     return phase_seconds(record, "total")
 
 
+@measures(TIME_SHARE)
 def overlap_share(record: Record) -> float:
     """The share of a round in which the workers collect while the learner learns."""
     return phase_seconds(record, "overlap") / round_seconds(record)
 
 
+@measures(TIME_RATIO)
 def pipeline_bound(synchronous: Record) -> float:
     """The speedup of a pipeline that costs nothing: the synchronous round over its longer phase."""
     return round_seconds(synchronous) / longer_phase(synchronous)
 
 
+@measures(TIME_RATIO)
 def round_over_longer_phase(pipelined: Record, synchronous: Record, with_last_round: bool) -> float:
     return phase_seconds(pipelined, "total", with_last_round) / longer_phase(synchronous, with_last_round)
 

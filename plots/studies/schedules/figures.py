@@ -7,6 +7,7 @@ import math
 import numpy as np
 
 from experiments.criteria.definitions import Experiment
+from experiments.criteria.kinds import SECONDS, measures
 from plots.records import Record
 from plots.render.blocks import Figure
 from plots.figures.interval_figure import Dot, dots_figure
@@ -18,6 +19,7 @@ from prl.thread_traits import work_seconds
 _BASELINE = Estimate(1.0, math.nan, math.nan, 0)
 
 
+@measures(SECONDS)
 def phase_seconds(record: Record, phase: str, with_last_round: bool = False) -> float:
     """Mean over the counted rounds but the last, beside which a pipeline collects none."""
     rounds = record["seconds"]["rounds"]

@@ -109,7 +109,8 @@ def _exchange_checks(experiment: Experiment, records: RecordSet) -> Iterator[Che
             continue
         for (form, workers), point in form_points(simulated).items():
             seconds = median_interval(measured_seconds(runs, form, workers))
-            measured = Estimates(records).derived(f"simulated_scaling.exchange_seconds.{form}-{workers}", seconds, [cell])
+            name = f"simulated_scaling.exchange_seconds.{form}-{workers}"
+            measured = Estimates(records).derived(name, seconds, [cell], timed=True)
             setting = f"{place['label']}, {labels[form]}, W = {workers}"
             in_turn, busy = point.get("in_turn_seconds"), crowded(runs, form, workers, records.usable_cores)
             yield Check(setting, measured, point["seconds"], in_turn, busy)

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from experiments.criteria.kinds import TIME_RATIO, measures
 from plots.records import Record
 
 
@@ -25,6 +26,7 @@ def measured_seconds(runs: Sequence[Record], form: str, workers: int) -> list[fl
     return [typical_seconds(entry_of(run, form, workers)["seconds"]) for run in runs]
 
 
+@measures(TIME_RATIO)
 def encoded_over_plain(record: Record, codec: str, workers: int) -> float:
     """The time of an exchange with the codec, divided by that of the direct all-reduce in the same launch."""
     encoded = typical_seconds(entry_of(record, codec, workers)["seconds"])

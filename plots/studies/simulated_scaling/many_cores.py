@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import math
 
+from experiments.criteria.kinds import TIME_RATIO, measures
 from plots.records import Record
 
 
@@ -17,6 +18,7 @@ def _busiest_seconds_of_a_step(record: Record) -> float:
     return float(max(threads) / record["counts"]["environment_steps"]) if threads else math.nan
 
 
+@measures(TIME_RATIO)
 def speedup_bound(subject: Record, baseline: Record) -> float:
     """The bound for `subject` over the serial `baseline`. It is NaN where a record has no CPU times."""
     return _busiest_seconds_of_a_step(baseline) / _busiest_seconds_of_a_step(subject)

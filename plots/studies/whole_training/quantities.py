@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 
+from experiments.criteria.kinds import SECONDS, SECONDS_TO_TARGET, STEPS, STEPS_TO_TARGET, TIME_SHARE, WHOLE_RUN_SPEED, measures
 from plots.records import Record
 from prl.records import held_from
 
@@ -17,6 +18,7 @@ def target_of(record: Record) -> float:
     return float(words[words.index("--stop-at-return") + 1])
 
 
+@measures(STEPS_TO_TARGET)
 def steps_to_target(record: Record, in_a_row: int = _IN_A_ROW) -> float:
     """The steps up to the first of the evaluations that end the run."""
     return held_from(record, target_of(record), in_a_row, "steps")
@@ -26,6 +28,7 @@ def holds_target(record: Record) -> bool:
     return math.isfinite(steps_to_target(record))
 
 
+@measures(SECONDS_TO_TARGET)
 def training_seconds_to_target(record: Record) -> float:
     """The seconds of collecting and learning up to the first of the evaluations that end the run."""
     return held_from(record, target_of(record), _IN_A_ROW, "seconds")
@@ -50,29 +53,35 @@ def wall_seconds_until(record: Record, steps: float) -> float:
     return float(record["wall_seconds"] - later_training - later_evaluating)
 
 
+@measures(SECONDS_TO_TARGET)
 def wall_seconds_to_target(record: Record) -> float:
     """The seconds from the launch to the first of the five evaluations; infinite for a run that misses its target."""
     return wall_seconds_until(record, steps_to_target(record)) if holds_target(record) else math.inf
 
 
+@measures(SECONDS_TO_TARGET)
 def wall_seconds_to_exit(record: Record) -> float:
     """The seconds from launch to exit; infinite for a run that misses its target."""
     return float(record["wall_seconds"]) if holds_target(record) else math.inf
 
 
+@measures(STEPS)
 def steps_taken(record: Record) -> float:
     """All steps, with those of the warm-up, which trains like any other round."""
     return float(record["curve"][-1]["steps"])
 
 
+@measures(WHOLE_RUN_SPEED)
 def steps_per_wall_second(record: Record) -> float:
     return steps_taken(record) / float(record["wall_seconds"])
 
 
+@measures(TIME_SHARE)
 def evaluation_share(record: Record) -> float:
     return float(record["seconds"]["evaluate"] / record["wall_seconds"])
 
 
+@measures(SECONDS)
 def start_up_seconds(record: Record) -> float:
     """Launch and exit, and the time by which the warm-up exceeds steady rounds: it may wait for Python interpreters."""
     seconds = record["seconds"]
