@@ -31,14 +31,14 @@ MICROSECONDS = QuantityKind("microseconds", "timing", more_is_better=False)
 TIME_SHARE = QuantityKind("share", "timing")
 TIME_RATIO = QuantityKind("ratio", "timing")
 LAG = QuantityKind("updates", "timing", more_is_better=False)
-MEMORY = QuantityKind("bytes", "machine", more_is_better=False)
+# Traffic, like memory, is not fixed by the seed: it follows the transport and the balancing of load.
+BYTES = QuantityKind("bytes", "machine", more_is_better=False)
 
 RETURN = QuantityKind("return", "seed", more_is_better=True, from_returns=True)
 SUCCESS = QuantityKind("0 or 1", "seed", more_is_better=True, from_returns=True)
 STEPS_TO_TARGET = QuantityKind("steps", "seed", more_is_better=False, from_returns=True)
 STEPS = QuantityKind("steps", "seed", more_is_better=False)
 STEP_SHARE = QuantityKind("share", "seed")
-BYTES = QuantityKind("bytes", "seed", more_is_better=False)
 COUNT = QuantityKind("count", "seed")
 # An error, a distance or a spread, in the unit of what deviates.
 DEVIATION = QuantityKind("", "seed", more_is_better=False)

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from functools import partial
 from operator import itemgetter
 
+from experiments.criteria import kinds
 from prl.losses import LOSS_NAMES, can_explain, losses_of
 from prl.records import Record, held_from, return_key
 
@@ -64,6 +65,7 @@ def evaluation_steps(record: Record) -> list[int]:
     return [point["steps"] for point in record.get("curve", ()) if point.get(return_key(record)) is not None]
 
 
+@kinds.measures(kinds.RETURN)
 def last_training_return(record: Record) -> float:
     """The mean return of the training episodes in the last rounds, as many rounds as make LAST_EPISODES."""
     total = 0.0
@@ -232,33 +234,40 @@ def _amdahl_bound(subject: Record, baseline: Record) -> float:
     return float(workers / (1 + share * (workers - 1)))
 
 
-QUANTITIES: dict[str, Function] = {
-    "steps_per_second": itemgetter("steps_per_second"),
-    "updates_per_second": itemgetter("updates_per_second"),
-    "wall_seconds": itemgetter("wall_seconds"),
-    **{name: itemgetter(name) for name in COMMAND_QUANTITIES},
-    "final_return": _final_return,
-    "steps_to_target": _steps_to_target,
-    "restricted_steps_to_target": _restricted_steps_to_target,
-    "holds_target": _holds_target,
-    "ends_at_target": _ends_at_target,
-    "updates": _updates,
-    "seconds_to_target": _seconds_to_target,
-    "last_return": _last_return,
-    "last_error": itemgetter("error"),
-    "worker_steps_per_second": _worker_steps_per_second,
-    "collecting_microseconds": partial(_step_microseconds, "collect"),
-    "learning_microseconds": partial(_step_microseconds, "learn"),
-    "transfer_share": partial(communication_share, "transfer_seconds"),
-    "waiting_share": partial(communication_share, "waiting_seconds"),
-    **{f"{kind}_bytes": partial(_traffic_of_round, kind, "bytes", 1) for kind in TRAFFIC_KINDS},
-    **{f"{kind}_milliseconds": partial(_traffic_of_round, kind, "transfer_seconds", 1e3) for kind in TRAFFIC_KINDS},
-    "thread_gradient_bytes": _thread_gradient_bytes,
-    "thread_exchange_share": _thread_exchange_share,
-    "start_up_seconds": _start_up_seconds,
-    **{comparison: partial(_loss, loss) for loss, comparison in LOSS_QUANTITIES.items()},
-    "has_cores": _has_cores,
+_STANDARD: dict[str, tuple[kinds.QuantityKind, Function]] = {
+    "steps_per_second": (kinds.SPEED, itemgetter("steps_per_second")),
+    "updates_per_second": (kinds.SPEED, itemgetter("updates_per_second")),
+    "wall_seconds": (kinds.SECONDS, itemgetter("wall_seconds")),
+    "cpu_seconds": (kinds.SECONDS, itemgetter("cpu_seconds")),
+    "peak_bytes": (kinds.BYTES, itemgetter("peak_bytes")),
+    "reported_communication_share": (kinds.TIME_SHARE, itemgetter("reported_communication_share")),
+    "final_return": (kinds.RETURN, _final_return),
+    "steps_to_target": (kinds.STEPS_TO_TARGET, _steps_to_target),
+    "restricted_steps_to_target": (kinds.STEPS_TO_TARGET, _restricted_steps_to_target),
+    "holds_target": (kinds.SUCCESS, _holds_target),
+    "ends_at_target": (kinds.SUCCESS, _ends_at_target),
+    "updates": (kinds.COUNT, _updates),
+    "seconds_to_target": (kinds.SECONDS_TO_TARGET, _seconds_to_target),
+    "last_return": (kinds.RETURN, _last_return),
+    "last_error": (kinds.DEVIATION, itemgetter("error")),
+    "worker_steps_per_second": (kinds.SPEED, _worker_steps_per_second),
+    "collecting_microseconds": (kinds.MICROSECONDS, partial(_step_microseconds, "collect")),
+    "learning_microseconds": (kinds.MICROSECONDS, partial(_step_microseconds, "learn")),
+    "transfer_share": (kinds.TIME_SHARE, partial(communication_share, "transfer_seconds")),
+    "waiting_share": (kinds.TIME_SHARE, partial(communication_share, "waiting_seconds")),
+    **{f"{traffic}_bytes": (kinds.BYTES, partial(_traffic_of_round, traffic, "bytes", 1)) for traffic in TRAFFIC_KINDS},
+    **{
+        f"{traffic}_milliseconds": (kinds.MILLISECONDS, partial(_traffic_of_round, traffic, "transfer_seconds", 1e3))
+        for traffic in TRAFFIC_KINDS
+    },
+    "thread_gradient_bytes": (kinds.BYTES, _thread_gradient_bytes),
+    "thread_exchange_share": (kinds.TIME_SHARE, _thread_exchange_share),
+    "start_up_seconds": (kinds.SECONDS, _start_up_seconds),
+    **{comparison: (kinds.TIME_RATIO, partial(_loss, loss)) for loss, comparison in LOSS_QUANTITIES.items()},
+    "has_cores": (kinds.QuantityKind("0 or 1", "machine"), _has_cores),
 }
+QUANTITIES: dict[str, Function] = {name: function for name, (_, function) in _STANDARD.items()}
+QUANTITY_KINDS = {name: kind for name, (kind, _) in _STANDARD.items()}
 BOUNDS: dict[str, Function] = {
     "workers": _worker_bound,
     "amdahl": _amdahl_bound,

@@ -9,7 +9,6 @@ from typing import Any
 from experiments.criteria.quantities import hosts_of
 from plots.estimates.pairing import split_pairs
 from plots.records import Record
-from prl.measuring.estimates import FEWEST
 from prl.records import COMMAND
 from prl.statistics import Estimate
 
@@ -26,7 +25,9 @@ OUT_OF_TURN = "its runs did not take turns with the baseline's"
 def bound_faults(estimate: Estimate, bound: Estimate) -> list[str]:
     """A bound that was itself measured counts with the upper end of its interval."""
     highest = bound.value if math.isnan(bound.high) else bound.high
-    if estimate.n >= FEWEST and estimate.low > highest:
+    if estimate.n == 1 and estimate.value > highest:
+        return [f"its only measurement lies above its physical bound of {bound.value:.3g}"]
+    if estimate.low > highest:
         return [f"its interval lies above its physical bound of {bound.value:.3g}"]
     return []
 

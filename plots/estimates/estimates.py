@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import re
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
@@ -19,7 +18,7 @@ from plots.estimates.declared import comparisons_named, note_read
 from plots.estimates.endings import error_of
 from plots.estimates.measured import Measured
 from plots.estimates.pairing import Runs, in_turns, pairs_of, ratio_in_pairs
-from plots.estimates.quantities import bound_of, quantity_of
+from plots.estimates.quantities import bound_of, kind_of, quantity_of
 from plots.records import RecordSet
 from plots.records.method import Method
 from prl.losses import ideal_speedup, losses_of
@@ -72,7 +71,7 @@ def _within_the_ideal(estimate: Estimate, runs: Runs, may_be_negative: bool) -> 
 
 def _within_the_runs(quantity: str, estimate: Estimate, runs: Runs) -> Estimate:
     """A rough interval can begin before the first evaluation or end after the longest run, where nothing is known."""
-    axis = "seconds" if quantity.startswith("seconds") else "steps"
+    axis = kind_of(quantity).unit
     curves = [(run.get("curve", ()), return_key(run)) for run in runs.values()]
     evaluated = [point[axis] for curve, key in curves for point in curve if point.get(key) is not None]
     if evaluated and estimate.low < min(evaluated) <= estimate.value:
@@ -81,20 +80,19 @@ def _within_the_runs(quantity: str, estimate: Estimate, runs: Runs) -> Estimate:
     end = float(max([*evaluated, *taken], default=math.inf))
     if estimate.value <= end < estimate.high:
         # A seed that misses the target counts with its whole run in the restricted steps, which thus have an end.
-        estimate = replace(estimate, high=end if quantity.startswith("restricted") else math.inf)
+        estimate = replace(estimate, high=end if quantity == "restricted_steps_to_target" else math.inf)
     return estimate
 
 
 def _is_timing(declaration: Declaration) -> bool:
     """Whether the comparison is of times in pairs. What a seed learns does not depend on when it ran."""
-    is_learned = re.search(r"steps_t|bytes|return|error|target", declaration.quantity.rpartition(":")[2])
     is_paired = declaration.estimator in ("paired_ratio", "of_pairs")
-    return is_paired and ("second" in declaration.quantity or not is_learned)
+    return is_paired and kind_of(declaration.quantity).depends_on == "timing"
 
 
 def _censoring_limit(quantity: str, values: list[float], runs: Runs) -> float:
     """All seeds have the same steps, but a seed that misses the target may have needed any time beyond its own end."""
-    if quantity.startswith("steps"):
+    if kind_of(quantity).unit == "steps":
         return float(min(run["counts"]["environment_steps"] for run in runs.values()))
     ends = [run["curve"][-1]["seconds"] for run, value in zip(runs.values(), values, strict=True) if math.isinf(value)]
     return float(min(ends, default=math.inf))
@@ -138,7 +136,7 @@ def _estimate(
         return censored_median(declaration.quantity, groups[0], sides[0])
     if estimator == "typical":
         estimate = method.estimate(groups[0])
-        is_share = declaration.quantity.endswith(("_share", ":share"))
+        is_share = kind_of(declaration.quantity).unit == "share"
         return as_share_of_time(estimate) if is_share else _with_open_end(estimate)
     # Seeds that miss a target are infinite, and the ratio of two such medians is not a number.
     with np.errstate(divide="ignore", invalid="ignore"):
@@ -241,18 +239,18 @@ class Estimates:
     def _measure(self, declaration: Declaration, subject: str, baseline: str, after: int) -> Measured | None:
         cells = [subject, baseline] if baseline else [subject]
         sides: list[Runs] = []
-        is_of_returns = declaration.quantity.endswith(("_return", "_target"))
+        kind = kind_of(declaration.quantity)
         for cell in cells:
             runs = self.records.runs.get(cell, {})
             if declaration.quantity == "start_up_seconds":
                 runs = {number: run for number, run in runs.items() if run.get("turns", {}).get("started_alone", True)}
-            if is_of_returns and any(map(is_unseeded, runs.values())):
+            if kind.from_returns and any(map(is_unseeded, runs.values())):
                 runs = {min(runs): runs[min(runs)]}
             sides.append({number: run for number, run in runs.items() if not after or number > after})
         if not all(sides):
             return None
         # Returns from training are never compared with returns from evaluation.
-        if is_of_returns and len({return_key(run) for runs in sides for run in runs.values()}) > 1:
+        if kind.from_returns and len({return_key(run) for runs in sides for run in runs.values()}) > 1:
             return None
         sides, error = self._paired(declaration, cells, sides)
         quantity = quantity_of(declaration, self.method)
@@ -293,10 +291,14 @@ class Estimates:
             faults=tuple(faults),
             among=declaration.among,
             limit=getattr(estimate, "limit", None),
+            depends_on=kind.depends_on,
         )
 
     def derived(self, name: str, estimate: Estimate, cells: Sequence[str], timed: bool = False) -> Measured:
-        """Traces an estimate that no declaration can express, such as a slope over several configurations."""
+        """Traces an estimate that no declaration can express, such as a slope over several configurations.
+
+        Unless it is `timed`, it counts as a learning figure, which another machine must repeat.
+        """
         measured = self._traced(estimate, [self.prefix + cell for cell in cells], timed)
         return replace(measured, id=f"{name}:{'/'.join(cells)}", comparison=name, estimator="derived")
 
@@ -333,4 +335,5 @@ class Estimates:
             basis="emulated" if any(map(self._emulated, cells)) else "native",
             oversubscribed=any(run.get("oversubscribed") for cell in cells for run in runs[cell]),
             faults=tuple(faults),
+            depends_on="timing" if timed else "seed",
         )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
+from experiments.criteria.kinds import Dependence
 from prl.statistics import Estimate
 
 FAILED_CHECK = "failed check"
@@ -27,6 +28,7 @@ class Measured(Estimate):
     factor: float = 1.0  # by which it was scaled from the row that its id names
     among: int = 1  # the interval is widened, so that its confidence holds for so many intervals at once
     limit: float | None = None  # of a censored median: the steps or seconds up to which the runs tell it
+    depends_on: Dependence = "timing"  # from the kind of its quantity
 
     def scaled(self, factor: float) -> Measured:
         plain = super().scaled(factor)

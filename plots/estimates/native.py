@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from experiments.criteria.kinds import SPEED
 from plots.estimates.declared import declarations
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
+from plots.estimates.quantities import kind_of
 from plots.records import RecordSet
 from prl.measuring.estimates import FEWEST
 
@@ -14,7 +16,7 @@ def native_speedups(records: RecordSet) -> dict[str, Measured]:
     estimates = Estimates(records)
     found: dict[str, Measured] = {}
     for declaration in declarations(records.plan):
-        is_speedup = declaration.estimator == "paired_ratio" and declaration.quantity.endswith("_per_second")
+        is_speedup = declaration.estimator == "paired_ratio" and kind_of(declaration.quantity) == SPEED
         # A comparison whose sides differ in nothing is a control.
         if not is_speedup or not declaration.differs:
             continue

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import inspect
+import re
 from collections.abc import Mapping
+from contextlib import suppress
 from functools import partial
 
-from experiments.criteria.quantities import BOUNDS, QUANTITIES, Function
+from experiments.criteria.kinds import SPEED, QuantityKind
+from experiments.criteria.quantities import BOUNDS, QUANTITIES, QUANTITY_KINDS, Function
 from experiments.planning.comparison import Declaration
 from experiments.planning.configuration import named_function
 from plots.records.method import Method
@@ -29,6 +32,28 @@ def quantity_of(declaration: Declaration, method: Method) -> Function:
     if inspect.isfunction(function) and "in_a_row" in inspect.signature(function).parameters:
         arguments.setdefault("in_a_row", method.in_a_row)
     return partial(function, **arguments)
+
+
+def _guessed_kind(quantity: str) -> QuantityKind:
+    """Functions that were written for earlier releases declare no kind, so their names must tell it."""
+    name = quantity.rpartition(":")[2]
+    if name.endswith("_per_second"):
+        return SPEED
+    unit = "steps" if name.startswith("steps") else "seconds"
+    if name.rpartition("_")[2] == "share":
+        unit = "share"
+    is_learned = re.search("steps_t|bytes|return|error|target", name) and not re.search("second|time_", name)
+    return QuantityKind(unit, "seed" if is_learned else "timing", from_returns=name.endswith(("_return", "_target")))
+
+
+def kind_of(quantity: str) -> QuantityKind:
+    """The kind of a standard quantity, or of a `module:function`."""
+    kind = QUANTITY_KINDS.get(quantity)
+    if ":" in quantity:
+        # quantity_of() reports a function that is not found.
+        with suppress(ValueError):
+            kind = getattr(_function("quantity", quantity, QUANTITIES), "kind", None)
+    return kind or _guessed_kind(quantity)
 
 
 def bound_of(declaration: Declaration) -> Function | None:

@@ -9,7 +9,7 @@ from typing import Any
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
-from experiments.criteria.kinds import MEMORY, SPEED, TIME_SHARE, measures
+from experiments.criteria.kinds import BYTES, SPEED, TIME_SHARE, measures
 from experiments.planning.study import Study
 from experiments.running.gpu_result import ALL_CORES, STAND_IN, is_stand_in
 from plots.studies.ppo.timing import counted_seconds
@@ -51,7 +51,7 @@ def copying_share(record: Record) -> float:
     return share_of_round(float(sum(moved)), record)
 
 
-@measures(MEMORY)
+@measures(BYTES)
 def peak_memory_bytes(record: Record) -> float:
     """The most GPU memory that the run held, or nan if its record does not say."""
     peak = record.get("gpu", {}).get("peak_memory_bytes")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from experiments.criteria.kinds import COUNT, SECONDS, TIME_RATIO, TIME_SHARE, measures
+from experiments.criteria.kinds import SECONDS, TIME_RATIO, TIME_SHARE, QuantityKind, measures
 from plots.records import Record, RecordSet
 from plots.verdicts.rules import Rules, steps_per_second
 from plots.verdicts import Verdict
@@ -36,7 +36,7 @@ def communication_seconds(record: Record) -> float:
     return float(seconds) / exchanges(record)
 
 
-@measures(COUNT)
+@measures(QuantityKind("bytes or messages", "machine", more_is_better=False))
 def crossing(record: Record, what: str) -> float:
     """Bytes or messages of an exchange that rank 0 waits for, one after another."""
     purposes = _SPLIT if splits_gradients(record) else _CENTRAL

@@ -4,7 +4,15 @@ from __future__ import annotations
 
 import math
 
-from experiments.criteria.kinds import SECONDS, SECONDS_TO_TARGET, STEPS, STEPS_TO_TARGET, TIME_SHARE, WHOLE_RUN_SPEED, measures
+from experiments.criteria.kinds import (
+    SECONDS,
+    SECONDS_TO_TARGET,
+    STEPS,
+    STEPS_TO_TARGET,
+    TIME_SHARE,
+    WHOLE_RUN_SPEED,
+    measures,
+)
 from plots.records import Record
 from prl.records import held_from
 
