@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Any
 
-from experiments.criteria.quantities import BOUNDS, LOSS_QUANTITIES, QUANTITIES
+from experiments.criteria.quantities import BOUNDS, LOSS_QUANTITIES, QUANTITIES, QUANTITY_KINDS
 from experiments.planning.configuration import fill
 
 # The first estimator of each list is the default.
@@ -169,9 +169,9 @@ def _check_functions(declaration: Declaration) -> None:
         declaration.estimator != "of_pairs" or declaration.inverse
     ):
         raise ValueError(f"{declaration.quantity} needs a baseline and the estimator of_pairs, without 'inverse'")
-    is_speed = declaration.quantity.endswith("_per_second")
-    is_duration = declaration.quantity.endswith(("_seconds", "_to_target"))
-    if declaration.fastest and not (is_duration if declaration.inverse else is_speed):
+    kind = QUANTITY_KINDS.get(declaration.quantity)
+    is_ranked = not kind or (kind.unit in ("1/s", "seconds", "steps") and kind.more_is_better != declaration.inverse)
+    if declaration.fastest and not is_ranked:
         raise ValueError("'fastest' needs a speed, or seconds or steps together with inverse = true")
     function = QUANTITIES[declaration.quantity]
     taken = set(list(inspect.signature(function).parameters)[1:]) if inspect.isfunction(function) else set()

@@ -33,7 +33,6 @@ def _collection_share(run: Record) -> float:
 def _traced(records: RecordSet, quantity: str, estimate: Estimate, serial_cell: str) -> Measured:
     study, _, cell = serial_cell.partition(".")
     derived = Estimates(records, f"{study}.").derived(f"{study}.{quantity}", estimate, [cell], timed=True)
-    # The estimator tells plots.difference that this is a timing, which may differ between machines.
     return replace(derived, quantity=quantity, estimator="typical", subject=serial_cell)
 
 

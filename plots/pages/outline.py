@@ -31,7 +31,7 @@ def findings(outline: Outline, study: str, estimates: Iterable[Measured]) -> lis
         if not usable.keys() >= set(names):
             continue
         sentence = PLACE.sub(figure, template)
-        if any(usable[name].oversubscribed and "second" in usable[name].quantity for name in names):
+        if any(usable[name].oversubscribed and usable[name].depends_on == "timing" for name in names):
             sentence = f"{sentence.removesuffix('.')} (with more busy workers than cores)."
         if any(math.isnan(usable[name].low) for name in names):
             sentence = f"{sentence.removesuffix('.')} (too few runs for an interval)."
