@@ -4,8 +4,11 @@
 
 Both are judged from their records by today's criteria. Figures differ when their 95 % intervals do not overlap, or,
 without intervals, by more than 10 %. A timing that has halved or doubled is always listed.
-The last table says how well the timings repeat.
-Exit status: 0; 1 with --strict if a verdict or a learning figure differs; 2 for missing, torn or foreign records.
+A speedup from a single pair is never listed. The last table says how well the timings repeat.
+
+--strict checks the learning figures of the synchronous runs that both folders have, and the verdicts. Between different
+machines, it checks only runs that repeat bitwise on any CPU, and only verdicts that rest on those runs alone.
+Exit status: 0; 1 if that check fails; 2 for missing, torn or foreign records.
 """
 
 from __future__ import annotations
@@ -17,19 +20,21 @@ import sys
 import textwrap
 from collections import Counter
 from collections.abc import Iterable
+from dataclasses import replace
 from pathlib import Path
 from statistics import median
 from typing import Any
 
 from experiments.planning.quick import is_quick
 from experiments.running.digest_check import DigestCheck, check_digests
-from plots.estimates.estimates import TIMING_ESTIMATORS
-from plots.estimates.export import numbers_of
+from plots.estimates.estimates import FinalRecords
+from plots.estimates.export import declared_estimates, numbers_of
 from plots.estimates.measured import Measured
 from plots.estimates.native import native_speedups
 from plots.pages.quick import quick_material
 from plots.pages.stale import stale_text
 from plots.records.archive import plan_in, records_in, unpacked
+from plots.records.repeatable import is_same_machine, repeated_runs
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, number, percent
 from plots.render.terminal import WIDTH, render_table
@@ -40,6 +45,7 @@ from prl.measuring.estimates import half_width
 from prl.statistics import Estimate
 
 Entry = dict[str, Any]
+_Pairs = list[tuple[Entry, Entry]]
 _TOLERANCE = 0.1
 _LARGE_FACTOR = 2.0
 
@@ -62,9 +68,11 @@ def _moved_far(a: Entry, b: Entry) -> bool:
     return bool(a.get("timed") and min(values) > 0 and max(values) >= _LARGE_FACTOR * min(values))
 
 
-def _differing(pairs: list[tuple[Entry, Entry]]) -> list[tuple[Entry, Entry]]:
+def _differing(pairs: _Pairs) -> _Pairs:
     found = []
     for a, b in pairs:
+        if a.get("single_pair") or b.get("single_pair"):
+            continue
         if figures_differ(a, b):
             found.append((a, b))
         elif _moved_far(a, b):
@@ -94,8 +102,9 @@ def _entry(estimate: Measured) -> Entry:
         "id": literal(comparison),
         "what": literal(row.replace("/", " / ")),
         "shown": number(estimate.value) + (estimate.caveat if estimate.faults else ""),
-        "depends_on_machine": estimate.estimator in TIMING_ESTIMATORS or "second" in estimate.quantity,
-        "timed": estimate.estimator in TIMING_ESTIMATORS,
+        "depends_on_machine": estimate.depends_on != "seed",
+        "timed": estimate.depends_on == "timing",
+        "single_pair": estimate.depends_on == "timing" and bool(estimate.baseline) and estimate.n == 1,
         "faults": bool(estimate.faults),
         **numbers_of(estimate),
     }
@@ -106,7 +115,7 @@ def compared_data(material: Material) -> Entry:
     return {**verdict_data(material, {}), "estimates": list(map(_entry, material.estimates))}
 
 
-def _table(name: str, pairs: list[tuple[Entry, Entry]], field: str) -> Table:
+def _table(name: str, pairs: _Pairs, field: str) -> Table:
     rows = tuple(
         Row((a["id"], a.get("what", "the claim"), a[field], b[field], "yes" if a["depends_on_machine"] else "no"))
         for a, b in pairs
@@ -120,11 +129,11 @@ def _verdicts(data: Entry) -> dict[tuple[str, str | None], Entry]:
     return {(entry["id"], entry.get("what")): entry for entry in (*data["figures"], *data["claims"])}
 
 
-def _in_both(a: dict[Any, Entry], b: dict[Any, Entry]) -> list[tuple[Entry, Entry]]:
+def _in_both(a: dict[Any, Entry], b: dict[Any, Entry]) -> _Pairs:
     return [(entry, b[key]) for key, entry in a.items() if key in b]
 
 
-def _changed(verdicts: list[tuple[Entry, Entry]]) -> list[tuple[Entry, Entry]]:
+def _changed(verdicts: _Pairs) -> _Pairs:
     return [(a, b) for a, b in verdicts if a["verdict"] != b["verdict"]]
 
 
@@ -143,28 +152,90 @@ def _digest_check(folder: Path) -> DigestCheck | None:
         return check_digests(records)
 
 
-def _strict_status(a: Entry, b: Entry, digests: DigestCheck | None) -> int:
-    """Names the verdicts and the learning figures that differ. Timings never count, since machines differ."""
+def _learning_figures(material: Material, repeated: dict[str, set[int]]) -> tuple[dict[str, Entry], set[str]]:
+    """The learning figures of the repeated runs alone, and the ids of those that have all their runs and no fault."""
+    runs = material.records.runs
+    whole: list[Measured] = []
+    partial: list[Measured] = []
+    for estimate in material.estimates:
+        if estimate.depends_on == "seed" and all(map(repeated.get, estimate.cells)):
+            has_all_runs = all(repeated[cell] == runs[cell].keys() for cell in estimate.cells)
+            (whole if has_all_runs else partial).append(estimate)
+    # A time budget gives a faster machine more seeds, so those figures are estimated again without them.
+    cells = {cell for estimate in partial for cell in estimate.cells}
+    shared = {cell: {number: runs[cell][number] for number in sorted(repeated[cell])} for cell in cells}
+    records = FinalRecords(material.records.plan, {}, shared, {}, None, method=material.records.method)
+    wanted = {estimate.id for estimate in partial}
+    again = [estimate for estimate in declared_estimates(records, material.only) if estimate.id in wanted]
+    # A fault, such as a wrong timed window, says nothing about what was learned.
+    figures = {estimate.id: _entry(replace(estimate, faults=())) for estimate in (*whole, *again)}
+    return figures, {estimate.id for estimate in whole if not estimate.faults}
+
+
+def _rests_on(entry: Entry, estimates: set[str]) -> bool:
+    """Whether a verdict follows from these estimates alone. A count among a claim's evidence goes with its claim."""
+    used = {row["estimate"] for row in entry.get("evidence", [entry]) if row["estimate"]}
+    return not entry["depends_on_machine"] and bool(used) and used <= estimates
+
+
+def _failed_trainings(a: Material, b: Material) -> list[str]:
+    """The configurations that give A a learning figure and ended with an error in B, which leaves no figure."""
+    plan = b.records.plan
+    failed = {run["cell"] for run in plan["runs"] if run["record"] in plan["failures"]}
+    learning = {cell for estimate in a.estimates if estimate.depends_on == "seed" for cell in estimate.cells}
+    return sorted(failed & learning)
+
+
+def _must_agree(materials: list[Material], a: Entry, b: Entry) -> tuple[_Pairs, _Pairs]:
+    """The verdicts and the learning figures that --strict checks."""
+    records = [material.records for material in materials]
+    repeated = repeated_runs(*records)
+    (first, whole_in_a), (second, whole_in_b) = (_learning_figures(material, repeated) for material in materials)
     verdicts = _in_both(_verdicts(a), _verdicts(b))
-    learning = [pair for pair in _in_both(_figures(a), _figures(b)) if not pair[0]["depends_on_machine"]]
-    if not (verdicts or learning or digests):
-        print("plots.difference: the folders have no verdict and no learning figure in common", file=sys.stderr)
-        return 2
-    changes = []
+    counts = [pair for pair in _in_both(_figures(a), _figures(b)) if not pair[0]["estimate"]]
+    counts = [pair for pair in counts if not pair[0]["depends_on_machine"]]
+    if not is_same_machine(*records):
+        whole = whole_in_a & whole_in_b
+        verdicts = [pair for pair in verdicts if all(_rests_on(entry, whole) for entry in pair)]
+        counts = [pair for pair in counts if all(_rests_on(entry, whole) for entry in pair)]
+    return verdicts, _in_both(first, second) + counts
+
+
+def _strict_result(
+    materials: list[Material], a: Entry, b: Entry, digests: DigestCheck | None
+) -> tuple[int, str, list[str]]:
+    """The exit status, the result, and a sentence for each cause of a failure."""
+    has_learning = any(not figure["depends_on_machine"] for figure, _ in _in_both(_figures(a), _figures(b)))
+    # The check of digests counts a quick run's errors itself.
+    failed = [] if digests else _failed_trainings(*materials)
+    if not (has_learning or digests or failed or _in_both(_verdicts(a), _verdicts(b))):
+        return 2, "The folders have no verdict and no learning figure in common.", []
+    verdicts, learning = _must_agree(materials, a, b)
+    causes = []
     for pairs, field in ((_changed(verdicts), "verdict"), (_differing(learning), "shown")):
         for first, second in pairs:
             what = first.get("what", "the claim")
-            changes.append(f"{first['id']}, {what}: {first[field]} in A, {second[field]} in B")
-    lines = []
+            causes.append(f"{first['id']}, {what}: {first[field]} in A, {second[field]} in B")
+    sentences = []
+    if checked := len(verdicts) + len(learning):
+        sentences.append(f"{len(causes)} of {checked} verdicts and learning figures differ.")
+    if moved := sum(map(_moved_slightly, learning)):
+        sentences.append(f"{moved} more changed too little to count.")
     if digests:
-        lines += [literal(mismatch.sentence) for mismatch in digests.first_mismatches]
-        lines.append(f"B: {digests.verdict}")
-    lines += changes
-    if verdicts or learning:
-        summary = f"{len(changes)} of {len(verdicts) + len(learning)} verdicts and learning figures differ."
-        lines.append(f"FAILED: {summary}" if changes else summary)
-    print("", *(textwrap.fill(plain(line), WIDTH, subsequent_indent="  ") for line in lines), sep="\n")
-    return 1 if changes or (digests and not digests.passed) else 0
+        causes += [literal(mismatch.sentence) for mismatch in digests.first_mismatches]
+        sentences.append(f"B: {digests.verdict.removeprefix('FAILED: ')}")
+    if failed:
+        causes += [f"{literal(cell)} ended with an error in B." for cell in failed]
+        sentences.append("Some trainings of B ended with an error.")
+    if causes or (digests and not digests.passed):
+        return 1, " ".join(["FAILED:", *sentences]), causes
+    if not sentences:
+        return 0, "Nothing was checked, since none of these runs must learn the same in both folders.", []
+    return 0, " ".join(["Passed:", *sentences]), []
+
+
+def _moved_slightly(pair: tuple[Entry, Entry]) -> bool:
+    return pair[0]["shown"] != pair[1]["shown"] and not figures_differ(*pair)
 
 
 def _median_half_width(ratios: Iterable[Estimate]) -> str:
@@ -201,7 +272,7 @@ def main(arguments: list[str] | None = None) -> int:
         prog="plots.difference", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("folders", nargs=2, type=Path, metavar="FOLDER")
-    parser.add_argument("--strict", action="store_true", help="fail if a verdict or a learning figure differs")
+    parser.add_argument("--strict", action="store_true", help="fail if a verdict or a figure that must repeat differs")
     options = parser.parse_args(arguments)
     folders = options.folders
     try:
@@ -211,6 +282,16 @@ def main(arguments: list[str] | None = None) -> int:
     except (ValueError, OSError) as error:
         print(f"plots.difference: {error}", file=sys.stderr)
         return 2
+    tables = differences(a, b)
+    status = 0
+    result = " ".join(f"{table.title}." for table in tables)
+    causes: list[str] = []
+    if options.strict:
+        status, result, causes = _strict_result(materials, a, b, digests)
+    print(result)
+    if options.strict:
+        print("The tables also list differences that cannot fail the check, such as those of timings.")
+    print()
     for name, folder, data in zip("AB", folders, (a, b), strict=True):
         machine = f"{data['machine']['cpu']}, {data['machine']['usable_cores']} cores"
         commit = data["build"].get("commit", "unknown")
@@ -218,12 +299,17 @@ def main(arguments: list[str] | None = None) -> int:
     for name, material in zip("AB", materials, strict=True):
         if stale := stale_text(material.records):
             print(textwrap.fill(plain(literal(f"{name}: {stale}")), WIDTH))
-    for table in differences(a, b):
+    for table in tables:
         print("\n" + (render_table(table) if table.rows else f"No {table.id} differ."))
     if alone := len(_figures(a).keys() ^ _figures(b).keys()):
         print(f"\n{alone} figures are in only one of the folders.")
-    print(f"\n{render_table(repeatability(*materials))}")
-    return _strict_status(a, b, digests) if options.strict else 0
+    print(f"\n{render_table(repeatability(*materials))}\n")
+    for cause in causes:
+        print(textwrap.fill(plain(cause), WIDTH, subsequent_indent="  "))
+    print(result)
+    if status == 2:
+        print(f"plots.difference: {result}", file=sys.stderr)
+    return status
 
 
 if __name__ == "__main__":

@@ -27,7 +27,7 @@ from prl.executable import interpreter
 
 FILE = FOLDER / "expected_digests.json"
 _KIND = "expected_digests"
-_WITH_FUSED_MULTIPLY_ADD = ("AVX2", "AVX-512", "NEON")
+WITH_FUSED_MULTIPLY_ADD = ("AVX2", "AVX-512", "NEON")
 # The options that change where and how fast a run works, or how it is evaluated, but not what it learns.
 _WITHOUT_EFFECT = (
     *("collect", "workers", "inference", "learner-threads", "step-cost"),
@@ -83,7 +83,7 @@ def _simulator(environment: str) -> str:
 
 
 def _fuses_multiply_add(build: Build) -> bool:
-    return build.build.get("instruction_set") in _WITH_FUSED_MULTIPLY_ADD
+    return build.build.get("instruction_set") in WITH_FUSED_MULTIPLY_ADD
 
 
 def _read_stored() -> dict[str, Any]:
