@@ -42,7 +42,7 @@ from experiments.planning.runs import Run, Stage
 from experiments.running.plan_file import plan_of, postponed_text
 from experiments.running.progress import Progress, clock, warn
 from experiments.running.sittings import expected_repeats
-from experiments.running.settling import BUDGET_SECONDS, OpenClaims, Settling
+from experiments.running.settling import BUDGET_SECONDS, RESERVE, USUAL_CLOSE_VERDICTS, OpenClaims, Settling
 from experiments.running.stored_steps import store_steps
 from experiments.running.tuning import tune_learning_rates
 from experiments.planning.study import load_studies, load_study
@@ -53,6 +53,10 @@ from prl.launcher import Child, stop_by_signals
 from prl.measuring.estimates import FEWEST
 
 ROOT = Path(__file__).resolve().parent.parent
+_REPORT = "writing the report"
+# On the reference machine, with the records of the default profile.
+_REPORT_SECONDS = 60.0
+_JUDGING_SECONDS = 60.0  # for all the times that the claims are judged between further runs
 
 
 @contextmanager
@@ -160,8 +164,9 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
             print(f"  {sentence}")
         for cell, reason in task.outside.reasons(task.build).items():
             print(f"  {cell} is not run: {reason}")
-    elif due and task.profile.budget_factor:
-        print(f"  after that, each claim with a close verdict gets further runs for about {clock(BUDGET_SECONDS * task.profile.budget_factor)} at most")
+    for phase in (RESERVE, _REPORT):
+        if seconds := progress.seconds_left({phase}):
+            print(f"  {phase}: about {clock(seconds)}")
     sys.stdout.flush()
 
 
@@ -178,6 +183,18 @@ def estimates(task: Task, stages: list[Stage], due: set[str], slower: float = 1.
     if task.optimum_due():
         left[task.optimum_record().name] = (optimum.TITLE, optimum.ESTIMATE_SECONDS * slower)
     return left
+
+
+def _countdown(task: Task, stages: list[Stage], due: set[str], slower: float) -> Progress:
+    """The progress of the planned runs and of the phases after them. Fewer runs leave fewer verdicts close."""
+    left = estimates(task, stages, due, slower)
+    if due and task.profile.budget_factor and not task.outside:
+        whole_run = filter(replace(task, only=()).chosen, stages)
+        share = len(due) / max(len(due), sum(len(stage.runs) for stage in whole_run))
+        further = USUAL_CLOSE_VERDICTS * BUDGET_SECONDS * task.profile.budget_factor + _JUDGING_SECONDS
+        left[RESERVE] = (RESERVE, share * further * slower)
+        left[_REPORT] = (_REPORT, _REPORT_SECONDS * slower)
+    return Progress(left)
 
 
 def _check_launchers(task: Task, due: list[Run]) -> None:
@@ -208,10 +225,10 @@ def execute(
     execution.repeats_passes = bool(task.outside) or task.is_quick
     stages = task.stages(costs)
     due = {run.record for stage in stages for run in stage.runs if task.chosen(stage) and execution.due(run)}
-    progress = Progress(estimates(task, stages, due, slowness(costs)))
+    progress = _countdown(task, stages, due, slowness(costs))
     describe_plan(task, stages, due, progress)
     _check_launchers(task, [run for stage in stages for run in stage.runs if run.record in due])
-    settling = Settling(execution, stages)
+    settling = Settling(execution, stages, progress, slowness(costs))
     claim_budget = 0.0 if task.outside else BUDGET_SECONDS * task.profile.budget_factor
 
     def write_plan() -> None:
@@ -237,7 +254,8 @@ def execute(
     chosen = list(filter(task.chosen, stages))
     first = [early(stage) for stage in chosen if stage.study in headline or stage.control]
     later = due - {run.record for stage in first for run in stage.runs}
-    announced, started = progress.seconds_left(), time.monotonic()
+    announced = progress.seconds_left() - progress.seconds_left({_REPORT})
+    started = time.monotonic()
     try:
         if tables_are_due := any(run.record in due for stage in first for run in stage.runs if not stage.control):
             execution.run_stages(first, due, progress)
@@ -250,6 +268,8 @@ def execute(
         if task.outside:
             execution.run_stages(_deciding_passes(chosen), due, progress)
         execution.run_stages(chosen, due, progress)
+        if claim_budget:
+            settling.settle(chosen, claim_budget, judged)
         progress.close()
         if execution.postponed and not task.is_quick:
             print(postponed_text(execution))
@@ -257,8 +277,6 @@ def execute(
             known = all(run.estimate_seconds for stage in chosen for run in stage.runs)
             estimate = f"; the estimate was {clock(announced)}" if known else ""
             print(f"the runs took {clock(time.monotonic() - started)}{estimate}\n", flush=True)
-        if claim_budget:
-            settling.settle(chosen, claim_budget, judged)
     finally:
         progress.close()
         write_plan()
@@ -287,7 +305,7 @@ def dry_run(task: Task) -> None:
     stages = task.stages(costs)
     chosen = [run for stage in stages for run in stage.runs if task.chosen(stage)]
     due = {run.record for run in chosen if not _is_up_to_date(task, run)}
-    describe_plan(task, stages, due, Progress(estimates(task, stages, due, slowness(costs))))
+    describe_plan(task, stages, due, _countdown(task, stages, due, slowness(costs)))
     for stage in stages:
         for run in stage.runs:
             if run.record in due:

@@ -8,12 +8,15 @@ from __future__ import annotations
 
 from statistics import geometric_mean
 
+from experiments.costs.calibration import StepCosts, target_steps_per_second
+from experiments.criteria.documents import load_documents
 from experiments.planning.runs import Run, Stage
 from experiments.planning.task import Costs
 
-# What the two calibrations measure on the reference machine.
-_LEARNING_SECONDS_PER_STEP = 70e-6
-_REINFORCE_SECONDS = 2.3
+# What the calibrations measure on a machine on which the studies take their `seconds`.
+_LEARNING_SECONDS_PER_STEP = 65e-6
+_REINFORCE_SECONDS = 2.2
+_PYTORCH_SECONDS_PER_STEP = 1.8e-3
 _COMPUTING_SHARE_WITH_COST = 0.25
 # The time to measure the distance between the cores twice, and to check the record.
 _AROUND_A_TIMED_RUN_SECONDS = 0.06
@@ -28,7 +31,12 @@ def slowness(costs: Costs) -> float:
     if not costs.reinforce:
         return 1.0
     learning = costs.pendulum.learning / _LEARNING_SECONDS_PER_STEP
-    return geometric_mean([learning, costs.reinforce["seconds_without_cost"] / _REINFORCE_SECONDS])
+    ratios = [learning, costs.reinforce["seconds_without_cost"] / _REINFORCE_SECONDS]
+    # Wide vector units speed up prl's kernels, but not the many runs that mostly execute Python.
+    if costs.pendulum.design != StepCosts.design:
+        pytorch_seconds = 1 / target_steps_per_second(load_documents()) - costs.pendulum.design
+        ratios.append(pytorch_seconds / _PYTORCH_SECONDS_PER_STEP)
+    return geometric_mean(ratios)
 
 
 def wall_seconds(stage: Stage, run: Run, slower: float) -> float:

@@ -5,11 +5,14 @@ from __future__ import annotations
 import shutil
 import sys
 import time
+from statistics import median
 from typing import TextIO
 
 from prl.interleave import clock
 
 _REDRAW_SECONDS = 0.5
+# One kind of run may be badly guessed, so it takes several to tell the machine's speed.
+_KINDS_FOR_A_PACE = 3
 
 
 def warn(text: str) -> None:
@@ -31,12 +34,14 @@ class Progress:
         self._drawn = 0.0
 
     def seconds_left(self, keys: set[str] | None = None) -> float:
-        """Guesses of what is to be done, or of `keys`, each kind corrected by what its finished runs took."""
-        left = 0.0
-        for kind, guess in (left for key, left in self._left.items() if keys is None or key in keys):
-            guessed, taken = self._taken.get(kind, [0.0, 0.0])
-            left += guess * (taken / guessed if guessed > 0 else 1.0)
-        return left
+        """Guesses of what is to be done, or of `keys`, each kind corrected by what its finished runs took.
+
+        A kind without a finished run gets the median correction of the others.
+        """
+        paces = {kind: taken / guessed for kind, (guessed, taken) in self._taken.items() if guessed > 0}
+        usual = median(paces.values()) if len(paces) >= _KINDS_FOR_A_PACE else 1.0
+        left = (left for key, left in self._left.items() if keys is None or key in keys)
+        return sum(guess * paces.get(kind, usual) for kind, guess in left)
 
     def say(self, text: str) -> None:
         """A line that stays."""

@@ -19,7 +19,10 @@ from experiments.running.progress import Progress
 
 FILE_NAME = "further_runs.json"
 # The budget of each claim in the default profile, counted in the cells' planned seconds.
-BUDGET_SECONDS = 45.0
+BUDGET_SECONDS = 30.0
+# The countdown reserves time under this key, for as many close verdicts as a whole default run usually has.
+RESERVE = "further runs for close verdicts"
+USUAL_CLOSE_VERDICTS = 10
 _MOST_BATCHES = 3
 
 Batch = dict[str, Any]  # a claim, and its runs as (cell, replicate, record)
@@ -27,10 +30,14 @@ OpenClaims = Mapping[str, Sequence[str]]  # by claim, the cells of which further
 
 
 class Settling:
-    def __init__(self, execution: Execution, stages: Sequence[Stage]):
+    def __init__(
+        self, execution: Execution, stages: Sequence[Stage], progress: Progress | None = None, slower: float = 1.0
+    ):
         """Reads the note of earlier batches. Raises RecordError if it is damaged."""
         self._execution = execution
         self._stages = stages
+        self._progress = progress or Progress({})
+        self._slower = slower
         self._cells = {run.cell.name: (stage, run.cell) for stage in stages if stage.further for run in stage.runs}
         self._path = execution.records / FILE_NAME
         noted = read_json(self._path, "further_runs").get("batches", []) if self._path.exists() else []
@@ -58,7 +65,7 @@ class Settling:
                 return
             self._batches += batches
             write_json(self._path, {"schema_version": SCHEMA_VERSION, "kind": "further_runs", "batches": self._batches})
-            print(f"further runs for close verdicts: {', '.join(batch['claim'] for batch in batches)}", flush=True)
+            self._progress.say(f"{RESERVE}: {', '.join(batch['claim'] for batch in batches)}")
             self._run_what_is_due(chosen)
 
     def _run(self, name: str, replicate: int) -> Run:
@@ -100,9 +107,7 @@ class Settling:
             runs = [run for run in self._noted_runs(stage) if run.record not in self._execution.failures]
             if due := tuple(filter(self._execution.due, runs)):
                 stages.append(replace(stage, runs=due, budget_seconds=0.0))
-        seconds = {run.record: (stage.title, wall_seconds(stage, run, 1.0)) for stage in stages for run in stage.runs}
-        progress = Progress(seconds)
-        try:
-            self._execution.run_stages(stages, set(seconds), progress)
-        finally:
-            progress.close()
+        seconds = {run.record: wall_seconds(stage, run, self._slower) for stage in stages for run in stage.runs}
+        for record, guess in seconds.items():
+            self._progress.added(record, guess, RESERVE)
+        self._execution.run_stages(stages, set(seconds), self._progress)

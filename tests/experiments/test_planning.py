@@ -59,6 +59,8 @@ def test_a_slower_machine_lengthens_computing_more_than_waiting():
     usual = Costs(StepCosts(learning=1e-4), {"seconds_without_cost": 2.0})
     slow = Costs(replace(usual.pendulum, learning=2e-4), {"seconds_without_cost": 4.0})
     assert slowness(slow) == pytest.approx(2 * slowness(usual))
+    slow_python, fast_python = (replace(usual, pendulum=replace(usual.pendulum, design=cost)) for cost in (0, 2e-3))
+    assert slowness(slow_python) > slowness(fast_python)
     longer = {s.group: wall_seconds(s, s.runs[0], 2) / wall_seconds(s, s.runs[0], 1) for s in stages("ppo")}
     assert longer["learning"] == pytest.approx(2) and longer["wait"] < 1.3
 

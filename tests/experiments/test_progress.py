@@ -23,3 +23,10 @@ def test_guesses_are_corrected_by_what_runs_of_the_same_kind_took() -> None:
 
 def test_a_clock_has_hours_where_there_are_some() -> None:
     assert [clock(seconds) for seconds in (-1.0, 59.6, 3599, 3725)] == ["0:00", "1:00", "59:59", "1:02:05"]
+
+
+def test_runs_that_have_not_begun_follow_the_pace_of_most_others() -> None:
+    progress = Progress({kind: (kind, 10.0) for kind in "abcd"}, io.StringIO())
+    for kind, seconds in {"a": 15.0, "b": 15.0, "c": 90.0}.items():
+        progress.finished(kind, kind, seconds)
+    assert progress.seconds_left() == 15.0

@@ -1,5 +1,6 @@
 """Claims with close verdicts get further runs, with a stand-in for the runner and a scripted judge."""
 
+import re
 from dataclasses import replace
 from unittest import mock
 
@@ -70,3 +71,11 @@ def test_an_interrupted_batch_is_finished_before_the_claim_is_judged_again(tmp_p
     with pytest.raises(KeyboardInterrupt):
         settle(tmp_path, firm_from=4, launch=interrupted)
     assert settle(tmp_path, firm_from=4)[0]["two"] == [1, 2, 3, 6, 7, 8]
+
+
+def test_the_estimate_and_the_countdown_include_the_further_runs(tmp_path, capsys):
+    runs, _ = settle(tmp_path, firm_from=6)
+    minutes, seconds, countdown = re.search(r"(\d+):(\d+) to go(.*)", capsys.readouterr().out, re.DOTALL).groups()
+    assert 60 * int(minutes) + int(seconds) > BUDGET_SECONDS
+    counted = [int(done) for done in re.findall(r"\[ *(\d+)/", countdown)]
+    assert counted == list(range(1, sum(map(len, runs.values())) + 1))
