@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from statistics import geometric_mean
 
 from experiments.criteria.documents import Documents
 from experiments.criteria.kinds import TIME_RATIO, measures
@@ -65,6 +66,19 @@ def long_over_short(rules: Rules, row: Values) -> str | None:
     return None if ratio is None else number(ratio)
 
 
+def _steady_clause(rules: Rules, rows: list[Values]) -> str:
+    """Compares like with like, since a short timing has neither start-up nor evaluations."""
+    ratios = []
+    for row in rows:
+        steady = rules.estimates.of(f"{_STUDY}.steady_speedup", row["cell"])
+        short = _short_speedup(rules, row)
+        if steady and short and not steady.faults and not short.faults:
+            ratios.append(steady.value / short.value)
+    if not ratios:
+        return ""
+    return f"; without start-up and evaluations, the geometric mean of that ratio was {number(geometric_mean(ratios))}"
+
+
 def _sentences(rules: Rules, rows: list[Values]) -> Iterator[str]:
     """A few seeds cannot tell close modes apart, so no mode is named as the fastest."""
     by_workload: dict[str, list[Measured]] = {}
@@ -81,7 +95,7 @@ def _sentences(rules: Rules, rows: list[Values]) -> Iterator[str]:
     if ratios := [ratio for row in rows if (ratio := _ratio(rules, row))]:
         yield (
             f"The long trainings had from {number(min(ratios))} to {number(max(ratios))} times the speedup that "
-            "their short timings predicted."
+            f"their short timings predicted{_steady_clause(rules, rows)}."
         )
 
 
@@ -93,7 +107,7 @@ def _figure(rules: Rules, rows: list[Values]) -> Figure | None:
             caveat = " (oversubscribed)" if long.oversubscribed else ""
             dots.append(Dot(row["label"] + caveat, long, BLUE, "long training"))
             if short := _short_speedup(rules, row):
-                dots.append(Dot("the same in a short timing", short, GREY, "short timing"))
+                dots.append(Dot("that mode in a short timing", short, GREY, "short timing"))
     if not groups:
         return None
     axis = f"speedup on {rules.records.usable_cores} cores, at native cost,\nwith intervals"

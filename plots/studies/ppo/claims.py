@@ -164,6 +164,10 @@ def judge_c4(experiment: Experiment, documents: Documents, records: RecordSet) -
     return claim
 
 
+def _learned_on_gpu(timing: Timing, cell: str) -> bool:
+    return all("gpu" in run for run in timing.launches(cell).values())
+
+
 def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
     parameters = experiment.parameters
     cell, serial = parameters["cell"], parameters["serial"]
@@ -177,6 +181,8 @@ def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -
             evidence.append(no_evidence(where, "loss explained by communication", missing or NO_PAIRS))
             continue
         verdict = missing or judge_above(explained, parameters["line"])
+        if verdict.kind is Kind.REFUTED and parameters.get("refuting_needs_gpu") and not _learned_on_gpu(timing, cell):
+            verdict = Verdict(Kind.NOT_COMPARABLE, "the report learned on a GPU, and learning on a CPU adds to the lost time")
         learned = timing.typical(cell, lambda run: round_seconds(run) * learning_share(run)) * (1 - 1 / workers)
         what = (
             f"communication's part of the time that {workers} {mode_name(cell)} lose against ideal scaling; "

@@ -101,14 +101,6 @@ def _speedup_table(experiment: Experiment, records: RecordSet, labels: dict[str,
     return Table("D4.simulated_speedup", title, ("form", *_WORKER_COLUMNS, "largest"), tuple(rows), frozenset(range(1, 8)))
 
 
-def _peak_sentence(label: str, speedups: _ByWorkers) -> str:
-    peak = max(speedups, key=speedups.__getitem__)
-    return (
-        f"With blocking steps, a fixed batch and links of 10 Gb/s, the highest predicted speedup of {label} is "
-        f"{number(speedups[peak])}, with {peak:,} of up to {max(speedups):,} simulated workers."
-    )
-
-
 def _figure(experiment: Experiment, records: RecordSet, labels: dict[str, str], reported: _ByWorkers) -> Figure | None:
     fixed = _fixed_batch_speedups(experiment, records, "wait")
     growing = {form: _growing_batch_speedups(experiment, records, form, "1x-10g") for form in labels}
@@ -126,7 +118,7 @@ def _figure(experiment: Experiment, records: RecordSet, labels: dict[str, str], 
         if by_form is fixed:
             lines.append(Line("reported by the document", BLACK, list(reported), list(reported.values()), "x"))
         panels.append(Panel([*lines, linear], title=title, ylabel="predicted speedup over serial steps/s", **settings))
-    title = "Projected by a simulation, without intervals: 67,331 parameters and links of 10 Gb/s"
+    title = "Projected by an unvalidated simulation, without intervals: 67,331 parameters and links of 10 Gb/s"
     caption = "Where the batch grows with the workers, more steps/s need not mean faster learning."
     return lines_figure("simulated-speedup", title, panels, caption, "Predicted speedup by workers and strategy.")
 
@@ -159,12 +151,9 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
     experiment = study.experiment("D4.simulated")
     labels = {row["name"]: row["label"] for row in experiment.parameters["rows"]}
     reported = {int(row["workers"]): float(row["speedup"]) for row in documents.rows("D4.scaling")}
-    speedups = _fixed_batch_speedups(experiment, records, "wait")
-    forms = {"central": "a central learner", "ring": "ring all-reduce"}
-    peaks = [_peak_sentence(label, speedups[form]) for form, label in forms.items() if form in speedups]
     checks = checks_tables(experiment, records)
     return [
-        Answer((*peaks, checks_words(checks, experiment.parameters["tolerance"]))),
+        Answer((checks_words(checks, experiment.parameters["tolerance"]),)),
         _figure(experiment, records, labels, reported),
         _speedup_table(experiment, records, labels, reported),
         *_network_tables(experiment, records, labels),

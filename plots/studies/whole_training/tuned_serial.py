@@ -6,7 +6,7 @@ import math
 
 from plots.estimates.estimates import Estimates
 from plots.records import RecordSet
-from plots.render.formats import number
+from plots.render.formats import number, with_interval
 from plots.studies.whole_training.rankings import whole_trainings
 
 _PRESET = "whole_training.pendulum-serial"
@@ -27,7 +27,13 @@ def _best_serial_seconds(records: RecordSet) -> float:
 
 
 def tuning_sentence(records: RecordSet) -> str:
-    """The comparison in words, or '' unless both studies have runs that hold the target."""
+    """The gain in words, or '' without runs that hold the target. Earlier records allow only a projection."""
+    gain = Estimates(records).of("whole_training.tuning_speedup", "whole_training.tuning-best")
+    if gain and 0 < gain.value < math.inf and not gain.faults:
+        return (
+            f"On Pendulum-v1, serial PPO reached its target {with_interval(gain)} times as fast with the best settings "
+            "of the study `learning_at_scale` as with its preset, start-up included."
+        )
     tuned = _best_serial_seconds(records)
     if math.isinf(tuned):
         return ""

@@ -180,3 +180,10 @@ def test_the_search_prefers_a_setting_that_holds_to_one_that_collapses():
     }
     records = replace(records_of({}), runs={f"rules.{name}": {1: run} for name, run in runs.items()})
     assert ranked(EXPERIMENTS["D4.search"], Rules(records), list(runs)) == ["slow", "collapses", "never holds"]
+
+
+@pytest.mark.parametrize(("hardware", "kind"), [({}, Kind.NOT_COMPARABLE), ({"gpu": {"device": "any"}}, Kind.REFUTED)])
+def test_only_a_learner_on_a_gpu_refutes_that_communication_is_the_main_limit(hardware, kind):
+    launches = {"wait.torch-single": launch(250, steps=250), "wait.torch-ray-16": launch(2000, weights=0.1) | hardware}
+    claims = {claim.id: claim for claim in judge_claims(EXPERIMENTS, DOCUMENTS, records_of(launches))}
+    assert claims["D4.c6"].verdict.kind is kind

@@ -122,3 +122,11 @@ def test_all_reduce_between_processes_or_ranks_has_one_setting_in_the_studies_th
     # The mode with MPI messages is there to show the other setting, and its label says so.
     cells = [cell for cell in cells if "-mpi-messages-" not in cell.name]
     assert {cell.option("all-reduce") for cell in cells if cell.option("collect") != "threads"} == {"auto"}
+
+
+def test_the_gain_of_tuning_is_the_ratio_of_the_measured_times_to_the_target():
+    records = records_of(training(150), training(120))
+    for name, record in {"preset": training(100, launch=1), "best": training(200, steps=500, launch=1)}.items():
+        records.plan["cells"][f"whole_training.tuning-{name}"] = {"workers": 1}
+        records.runs[f"whole_training.tuning-{name}"] = dict.fromkeys(range(1, 15), record)
+    assert f"{(1 + 2) / (1 + 0.5):.2f} [" in tuning_sentence(records)
