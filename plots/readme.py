@@ -1,7 +1,7 @@
 """Writes the stored results into README.md and the manual.
 
 It fills the parts between comments (plots/pages/parts.py), refreshes the figures that sentences quote
-(plots/pages/quoted_figures.py), and draws the README's figure from the stored run of the quick profile.
+(plots/pages/quoted_figures.py), and draws the README's figure from the stored long run of the grid.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from experiments.running.freshness import read_json, write_whole
 from plots.pages import manual, quick
 from plots.pages.answers import tally_table
 from plots.pages.grid import grid_of
-from plots.pages.grid_losses import grid_loss_figure
+from plots.pages.grid_answer import target_figure
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
@@ -32,6 +32,7 @@ ROOT = Path(__file__).resolve().parent.parent
 README = ROOT / "README.md"
 GRID_FIGURE = ROOT / "docs/grid.svg"
 REFERENCE = freeze.REFERENCE
+LONG_GRID = REFERENCE.with_name("grid")
 BENCH_SAMPLES = REFERENCE.with_name(f"bench-{REFERENCE.name}")
 COMPARE_SAMPLES = REFERENCE.with_name(f"compare-{REFERENCE.name}")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
@@ -85,12 +86,11 @@ def manual_pages() -> dict[Path, str]:
     return {page: _filled(page, parts) for page in sorted(ROOT.glob("docs/*.md"))}
 
 
-def _grid_figure(quick_run: Material) -> str:
-    grid = grid_of(quick_run.records)
-    figure = grid_loss_figure(grid, quick_run.records) if grid else None
-    if figure is None:
-        raise ValueError(f"{quick.REFERENCE.name} has no losses to draw")
-    return figure.svg.decode()
+def _grid_figure(grid_run: Material) -> str:
+    grid = grid_of(grid_run.records)
+    if grid is None:
+        raise ValueError("the stored run of the grid has no speedups to draw")
+    return target_figure(grid, grid_run.records).svg.decode()
 
 
 def published_files(reference: Material, amendments: Amendments) -> dict[Path, str]:
@@ -101,6 +101,8 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
         "docs/speed-limits.md": quick_run.estimates,
     }
     tally = part_text(tally_table(reference.claims, amendments))
+    grid_run = quick.quick_material(LONG_GRID / "records") if LONG_GRID.is_dir() else quick_run
+    stored[str(LONG_GRID.relative_to(ROOT))] = grid_run.estimates
     parts: dict[str, str | None] = {**sample_parts(), **document_parts(reference), _TALLY: tally}
     files = {}
     for page in (README, *sorted(ROOT.glob("docs/*.md"))):
@@ -109,7 +111,7 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
             raise ValueError(f"{page.name} links a figure to {missing[0]}, which does not exist")
     if loose := figures_without_estimate(files[README]):
         raise ValueError(f"README.md links these figures to no estimate: {', '.join(loose)}")
-    return files | {GRID_FIGURE: _grid_figure(quick_run)}
+    return files | {GRID_FIGURE: _grid_figure(grid_run)}
 
 
 def main(arguments: list[str] | None = None) -> int:

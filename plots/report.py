@@ -28,11 +28,11 @@ from plots.verdicts.material import Material, gather
 from plots.pages import quick
 from plots.pages.amendments import AMENDMENTS_TITLE, amendments_page
 from plots.pages.chosen import chosen_studies, first_page, page_for_terminal, relinked, study_names
-from plots.pages.grid_answer import answer_blocks
+from plots.pages.grid_answer import GRID_TITLE, answer_blocks, grid_page
 from plots.pages.headline import answered_tables
 from plots.pages.machines import write_comparison
 from plots.pages.not_run import without_empty_rows
-from plots.pages.overview import TITLE, claim_tables, overview_blocks
+from plots.pages.overview import TITLE, claim_tables, overview_blocks, stored_study_blocks
 from plots.pages.run import run_page
 from plots.pages.stale import stale_blocks, stale_text
 from plots.pages.study import StudyPage, build_page, commands_table
@@ -88,6 +88,11 @@ def _amendment_files(material: Material, amendments: Amendments) -> Files:
     return _files(material, "amendments", AMENDMENTS_TITLE, amendments_page(amendments), latex=False)
 
 
+def _grid_files(material: Material, latex: bool) -> Files:
+    blocks = grid_page(material.records.as_measured(GRID_STUDY))
+    return _files(material, "grid", GRID_TITLE, blocks, latex) if blocks else {}
+
+
 def _study_files(material: Material, pages: dict[str, StudyPage], latex: bool) -> Files:
     files: Files = {}
     void = void_timings(material.records.plan["machine"])
@@ -116,6 +121,11 @@ def _write_all(material: Material, output: Path, with_claims: bool, print_only: 
     files |= _study_files(material, pages, latex)
     files |= _amendment_files(material, amendments)
     files |= _files(material, "report", TITLE, overview, latex)
+    files |= _grid_files(material, latex)
+    # Git has only the Markdown of the other stored reports, so each format links to the pages that it finds.
+    for name in ("report.md", "report.html"):
+        if links := stored_study_blocks(material, output / name):
+            files[name] = _files(material, "report", TITLE, overview + links, latex)[name]
     if not with_claims:
         files |= page_files("report", TITLE, _with_warning(material, without_empty_rows(overview)))
     write_files(output, files)
@@ -134,6 +144,11 @@ def _write_chosen(material: Material, output: Path, print_only: list[str], latex
     amendments = amendments_of(material)
     pages = {study.name: build_page(material, amendments, study) for study in material.studies}
     is_whole = pages.keys() == set(records.plan.get("only_studies", ()))
+    if is_whole and GRID_STUDY in pages and (grid := grid_page(records)):
+        # A stored copy of this study exists for its grid, and the other groups keep their files.
+        pages[GRID_STUDY] = StudyPage(grid, [*pages[GRID_STUDY].exported, *grid], grid[:1])
+    elif GRID_STUDY in pages:
+        write_files(output, _grid_files(material, latex))
     written = {*pages, "../report", "../amendments"} if is_whole else set(pages)
 
     def exists(page: str) -> bool:

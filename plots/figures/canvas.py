@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -14,7 +15,10 @@ from matplotlib.figure import Figure as Drawing
 from matplotlib.ticker import FixedLocator, LogLocator, NullLocator
 
 from plots.figures.drawing import style, svg_bytes
+from plots.figures.user_style import PHONE_INCHES as PHONE_INCHES
 from plots.render.blocks import Figure
+
+_PHONE_TITLE_LETTERS = 56
 
 
 @dataclass(frozen=True)
@@ -23,13 +27,17 @@ class Canvas:
     drawing: Drawing
     panels: list[Axes]  # row by row
 
-    def legend(self, columns: int = 3) -> None:
+    def legend(self, columns: int = 3, note: str = "") -> None:
         """Adds one legend below all panels, which has each of their labels once."""
         handles: dict[str, Any] = {}
         for axes in self.panels:
             handles |= {label: handle for handle, label in zip(*axes.get_legend_handles_labels(), strict=True)}
         if handles:
-            self.drawing.legend(handles.values(), list(handles), loc="outside lower center", ncols=columns, fontsize=9)
+            legend = self.drawing.legend(
+                handles.values(), list(handles), loc="outside lower center", ncols=columns, fontsize=9
+            )
+            legend.set_title(note)
+            legend.get_title().set_fontsize(9)
 
     def figure(self, caption: str, description: str, fit: bool = False) -> Figure:
         """With `fit`, the figure keeps to the width that a user's style asks for."""
@@ -44,6 +52,8 @@ def open_canvas(name: str, inches: tuple[float, float], title: str = "", **grid:
     """`grid` has the options of Matplotlib's subplots(), such as `ncols` and `sharey`."""
     with style(name):
         drawing, panels = plt.subplots(figsize=inches, squeeze=False, layout="constrained", **grid)
+        if inches[0] <= PHONE_INCHES:
+            title = "\n".join(textwrap.fill(line, _PHONE_TITLE_LETTERS) for line in title.splitlines())
         if title:
             drawing.suptitle(title, fontsize=10.5)
         yield Canvas(name, drawing, list(panels.flat))

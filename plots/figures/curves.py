@@ -12,8 +12,8 @@ from matplotlib.axes import Axes
 from matplotlib.patches import Polygon
 from numpy.typing import ArrayLike
 
-from plots.figures.canvas import open_canvas, plain_ticks
-from plots.figures.drawing import GREY
+from plots.figures.canvas import PHONE_INCHES, open_canvas, plain_ticks
+from plots.figures.drawing import GREY, has_user_size
 from plots.render.blocks import Figure
 from prl.statistics import Estimate
 
@@ -68,13 +68,19 @@ def _draw_line(axes: Axes, line: Line) -> None:
 
 
 def lines_figure(
-    name: str, title: str, panels: Sequence[Panel], caption: str, description: str, rows: int = 1
+    name: str, title: str, panels: Sequence[Panel], caption: str, description: str, rows: int = 1, narrow: bool = False
 ) -> Figure:
-    """The panels of a row share their vertical axis if it has the same label in all of them."""
+    """The panels of a row share their vertical axis if it has the same label in all of them.
+
+    A `narrow` figure has one column, which fits a phone, unless a user's style gives it a size.
+    """
+    narrow = narrow and not has_user_size()
+    rows = len(panels) if narrow else rows
     columns = math.ceil(len(panels) / rows)
     shared = len({panel.settings.get("ylabel") for panel in panels}) == 1
-    inches = (min(10.4, 6.8 + 1.4 * columns), 2.4 + 2.2 * rows)
-    with open_canvas(name, inches, title, nrows=rows, ncols=columns, sharey="row" if shared else False) as canvas:
+    inches = (PHONE_INCHES if narrow else min(10.4, 6.8 + 1.4 * columns), 2.4 + 2.2 * rows)
+    sharing = "all" if narrow else "row"
+    with open_canvas(name, inches, title, nrows=rows, ncols=columns, sharey=sharing if shared else False) as canvas:
         for axes, panel in zip(canvas.panels, panels, strict=False):
             for line in panel.lines:
                 _draw_line(axes, line)
@@ -88,5 +94,5 @@ def lines_figure(
             plain_ticks(axes.yaxis)
             if shared and axes not in canvas.panels[::columns]:
                 axes.set_ylabel("")
-        canvas.legend(columns=min(3, columns + 1))
+        canvas.legend(columns=1 if narrow else min(3, columns + 1))
         return canvas.figure(caption, description)

@@ -78,6 +78,10 @@ def style(name: str) -> Iterator[None]:
         yield
 
 
+def has_user_size() -> bool:
+    return "figure.figsize" in (_user_style.get() or {})
+
+
 def legend_label(text: str) -> str:
     """Matplotlib omits a label from the legend if it starts with an underscore."""
     return f"\N{ZERO WIDTH SPACE}{text}" if text.startswith("_") else text

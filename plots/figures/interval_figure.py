@@ -1,17 +1,18 @@
-"""Figures of labelled estimates: a dot with its interval for each, and its figures at the right."""
+"""Figures of labelled estimates: a dot with its interval for each, below its label and its figures."""
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
+from typing import Any
 
 import numpy as np
 from matplotlib.axes import Axes
 
 from plots.estimates.measured import FAILED_CHECK, faults_of
-from plots.figures.canvas import open_canvas
-from plots.figures.drawing import BLACK, BLUE
+from plots.figures.canvas import PHONE_INCHES, open_canvas
+from plots.figures.drawing import BLACK, BLUE, GREY
 from plots.render.blocks import Figure, Table
 from plots.render.formats import Bounds, with_interval
 from prl.statistics import Estimate
@@ -19,6 +20,9 @@ from prl.statistics import Estimate
 _TICKS = (0.5, 0.75, 1, 1.5, 2, 3, 4, 8, 16, 32, 64)
 # A far smaller speedup would take most of the logarithmic axis, so it stands as an arrow at the edge.
 _LOWEST = 0.45
+# The letters that fit across the figure.
+_LETTERS = 66
+_BOLD_LETTERS = 56
 
 
 @dataclass(frozen=True)
@@ -29,13 +33,20 @@ class Dot:
     meaning: str = ""  # of the colour, for the legend
 
 
-def _draw_dot(axes: Axes, dot: Dot, place: int) -> None:
+def _write(axes: Axes, text: str, place: float, letters: int = _LETTERS, side: str = "left", **look: Any) -> float:
+    """Writes from the line at `place` downwards, and returns the place of the next line."""
+    lines = textwrap.wrap(text, letters)
+    look |= {"transform": axes.get_yaxis_transform(), "bbox": {"color": "white", "pad": 0}, "fontsize": 9}
+    axes.text(0 if side == "left" else 1, place - 0.5, "\n".join(lines), ha=side, va="top", **look)
+    return place + len(lines)
+
+
+def _draw_dot(axes: Axes, dot: Dot, place: float) -> None:
     left, right = axes.get_xlim()
     value, low, high = np.clip([dot.estimate.value, dot.estimate.low, dot.estimate.high], left, right)
     marker = {left: "<", right: ">"}.get(value, "o")
     axes.plot([low, high], [place, place], color=dot.colour, label=dot.meaning)
     axes.plot(value, place, marker, color=dot.colour, clip_on=False)
-    axes.text(1.02, place, with_interval(dot.estimate), transform=axes.get_yaxis_transform(), va="center", fontsize=9)
 
 
 def _set_scale(axes: Axes, estimates: Sequence[Estimate], logarithmic: bool) -> None:
@@ -61,28 +72,31 @@ def dots_figure(
 ) -> Figure:
     """Groups are keyed by a heading and a note, which may be empty. A dotted line stands at `mark`."""
     estimates = [dot.estimate for dots in groups.values() for dot in dots]
-    with open_canvas(name, (9, 1 + 0.2 * (len(estimates) + 2 * len(groups)))) as canvas:
+    with open_canvas(name, (PHONE_INCHES, 1)) as canvas:
         (axes,) = canvas.panels
         if mark is not None:
             axes.axvline(mark, color=BLACK, linewidth=1, linestyle=":")
             axes.update_datalim([(mark, 0)])
         _set_scale(axes, estimates, logarithmic)
-        write = partial(axes.text, transform=axes.get_yaxis_transform(), va="center", fontsize=9)
-        labels: dict[int, str] = {}
-        place = 0
+        place = 0.0
         for (heading, note), dots in groups.items():
-            write(-0.01, place, heading, ha="right", weight="bold")
-            write(0.02, place, note, style="italic", bbox={"color": "white", "pad": 1})
+            place = _write(axes, heading, place, _BOLD_LETTERS, weight="bold")
+            place = _write(axes, note, place, style="italic") + 0.3
             for dot in dots:
-                place += 1
-                labels[place] = f"{dot.label} ({FAILED_CHECK})" if faults_of(dot.estimate) else dot.label
-                _draw_dot(axes, dot, place)
-            place += 2
-        axes.set_yticks(list(labels), list(labels.values()), fontsize=9)
-        axes.set(ylim=(place - 1, -0.7), xlabel=quantity)
+                label = f"{dot.label} ({FAILED_CHECK})" if faults_of(dot.estimate) else dot.label
+                figures = with_interval(dot.estimate)
+                below = _write(axes, label, place, max(20, _LETTERS - len(figures)))
+                _write(axes, figures, place, side="right")
+                _draw_dot(axes, dot, below - 0.25)
+                axes.axhline(below + 0.3, color=GREY, linewidth=0.3)
+                place = below + 1.05
+            place += 0.6
+        axis_label = "\n".join(textwrap.fill(line, _BOLD_LETTERS) for line in quantity.splitlines())
+        axes.set(ylim=(place - 1, -0.7), yticks=[], xlabel=axis_label)
+        axes.spines["left"].set_visible(False)
         axes.minorticks_off()
-        axes.grid(axis="y", visible=False)
-        canvas.legend(columns=4)
+        canvas.drawing.set_figheight(1.3 + 0.16 * place)
+        canvas.legend(columns=2)
         return canvas.figure(caption, description)
 
 

@@ -11,9 +11,9 @@ from matplotlib.ticker import MaxNLocator
 from experiments.criteria.quantities import LOSS_QUANTITIES
 from plots.estimates.losses import LOSS_COMPARISONS, ByComparison, losses_in
 from plots.estimates.measured import FAILED_CHECK
-from plots.figures.canvas import open_canvas
+from plots.figures.canvas import PHONE_INCHES, open_canvas
 from plots.figures.drawing import BLACK, GREY
-from plots.figures.stacked_bars import draw_bars
+from plots.figures.stacked_bars import draw_bars, star_note, starred
 from plots.render.blocks import Figure
 from prl.losses import LOSS_NAMES
 
@@ -80,15 +80,20 @@ def _draw_panel(axes: Axes, labels: Sequence[str], bars: Mapping[str, ByComparis
 def loss_figure(
     name: str, panels: Mapping[str, Mapping[str, ByComparison]], baseline: str, setting: str = ""
 ) -> Figure:
-    """`panels` stand side by side under their titles, and have their bars by label."""
+    """`panels` stand above each other under their titles, and have their bars by label."""
     labels = list(dict.fromkeys(label for bars in panels.values() for label in bars))
-    inches = (max(8.2, 2.6 + 1.75 * len(panels)), 2.6 + 0.28 * len(labels))
+    is_single = len(panels) == 1
+    inches = (8.2, 2.6 + 0.28 * len(labels))
+    if not is_single:
+        inches = (PHONE_INCHES, 3.8 + len(panels) * (0.8 + 0.2 * len(labels)))
     heading = f"Speedup over {baseline}, and where the rest of the time goes.\n{setting}".strip()
-    with open_canvas(name, inches, heading, ncols=len(panels), sharex=True, sharey=True) as canvas:
+    with open_canvas(name, inches, heading, nrows=len(panels), sharex=True) as canvas:
         longest = 0.0
         for axes, (title, bars) in zip(canvas.panels, panels.items(), strict=True):
             longest = max(longest, _draw_panel(axes, labels, bars))
-            axes.set_title(title.replace(", ", ",\n", 1), fontsize=9.5)
+            axes.set_title(title, fontsize=9.5, loc="left" if is_single else "right")
+            axes.set_yticklabels(labels if is_single else map(starred, labels))
+            axes.tick_params(labelbottom=True)
         canvas.panels[0].set_xlim(0, 1.05 * longest)
-        canvas.legend(columns=2 if len(panels) == 1 else 3)
-        return canvas.figure(_CAPTION, "Bars of each speedup and its losses.", fit=len(panels) == 1)
+        canvas.legend(columns=2 if is_single else 1, note="" if is_single else star_note(labels))
+        return canvas.figure(_CAPTION, "Bars of each speedup and its losses.", fit=is_single)

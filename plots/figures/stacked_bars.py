@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 import numpy as np
 from matplotlib.axes import Axes
@@ -13,6 +13,16 @@ from plots.render.blocks import Figure
 
 # The labels of the bars, and by the name of each part its width in every bar.
 Bars = tuple[Sequence[str], Mapping[str, Sequence[float]]]
+_OVERSUBSCRIBED = " (oversubscribed)"
+
+
+def starred(label: str) -> str:
+    """Shortens the label of an oversubscribed row for a narrow figure, which then needs star_note()."""
+    return label.replace(_OVERSUBSCRIBED, "*")
+
+
+def star_note(labels: Iterable[str]) -> str:
+    return "* This mode has more busy threads than cores." if any(_OVERSUBSCRIBED in label for label in labels) else ""
 
 
 def label_rows(axes: Axes, labels: Sequence[str]) -> None:

@@ -20,6 +20,8 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 from matplotlib.text import Text
 
+# A figure of this width keeps its labels legible on a screen of 390 pixels.
+PHONE_INCHES = 4.6
 _COLOUR_PROPERTIES = {
     Line2D: ("color", "markerfacecolor", "markeredgecolor"),
     Patch: ("facecolor", "edgecolor"),
@@ -86,10 +88,14 @@ def _texts_by_setting(drawing: Drawing) -> dict[str, list[Text]]:
 
 def resize(drawing: Drawing, settings: Mapping[str, Any]) -> None:
     """All text grows with `font.size`, unless the style gives its kind a size of its own."""
-    if "figure.figsize" in settings:
-        drawing.set_size_inches(settings["figure.figsize"])
     drawn_size = matplotlib.rcParams["font.size"]
     wanted_size = settings.get("font.size", drawn_size)
+    if "figure.figsize" in settings:
+        width, height = settings["figure.figsize"]
+        if drawing.get_figwidth() == PHONE_INCHES:
+            # Its rows are lines of text, which would overlap in less room.
+            height = max(height, drawing.get_figheight() * wanted_size / drawn_size)
+        drawing.set_size_inches(width, height)
     texts_by_setting = _texts_by_setting(drawing)
     for text in set(drawing.findobj(Text)):
         text.set_fontsize(float(text.get_fontsize()) * wanted_size / drawn_size)

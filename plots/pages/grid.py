@@ -13,7 +13,7 @@ from experiments.criteria.run_traits import differ_in_length
 from experiments.planning.quick import GRID_STUDY, is_in_grid
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
-from plots.figures.canvas import open_canvas
+from plots.figures.canvas import PHONE_INCHES, open_canvas
 from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label
 from plots.figures.stacked_bars import label_rows
 from plots.pages.standard.table_data import data_table, estimate_fields
@@ -144,12 +144,12 @@ def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
     tasks = sorted({task for grid in grids.values() for task in grid.serial_speeds})
     speedups = [speedup for grid in grids.values() for row in grid.speedups.values() for speedup in row.values()]
     looks = zip(cycle(PALETTE), cycle("os^DvPX"))
-    inches = (2.6 + 1.9 * len(tasks), 1.9 + max(0.3, 0.11 * (len(grids) + 1)) * len(modes))
-    with open_canvas(name, inches, _title(speedups), ncols=len(tasks), sharey=True) as canvas:
+    inches = (PHONE_INCHES, 1.5 + len(tasks) * (0.7 + 0.07 * (len(grids) + 1.5) * len(modes)))
+    with open_canvas(name, inches, _title(speedups), nrows=len(tasks)) as canvas:
         panels = dict(zip(tasks, canvas.panels, strict=True))
         for task, axes in panels.items():
             axes.axvline(1, color=BLACK, linewidth=1, linestyle=":")
-            axes.set_title(task.replace(", ", ",\n", 1), fontsize=9.5)
+            axes.set_title(task, fontsize=9.5, loc="right")
             # The estimates set the scale, because the interval of two or three pairs can be a hundred times as wide.
             axes.set(xlabel="speedup", xlim=(0, 1.25 * max(1.0, *(speedup.value for speedup in speedups))))
             label_rows(axes, [_MODES[mode] for mode in modes])
@@ -163,6 +163,6 @@ def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
                     fill = "white" if speedup.oversubscribed else edge
                     panels[task].plot([speedup.low, speedup.high], [place, place], color=edge, linewidth=1)
                     panels[task].plot(speedup.value, place, marker, color=edge, markerfacecolor=fill, markersize=4)
-        canvas.legend(columns=2)
+        canvas.legend(columns=1)
         caption = "A mark beyond the dotted line is faster than the serial run. Intervals end at the axis."
         return canvas.figure(caption, "Speedups by task, parallel mode and machine")

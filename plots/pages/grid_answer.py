@@ -2,22 +2,35 @@
 
 from __future__ import annotations
 
+import textwrap
+
+from matplotlib.axes import Axes
+
+from experiments.freeze import amendment_entries
+from experiments.planning.quick import GRID_STUDY
 from experiments.running.stored_steps import TIMING_OPTIONS
 from plots.estimates.measured import Measured
 from plots.estimates.to_target import Ranking, ranking_of, stored_steps
-from plots.figures.canvas import open_canvas
+from plots.figures.canvas import PHONE_INCHES, open_canvas
 from plots.figures.drawing import BLACK, GREY, PALETTE
-from plots.figures.stacked_bars import label_rows
-from plots.pages.grid import Grid, grid_of, serial_rows
-from plots.pages.grid_losses import main_loss
+from plots.figures.stacked_bars import label_rows, star_note, starred
+from plots.pages.grid import Grid, controls_table, grid_caveats, grid_of, serial_rows
+from plots.pages.grid_losses import grid_loss_blocks, main_loss
 from plots.pages.recommendation import options_of_run, recommendation, train_command
 from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.records import RecordSet
-from plots.render.blocks import Block, Details, Figure, Heading, Paragraph, Row, Table
-from plots.render.formats import NOTHING, number, with_interval
+from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Row, Table
+from plots.render.formats import NOTHING, with_interval
 from plots.render.text import literal
 
-_COLOURS = {"recommended": PALETTE[1], "tied": PALETTE[0], "beaten": GREY, "too few timings": BLACK}
+GRID_TITLE = "The same parallel modes on four tasks"
+# The colour and the legend of each rank.
+_LOOKS = {
+    "recommended": (PALETTE[1], "★ recommended"),
+    "tied": (PALETTE[5], "tied with ★"),
+    "beaten": (GREY, "clearly beaten"),
+    "too few timings": (GREY, "too few timings to rank"),
+}
 _METHOD = (
     "A speedup to the target is the speedup in steps/s, divided by the steps that the mode needs over those of the "
     "serial run. That factor is exactly 1 for a mode that ended with the serial run's parameters. Modes are tied if no "
@@ -101,32 +114,43 @@ def _rank(ranking: Ranking, cell: str) -> str:
     return "tied" if cell in ranking.tied else "beaten"
 
 
-def _figure(grid: Grid, records: RecordSet, rankings: dict[str, Ranking]) -> Figure:
-    title = (
-        f"Speedup to the target: {grid.workers} workers on {records.usable_cores} cores, at native cost\n"
-        "Hatched bars are predictions from these timings and stored steps.\n"
-        "They are less certain, so a shorter bar can be the recommended one."
+def _draw_task(axes: Axes, grid: Grid, task: str, ranking: Ranking) -> None:
+    axes.axvline(1, color=BLACK, linewidth=1, linestyle=":")
+    for place, by_task in enumerate(grid.speedups.values()):
+        cell = by_task[task].subject if task in by_task else ""
+        text = NOTHING
+        if row := ranking.rows.get(cell):
+            gain = row.to_target
+            colour, meaning = _LOOKS[_rank(ranking, cell)]
+            axes.barh(place, gain.value, 0.75, color=colour, label=meaning)
+            if row.factor:
+                axes.barh(place, gain.value, 0.75, fill=False, hatch="///", edgecolor="white", linewidth=0)
+            axes.plot([gain.low, gain.high], [place, place], color=BLACK, linewidth=1)
+            text = f"{gain.value:.2f} ★" if cell == ranking.winner else f"{gain.value:.2f}"
+        axes.text(1.02, place, text, transform=axes.get_yaxis_transform(), va="center", fontsize=9)
+    if ranking.winner == ranking.baseline:
+        axes.set_xlabel("★ the serial run", fontsize=9)
+    label_rows(axes, [starred(grid.label(mode)) for mode in grid.speedups])
+
+
+def target_figure(grid: Grid, records: RecordSet) -> Figure:
+    """It explains itself, since the README shows it without this page."""
+    rankings = _rankings(grid, records)
+    title = f"Speedup to a target return over the serial run\n{grid.workers} workers on {records.usable_cores} cores"
+    title += ", without emulation"
+    notes = (
+        "Lines are 95 % intervals. Hatched modes learn differently,\n"
+        "so their bars are predicted with the steps of stored trainings.\n"
+        "Among tied modes, the surest gain is recommended."
     )
-    inches = (7.0, 1.3 + len(rankings) * (0.5 + 0.19 * len(grid.speedups)))
+    inches = (PHONE_INCHES, 1.4 + len(rankings) * (0.5 + 0.165 * len(grid.speedups)))
     values = [row.to_target.value for ranking in rankings.values() for row in ranking.rows.values()]
-    end = 1.45 * max([1.0, *values])
-    with open_canvas("to-target", inches, title, nrows=len(rankings), sharex=True) as canvas:
+    with open_canvas("to-target", inches, title, nrows=len(rankings)) as canvas:
         for axes, (task, ranking) in zip(canvas.panels, rankings.items(), strict=True):
-            axes.set_title(_goal(records, task, ranking), fontsize=9.5, loc="right")
-            axes.axvline(1, color=BLACK, linewidth=1, linestyle=":")
-            for place, by_task in enumerate(grid.speedups.values()):
-                cell = by_task[task].subject if task in by_task else ""
-                text = rank = _rank(ranking, cell)
-                if row := ranking.rows.get(cell):
-                    gain = row.to_target
-                    hatch = "///" if row.factor else ""
-                    axes.barh(place, gain.value, 0.7, color=_COLOURS[rank], hatch=hatch, edgecolor="white")
-                    axes.plot([gain.low, gain.high], [place, place], color=BLACK, linewidth=1)
-                    text = f"{number(gain.value)} {rank}"
-                axes.text(1.02 * end, place, text, va="center", fontsize=8.5)
-            label_rows(axes, list(map(grid.label, grid.speedups)))
-            axes.set_xlim(0, end)
-        canvas.panels[-1].set_xlabel("speedup over the serial run, with its interval")
+            _draw_task(axes, grid, task, ranking)
+            axes.set_title(textwrap.fill(_goal(records, task, ranking), 50), fontsize=9.5, loc="right")
+            axes.set_xlim(0, 1.3 * max([1.0, *values]))
+        canvas.legend(note=f"{notes}\n{star_note(map(grid.label, grid.speedups))}".strip())
         caption = "A bar beyond the dotted line reaches the target sooner than the serial run."
         return canvas.figure(caption, "Speedups to the target by task and parallel mode")
 
@@ -177,6 +201,12 @@ def _origin_of_factors(records: RecordSet) -> str:
     )
 
 
+def _amendments() -> Details:
+    entries = [entry for entry in amendment_entries() if f"{GRID_STUDY}.grid" in entry.get("of", ())]
+    changes = Bullets(tuple(f"{entry['earlier']} {entry['reason']}" for entry in entries))
+    return Details("Amendments: what was changed in the grid after data was seen", (changes,))
+
+
 def target_blocks(records: RecordSet) -> list[Block]:
     """The figure and the table behind the answer."""
     grid = grid_of(records)
@@ -184,7 +214,23 @@ def target_blocks(records: RecordSet) -> list[Block]:
         return []
     rankings = _rankings(grid, records)
     return [
-        _figure(grid, records, rankings),
+        target_figure(grid, records),
         Paragraph(f"{_METHOD} {_origin_of_factors(records)}"),
         Details("Every mode's speedup to the target", (_table(grid, records, rankings),)),
+        _amendments(),
+    ]
+
+
+def grid_page(records: RecordSet) -> list[Block]:
+    """All results of the grid, for the profiles that have several pages. The list is empty without the grid."""
+    grid = grid_of(records)
+    if grid is None:
+        return []
+    return [
+        Heading(1, GRID_TITLE),
+        *answer_blocks(records),
+        *target_blocks(records),
+        *controls_table(grid, records),
+        *grid_caveats(grid, records),
+        *grid_loss_blocks(grid, records),
     ]

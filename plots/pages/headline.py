@@ -6,10 +6,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from plots.estimates.declared import built_in_studies
-from plots.render.blocks import Block, Figure, Heading, Paragraph
+from plots.render.blocks import Block, Figure, Heading, Paragraph, Table
+from plots.render.formats import NOTHING
 from plots.studies import own_function
 from plots.tables.document_table import Answered as Answered
 from plots.tables.document_table import brief as brief
+from plots.verdicts import Kind, Verdict
 from plots.verdicts.material import Material
 
 _READING = "'Reported' figures are the documents'. A round is one training iteration."
@@ -26,11 +28,29 @@ def answered_tables(material: Material) -> list[Answered]:
     return [answered for study in built_in_studies() for answered in answered_tables_of(material, study)]
 
 
+def _shared_verdict(table: Table) -> str:
+    """One sentence for the columns of verdicts and reasons, or '' if the rows need their own."""
+    outcomes = set()
+    for *_, verdict, reason in (row.cells for row in table.rows):
+        if isinstance(verdict, Verdict) and verdict.kind is not Kind.NOT_JUDGED:
+            outcomes.add((verdict.short(), str(reason)))
+    if len(outcomes) != 1:
+        return ""
+    outcome, reason = outcomes.pop()
+    if reason == NOTHING:
+        return ""
+    if outcome == Kind.NOT_COMPARABLE.value:
+        return f"{reason.removesuffix('.')}, so these results neither confirm nor refute the reported ones."
+    return reason if outcome in (Kind.EXCEEDED.value, Kind.NOT_REACHED.value) else ""
+
+
 def document_blocks(tables: Sequence[Answered], figures: Mapping[str, Figure]) -> list[Block]:
     """`figures` are those of the studies' pages, by name."""
     blocks: list[Block] = [Heading(2, "The documents' tables"), Paragraph(_READING)]
     for answered in tables:
         table = replace(answered.table.without(*answered.omits), data=answered.table)
-        blocks += [Heading(3, answered.heading), table, *answered.notes]
+        sentence = _shared_verdict(table)
+        judged: list[Block] = [table.without("verdict", "reason"), Paragraph(sentence)] if sentence else [table]
+        blocks += [Heading(3, answered.heading), *judged, *answered.notes]
         blocks += [figures[answered.drawing]] if answered.drawing in figures else []
     return blocks

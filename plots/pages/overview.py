@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from pathlib import Path
 
 from experiments.planning.quick import GRID_STUDY
+from experiments.planning.study import Study
 from plots.pages.answers import opening, stated_claims, tally_table
-from plots.pages.grid_answer import answer_blocks, target_blocks
+from plots.pages.grid import grid_of
+from plots.pages.grid_answer import answer_blocks, target_figure
 from plots.pages.headline import answered_tables, brief, document_blocks
 from plots.pages.verdict_table import reason_cell, verdict_cell
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
@@ -51,21 +54,48 @@ def claim_tables(material: Material, amendments: Amendments | None) -> list[Tabl
     return tables
 
 
+def _title(study: Study) -> str:
+    return literal(study.title.partition(":")[0])
+
+
+def _unmeasured(material: Material) -> list[Study]:
+    measured = set(map(material.records.study_of, material.records.runs))
+    return [study for study in material.studies if study.name not in measured]
+
+
+def _evidence_blocks(material: Material) -> list[Block]:
+    unmeasured = [study.name for study in _unmeasured(material)]
+    links = [Link(_title(study), f"studies/{study.name}") for study in material.studies if study.name not in unmeasured]
+    links.insert(0, Link("All figures, the machine and the files", "run"))
+    links.append(Link("Amendments: criteria that were changed after data was seen", "amendments"))
+    blocks: list[Block] = [Heading(2, "Evidence"), Bullets(tuple(links))]
+    if names := ", ".join(f"`{name}`" for name in unmeasured):
+        blocks.append(Paragraph(f"This run did not measure {names}. Use `make reproduce PROFILE=full ONLY=STUDY`."))
+    return blocks
+
+
+def stored_study_blocks(material: Material, first_page: Path) -> list[Block]:
+    """Links from a stored report to its neighbours in results/reference, for the studies that it lacks."""
+    stored = first_page.resolve().parent.parent
+    links = []
+    for study in _unmeasured(material) if stored.name == "reference" else ():
+        for page in sorted(stored.rglob(f"{study.name}/{first_page.name}")):
+            links.append(Link(_title(study), f"../{page.relative_to(stored).with_suffix('')}"))
+    return [Paragraph("Separate runs measured these studies:"), Bullets(tuple(links))] if links else []
+
+
 def overview_blocks(material: Material, amendments: Amendments, figures: Mapping[str, Figure]) -> list[Block]:
     """The first page. `figures` are those of the studies' pages, by name."""
     records = material.records
     machine = literal(f"{records.usable_cores} cores of {records.plan['machine']['cpu']}")
-    measured = {records.study_of(cell) for cell in records.runs}
-    links = [Link("All figures, the machine and the files", "run")]
-    for study in material.studies:
-        title = literal(study.title.partition(":")[0])
-        links.append(Link(title if study.name in measured else f"{title} (no results)", f"studies/{study.name}"))
     failed = (
         [Paragraph("**Some runs failed.** The page of all figures lists them.")] if records.plan["failures"] else []
     )
     grid_records = records.as_measured(GRID_STUDY)
-    if answer := answer_blocks(grid_records):
-        answer += [*target_blocks(grid_records), Heading(2, "Further findings")]
+    answer = answer_blocks(grid_records)
+    if grid := grid_of(grid_records):
+        evidence = Link("The method, every mode's speedup and losses, and the grid's amendments", "grid")
+        answer += [target_figure(grid, grid_records), Paragraph(evidence), Heading(2, "Further findings")]
     return [
         Heading(1, TITLE),
         Paragraph(
@@ -83,6 +113,5 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         tally_table(material.claims, amendments),
         Paragraph(_LEGEND),
         *claim_tables(material, amendments),
-        Heading(2, "Evidence"),
-        Bullets((*links, Link("Amendments: criteria that were changed after data was seen", "amendments"))),
+        *_evidence_blocks(material),
     ]

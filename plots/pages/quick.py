@@ -156,8 +156,9 @@ def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
     text = (
         "The columns marked 'reported' are from a report on PPO that used PyTorch and Ray. In prl's timings, every "
         f"environment step sleeps for {cost} ms. That emulates the reported speed of one process, and lets many "
-        "workers run on few cores. Parallel PPO has worker processes, and distributed PPO has MPI ranks. Both learn "
-        "the same, so their rows of the convergence table show the same runs. A round is one training iteration."
+        "workers run on few cores. Parallel PPO has worker processes, and distributed PPO has MPI ranks. In prl, "
+        "the workers of both choose their own actions and learn the same, so their rows of the convergence table show "
+        "the same runs. A round is one training iteration."
     )
     return [Heading(2, "The PPO report's tables"), Paragraph(text), *tables]
 

@@ -15,6 +15,7 @@ from plots.verdicts import Kind, Verdict
 
 _SHORT_REASON = 20  # letters that stay on the verdict's line
 _LONGEST_NUMBER = 32  # letters; what is longer in a column of figures says why there is none
+_WIDE_POINTS = 450  # on a phone, a wider figure scrolls sideways, since it would shrink beyond reading
 
 _STYLE = """
 :root { color-scheme: light dark; --ink: #1b1f24; --faint: #59636e; --page: #ffffff; --panel: #f6f8fa; --line: #d1d9e0;
@@ -67,6 +68,7 @@ th:first-child:nth-last-child(2) { width: 58%; }
 figure { margin: 1rem 0 2rem; }
 .drawing { overflow-x: auto; background: #fff; border: 1px solid var(--line); border-radius: 6px; }
 .drawing img { display: block; max-width: 100%; margin: auto; height: auto; }
+@media (max-width: 40rem) { .drawing.wide img { max-width: 40rem; } }
 figcaption { color: var(--faint); font-size: .9rem; margin-top: .4rem; max-width: 46rem; }
 details { margin: 1rem 0; } summary { cursor: pointer; color: var(--faint); }
 """.strip()
@@ -133,8 +135,10 @@ def _table(table: Table, anchors: frozenset[str]) -> str:
 def _figure(figure: Figure, root: str) -> str:
     embedded = f"data:image/svg+xml;base64,{base64.b64encode(figure.svg).decode()}"
     source = escape(f"{root}{FIGURE_FOLDER}/{figure.name}.svg") if root else embedded
+    width = re.search(rb'width="(\d+)', figure.svg)
+    classes = "drawing wide" if width and int(width[1]) > _WIDE_POINTS else "drawing"
     return (
-        f'<figure><div class="drawing"><img alt="{escape(figure.description)}" src="{source}"></div>'
+        f'<figure><div class="{classes}"><img alt="{escape(figure.description)}" src="{source}"></div>'
         f"<figcaption>{_inline(figure.caption)}</figcaption></figure>"
     )
 
@@ -171,7 +175,7 @@ def _join(blocks: Iterable[Block], anchors: frozenset[str], root: str) -> str:
 
 
 def render_html(title: str, blocks: Sequence[Block], root: str = "") -> str:
-    """`root`: the way from the page to the report's folder. A page in that folder holds its figures, and can be sent alone."""
+    """`root`: the way from the page to the report's folder. A page in that folder holds its figures."""
     anchors = frozenset(block.text for block in blocks if isinstance(block, Heading) and _anchor(block.text) == block.text)
     first = next((i for i, block in enumerate(blocks) if not isinstance(block, Paragraph | Bullets) and i), len(blocks))
     page = "\n".join([_join(blocks[:first], anchors, root), _contents(blocks), _join(blocks[first:], anchors, root)])

@@ -17,8 +17,9 @@ import synthetic
 from program import PRL, ROOT
 from traced_intervals import formatted_intervals, untraced
 
-from experiments import reproduce
+from experiments import reference, reproduce
 from experiments.costs.calibration import StepCosts
+from experiments.freeze import amendment_entries
 from experiments.machine.build import Build, describe_build
 from experiments.planning.profile import load_profile, profile_names
 from experiments.planning.quick import QUICK, is_in_curve, is_in_grid, studies_of_profile
@@ -392,3 +393,16 @@ def test_a_strict_difference_of_the_grid_alone_goes_by_its_check(measured, tmp_p
 
 def test_a_run_without_any_result_does_not_pass():
     assert not DigestCheck().passed
+
+
+def test_a_stored_grid_alone_has_its_amendments_and_figures_that_fit_a_phone(tmp_path):
+    with report.unpacked(REFERENCE) as records:
+        assert reference.main(["--records", str(records), "--output", str(tmp_path / "records"), "--only=workers"]) == 0
+    report.write_report(tmp_path, tmp_path)
+    page = (tmp_path / "report.md").read_text()
+    amended = [entry["earlier"] for entry in amendment_entries() if "workers.grid" in entry.get("of", ())]
+    assert amended and all(earlier in page for earlier in amended)
+    for name in ("to-target", "losses"):
+        points = float(re.search(r'width="([\d.]+)pt', (tmp_path / f"figures/{name}.svg").read_text())[1])
+        # The page leaves a figure 370 of 390 pixels, so a label of 9 points gets at least 9 pixels.
+        assert f"figures/{name}.svg" in page and points <= 370

@@ -18,6 +18,7 @@ from traced_intervals import formatted_intervals, untraced
 from experiments.check_report import missing
 from plots import difference
 from plots.pages.headline import headline_tables
+from plots.pages.overview import stored_study_blocks
 from plots.pages.study import study_page
 from plots.pages.unequal_cores import unequal_cores_note
 from plots.readme import README, REFERENCE, published_files, with_tables
@@ -123,20 +124,29 @@ def test_a_program_writes_at_most_three_sentences_on_a_page(redrawn):
 
 
 def test_the_stored_pages_are_short():
-    words = {page.name: len(page.read_text().split()) for page in REFERENCE.glob("studies/*.md")}
-    first_page = len((REFERENCE / "report.md").read_text().split())
-    assert first_page <= 2500 and first_page + sum(words.values()) <= 32_500
+    text = (REFERENCE / "report.md").read_text()
+    linked = set(re.findall(r"studies/\w+\.md", text))
+    words = sum(len((REFERENCE / page).read_text().split()) for page in linked)
+    first_page = len(text.split())
+    assert linked and first_page <= 2700 and first_page + words <= 32_500
 
 
 def test_no_table_or_link_is_missing(redrawn):
-    unmeasured = re.findall(r"no results\W+studies/(\w+)", (redrawn / "report.md").read_text())
-    assert "zoo" in unmeasured and "ppo" not in unmeasured
+    linked = re.findall(r"\(studies/(\w+)\.md\)", (redrawn / "report.md").read_text())
+    assert "ppo" in linked and "zoo" not in linked
     assert missing(redrawn, "default") == []
     assert any("real.prediction" in line for line in missing(redrawn, "smoke"))
     for page in redrawn.rglob("*.html"):
         for target, anchor in re.findall(r'(?:href|src)="(?!data:)([^"#]*)#?([^"]*)"', page.read_text()):
             path = page.parent / target if target else page
             assert path.is_file() and (not anchor or f'id="{anchor}"' in path.read_text()), (page, target, anchor)
+
+
+def test_a_stored_report_links_to_the_studies_that_are_stored_beside_it(reference, tmp_path):
+    _, links = stored_study_blocks(reference, REFERENCE / "report.md")
+    pages = [REFERENCE / f"{link.page}.md" for link in links.items]
+    assert {page.parent.name for page in pages if page.is_file()} == {"zoo", "stale_data", "long_training"}
+    assert stored_study_blocks(reference, tmp_path / "reference/machine/report.md") == []
 
 
 def test_the_reference_is_from_one_clean_commit_and_fails_no_check(reference):

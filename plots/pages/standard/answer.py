@@ -24,6 +24,8 @@ def _outcome(group: Group, race: Fastest, beat: str) -> str:
     names = [f"**{literal(group.known[name].title)}**" for name in unbeaten(race)]
     if race.winner:
         return f"{names[0]} {beat} each of its rivals"
+    if len(names) > 1:
+        return f"{listed(names)} were tied, and no other configuration clearly {beat} these"
     baseline = literal(group.known[race.speedup.baseline].title)
     return f"No configuration clearly {beat} {listed(names, 'or') or baseline}"
 

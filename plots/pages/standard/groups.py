@@ -50,6 +50,7 @@ class Cell:
     target: float | None
     has_clear_loss: bool = False  # whether its pairs agree on the largest loss
     is_command: bool = False
+    csv_label: str = ""  # where it differs from the label, since programs select the rows of CSV files by it
 
     @property
     def title(self) -> str:
@@ -226,6 +227,16 @@ def _cell(records: RecordSet, name: str, estimates: dict[str, Measured], target:
     return Cell(name, _mode(actual), actual["workers"], hosts, settings, runs, estimates, target, has_clear_loss)
 
 
+def _with_page_labels(cells: list[Cell], prefix: str) -> list[Cell]:
+    """An all-reduce that chooses its own algorithm keeps its mode's name, unless another row has that name too."""
+    plain = []
+    for cell in cells:
+        settings = {key: value for key, value in cell.settings.items() if (key, value) != ("all-reduce", "auto")}
+        plain.append(replace(cell, settings=settings))
+    pairs = zip(_told_apart(cells, prefix), _told_apart(plain, prefix), strict=True)
+    return [replace(cell, label=shown.label, csv_label=cell.label) for cell, shown in pairs]
+
+
 def _told_apart(cells: list[Cell], prefix: str) -> list[Cell]:
     titles = Counter(cell.title for cell in cells)
     usual = Counter(repr(cell.settings) for cell in cells).most_common(1)[0][0]
@@ -272,7 +283,9 @@ def groups_of(records: RecordSet, study: str) -> list[Group]:
 
     groups = []
     for group in dict.fromkeys(planned[name]["group"] for name in shown):
-        cells = _told_apart([known[name] for name in shown if planned[name]["group"] == group], f"{study}.{group}-")
+        cells = _with_page_labels(
+            [known[name] for name in shown if planned[name]["group"] == group], f"{study}.{group}-"
+        )
         labels = [cell.label for cell in cells]
         cells.sort(key=lambda cell: (labels.index(cell.label), cell.hosts, cell.workers))
         known.update((cell.name, cell) for cell in cells)

@@ -53,8 +53,8 @@ def largest_loss_words(cell: Cell) -> str:
 def _who_waits(cell: Cell) -> str:
     runs = list(cell.runs.values())
     if actors_wait_for_each_other(runs):
-        return "all for one actor"
-    waits = {LEARNER: "learner for actors", ACTORS: "actors for learner"}
+        return "all wait for the slowest actor"
+    waits = {LEARNER: "the learner waits for the actors", ACTORS: "the actors wait for the learner"}
     return waits.get(waiting_side(runs), NOTHING)
 
 

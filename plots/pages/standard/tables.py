@@ -141,7 +141,8 @@ def _with_true_levels(table: Table) -> Table:
 
 
 def fields_of(group: Group, table: str, cell: Cell) -> dict[str, object]:
-    fields: dict[str, object] = {"configuration": cell.label, "workers": cell.workers, "hosts": cell.hosts}
+    label = cell.csv_label or cell.label
+    fields: dict[str, object] = {"configuration": label, "workers": cell.workers, "hosts": cell.hosts}
     fields["marks"] = " ".join(marks(group, table, cell))
     for comparison in COMPARISONS_BY_TABLE[table]:
         fields |= estimate_fields(comparison, cell.estimates.get(comparison))

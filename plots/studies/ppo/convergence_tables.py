@@ -20,8 +20,8 @@ from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import Timing, rate, round_seconds
 from plots.verdicts import NO_FIGURE, Kind, Verdict, judge_figure
 
-WITHIN_SEEDS = Verdict(Kind.NOT_COMPARABLE, "a single seed could need the reported steps")
-SMALL_SAMPLE = Verdict(Kind.NOT_COMPARABLE, "no policy averages the reported return")
+WITHIN_SEEDS = Verdict(Kind.NOT_COMPARABLE, "the reported steps lie within the spread of single seeds")
+SMALL_SAMPLE = Verdict(Kind.NOT_COMPARABLE, "the reported return is above the best possible mean")
 
 
 def measured_rows(experiment: Experiment, records: RecordSet) -> list[dict[str, Any]]:

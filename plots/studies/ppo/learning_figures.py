@@ -44,7 +44,7 @@ def curves_over_steps(experiment: Experiment, records: RecordSet, documents: Doc
         lines.append(Line("best possible mean return", BLACK, [0, last], [learning.optimum["mean_return"]] * 2, ":"))
     panel = Panel(lines, threshold, xlabel="environment steps (thousands)", ylabel=_RETURN, xlim=(0, None))
     caption = "All modes with equal environments follow one curve."
-    return lines_figure("learning-over-steps", _TITLE, [panel], caption, "Return over steps")
+    return lines_figure("learning-over-steps", _TITLE, [panel], caption, "Return over steps", narrow=True)
 
 
 def curves_over_seconds(experiment: Experiment, records: RecordSet) -> Figure | None:

@@ -27,10 +27,13 @@ _SPEED_TABLES = {
     "scaling": ("Scaling", "scaling", "Scaling of distributed PPO"),
 }
 _PROGRAMS = Paragraph(
-    "The verdicts are on the report's program, written again in PyTorch and Ray. Emulated steps give one process of "
-    "each program about the reported speed, so the faster program sleeps longer and gains more."
+    "'PyTorch' is the report's program, written again. Emulated steps give one process of each program about the "
+    "reported speed, so prl sleeps longer, which raises its speedups."
 )
-_SHARES = {Kind.EXCEEDED: "Ray's share is better (smaller) than reported", Kind.NOT_REACHED: "Ray's share is larger"}
+_SHARES = {
+    Kind.EXCEEDED: "Ray's share of a round is lower than reported",
+    Kind.NOT_REACHED: "Ray's share of a round is higher than reported",
+}
 
 
 def _steps_text(records: RecordSet, regime: str) -> str:

@@ -64,7 +64,7 @@ def _by_workers(name: str, records: RecordSet, series: _Series, reported: list[L
         if lines := _lines(Timing(records, regime), series, 100 if "%" in quantity else 1):
             panels.append(Panel(reported + lines, title=TITLES[regime], ylabel=quantity, yscale="log", **across))
     caption = "The vertical scale is logarithmic."
-    return lines_figure(name, _CAVEAT, panels, caption, f"{name.capitalize()} by workers") if panels else None
+    return lines_figure(name, _CAVEAT, panels, caption, f"{name.capitalize()} by workers", narrow=True) if panels else None
 
 
 def speedup_figure(documents: Documents, records: RecordSet) -> Figure | None:

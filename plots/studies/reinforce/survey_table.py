@@ -11,7 +11,8 @@ from plots.studies.reinforce.tables import return_rows, trainings
 from plots.tables.document_table import Answered, Cells, answer_sentence, document_table, verdict_cells
 from plots.verdicts import Kind
 
-_TITLE = "REINFORCE on CartPole-v1; prl's times are projected with emulated steps, and the verdict is on the return"
+_TITLE = "REINFORCE on CartPole-v1; prl's times are projected with emulated steps, and only the return is judged"
+_CAPPED = "the return is higher than reported, but matches if episodes end after two hundred steps"
 
 
 def returns_sentence(experiment: Experiment, documents: Documents, records: RecordSet) -> str:
@@ -47,9 +48,7 @@ def document_tables(experiments: dict[str, Experiment], documents: Documents, re
             "speedup, prl": inline_cell(timed.speedup(pool, serial)) if cell == pool else NOTHING,
         }
         is_capped = returned.verdict.kind is Kind.EXCEEDED and returned.verdict.reason
-        rows.append(
-            cells | verdict_cells(returned.verdict, "it matches if episodes end after 200 steps" if is_capped else "")
-        )
+        rows.append(cells | verdict_cells(returned.verdict, _CAPPED if is_capped else ""))
         figures["REINFORCE return", row["configuration"]] = returned.verdict
     gains = {"its own program reaches": reinforce.estimates.of("reinforce.speedup", "program-wait-pool-4")}
     text = f"The techniques survey gives a speedup of {number(theirs[-1]['speedup'])} with 4 processes"

@@ -14,8 +14,8 @@ from plots.studies.whole_training.tables import fastest_table, headline_table
 from plots.studies.whole_training.tuned_serial import tuning_sentence
 
 _SERIAL_SETTINGS = (
-    "These speedups compare wall time per step. The serial runs have their presets' settings, and better settings can "
-    "save more time than any parallel mode."
+    "These speedups compare wall time per step, with start-up and evaluation. The serial runs have their presets' "
+    "settings, and better settings can save more time than any parallel mode."
 )
 
 
@@ -34,4 +34,4 @@ def overview_section(records: RecordSet, figures: Mapping[str, Figure]) -> list[
     tables = FilesOnly("", tuple({table.id: table for table in readme_tables(records).values()}.values()))
     figure = figures.get(NAME) or fastest_figure(records)
     limits = Paragraph(f"{_SERIAL_SETTINGS} {tuning_sentence(records)}".strip())
-    return [Heading(2, "Real workloads"), figure, limits, tables] if figure else [tables]
+    return [Heading(2, "Whole trainings of a few seconds"), figure, limits, tables] if figure else [tables]

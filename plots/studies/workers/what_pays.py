@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Any
 
+from experiments.planning.quick import is_in_grid
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import FAILED_CHECK, faults_of
 from plots.figures.drawing import BLUE, GREEN, GREY, VERMILION
@@ -24,6 +25,7 @@ from prl.measuring.decisions import compared
 from prl.statistics import Estimate
 
 NAME = "what-pays"
+_NATIVE = "native cost"
 _KEY = {
     Kind.CONFIRMED: (GREEN, "more steps/s"),
     Kind.INCONCLUSIVE: (GREY, "unclear"),
@@ -67,7 +69,7 @@ def _with_learning(way: Way, rules: Rules, cell: str, base: str, target: float) 
 
 def _situation(records: RecordSet, stated: dict[str, Any]) -> Situation:
     ways = []
-    basis = "native cost"
+    basis = _NATIVE
     for cell, label, entry in stated_modes(records, stated["ways"]):
         gain = Estimates(records).of(stated["comparison"], cell, stated["base"])
         if gain and not gain.oversubscribed:
@@ -110,7 +112,7 @@ def what_pays_figure(found: list[Situation]) -> Figure:
         for way in situation.ways:
             dots.append(Dot(way.label, way.gain, *_KEY[way.kind]))
             if way.sooner:
-                dots.append(Dot(f"the same in time to target, {way.held} seeds", way.sooner, BLUE, "time to a target"))
+                dots.append(Dot(f"its speedup to the target ({way.held} seeds)", way.sooner, BLUE, "time to a target"))
     axis = "speedup over each situation's baseline,\nwith 95 % intervals"
     caption = "A time to target includes the luck of the seeds, and its row counts those that got there. An arrow marks a speedup beyond the axis."
     return dots_figure(NAME, groups, axis, caption, "Speedups by situation and parallel mode", logarithmic=True)
@@ -119,4 +121,7 @@ def what_pays_figure(found: list[Situation]) -> Figure:
 def what_pays_blocks(records: RecordSet) -> list[Block]:
     """None where nothing has been measured."""
     found = situations(records)
-    return [what_pays_figure(found), what_pays_table(found)] if found else []
+    # The grid answers for native costs, and a second timing of the same modes would compete with it.
+    emulated = [situation for situation in found if not situation.note.startswith(_NATIVE)]
+    drawn = emulated if emulated and any(map(is_in_grid, records.runs)) else found
+    return [what_pays_figure(drawn), what_pays_table(found)] if found else []

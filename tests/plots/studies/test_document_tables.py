@@ -129,3 +129,14 @@ def test_the_cost_that_balances_a_pipeline_stays_that_of_preset_d4():
     stored = {"step_cost_seconds": 4e-3, "learning_seconds_per_step": 1e-4}
     assert step_costs(stored).learning == pytest.approx(1e-4)
     assert step_costs(stored | {"parameters": 2 * D4_PARAMETERS}).learning == pytest.approx(0.5e-4)
+
+
+def test_a_verdict_that_all_rows_share_is_one_sentence_and_stays_in_the_csv_file(material):
+    speed, _, _, communication, _ = answered_tables(material)
+    table, sentence = document_blocks([speed], {})[3:5]
+    assert "verdict" not in table.columns and "verdict" in table.data.columns
+    assert "emulated" in sentence.text
+    *rows, last = speed.table.rows
+    other = replace(last, cells=(*last.cells[:-2], *communication.table.rows[-1].cells[-2:]))
+    mixed = replace(speed, table=replace(speed.table, rows=(*rows, other)))
+    assert "verdict" in document_blocks([mixed], {})[3].columns
