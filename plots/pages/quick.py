@@ -25,7 +25,7 @@ from plots.pages.settings import machine_blocks
 from plots.pages.stale import stale_text
 from plots.pages.standard.groups import load_warning
 from plots.records import RecordSet, load_records
-from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table
+from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table, all_blocks
 from plots.render.formats import milliseconds
 from plots.render.text import literal
 from plots.verdicts.material import Material
@@ -213,8 +213,8 @@ def results_of(material: Material) -> _Results:
 
 
 def result_blocks(material: Material) -> list[Block]:
-    """The page without its check of the digests."""
-    return results_of(material).page()
+    """The page without its check of the digests, and with its folds opened."""
+    return list(all_blocks(results_of(material).page()))
 
 
 def closing_blocks(material: Material, check: DigestCheck) -> list[Block]:

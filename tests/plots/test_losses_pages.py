@@ -19,7 +19,7 @@ from plots.estimates.losses import LOSS_COMPARISONS
 from plots.pages import quick
 from plots.pages.grid_losses import main_loss
 from plots.pages.shape import shaped
-from plots.render.blocks import Answer, Figure, Table, all_blocks
+from plots.render.blocks import Answer, Figure, Table
 from plots.render.data import table_csv
 from plots.render.terminal import WIDTH, render_table
 from prl.losses import LOSS_NAMES, remedy
@@ -181,7 +181,7 @@ def random_accounting(configuration, generator):
 
 def quick_blocks(folder):
     with mock.patch("matplotlib.figure.Figure.savefig"):
-        return list(all_blocks(quick.result_blocks(quick.quick_material(folder))))
+        return list(quick.result_blocks(quick.quick_material(folder)))
 
 
 def test_a_packed_run_of_64_cores_is_small_and_keeps_the_losses_of_the_whole_grid(tmp_path):
