@@ -4,6 +4,7 @@
 // else stays prl's: normalisation, masks, sampling, the log standard deviations, losses and optimisers.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -22,6 +23,9 @@ struct ModuleMatrix {
   std::size_t columns = 0;
 };
 
+// Columns of the observation's vector, from the first to the one after the last.
+using ColumnRange = std::array<std::size_t, 2>;
+
 // What policy files and checkpoints keep of a module, beside the flat parameters.
 struct ModuleDescription {
   std::string name;                    // py:FILE_OR_MODULE:CALLABLE
@@ -30,6 +34,8 @@ struct ModuleDescription {
   std::size_t parameter_count = 0;     // trainable floats, with tied ones counted once
   std::string entries;                 // the tensors' names, shapes and places as JSON (runner/io/stored_module.hpp)
   std::string constants;               // the bytes of frozen parameters and buffers
+  // Normalisation leaves these columns as they are, because they hold integers or a mask.
+  std::vector<ColumnRange> raw_columns = {};
 };
 
 // Who a pass is for. That decides the blocks in which its rows are computed.

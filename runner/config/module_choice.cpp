@@ -83,6 +83,7 @@ std::shared_ptr<const NetworkModule> open_module(const ModuleChoice& choice, con
   named.arguments = sorted_keywords(kNetworkArgument, choice.arguments);
   // A factory may draw tensors that it does not register, which only the same seed gives again.
   named.seed = purpose.stored != nullptr ? purpose.stored->seed : purpose.seed;
+  named.raw_columns = purpose.stored != nullptr ? purpose.stored->raw_columns : purpose.raw_columns;
   const ModuleSetting setting{
       .interpreter = {.name = choice.name, .python = options.python, .timeout_seconds = options.timeout_seconds},
       .request = module_request(named, choice.threads, network, purpose, "cpu"),

@@ -21,6 +21,7 @@ struct ModulePurpose {
   // The module of the file that `source` names, or null. Its seed and its constants are taken.
   const ModuleDescription* stored = nullptr;
   std::string source = {};
+  std::vector<ColumnRange> raw_columns = {};  // of a new module; a stored one keeps its own
 };
 
 // Throws UsageError for options that are malformed, or are given without --network.

@@ -17,7 +17,9 @@ std::optional<StoredModule> module_of_checkpoint(const char* option, const std::
   const CheckpointFile file(option, path);
   std::optional<StoredModule> stored;
   file.read_header([&](const Json& header) {
-    if (header.contains("network")) stored = {file.source(), stored_module_from(header.at("network"))};
+    if (!header.contains("network")) return;
+    const bool normalises = header.at("settings").value("/hyperparameters/normalise_observations", false);
+    stored = {file.source(), stored_module_from(header.at("network")), normalises};
   });
   if (!stored) return stored;
   std::string& constants = stored->description.constants;
@@ -31,7 +33,8 @@ std::optional<StoredModule> module_of_checkpoint(const char* option, const std::
 std::optional<StoredModule> module_of_policy(const std::string& path) {
   const Policy policy = load_policy(path);
   if (policy.network.module == nullptr) return std::nullopt;
-  return StoredModule{fmt::format("--initial-policy {}", path), policy.network.module->description()};
+  return StoredModule{fmt::format("--initial-policy {}", path), policy.network.module->description(),
+                      policy.network.normalise_observations};
 }
 
 }  // namespace
@@ -45,6 +48,7 @@ Json stored_module_json(const ModuleDescription& module) {
   return {{"callable", module.name},
           {"arguments", module.arguments},
           {"seed", module.seed},
+          {"raw_columns", module.raw_columns},
           {"parameters", module.parameter_count},
           {"constant_bytes", module.constants.size()},
           {"constants_checksum", digest_of_constants(module.constants)},
@@ -56,6 +60,7 @@ ModuleDescription stored_module_from(const Json& network) {
   module.name = network.at("callable").get<std::string>();
   module.arguments = network.at("arguments").get<std::vector<std::string>>();
   module.seed = network.at("seed").get<std::uint64_t>();
+  module.raw_columns = network.value("raw_columns", std::vector<ColumnRange>());
   module.parameter_count = network.at("parameters").get<std::size_t>();
   module.entries = Json(network.at("state").get<std::vector<Json>>()).dump();
   return module;

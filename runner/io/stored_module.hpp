@@ -2,6 +2,7 @@
 //
 //   callable, arguments   --network and --network-arg. They are shown to the user, and never run.
 //   seed                  that the factory was called under
+//   raw_columns           the ranges [begin, end) of the observation's vector that normalisation leaves as they are
 //   parameters            trainable floats, which are the first of the file's flat parameters
 //   constant_bytes        bytes of frozen parameters and buffers; constants_checksum is their digest
 //   state                 the entries of the state dict in order, and then the buffers that it leaves out
@@ -35,6 +36,7 @@ void add_module(const ModuleDescription& module, Json& header, RunState& state);
 struct StoredModule {
   std::string source;  // the option and its file
   ModuleDescription description;
+  bool normalises_observations = false;
 };
 
 // The module in the file that a run takes its parameters from: --learner-from, --resume or --initial-policy. A file that
