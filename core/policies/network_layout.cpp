@@ -137,6 +137,11 @@ void place_module(NetworkLayout& layout) {
   if (spec.observation_size < 1 || spec.head_size < 1) throw std::invalid_argument("a module needs inputs and outputs");
   if (spec.image) check_images(spec);
   layout.fields = fields_of_observation(spec);
+  for (const auto& [begin, end] : spec.module->description().raw_columns) {
+    if (begin > end || end > area(spec.vector_size(), 1)) {
+      throw std::invalid_argument("the stored module was trained on a larger observation: give the same --env");
+    }
+  }
   const std::size_t trainable = spec.module->description().parameter_count;
   layout.acting_count = place_deviations_and_buffers(layout, area(spec.head_size, 1), trainable);
   layout.parameter_count = layout.acting_count;

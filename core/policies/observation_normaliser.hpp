@@ -10,10 +10,12 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
+#include <vector>
 
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/numerics/host_device.hpp"
 #include "core/policies/network_layout.hpp"
+#include "core/policies/network_module.hpp"
 
 namespace prl {
 
@@ -37,10 +39,12 @@ class ObservationNormaliser {
         size_(area(layout.spec.observation_size, 1)),
         stride_(std::max(size_, area(stride, 1))),
         scales_(layout.spec.normalise_observations ? area(1, layout.spec.vector_size()) : 0),
-        rows_(scales_.size() > 0 || stride_ > size_ ? static_cast<std::size_t>(max_rows) * size_ : 0) {}
+        rows_(scales_.size() > 0 || stride_ > size_ ? static_cast<std::size_t>(max_rows) * size_ : 0) {
+    if (layout.spec.module != nullptr && scales_.size() > 0) raw_ = layout.spec.module->description().raw_columns;
+  }
 
   // The network's inputs, [rows][observation_size], valid until the next call. They are the observations themselves if
-  // these have no mask and the network does not normalise. Images stay as they are.
+  // these have no mask and the network does not normalise. Images and a module's raw columns stay as they are.
   const float* apply(const float* parameters, const float* observations, int rows) {
     const std::size_t size = scales_.size();
     if (size == 0 && stride_ == size_) return observations;
@@ -52,6 +56,7 @@ class ObservationNormaliser {
       const float* from = observations + row * stride_ + copied;
       float* to = std::copy_n(from - copied, copied, rows_.data() + row * size_);
       for (std::size_t k = 0; k < size; ++k) to[k] = normalised_input(from[k], means[k], scales_[k]);
+      for (const auto& [begin, end] : raw_) std::copy(from + begin, from + end, to + begin);
     }
     return rows_.data();
   }
@@ -62,6 +67,7 @@ class ObservationNormaliser {
   std::size_t stride_;
   AlignedBuffer<float> scales_;
   AlignedBuffer<float> rows_;
+  std::vector<ColumnRange> raw_;
 };
 
 }  // namespace prl

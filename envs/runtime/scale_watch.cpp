@@ -6,6 +6,8 @@
 #include <cmath>
 #include <limits>
 
+#include "core/policies/network_module.hpp"
+
 namespace prl {
 namespace {
 
@@ -18,6 +20,11 @@ constexpr int kActionsJudged = 256;
 // A standard normal action is outside Humanoid's [-0.4, 0.4] in 69 % of the steps, and that task is learned.
 constexpr double kNearlyAll = 0.9;
 
+bool is_raw_column(const NetworkSpec& network, std::size_t column) {
+  const auto holds_column = [column](const ColumnRange& range) { return range[0] <= column && column < range[1]; };
+  return network.module != nullptr && std::ranges::any_of(network.module->description().raw_columns, holds_column);
+}
+
 }  // namespace
 
 ScaleWatch::ScaleWatch(EnvironmentWarnings& warnings, const NetworkSpec& network, bool untrained)
@@ -27,6 +34,9 @@ ScaleWatch::ScaleWatch(EnvironmentWarnings& warnings, const NetworkSpec& network
       observation_limit_(network.normalise_observations ? kOverflowingValue : kHugeObservation),
       clipped_(untrained && !network.squashed ? network.action_low.size() : 0) {
   if (network.clip_rewards) reward_limit_ = std::numeric_limits<float>::max();
+  if (network.module != nullptr && !network.module->description().raw_columns.empty()) {
+    observation_limit_ = kHugeObservation;
+  }
 }
 
 bool ScaleWatch::overflows(const char* what, float value, float& limit) {
@@ -52,11 +62,17 @@ void ScaleWatch::report_reward(float reward) {
 void ScaleWatch::report_observation(float value, int index) {
   // An agent's slot also holds its reward, which is reported as such.
   index %= network_.step_observation_size() / std::max(1, network_.agents);
+  const bool is_raw = is_raw_column(network_, static_cast<std::size_t>(index));
+  if (network_.normalise_observations && !is_raw && std::abs(value) <= kOverflowingValue) return;
   if (index >= network_.vector_size() || overflows("an observation", value, observation_limit_)) return;
+  const char* const remedy = network_.module != nullptr
+                                 ? "give --normalise-observations true for floats, and embed or scale integers in the module"
+                                 : "give --normalise-observations true, or scale the observations";
   warnings_.raise(WarningKind::kHugeObservation,
                   fmt::format("the environment returned an observation of {:.3g} at index {}, and networks need inputs "
-                              "near 1: give --normalise-observations true, or scale the observations",
-                              value, index));
+                              "near 1: {}",
+                              value, index,
+                              remedy));
 }
 
 void ScaleWatch::see_actions(const float* actions, int count) {

@@ -1,4 +1,4 @@
-"""Reads prl-policy-1 to -5 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
+"""Reads prl-policy-1 to -6 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from prl.errors import Error
 Floats = NDArray[np.float32]
 _FORMATS = ("prl-policy-1", "prl-policy-2", "prl-policy-3", "prl-policy-4")
 _MODULE_FORMAT = "prl-policy-5"
+_RAW_COLUMNS_FORMAT = "prl-policy-6"
 
 
 @dataclass(frozen=True)
@@ -62,6 +63,11 @@ def vector_size(header: dict[str, Any]) -> int:
     """The size of the observation without its images, whose bytes count as words of four in the header's size."""
     words = sum((math.prod(image["image_shape"]) + 3) // 4 for image in images_of(header))
     return int(header["observation_size"] - words)
+
+
+def raw_columns_of(header: dict[str, Any]) -> list[list[int]]:
+    """The ranges [begin, end) of the vector that hold a module's integers and masks, which are not normalised."""
+    return list(header.get("network", {}).get("raw_columns", ()))
 
 
 def is_squashed(header: dict[str, Any]) -> bool:
@@ -142,7 +148,13 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
     if statistics := normalised + header.get("normalise_rewards", False):
         begin = used + used % 2 + 1  # after padding, and the count of samples
         used = begin + 2 * statistics
-        means, variances = flat[begin:used].reshape(2, statistics)
+        means, variances = flat[begin:used].reshape(2, statistics).copy()
+        for first, end in raw_columns_of(header):
+            if not 0 <= first <= end <= size:
+                raise ValueError("its raw columns lie outside the observation")
+            # A program that normalises every column then leaves masks and small codes as they are.
+            means[first:end] = 0
+            variances[first:end] = 1
         if normalised:
             tensors["observation_mean"], tensors["observation_variance"] = means[:size], variances[:size]
     if used != len(flat):
@@ -152,7 +164,7 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
 
 def _is_known(header: dict[str, Any]) -> bool:
     if "network" in header:
-        return bool(header["format"] == _MODULE_FORMAT)
+        return bool(header["format"] == (_RAW_COLUMNS_FORMAT if raw_columns_of(header) else _MODULE_FORMAT))
     return header["format"] in _FORMATS and header["activation"] in ("tanh", "relu")
 
 
@@ -179,7 +191,7 @@ def read_policy_file(path: str | os.PathLike[str]) -> PolicyFile:
         if not np.isfinite(flat).all():
             raise Error(f"{path} has parameters that are not finite")
         return PolicyFile(header, _tensors(header, flat), flat, constants)
-    except (ValueError, KeyError, TypeError, IndexError, ArithmeticError, RecursionError):
+    except (ValueError, KeyError, TypeError, AttributeError, IndexError, ArithmeticError, RecursionError):
         raise Error(f"{path} is no policy file: give a file that --save-policy wrote") from None
 
 

@@ -10,7 +10,7 @@ import torch
 from prl.errors import Error
 from prl.network import OBSERVATION_BOUND, SDE_MEAN_BOUND, Network
 from prl.observation_parts import MASK_KEYS, entry_at, is_in_parts
-from prl.policy_file import encoders_of, images_of, planes_of, vector_size
+from prl.policy_file import encoders_of, images_of, planes_of, raw_columns_of, vector_size
 
 
 def _linear(policy: Network, name: str) -> torch.nn.Linear:
@@ -80,8 +80,11 @@ class TorchPolicy(torch.nn.Module):
     def _vector(self, x: torch.Tensor) -> torch.Tensor:
         if not self.normalises:
             return x
-        x = (x - self.observation_mean) * torch.rsqrt(self.observation_variance.clamp(min=0) + 1e-8)
-        return x.clamp(-OBSERVATION_BOUND, OBSERVATION_BOUND)
+        scaled = (x - self.observation_mean) * torch.rsqrt(self.observation_variance.clamp(min=0) + 1e-8)
+        inputs = scaled.clamp(-OBSERVATION_BOUND, OBSERVATION_BOUND)
+        for begin, end in raw_columns_of(self.header):
+            inputs[..., begin:end] = x[..., begin:end]
+        return inputs
 
     def _part(self, part: dict[str, Any], observations: Any) -> torch.Tensor:
         """One part of the observations, converted as observation_parts.split does it, but differentiably."""

@@ -1,6 +1,7 @@
 #include "runner/cli/network_options.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <sstream>
@@ -12,6 +13,7 @@
 #include "runner/cli/add_option.hpp"
 #include "runner/config/keyword_arguments.hpp"
 #include "runner/config/module_choice.hpp"
+#include "runner/config/observation_entries.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/io/stored_module.hpp"
 
@@ -51,16 +53,41 @@ void leave_out_layers(RunConfiguration& c) {
   if (auto* const dqn = std::get_if<DqnSetting>(&c.rule)) dqn->loss.dueling = false;
 }
 
-// The module gets a Discrete value as an integer, which cannot be read from its normalised one-hot code.
-void keep_discrete_values_raw(const TrainOptions& options, const std::string& parts, RunConfiguration& c) {
-  if (!c.network.normalise_observations || parts.empty()) return;
-  const auto is_discrete = [](const Json& part) { return part.at("kind") == "one_hot"; };
-  const Json parsed_parts = Json::parse(parts);
-  if (std::none_of(parsed_parts.begin(), parsed_parts.end(), is_discrete)) return;
-  require(!asks_for(options, "normalise_observations"),
-          "a module gets Discrete observations as integers, which cannot be normalised: give "
-          "--normalise-observations false");
-  c.network.normalise_observations = false;
+// Returns the columns that hold integers and masks, and turns normalisation off if no others are left.
+std::vector<ColumnRange> limit_normalisation(const TrainOptions& options, const std::string& parts,
+                                             const std::optional<StoredModule>& stored, RunConfiguration& c) {
+  const std::vector<ObservationEntry> entries = entries_of_vector(parts, c.network);
+  std::vector<ColumnRange> raw_columns;
+  std::vector<std::string> raw_names;
+  for (const ObservationEntry& entry : entries) {
+    if (entry.real_valued) continue;
+    raw_columns.push_back(entry.columns);
+    raw_names.push_back(entry.name);
+  }
+  const bool has_real_values = raw_columns.size() < entries.size();
+  if (!c.network.normalise_observations || (has_real_values && raw_columns.empty())) return {};
+  const bool asked = asks_for(options, "normalise_observations");
+  if (stored && stored->normalises_observations) {
+    if (stored->description.raw_columns.empty() && !raw_columns.empty()) {
+      c.warnings.push_back(
+          fmt::format("{} was trained with normalised integers or masks ({}), and this run keeps that: train anew if "
+                      "the module needs their values",
+                      stored->source, fmt::join(raw_names, ", ")));
+    }
+  } else if (!has_real_values) {
+    c.network.normalise_observations = false;
+    if (asked) {
+      c.warnings.emplace_back(
+          "--normalise-observations is left out, since a module gets integers, masks and images as they are: scale "
+          "them in the module, or declare a Box of floats");
+    }
+  } else if (stored && !asked) {
+    // Earlier releases turned a preset's normalisation off for the sake of one Discrete entry.
+    c.network.normalise_observations = false;
+    c.warnings.push_back(fmt::format("observations are not normalised, since {} was trained without", stored->source));
+  }
+  if (!c.network.normalise_observations) raw_columns.clear();
+  return raw_columns;
 }
 
 // Spawned actors build the module by themselves, and no message brings them the learner's constants.
@@ -124,8 +151,8 @@ void take_module(const TrainOptions& options, RunConfiguration& c) {
   const std::string_view reason = why_not(c.algorithm(), c.network.action_kind);
   require(reason.empty(), fmt::format("there is no {} on {}: {}", c.algorithm(), c.environment, reason));
   leave_out_layers(c);
-  keep_discrete_values_raw(options, info.observation_parts, c);
   const std::optional<StoredModule> stored = stored_module_of(c);
+  const std::vector<ColumnRange> raw_columns = limit_normalisation(options, info.observation_parts, stored, c);
   const ModulePurpose purpose{.observation_parts = info.observation_parts,
                               .action_space = info.action_space,
                               .action_values = !samples_actions(c),
@@ -133,7 +160,8 @@ void take_module(const TrainOptions& options, RunConfiguration& c) {
                               .exact = !mode_of(c).asynchronous,
                               .seed = c.seed,
                               .stored = stored ? &stored->description : nullptr,
-                              .source = stored ? stored->source : ""};
+                              .source = stored ? stored->source : "",
+                              .raw_columns = raw_columns};
   c.network.module = open_module(c.module, c.environment_options, c.network, purpose);
   take_warnings_of_module(c);
   if (!stored) require_same_constants_in_actors(c);

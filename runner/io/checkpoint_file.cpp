@@ -22,7 +22,13 @@ static_assert(std::endian::native == std::endian::little, "checkpoints are littl
 
 constexpr std::string_view kFormat = "prl-checkpoint-3";
 constexpr std::string_view kFormatWithModule = "prl-checkpoint-4";
+constexpr std::string_view kFormatWithRawColumns = "prl-checkpoint-5";
 constexpr std::string_view kAnyFormat = kFormat.substr(0, kFormat.size() - 1);
+
+std::string_view checkpoint_format_of(const Json& header) {
+  if (!header.contains("network")) return kFormat;
+  return header.at("network").value("raw_columns", Json()).empty() ? kFormatWithModule : kFormatWithRawColumns;
+}
 
 std::string_view text_of(std::span<const std::byte> bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
@@ -120,7 +126,7 @@ void write_checkpoint(const std::filesystem::path& path, Json header, const RunS
   const std::string header_text = header.dump();
   std::vector<std::string_view> parts = {"", header_text};
   for (const WrittenItem& item : items) parts.insert(parts.end(), item.parts.begin(), item.parts.end());
-  const std::string_view format = header.contains("network") ? kFormatWithModule : kFormat;
+  const std::string_view format = checkpoint_format_of(header);
   const std::string line = fmt::format("{} {} {}\n", format, header_text.size(), digest_of_bytes(parts));
   parts.front() = line;
   write_file_atomically(path, parts);
@@ -184,7 +190,9 @@ std::size_t CheckpointFile::read_first_line(std::size_t& end) const {
   const std::string_view content = content_;
   end = content.find('\n');
   if (!content.starts_with(kAnyFormat) || end == std::string_view::npos) refuse("is no checkpoint");
-  if (!content.starts_with(kFormat) && !content.starts_with(kFormatWithModule)) refuse("is of another version of prl");
+  if (!content.starts_with(kFormat) && !content.starts_with(kFormatWithModule) && !content.starts_with(kFormatWithRawColumns)) {
+    refuse("is of another version of prl");
+  }
   const std::string_view line = content.substr(0, end);
   ++end;
   std::size_t bytes = 0;

@@ -4,7 +4,7 @@
 // zeros that it ends with: a replay takes the room of what is in it. DIGEST is of all bytes after the line. Numbers are
 // little-endian. Of the header this file knows "settings", what defines the run's bits, "reached", after what the run goes
 // on, in words, and "items", names and sizes. A header with a user's module as "network" (stored_module.hpp) makes it
-// prl-checkpoint-4, which is otherwise the same.
+// prl-checkpoint-4, which is otherwise the same. With raw columns, which an older reader would normalise, it is prl-checkpoint-5.
 #pragma once
 
 #include <cstddef>

@@ -27,6 +27,7 @@ constexpr const char* kExtendedFormat = "prl-policy-2";
 constexpr const char* kTypedFormat = "prl-policy-3";
 constexpr const char* kBranchedFormat = "prl-policy-4";
 constexpr const char* kModuleFormat = "prl-policy-5";
+constexpr const char* kRawColumnsFormat = "prl-policy-6";
 constexpr std::size_t kLongestHeader = 1 << 22;
 
 [[noreturn]] void refuse(const std::filesystem::path& path, const std::string& why) {
@@ -92,6 +93,10 @@ NetworkSpec network_from(const std::filesystem::path& path, const nlohmann::json
   return network;
 }
 
+const char* format_with(const NetworkModule& module) {
+  return module.description().raw_columns.empty() ? kModuleFormat : kRawColumnsFormat;
+}
+
 bool needs_fourth_format(const NetworkSpec& network) {
   return !network.policy_hidden.empty() || !network.value_hidden.empty();
 }
@@ -133,7 +138,8 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
         {{"format", kBranchedFormat}, {"policy_hidden", network.policy_hidden}, {"value_hidden", network.value_hidden}});
   }
   if (network.module != nullptr) {
-    header.update({{"format", kModuleFormat}, {"network", stored_module_json(network.module->description())}});
+    header.update({{"format", format_with(*network.module)},
+                   {"network", stored_module_json(network.module->description())}});
     for (const char* const of_layers : {"hidden", "trunk", "activation"}) header.erase(of_layers);
   }
   if (network.sde) header["sde"] = true;
@@ -202,7 +208,7 @@ Policy load_policy(const std::filesystem::path& path) {
     policy.network = network_from(path, header);
     if (needs_third_format(policy)) format = kTypedFormat;
     if (needs_fourth_format(policy.network)) format = kBranchedFormat;
-    if (policy.network.module != nullptr) format = kModuleFormat;
+    if (policy.network.module != nullptr) format = format_with(*policy.network.module);
     if (header.contains("evaluation_return")) policy.evaluation_return = header.at("evaluation_return").get<double>();
     if (header.at("format") != format) refuse(path, "is no policy of this format");
     policy.environment = header.at("environment").get<std::string>();

@@ -4,6 +4,7 @@
 // older reader must not pass over: rescaled actions, masks, images in a Dict or Tuple, and an LSTM. prl-policy-4 adds hidden
 // layers of the heads. prl-policy-5 has a user's module as "network" in place of the layers (stored_module.hpp), and its
 // constants follow the parameters. `checksum` is the digest of the saved parameters; released files have none.
+// prl-policy-6 is prl-policy-5 with raw columns, which an older reader would normalise.
 #pragma once
 
 #include <filesystem>

@@ -12,6 +12,7 @@
 #include "envs/external/python_module.hpp"
 #include "runner/config/core_demand.hpp"
 #include "runner/config/mode_fields.hpp"
+#include "runner/config/observation_entries.hpp"
 #include "runner/io/build_description.hpp"
 #include "runner/io/core_layout.hpp"
 #include "runner/io/gpu_record.hpp"
@@ -283,7 +284,10 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
     json["configuration"]["images"] = images;
   if (c.environment_options.rescale_actions) json["configuration"]["rescale_actions"] = true;
   if (const EnvironmentInfo info = environment_of(c).info(); !info.built_in) json["simulator"] = info.software;
-  if (const PythonModule* const module = python_module_of(c.network)) json["module"] = module_json(*module, mode);
+  if (const PythonModule* const module = python_module_of(c.network)) {
+    json["module"] = module_json(*module, mode);
+    json["module"]["normalised_entries"] = normalised_entries(environment_of(c).info().observation_parts, c.network);
+  }
   json["counts"] = {{"rounds", result.counted_rounds()},
                     {"environment_steps", result.environment_steps},
                     {"updates", result.updates},
