@@ -94,6 +94,7 @@ std::optional<Activity> activity_of(TimePart part) {
     case TimePart::kOther:
       return Activity::kLearn;
     case TimePart::kTransfer:
+    case TimePart::kHandOver:
       return Activity::kTransfer;
     case TimePart::kEvaluation:
       return Activity::kEvaluate;

@@ -29,6 +29,8 @@ LOSS_NAMES = {
     "synchronisation": "synchronisation",
     "slower_work": "slower work",
 }
+# The hand-over to a module's interpreter is a part of transfer, but other options reduce it.
+CAUSE_NAMES = LOSS_NAMES | {"hand_over": "hand-over to the module"}
 _MEASURED_LOSSES = ("serial", "uneven", "transfer", "synchronisation")
 _CLEARLY = 1.1
 # One of two equal workers is always the slower one in at least half of the runs, so a majority would say nothing.
@@ -138,6 +140,20 @@ def losses_of(runs: Sequence[Record], speedup: float, baselines: Sequence[Record
         sizes[loss] = typical([measured[loss] for measured in by_run]).value
     sizes["slower_work"] = ideal_speedup(runs[0]) - speedup - sum(sizes.values())
     return Losses(speedup, sizes)
+
+
+def largest_cause(losses: Losses, runs: Sequence[Record]) -> str:
+    """The largest loss as a key of CAUSE_NAMES. Transfer is called hand-over where that makes most of it."""
+
+    def mostly_hands_over(run: Record) -> bool:
+        hand_over = traits_of(run).hand_over_share
+        # The serial run's hand-over has been subtracted from the loss, but all transfer between workers is still in it.
+        between_workers = losses.ideal * (run["accounting"]["shares"]["transfer"] - hand_over)
+        return bool(hand_over > 0 and 2 * between_workers < losses.sizes["transfer"])
+
+    if losses.largest == "transfer" and _in_most(runs, mostly_hands_over):
+        return "hand_over"
+    return losses.largest
 
 
 def beats_other_losses(loss: str, pairs: Sequence[tuple[Record, Record]]) -> bool:
@@ -315,6 +331,9 @@ def _option_against(loss: str, runs: Sequence[Record]) -> str:
         return ""
     if loss == "slower_work":
         return _larger_updates(configuration) if _shares_updates(configuration) else "more --envs"
+    if loss == "hand_over":
+        # Each step of a worker's environments is one call of the module, and each update is two.
+        return f"more --envs and {_larger_updates(configuration)}"
     if loss == "transfer":
         return _against_transfer(runs[0])
     return _rarer_exchanges(configuration)

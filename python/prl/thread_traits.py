@@ -28,6 +28,7 @@ class ThreadTraits:
     has_straggler: bool
     mostly_steps: bool
     slowest_worker: int | None = None  # Earlier releases did not pack it.
+    hand_over_share: float = 0.0
 
 
 def work_seconds(record: Record) -> dict[str, float]:
@@ -77,4 +78,5 @@ def traits_of(record: Record) -> ThreadTraits:
         has_straggler=_has_straggler(accounting),
         mostly_steps=work["steps"] > 2 * (work["inference"] + work["learning"]),
         slowest_worker=_slowest_worker(record),
+        hand_over_share=accounting.get("hand_over_share", 0.0),
     )

@@ -92,6 +92,10 @@ void print_shares(const Accounting& accounting) {
       "synchronisation {:.0f} %\n",
       accounting.ideal_speedup, accounting.ideal_speedup == 1 ? "" : "s", 100 * shares.work, 100 * shares.serial,
       100 * shares.uneven, 100 * shares.transfer, 100 * shares.synchronisation);
+  if (shares.hand_over > 0.0) {
+    fmt::print("  hand-over   {:.0f} % of that time, counted in transfer, went to calling the module's interpreter\n",
+               100 * shares.hand_over);
+  }
 }
 
 void print_files(const std::vector<std::filesystem::path>& files) {

@@ -20,7 +20,7 @@ Json thread_json(const ThreadTimes& thread) {
           {"gradients", seconds[TimePart::kGradients]},
           {"optimiser", seconds[TimePart::kOptimiser]},
           {"other", seconds[TimePart::kOther]},
-          {"transfer", seconds[TimePart::kTransfer]},
+          {"transfer", seconds[TimePart::kTransfer] + seconds[TimePart::kHandOver]},
           {"waiting", seconds[TimePart::kWaiting]}};
 }
 
@@ -46,6 +46,7 @@ Json accounting_json(const Accounting& accounting) {
                  {"serial", shares.serial},
                  {"uneven", shares.uneven},
                  {"synchronisation", shares.synchronisation}}}};
+  if (shares.hand_over > 0.0) json["hand_over_share"] = shares.hand_over;
   json["threads"] = Json::array();
   for (const ThreadTimes& thread : accounting.threads) json["threads"].push_back(thread_json(thread));
   json["cpu_seconds"] = accounting.cpu_seconds.empty() ? Json(nullptr) : Json(accounting.cpu_seconds);

@@ -118,7 +118,7 @@ TimeShares split_losses(std::span<const ThreadTimes> threads, const WorkDivision
                         const CollectSeconds& collect, double window_seconds) {
   const Load work = load_of(threads, {TimePart::kEnvironments, TimePart::kResets, TimePart::kInference,
                                       TimePart::kGradients, TimePart::kOptimiser, TimePart::kOther});
-  const Load transfer = load_of(threads, {TimePart::kTransfer});
+  const Load transfer = load_of(threads, {TimePart::kTransfer, TimePart::kHandOver});
   // A pool can have more threads than may work at once, and their parts can overlap by a moment.
   const double capacity = std::max(division.ideal_speedup * window_seconds, work.sum + transfer.sum);
   const double all_idle = capacity - (work.sum + transfer.sum);
@@ -134,11 +134,14 @@ TimeShares split_losses(std::span<const ThreadTimes> threads, const WorkDivision
   // Between hosts the rest is data in flight. On one host, threads can only wait for another one's transfers.
   const double awaiting_data =
       division.across_hosts ? rest : std::min(rest, transfer.idle_among(division.ideal_speedup));
+  const Load hand_over = load_of(threads, {TimePart::kHandOver});
+  const double awaiting_hand_over = std::min(awaiting_data, hand_over.idle_among(division.ideal_speedup));
   return {.work = work.sum / capacity,
           .transfer = (transfer.sum + awaiting_data) / capacity,
           .serial = idle.serial / capacity,
           .uneven = idle.uneven / capacity,
-          .synchronisation = (rest - awaiting_data) / capacity};
+          .synchronisation = (rest - awaiting_data) / capacity,
+          .hand_over = (hand_over.sum + awaiting_hand_over) / capacity};
 }
 
 }  // namespace prl

@@ -36,13 +36,14 @@ struct CollectSeconds {
   void add_round(std::span<const double> worker_seconds);
 };
 
-// They add up to 1.
+// The first five add up to 1.
 struct TimeShares {
   double work = 0.0;
   double transfer = 0.0;
   double serial = 0.0;
   double uneven = 0.0;
   double synchronisation = 0.0;
+  double hand_over = 0.0;  // the part of `transfer` that goes to a module's interpreter
 };
 
 // Removes what a thread did between the window's rounds, so that its parts add up to the window. The leader spends that

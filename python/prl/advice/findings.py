@@ -17,7 +17,7 @@ from prl.advice.question import estimate, named
 from prl.advice.race import Race, confirming_seconds, race_exact
 from prl.advice.workload import Workload
 from prl.errors import Error
-from prl.losses import beats_other_losses, can_explain, losses_of, remedy
+from prl.losses import beats_other_losses, can_explain, largest_cause, losses_of, remedy
 from prl.modes import FEWEST_LAUNCHES
 from prl.records import Record
 
@@ -38,12 +38,14 @@ def _losses(race: Race, mode: Candidate) -> Record | None:
     if not runs or not serial or not all(can_explain(run, serial[0]) for run in runs):
         return None
     losses = losses_of(runs, race.ratio(mode, SERIAL).value, serial)
+    cause = largest_cause(losses, runs)
     return {
         "ideal_speedup": losses.ideal,
         "sizes": losses.sizes,
         "largest": losses.largest,
-        "option": remedy(losses.largest, runs),
+        "option": remedy(cause, runs),
         "largest_is_clear": beats_other_losses(losses.largest, list(zip(runs, serial, strict=False))),
+        "cause": cause,
     }
 
 
