@@ -17,11 +17,10 @@ import time
 import tty
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from pathlib import Path
 
 from prl.process_tree import descendants, proportional_bytes, runnable_threads
+from prl.suite_path import remove_suite_from
 
-_ROOT = Path(__file__).resolve().parents[2]
 _PR_SET_PDEATHSIG = 1
 _PR_SET_CHILD_SUBREAPER = 36
 _KEPT_BYTES = 1 << 16
@@ -33,10 +32,7 @@ _SAMPLING_SHARE = 0.01  # of one core
 def _users_environment() -> dict[str, str]:
     """The environment without the suite's own import settings, which would hide a script's local modules."""
     variables = dict(os.environ, PYTHONUNBUFFERED="1")
-    variables.pop("PYTHONSAFEPATH", None)
-    paths = variables.pop("PYTHONPATH", "").split(os.pathsep)
-    if kept := [path for path in paths if path and Path(path).resolve() != _ROOT]:
-        variables["PYTHONPATH"] = os.pathsep.join(kept)
+    remove_suite_from(variables)
     return variables
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import os
 import sys
 from importlib import import_module
-from pathlib import Path
 from typing import NoReturn
 
 from prl.errors import Error
 from prl.executable import become, program
 from prl.launcher import stop_by_signals
+from prl.suite_path import SUITE
 
 _MODULES = {
     "advise": "prl.advice.command",
@@ -18,21 +18,19 @@ _MODULES = {
     "plot": "prl.plot",
     "export": "prl.export",
 }
-_PACKAGE = Path(__file__).resolve().parent
-# The checkout, or its image in a wheel.
-_SUITE = _PACKAGE / "_native" / "lib" if (_PACKAGE / "_native").is_dir() else _PACKAGE.parents[1]
 
 
 def _run_suite(command: str, words: list[str]) -> NoReturn:
     """Replaces this process by `prl reproduce` or the report, which write their results below the working folder."""
-    if not (_SUITE / "experiments" / "studies").is_dir():
+    if not (SUITE / "experiments" / "studies").is_dir():
         raise Error(f"prl {command} needs the studies, which come with a checkout or with pip install")
     if command == "reproduce":
         module = ["experiments.reproduce", f"--prl={program()}", "--results=results"]
     else:
         module = ["plots.report", "--installed"]
     # The safe path keeps a user's own folders `experiments` and `plots` from standing in for the suite's.
-    paths = os.pathsep.join(filter(None, [str(_SUITE), os.environ.get("PYTHONPATH")]))
+    # suite_path.py undoes both settings for the user's code.
+    paths = os.pathsep.join(filter(None, [str(SUITE), os.environ.get("PYTHONPATH")]))
     variables = {**os.environ, "PYTHONPATH": paths, "PYTHONSAFEPATH": "1"}
     os.execve(sys.executable, [sys.executable, "-m", *module, *words], variables)
 

@@ -1,0 +1,53 @@
+"""The suite's folders hide no user's folders of the same names."""
+
+import os
+import subprocess
+import sys
+from types import SimpleNamespace
+
+import pytest
+from program import PRL, ROOT
+
+from experiments.command_line import _set_import_path
+
+NAMES = ("experiments", "plots", "benchmarks", "examples", "tools", "envs")
+IMPORTS = "import " + ", ".join(f"{name}.users_config" for name in NAMES)
+WORLD = f"""
+{IMPORTS}
+import os, subprocess, sys
+from examples.my_env import MyEnv
+
+subprocess.run([sys.executable, os.path.join(os.path.dirname(__file__), "simulator.py")], check=True)
+"""
+
+
+@pytest.fixture
+def project(tmp_path):
+    for name in NAMES:
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "users_config.py").touch()
+    (tmp_path / "plots/__init__.py").touch()
+    (tmp_path / "world.py").write_text(WORLD)
+    (tmp_path / "simulator.py").write_text(IMPORTS)
+    return tmp_path
+
+
+def test_reproduce_plans_an_environment_that_imports_them(project):
+    words = "reproduce --env py:world.py:MyEnv --preset fast --envs 2 --steps-per-round 64 --dry-run"
+    done = subprocess.run([PRL, *words.split()], cwd=project, capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+
+
+def test_a_training_that_starts_in_the_checkout_finds_them(project):
+    words = f"train --env py:{project}/world.py:MyEnv --hidden 8 --steps-per-round 64 --rounds 1"
+    done = subprocess.run([PRL, *words.split()], cwd=ROOT, capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.parametrize(
+    "words", [["simulator.py"], ["-m", "experiments.users_config"], ["-m", "experiments.moved_modules"]]
+)
+def test_a_studys_program_starts(project, monkeypatch, words):
+    monkeypatch.setattr(os, "environ", {**os.environ, "PYTHONPATH": str(ROOT), "PYTHONSAFEPATH": "1"})
+    _set_import_path(SimpleNamespace(directory=project, cells=[SimpleNamespace(program=("python", *words))]))
+    assert subprocess.run([sys.executable, *words], cwd=project, env=os.environ).returncode == 0
