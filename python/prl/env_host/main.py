@@ -18,6 +18,7 @@ from prl.env_host.acting import load_policy, load_step_all
 from prl.env_host.errors import ContractError, explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
 from prl.env_host.setting import split_words
+from prl.suite_path import prefer_users_modules
 
 if TYPE_CHECKING:
     from prl.env_host.atari import AtariBatch
@@ -182,6 +183,7 @@ def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
 def main(words: Sequence[str]) -> None:
     name, count, *arguments = words
     prepare_process()
+    prefer_users_modules()
     with contextlib.ExitStack() as closing:
         try:
             with ending.interruptible():
