@@ -10,7 +10,7 @@ from prl.advice import learning_answer
 from prl.advice.phrases import Section as Section
 from prl.advice.phrases import duration as duration
 from prl.advice.phrases import ratio_text as ratio_text
-from prl.losses import LOSS_NAMES
+from prl.losses import CAUSE_NAMES, LOSS_NAMES
 from prl.records import Record
 
 _STEP_WITH_HAND_OVER = "The step was timed alone, with a hand-over to Python. In training, many steps share that cost."
@@ -87,7 +87,8 @@ def _losses(mode: Record) -> list[str]:
     sizes = ", ".join(f"{words} {losses['sizes'][loss]:z.2f}" for loss, words in LOSS_NAMES.items())
     lines = [f"Losses from the ideal speedup of {losses['ideal_speedup']}: {sizes}."]
     if losses["option"] and losses.get("largest_is_clear", True):
-        lines.append(f"The largest loss is {LOSS_NAMES[losses['largest']]}, which this addresses: {losses['option']}.")
+        cause = CAUSE_NAMES[losses.get("cause", losses["largest"])]
+        lines.append(f"The largest loss is {cause}, which this addresses: {losses['option']}.")
     return lines
 
 
