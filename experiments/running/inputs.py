@@ -79,7 +79,8 @@ def _named_files(key: str, value: str) -> list[tuple[str, list[_Option]]]:
 def _python_code(program: str, places: tuple[str, ...]) -> str:
     """The digest of an interpreter and all that it imports for these modules or files. It holds no path."""
     python = describe_interpreter(program)
-    imports = Imports(python, [Path.cwd(), _ROOT, _ROOT / "python"])
+    users_folders = [folder for folder in (Path.cwd(), *python.source_folders) if not folder.is_relative_to(_ROOT)]
+    imports = Imports(python, [*users_folders, Path.cwd(), _ROOT, _ROOT / "python"])
     for place in places:
         if place.endswith(".py") or os.sep in place:
             imports.add_script(Path(os.path.expanduser(place)).absolute())

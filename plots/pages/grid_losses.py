@@ -8,7 +8,7 @@ from dataclasses import replace
 from experiments.criteria.quantities import LOSS_QUANTITIES
 from experiments.planning.quick import GRID_STUDY
 from plots.estimates.estimates import Estimates
-from plots.estimates.losses import LOSS_COMPARISONS, ByComparison, agreed_loss
+from plots.estimates.losses import LOSS_COMPARISONS, ByComparison, agreed_loss, losses_in
 from plots.estimates.measured import Measured
 from plots.figures.loss_bars import loss_figure
 from plots.pages.grid import Grid, csv_label
@@ -21,7 +21,7 @@ from plots.records import RecordSet
 from plots.render.blocks import Block, Details, Figure, Heading, Paragraph, Row, Table
 from plots.render.formats import hundredths_with_interval, percent
 from plots.render.text import literal
-from prl.losses import LOSS_NAMES
+from prl.losses import CAUSE_NAMES, LOSS_NAMES, largest_cause
 
 _Cells = dict[tuple[str, str], Cell]  # by task and mode
 
@@ -37,7 +37,10 @@ def loss_estimates(records: RecordSet, speedup: Measured) -> ByComparison:
 
 def main_loss(records: RecordSet, speedup: Measured) -> str:
     """The name of the largest loss of a study's standard speedup, or '' unless its pairs agree on one."""
-    return LOSS_NAMES.get(agreed_loss(records, loss_estimates(records, speedup)), "")
+    estimates = loss_estimates(records, speedup)
+    if not agreed_loss(records, estimates):
+        return ""
+    return CAUSE_NAMES[largest_cause(losses_in(estimates), list(records.runs[speedup.subject].values()))]
 
 
 def _table(name: str, title: str, cells: _Cells, columns: Sequence[Column]) -> Table:

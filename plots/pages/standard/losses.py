@@ -12,7 +12,7 @@ from plots.pages.standard.tables import Column, baseline_words, estimate_column,
 from plots.render.blocks import Table
 from plots.render.cells import Format, number_cell
 from plots.render.formats import NOTHING, number, whole
-from prl.losses import LOSS_NAMES, actors_wait_for_each_other, remedy, waiting_side
+from prl.losses import CAUSE_NAMES, LOSS_NAMES, actors_wait_for_each_other, largest_cause, remedy, waiting_side
 from prl.thread_traits import ACTORS, LEARNER
 
 METHOD = (
@@ -28,10 +28,11 @@ def diagnosis(cell: Cell) -> dict[str, object]:
     """The fields that a CSV file has beside the estimates."""
     losses = losses_in(cell.estimates)
     runs = list(cell.runs.values())
-    option = remedy(losses.largest, runs)
+    cause = largest_cause(losses, runs)
+    option = remedy(cause, runs)
     return {
         "ideal_speedup": losses.ideal,
-        "largest_loss": LOSS_NAMES[losses.largest],
+        "largest_loss": CAUSE_NAMES[cause],
         # A spreadsheet would take a leading hyphen for a formula.
         "option": f"use {option}" if option.startswith("-") else option,
         "waiting_side": waiting_side(runs),
@@ -92,5 +93,7 @@ def loss_tables(group: Group) -> list[Table]:
     (largest,) = group_table(group, "losses", title, cells, LARGEST_COLUMNS)
     data = data_table([fields_of(group, "losses", cell) | diagnosis(cell) for cell in cells])
     title = "Each speedup and its losses, which add up to the ideal"
+    if any("network" in cell.configuration for cell in cells):
+        title += "; transfer includes the hand-over to the module"
     sizes = group_table(group, "loss_sizes", title, cells, SIZE_COLUMNS)
     return [replace(with_text_columns(largest), data=data), *sizes]
