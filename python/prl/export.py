@@ -1,18 +1,23 @@
-"""Write a saved policy as safetensors, with the policy file's header in the metadata."""
+"""Write a saved policy as safetensors, and print the PyTorch code that acts with it."""
 
 from __future__ import annotations
 
 import argparse
 import json
+import sys
+import warnings
 from collections.abc import Mapping
 from pathlib import Path
 
 from safetensors.numpy import save
 
 from prl.errors import Error
+from prl.export_notes import notes_of
+from prl.network import Network
 from prl.output_file import check_output, write_output
 from prl.policy_file import PolicyFile, read_policy_file
 from prl.stored_module import StoredTensor, state_dict_of
+from prl.suite_path import prefer_users_modules
 
 _OTHER_FORMATS = (".pt", ".pth", ".pt2", ".onnx", ".npz", ".zip")
 
@@ -33,8 +38,8 @@ def _safetensors(tensors: Mapping[str, StoredTensor], metadata: Mapping[str, str
     return b"".join([len(text).to_bytes(8, "little"), text, *contents])
 
 
-def _export_module(file: PolicyFile, output: Path, metadata: dict[str, str]) -> list[str]:
-    """Writes the module's state dict and no other tensor, so that it loads strictly. Returns notes on the rest."""
+def _export_module(file: PolicyFile, output: Path, metadata: dict[str, str]) -> None:
+    """Writes the module's state dict and no other tensor, so that it loads strictly."""
     if output.suffix in _OTHER_FORMATS:
         raise Error(
             f"prl export writes safetensors, and not {output.suffix}: name a .safetensors file, or convert "
@@ -42,38 +47,50 @@ def _export_module(file: PolicyFile, output: Path, metadata: dict[str, str]) -> 
         )
     try:
         tensors = state_dict_of(file)
-        left_out = [entry["name"] for entry in file.header["network"]["state"] if entry["name"] not in tensors]
     except (KeyError, TypeError, AttributeError):
         raise Error("the policy describes no state dict: give a file that --save-policy wrote") from None
     beside_module = {name: json.dumps(values.tolist()) for name, values in file.tensors.items()}
     write_output(output, _safetensors(tensors, metadata | beside_module))
-    notes = []
-    if "observation_mean" in beside_module:
-        notes.append(
-            "the module takes normalised observations; the metadata have observation_mean and observation_variance"
-        )
-    if "log_std" in beside_module:
-        notes.append("the module gives the means of the actions; the metadata have their log_std")
-    if left_out:
-        notes.append(
-            f"a state dict has no buffers with persistent=False, so the module must make {json.dumps(left_out)}"
-        )
-    return notes
+
+
+def _check_module(file: PolicyFile, network: str | None, arguments: list[str]) -> None:
+    """Builds the module that the user has named, and warns if it no longer computes what was saved."""
+    if network is None or "network" not in file.header:
+        raise Error("--network and --network-arg are for a policy with a PyTorch module, which --network must name")
+    from prl.module_policy import load_module  # imports PyTorch
+
+    prefer_users_modules()
+    with warnings.catch_warnings(record=True) as caught:
+        try:
+            load_module(file, network, arguments)
+        except Error:
+            raise
+        except Exception as error:
+            raise Error(f"--network {network}: {type(error).__name__}: {error}") from None
+    for warning in caught:
+        print(f"prl: warning: {warning.message}", file=sys.stderr)
 
 
 def main(words: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="prl export", description=__doc__)
     parser.add_argument("policy", type=Path, help="a file written by prl train --save-policy")
     parser.add_argument("--output", type=Path, metavar="FILE", help="default: the policy's name with .safetensors")
+    parser.add_argument("--network", metavar="NAME", help="build your module, and check that it still fits the policy")
+    parser.add_argument("--network-arg", action="append", default=[], metavar="KEY=VALUE", help="as in prl train")
     options = parser.parse_args(words)
     file = read_policy_file(options.policy)
     output = options.output or options.policy.with_suffix(".safetensors")
     check_output(output, [options.policy])
     metadata = {"format": "pt", "prl": json.dumps(file.header)}
-    notes = []
+    try:
+        notes = notes_of(Network(file.header, file.tensors), str(output))
+    except (ValueError, LookupError, TypeError, AttributeError):
+        raise Error(f"{options.policy} is damaged: give a file that --save-policy wrote") from None
+    if options.network or options.network_arg:
+        _check_module(file, options.network, options.network_arg)
     if "network" in file.header:
-        notes = _export_module(file, output, metadata)
+        _export_module(file, output, metadata)
     else:
         write_output(output, save(file.tensors, metadata))
-    print(f"wrote {output}", *notes, sep="\n  ")
+    print(f"wrote {output}\n\n{notes}")
     return 0
