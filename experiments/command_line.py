@@ -28,11 +28,11 @@ from experiments.problem.study_text import options_of
 from experiments.running import optimum
 from experiments.running.freshness import write_whole
 from experiments.running.output_folder import check_output, has_results_of
-from prl.suite_path import PACKAGES, remove_suite_from
 from prl.advice.command import seconds_of
 from prl.advice.problem import Budget
 from prl.modes import worker_counts
 from prl.options import typed
+from prl.suite_path import PACKAGES, remove_suite_from
 
 _BUDGET = "10m"
 _DESCRIPTION = "Measures speedup, convergence and communication of the built-in studies, or of your problem or trainer."

@@ -19,7 +19,7 @@ enum class TimePart : std::uint8_t {
   kRollout,  // environments and inference in turn, which are told apart by timing a sample of the steps
   kEvaluation,
   kHandOver,  // calls of a module's interpreter, without its computing; records count it within transfer
-  kUntimed,  // the rest of what lies outside the timed window, such as checkpoints
+  kUntimed,   // the rest of what lies outside the timed window, such as checkpoints
 };
 inline constexpr std::size_t kTimeParts = static_cast<std::size_t>(TimePart::kUntimed) + 1;
 

@@ -65,14 +65,14 @@ void ScaleWatch::report_observation(float value, int index) {
   const bool is_raw = is_raw_column(network_, static_cast<std::size_t>(index));
   if (network_.normalise_observations && !is_raw && std::abs(value) <= kOverflowingValue) return;
   if (index >= network_.vector_size() || overflows("an observation", value, observation_limit_)) return;
-  const char* const remedy = network_.module != nullptr
-                                 ? "give --normalise-observations true for floats, and embed or scale integers in the module"
-                                 : "give --normalise-observations true, or scale the observations";
+  const char* const remedy =
+      network_.module != nullptr
+          ? "give --normalise-observations true for floats, and embed or scale integers in the module"
+          : "give --normalise-observations true, or scale the observations";
   warnings_.raise(WarningKind::kHugeObservation,
                   fmt::format("the environment returned an observation of {:.3g} at index {}, and networks need inputs "
                               "near 1: {}",
-                              value, index,
-                              remedy));
+                              value, index, remedy));
 }
 
 void ScaleWatch::see_actions(const float* actions, int count) {

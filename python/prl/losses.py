@@ -30,7 +30,7 @@ LOSS_NAMES = {
     "slower_work": "slower work",
 }
 # The hand-over to a module's interpreter is a part of transfer, but other options reduce it.
-CAUSE_NAMES = LOSS_NAMES | {"hand_over": "hand-over to the module"}
+CAUSE_NAMES = LOSS_NAMES | {"hand_over": "module hand-over"}
 _MEASURED_LOSSES = ("serial", "uneven", "transfer", "synchronisation")
 _CLEARLY = 1.1
 # One of two equal workers is always the slower one in at least half of the runs, so a majority would say nothing.

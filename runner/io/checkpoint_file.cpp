@@ -190,7 +190,8 @@ std::size_t CheckpointFile::read_first_line(std::size_t& end) const {
   const std::string_view content = content_;
   end = content.find('\n');
   if (!content.starts_with(kAnyFormat) || end == std::string_view::npos) refuse("is no checkpoint");
-  if (!content.starts_with(kFormat) && !content.starts_with(kFormatWithModule) && !content.starts_with(kFormatWithRawColumns)) {
+  if (!content.starts_with(kFormat) && !content.starts_with(kFormatWithModule) &&
+      !content.starts_with(kFormatWithRawColumns)) {
     refuse("is of another version of prl");
   }
   const std::string_view line = content.substr(0, end);

@@ -76,6 +76,16 @@ def test_the_answer_says_who_waits_for_whom(learner_waits, order):
     assert max(map(len, render_table(table).splitlines())) <= WIDTH
 
 
+def test_the_hand_over_to_a_module_has_its_own_name_and_option():
+    study, records = accounted()
+    for run in records.runs["mine.g-threads-2"].values():
+        run["accounting"] = accounting(2, 1.0, transfer=1.0) | {"hand_over_share": 0.5}
+    assert "hand-over" in main_loss(records, estimates_of(records, "threads-2")["speedup"])
+    table = page_of(study, records)[1]["mine.g.losses"]
+    (row,) = (row for row in csv_rows(table) if "hand-over" in row["largest_loss"])
+    assert "--envs" in row["option"]
+
+
 def with_alternating_losses():
     study, records = accounted()
     for replicate, run in records.runs["mine.g-threads-2"].items():

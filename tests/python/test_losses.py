@@ -7,7 +7,7 @@ from scripted_accounting import accounting, thread
 from prl.advice import answer, findings, workload
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.race import Race
-from prl.losses import Losses, beats_other_losses, can_explain, losses_of, remedy, waiting_side
+from prl.losses import Losses, beats_other_losses, can_explain, largest_cause, losses_of, remedy, waiting_side
 from prl.thread_traits import ACTORS, LEARNER, traits_of
 
 THREADS = {"collect": "threads", "workers": 4, "environments": 16, "hyperparameters": {"minibatch": 64}}
@@ -204,6 +204,16 @@ def test_only_transfer_beyond_the_serial_runs_is_lost():
     parallel = run(2, 0.6, transfer=0.3) | {"steps_per_second": 1 / 0.6}
     sizes = losses_of([parallel], 1 / 0.6, [serial]).sizes
     assert (sizes["transfer"], sizes["slower_work"]) == pytest.approx((0.2 / 0.6, 0))
+
+
+@pytest.mark.parametrize(("in_serial_run", "cause"), [(0.1, "hand_over"), (0.6, "transfer")])
+def test_the_hand_over_is_named_if_it_makes_most_of_the_transfer_beyond_the_serial_runs(in_serial_run, cause):
+    serial = run(1, transfer=in_serial_run) | {"steps_per_second": 1.0}
+    window = (1 - in_serial_run + 0.8) / 2
+    parallel = run(2, window, transfer=0.8) | {"steps_per_second": 1 / window}
+    parallel["accounting"]["hand_over_share"] = 0.6 / (2 * window)
+    assert largest_cause(losses_of([parallel], 1 / window, [serial]), [parallel]) == cause
+    assert ("--minibatch" in remedy(cause, [parallel])) == (cause == "hand_over")
 
 
 def on_cores(record, cores):

@@ -66,6 +66,14 @@ TEST_CASE("a worker's threads wait for the slowest thread of all") {
   check_shares(split_losses(threads, division, rounds_of({{5, 10}}), 10), {.work = 0.625, .uneven = 0.375});
 }
 
+TEST_CASE("the hand-over to a module, and waiting for it, is a part of transfer") {
+  const std::vector threads = {thread_with({kActor, kLearner}, {{kEnvironments, 6}, {kTransfer, 1}, {kHandOver, 3}}),
+                               thread_with({kActor}, {{kEnvironments, 6}, {kTransfer, 1}})};
+  const TimeShares shares = split_losses(threads, kTwoInTurn, rounds_of({{6, 6}}), 10);
+  check_shares(shares, {.work = 0.6, .transfer = 0.4});
+  CHECK(shares.hand_over == Approx(0.3));
+}
+
 TEST_CASE("waiting that no work explains is synchronisation on one host, and transfer between hosts") {
   const std::vector threads(2, thread_with({kActor, kLearner}, {{kEnvironments, 1}, {kGradients, 4}, {kTransfer, 1}}));
   WorkDivision division = kTwoInTurn;

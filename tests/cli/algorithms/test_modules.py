@@ -100,6 +100,7 @@ def test_observations_arrive_as_their_space_has_them(tmp_path):
         tmp_path,
         "--env NETWORKS:Parts --network NETWORKS:for_parts --network-arg log=seen.pt",
         "--algorithm vtrace --preset stable --envs 2 --steps-per-round 14 --rounds 2 --progress none",
+        "--normalise-observations false",
     )
     seen = torch.load(tmp_path / "seen.pt")
     assert list(seen) == ["number", "camera", "arm"] and isinstance(seen["arm"], tuple)

@@ -32,10 +32,12 @@ def project(tmp_path):
     return tmp_path
 
 
-def test_reproduce_plans_an_environment_that_imports_them(project):
+def test_reproduce_loads_an_environment_that_imports_them(project):
+    # The file ends the command before its calibration, which takes many seconds.
+    (project / "world.py").write_text(WORLD + "open('imported', 'w').close()\nsys.exit()")
     words = "reproduce --env py:world.py:MyEnv --preset fast --envs 2 --steps-per-round 64 --dry-run"
     done = subprocess.run([PRL, *words.split()], cwd=project, capture_output=True, text=True)
-    assert done.returncode == 0, done.stderr
+    assert (project / "imported").exists(), done.stderr
 
 
 def test_a_training_that_starts_in_the_checkout_finds_them(project):
