@@ -36,6 +36,7 @@ struct ModuleDescription {
   std::string constants;               // the bytes of frozen parameters and buffers
   // Normalisation leaves these columns as they are, because they hold integers or a mask.
   std::vector<ColumnRange> raw_columns = {};
+  std::string probe = {};  // its outputs for fixed inputs as JSON (runner/io/stored_module.hpp); empty if not known
 };
 
 // Who a pass is for. That decides the blocks in which its rows are computed.
@@ -106,6 +107,7 @@ class NetworkModule {
 
  protected:
   void set_constants(std::string constants) { description_.constants = std::move(constants); }
+  void set_probe(std::string probe) { description_.probe = std::move(probe); }
 
  private:
   ModuleDescription description_;

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import json
+import sys
 import warnings
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -14,9 +16,11 @@ from prl.env_host.errors import ContractError
 from prl.env_host.loading import keywords_of
 from prl.env_host.network.building import seeded
 from prl.env_host.network.inputs import Inputs
+from prl.env_host.network.probe import Probe
 from prl.env_host.network.spaces import action_space_of, in_order_of_space, nested, observation_space_of, parts_of
 from prl.env_host.network.state import State
 from prl.env_host.network.trials import Trials
+from prl.env_host.own_imports import OwnImports
 from prl.errors import Error
 from prl.keyword_arguments import spelled
 from prl.network import Network
@@ -39,6 +43,18 @@ def _require_same_tensors(stored: Sequence[Any], built: Sequence[Any]) -> None:
             )
 
 
+def _load_tensors(file: PolicyFile, module: torch.nn.Module) -> None:
+    state = State(module)
+    _require_same_tensors(file.header["network"]["state"], state.entries)
+    state.load_constants(file.constants)
+    begin = 0
+    for parameter in state.trainable:
+        end = begin + parameter.numel()
+        parameter.data = torch.tensor(file.parameters[begin:end]).reshape(parameter.shape)
+        parameter.grad = None
+        begin = end
+
+
 def load_module(file: PolicyFile, network: Any, network_args: Any) -> torch.nn.Module:
     """Makes the module as the workers did, under the same seed, and gives it the file's tensors. Raises Error."""
     header = file.header
@@ -46,29 +62,35 @@ def load_module(file: PolicyFile, network: Any, network_args: Any) -> torch.nn.M
     texts, objects = spelled("network_args", network_args)
     factory = Factory(network, objects)
     keywords = keywords_of(texts)
+    inputs = Inputs(header, torch.device("cpu"))
+    imports = OwnImports(sys.path) if isinstance(network, str) else None
     try:
-        with seeded(stored["seed"]):
-            factory.import_source()
-        with seeded(stored["seed"]):
-            module = factory(observation_space_of(header), action_space_of(header), **keywords)
-            if not isinstance(module, torch.nn.Module):
-                raise Error(f"network returned a {type(module).__name__}: return a torch.nn.Module")
-            # Lazy layers get their parameters in the first pass.
-            Trials(module.cpu(), header, Inputs(header, torch.device("cpu"))).warm_up()
-        state = State(module)
-        _require_same_tensors(stored["state"], state.entries)
-        state.load_constants(file.constants)
+        with imports or contextlib.nullcontext():
+            with seeded(stored["seed"]):
+                factory.import_source()
+            with seeded(stored["seed"]):
+                module = factory(observation_space_of(header), action_space_of(header), **keywords)
+                if not isinstance(module, torch.nn.Module):
+                    raise Error(f"network returned a {type(module).__name__}: return a torch.nn.Module")
+                # Lazy layers get their parameters in the first pass.
+                Trials(module.cpu(), header, inputs).warm_up()
+                _load_tensors(file, module)
+                differs = Probe(module, header, inputs).differs_from(stored.get("probe"))
     except ContractError as error:
         raise Error(f"network: {error}") from None
     if repr(sorted(keywords.items())) != repr(sorted(keywords_of(stored["arguments"]).items())):
         arguments = json.dumps(stored["arguments"])
         warnings.warn(f"the policy's network had the arguments {arguments}, and gets others", stacklevel=4)
-    begin = 0
-    for parameter in state.trainable:
-        end = begin + parameter.numel()
-        parameter.data = torch.tensor(file.parameters[begin:end]).reshape(parameter.shape)
-        parameter.grad = None
-        begin = end
+    if differs:
+        warnings.warn(
+            "the network computes something else than it did when the policy was saved: check whether its code, its "
+            "arguments or what it imports have changed",
+            stacklevel=4,
+        )
+    if imports and imports.clashing and not isinstance(module, torch.jit.ScriptModule):
+        # forward() may have import statements too.
+        module.register_forward_pre_hook(lambda *_: imports.__enter__())
+        module.register_forward_hook(lambda *_: imports.__exit__(), always_call=True)
     return module
 
 

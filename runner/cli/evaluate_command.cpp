@@ -90,12 +90,15 @@ void require_named_module(const Policy& policy, const EvaluateOptions& options) 
 // Replaces the file's description of a module by the module that the user has named.
 void open_module_of(Policy& policy, const std::filesystem::path& path, const EvaluateOptions& options) {
   const std::shared_ptr<const NetworkModule> stored = policy.network.module;
+  std::vector<std::string> warnings;
   const ModulePurpose purpose{.observation_parts = policy.observation_parts,
                               .action_space = policy.action_space,
                               .action_values = policy.action_values,
                               .stored = &stored->description(),
-                              .source = path.string()};
+                              .source = path.string(),
+                              .warnings = &warnings};
   policy.network.module = open_module(options.module, options.environment_options, policy.network, purpose);
+  for (const std::string& warning : warnings) print_warning(warning);
   if (policy.network.module->description().arguments != stored->description().arguments) {
     print_warning(fmt::format("the policy's network had the arguments {}, and is evaluated with other --network-arg",
                               Json(stored->description().arguments).dump()));

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <sstream>
 #include <string>
 
 #include "algorithms/descriptor.hpp"
@@ -104,16 +103,6 @@ void require_same_constants_in_actors(const RunConfiguration& c) {
   }
 }
 
-// The warnings follow the lines that parse_module() reads.
-void take_warnings_of_module(RunConfiguration& c) {
-  constexpr int kLinesOfDescription = 3;
-  std::istringstream lines(python_module_of(c.network)->findings().text);
-  std::string line;
-  for (int number = 0; std::getline(lines, line); ++number) {
-    if (number >= kLinesOfDescription) c.warnings.push_back(fmt::format("--network {}: {}", c.module.name, line));
-  }
-}
-
 }  // namespace
 
 void add_network_options(CLI::App& command, ModuleChoice& choice) {
@@ -161,9 +150,11 @@ void take_module(const TrainOptions& options, RunConfiguration& c) {
                               .seed = c.seed,
                               .stored = stored ? &stored->description : nullptr,
                               .source = stored ? stored->source : "",
-                              .raw_columns = raw_columns};
+                              .raw_columns = raw_columns,
+                              .initial_policy = stored ? stored->parameters : std::span<const float>(),
+                              .continues_run = stored && stored->parameters.empty(),
+                              .warnings = &c.warnings};
   c.network.module = open_module(c.module, c.environment_options, c.network, purpose);
-  take_warnings_of_module(c);
   if (!stored) require_same_constants_in_actors(c);
   require(c.balance == Balance::kNone || c.network.module->exact() || !purpose.exact,
           "--balance moves environments by their speed, and this module's bits depend on its batch, so the run would "

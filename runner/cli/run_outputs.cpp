@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "core/accounting/time_account.hpp"
+#include "core/simulator.hpp"
+#include "envs/external/python_module.hpp"
 #include "envs/runtime/environment_warnings.hpp"
 #include "runner/io/accounting_record.hpp"
 #include "runner/io/atomic_file.hpp"
@@ -99,6 +101,31 @@ void RunOutputs::save_last_checkpoint(const TrainingResult& result, RoundRunner&
   }
 }
 
+void RunOutputs::check_saved_module(std::span<const float> parameters) {
+  const PythonModule* const module = python_module_of(configuration_.network);
+  const bool saves =
+      !options_.save_policy.empty() || !options_.save_best_policy.empty() || !configuration_.checkpoint.file.empty();
+  if (module == nullptr || !saves) return;
+  ModuleDescription trained = module->description();
+  try {
+    const ModuleComparison comparison = module->compare(trained.probe);
+    if (!comparison.differs()) return;
+    trained.probe = comparison.probe();
+  } catch (const EnvironmentStopped&) {
+    return;
+  }
+  if (!options_.save_policy.empty()) {
+    // With the probe of the trained module, whoever loads the policy is told as well.
+    Policy policy = policy_of(parameters);
+    policy.network.module = std::make_shared<NetworkModule>(trained);
+    save_policy(options_.save_policy, policy);
+  }
+  warnings_.push_back("--network " + trained.name +
+                      ": the weights are saved, but will compute something else when they are loaded, because the "
+                      "module has changed in training: let forward() keep no counter, statistics or other state");
+  throw std::runtime_error(warnings_.back());
+}
+
 void RunOutputs::finish(const TrainingResult& result, RoundRunner& rounds, const std::string& error) {
   // An untrained policy is not worth the file that it would replace.
   if (error.empty() || rounds_done_ > 0) {
@@ -108,6 +135,7 @@ void RunOutputs::finish(const TrainingResult& result, RoundRunner& rounds, const
     errors_.attempt([&] { save_last_checkpoint(result, rounds); });
   }
   if (unsaved_best_) errors_.attempt([&, &best = *unsaved_best_] { save_policy(options_.save_best_policy, best); });
+  if (error.empty() && !result.interrupted) errors_.attempt([&] { check_saved_module(result.parameters); });
   if (options_.record.empty()) return;
   errors_.attempt([&] {
     record_ = record_json(command_, configuration_, describe_machine(), result);

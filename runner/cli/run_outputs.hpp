@@ -40,6 +40,8 @@ class RunOutputs {
  private:
   Policy policy_of(std::span<const float> parameters) const;
   void save_last_checkpoint(const TrainingResult& result, RoundRunner& rounds) const;
+  // Throws std::runtime_error if a user's module has changed in a way that the saved files do not hold.
+  void check_saved_module(std::span<const float> parameters);
 
   const TrainOptions& options_;
   const RunConfiguration& configuration_;

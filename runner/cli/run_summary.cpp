@@ -5,6 +5,7 @@
 
 #include "core/policies/network_module.hpp"
 #include "runner/cli/return_decimals.hpp"
+#include "runner/config/module_tensors.hpp"
 
 namespace prl {
 namespace {
@@ -78,6 +79,8 @@ void print_summary(const RunConfiguration& configuration, const TrainingResult& 
              result.counted_rounds(), c.episodes_per_round() > 0 ? c.episodes_per_round() : c.steps_per_round,
              c.episodes_per_round() > 0 ? "episodes" : "steps");
   fmt::print("  preset      {}: {}\n", c.preset, network_text(c.network));
+  const std::string constants = c.network.module != nullptr ? names_of_constants(c.network.module->description()) : "";
+  if (!constants.empty()) fmt::print("  constant    {}\n", constants);
   fmt::print("  return      {}\n", return_text(result));
   fmt::print("  throughput  {:.0f} steps/s, {:.0f} steps/s wall-clock\n", result.steps_per_second(),
              steps / (result.start_up_seconds + result.total_seconds));

@@ -6,6 +6,7 @@
 
 #include "envs/external/python_module.hpp"
 #include "runner/config/keyword_arguments.hpp"
+#include "runner/config/module_tensors.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/process/interrupt.hpp"
 
@@ -13,6 +14,11 @@ namespace prl {
 namespace {
 
 constexpr int kMostNetworkThreads = 1024;
+
+// Files without a probe were saved after a weaker trial. They must still open, so the trial only warns of its faults.
+bool is_lenient(const ModulePurpose& purpose) {
+  return purpose.stored != nullptr && purpose.stored->probe.empty() && purpose.initial_policy.empty();
+}
 
 // The spaces have the keys of a policy file's header, so that python/prl/env_host/network/spaces.py reads both.
 std::string module_request(const ModuleDescription& named, int threads, const NetworkSpec& network,
@@ -35,27 +41,27 @@ std::string module_request(const ModuleDescription& named, int threads, const Ne
   if (!purpose.observation_parts.empty())
     request["observation_parts"] = nlohmann::json::parse(purpose.observation_parts);
   if (!purpose.action_space.empty()) request["action_space"] = nlohmann::json::parse(purpose.action_space);
+  if (is_lenient(purpose)) request["lenient"] = true;
   return request.dump(-1, ' ', true);
 }
 
-std::string tensor_in_words(const nlohmann::json& entries, std::size_t index) {
-  if (index >= entries.size() || !entries.at(index).is_object()) return "no further tensor";
-  const auto property = [&entry = entries.at(index)](const char* name) { return entry.value(name, nlohmann::json()); };
-  return fmt::format("{} {} of shape {}{}", property("trainable") == true ? "the trainable" : "the constant",
-                     property("name").dump(), property("shape").dump(),
-                     property("tied_to").is_null() ? "" : " tied to " + property("tied_to").dump());
+void adopt_stored_constants(PythonModule& module, const ModulePurpose& purpose) {
+  const ModuleDescription& stored = *purpose.stored;
+  const bool starts_anew = !purpose.initial_policy.empty();
+  require_same_tensors(stored, module.description(), purpose.source, starts_anew);
+  module.adopt_constants(starts_anew
+                             ? rearranged_tensors(stored, purpose.initial_policy, module.description()).constants
+                             : stored.constants);
 }
 
-void require_same_tensors(const ModuleDescription& stored, const ModuleDescription& built, const std::string& source) {
-  const nlohmann::json of_file = nlohmann::json::parse(stored.entries);
-  const nlohmann::json of_module = nlohmann::json::parse(built.entries);
-  if (of_file == of_module && stored.parameter_count == built.parameter_count) return;
-  const auto first = static_cast<std::size_t>(
-      std::mismatch(of_file.begin(), of_file.end(), of_module.begin(), of_module.end()).first - of_file.begin());
-  throw UsageError(
-      fmt::format("{} has {}, where {} has {}: give the --network and --network-arg that it was trained with, and "
-                  "check whether the module's code has changed",
-                  source, tensor_in_words(of_file, first), built.name, tensor_in_words(of_module, first)));
+// A policy may be meant for another network, but a resumed run would overwrite its files with a ruined one.
+void report_other_outputs(const std::string& name, const ModulePurpose& purpose) {
+  const std::string text = fmt::format(
+      "{}: the network {} computes something else than it did when the file was saved: check whether its code, its "
+      "arguments or what it imports have changed",
+      purpose.source, name);
+  require(!purpose.continues_run, text + "; to train a changed network, start a new run with --initial-policy");
+  if (purpose.warnings != nullptr) purpose.warnings->push_back(text);
 }
 
 }  // namespace
@@ -94,12 +100,16 @@ std::shared_ptr<const NetworkModule> open_module(const ModuleChoice& choice, con
   std::shared_ptr<PythonModule> module;
   try {
     module = PythonModule::open(std::move(named), setting, stop_requested());
+    if (purpose.stored != nullptr) adopt_stored_constants(*module, purpose);
+    if (module->take_probe(purpose.stored)) report_other_outputs(choice.name, purpose);
   } catch (const ModuleError& error) {
     throw UnusableEnvironment(fmt::format("--network {}: {}", choice.name, error.what()));
   }
-  if (purpose.stored != nullptr) {
-    require_same_tensors(*purpose.stored, module->description(), purpose.source);
-    module->adopt_constants(purpose.stored->constants);
+  // The trial's warnings are advice for training, unless they stand for a refusal.
+  const bool trains = purpose.stored == nullptr || purpose.continues_run || !purpose.initial_policy.empty();
+  if (purpose.warnings == nullptr || !(trains || is_lenient(purpose))) return module;
+  for (const std::string& warning : module->findings().warnings) {
+    purpose.warnings->push_back(fmt::format("--network {}: {}", choice.name, warning));
   }
   return module;
 }

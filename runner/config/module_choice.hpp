@@ -2,7 +2,9 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "core/policies/network_module.hpp"
 #include "runner/config/run_configuration.hpp"
@@ -21,7 +23,10 @@ struct ModulePurpose {
   // The module of the file that `source` names, or null. Its seed and its constants are taken.
   const ModuleDescription* stored = nullptr;
   std::string source = {};
-  std::vector<ColumnRange> raw_columns = {};  // of a new module; a stored one keeps its own
+  std::vector<ColumnRange> raw_columns = {};     // of a new module; a stored one keeps its own
+  std::span<const float> initial_policy = {};    // its parameters, if a new run starts from the stored module
+  bool continues_run = false;                    // whether the stored module is a checkpoint's
+  std::vector<std::string>* warnings = nullptr;  // gets the warnings about the module
 };
 
 // Throws UsageError for options that are malformed, or are given without --network.

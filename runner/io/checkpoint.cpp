@@ -169,6 +169,8 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
     same_source = same_environment(settings.value("/environment", ""), c.environment);
     const Json module = settings.value("/network", Json());
     same_module = module.is_string() && same_environment(module.get<std::string>(), c.module.name);
+    // The probe was compared when the run's module was opened, so the module may have another name.
+    if (c.network.module != nullptr && header.contains(Json::json_pointer("/network/probe/cases"))) same_module = true;
     parameters_only_ = header.value("parameters_only", false);
   });
   file_.check_settings(defining_settings(c), [&](const std::string& name) {

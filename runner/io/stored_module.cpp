@@ -34,7 +34,7 @@ std::optional<StoredModule> module_of_policy(const std::string& path) {
   const Policy policy = load_policy(path);
   if (policy.network.module == nullptr) return std::nullopt;
   return StoredModule{fmt::format("--initial-policy {}", path), policy.network.module->description(),
-                      policy.network.normalise_observations};
+                      policy.network.normalise_observations, policy.parameters};
 }
 
 }  // namespace
@@ -52,6 +52,7 @@ Json stored_module_json(const ModuleDescription& module) {
           {"parameters", module.parameter_count},
           {"constant_bytes", module.constants.size()},
           {"constants_checksum", digest_of_constants(module.constants)},
+          {"probe", module.probe.empty() ? Json() : Json::parse(module.probe)},
           {"state", Json::parse(module.entries)}};
 }
 
@@ -63,6 +64,7 @@ ModuleDescription stored_module_from(const Json& network) {
   module.raw_columns = network.value("raw_columns", std::vector<ColumnRange>());
   module.parameter_count = network.at("parameters").get<std::size_t>();
   module.entries = Json(network.at("state").get<std::vector<Json>>()).dump();
+  if (const Json probe = network.value("probe", Json()); !probe.is_null()) module.probe = probe.dump();
   return module;
 }
 

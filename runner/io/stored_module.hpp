@@ -6,6 +6,8 @@
 //   parameters            trainable floats, which are the first of the file's flat parameters
 //   constant_bytes        bytes of frozen parameters and buffers; constants_checksum is their digest
 //   state                 the entries of the state dict in order, and then the buffers that it leaves out
+//   probe                 optional: outputs for fixed inputs (python/prl/env_host/network/probe.py). It has a `version`,
+//                         `eval_differs`, and `cases`, each null or the CRC-32 of its `observations` and its `outputs`
 //
 // An entry has a name, a shape, a dtype as PyTorch names it, and `trainable`. Its `offset` counts floats of the flat
 // parameters if it is trainable, and bytes of the constants if not. Tensors are row-major and little-endian. An entry that
@@ -37,6 +39,7 @@ struct StoredModule {
   std::string source;  // the option and its file
   ModuleDescription description;
   bool normalises_observations = false;
+  std::vector<float> parameters = {};  // of a policy; empty for a checkpoint
 };
 
 // The module in the file that a run takes its parameters from: --learner-from, --resume or --initial-policy. A file that

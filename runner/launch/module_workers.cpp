@@ -62,16 +62,16 @@ class ModuleActor final : public Actor {
   std::unique_ptr<Actor> actor_;
 };
 
-void broadcast_constants(std::string& constants, const MpiSession& session) {
+std::string text_of_first_rank(std::string text, const MpiSession& session) {
   constexpr std::size_t kLongestMessage = std::size_t{1} << 30U;
-  std::uint64_t size = constants.size();
-  check_mpi(MPI_Bcast(&size, 1, MPI_UINT64_T, 0, session.communicator()), "share the module's constants");
-  constants.resize(size);
+  std::uint64_t size = text.size();
+  check_mpi(MPI_Bcast(&size, 1, MPI_UINT64_T, 0, session.communicator()), "share the module");
+  text.resize(size);
   for (std::size_t sent = 0; sent < size; sent += kLongestMessage) {
-    const auto bytes = static_cast<int>(std::min(kLongestMessage, constants.size() - sent));
-    check_mpi(MPI_Bcast(constants.data() + sent, bytes, MPI_BYTE, 0, session.communicator()),
-              "share the module's constants");
+    const auto bytes = static_cast<int>(std::min(kLongestMessage, text.size() - sent));
+    check_mpi(MPI_Bcast(text.data() + sent, bytes, MPI_BYTE, 0, session.communicator()), "share the module");
   }
+  return text;
 }
 
 }  // namespace
@@ -151,9 +151,8 @@ LearnerMain ModuleWorkers::after_start_up(LearnerMain learner_main) const {
 
 void ModuleWorkers::join_ranks(const MpiSession& session) const {
   if (module_ == nullptr) return;
-  std::string constants = module_->description().constants;
-  broadcast_constants(constants, session);
-  module_->adopt_constants(std::move(constants));
+  module_->adopt_constants(text_of_first_rank(module_->description().constants, session));
+  module_->adopt_probe(text_of_first_rank(module_->description().probe, session));
   start_interpreters();
   check_mpi(MPI_Barrier(session.communicator()), "start together");
 }

@@ -26,7 +26,7 @@ class ModuleWorkers {
   // Starts worker 0's interpreters and waits for those of the other workers, and then calls `learner_main`.
   LearnerMain after_start_up(LearnerMain learner_main) const;
 
-  // Every rank takes rank 0's constants and starts its interpreters. The call is collective.
+  // Every rank takes rank 0's constants and probe, and starts its interpreters. The call is collective.
   void join_ranks(const MpiSession& session) const;
   // Rank 0 learns whether the module has failed on any rank. The call is collective.
   void gather_failure(const MpiSession& session) const;

@@ -6,6 +6,7 @@
 
 #include "algorithms/networks/initialisation.hpp"
 #include "core/simulator.hpp"
+#include "runner/config/module_tensors.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/io/policy_file.hpp"
 #include "runner/process/interrupt.hpp"
@@ -48,6 +49,19 @@ Policy initial_policy(const RunConfiguration& c) {
   return policy;
 }
 
+// The run may train other tensors than the policy did, which also moves what prl keeps behind them.
+void copy_module_policy(const Policy& policy, const NetworkLayout& layout, std::span<float> parameters) {
+  const ModuleDescription& stored = policy.network.module->description();
+  const ModuleDescription& built = layout.spec.module->description();
+  require_same_tensors(stored, built, "--initial-policy", true);  // the file has been read again
+  std::ranges::fill(parameters, 0.0F);
+  std::ranges::copy(rearranged_tensors(stored, policy.parameters, built).parameters, parameters.begin());
+  const NetworkLayout of_policy(policy.network);
+  const float* const from = policy.parameters.data();
+  std::copy_n(from + of_policy.log_std_offset, layout.log_std_count, parameters.data() + layout.log_std_offset);
+  std::copy_n(from + of_policy.buffers.offset, layout.buffers.size(), parameters.data() + layout.buffers.offset);
+}
+
 }  // namespace
 
 void check_initial_policy(const RunConfiguration& c) {
@@ -67,6 +81,7 @@ void start_parameters(const RunConfiguration& c, const NetworkLayout& layout, st
   if (c.initial_policy.empty() || !layout.critics.empty()) initialise_parameters(layout, c.seed, parameters, watch);
   if (c.initial_policy.empty()) return;
   const Policy policy = initial_policy(c);
+  if (policy.network.module != nullptr) return copy_module_policy(policy, layout, parameters);
   std::copy(policy.parameters.begin(), policy.parameters.end(), parameters.begin());
 }
 

@@ -38,12 +38,16 @@ def _shown(value: Any, depth: int = 0) -> str:
     return type(value).__name__
 
 
+def is_installed(file: str) -> bool:
+    return file.startswith(_INSTALLED) or re.search(r"/(site|dist)-packages/", file) is not None
+
+
 def _variables() -> Iterator[tuple[tuple[str, str], Any]]:
     """The variables of the user's own modules and their classes, keyed by file and name."""
     for module in list(sys.modules.values()):
         names = getattr(module, "__dict__", {})
         file = names.get("__file__")
-        if not isinstance(file, str) or file.startswith(_INSTALLED) or re.search(r"/(site|dist)-packages/", file):
+        if not isinstance(file, str) or is_installed(file):
             continue
         file = os.path.realpath(file)
         for name, value in list(names.items()):

@@ -54,11 +54,12 @@ def import_file(path: Path) -> ModuleType:
     root, names = path.parent, [path.stem]
     while (root / "__init__.py").is_file() and root.name.isidentifier():
         root, names = root.parent, [root.name, *names]
-    loaded = sys.modules.get(names[0])
-    shadowed = loaded is not None and str(root / names[0]) not in getattr(loaded, "__path__", ())
-    if len(names) > 1 and path.stem.isidentifier() and not shadowed:
-        sys.path.insert(0, str(root))
-        return importlib.import_module(".".join(names))
+    if len(names) > 1 and path.stem.isidentifier():
+        sys.path.insert(0, str(root))  # own_imports.py may now hide another package of this name
+        loaded = sys.modules.get(names[0])
+        if loaded is None or str(root / names[0]) in getattr(loaded, "__path__", ()):
+            return importlib.import_module(".".join(names))
+        sys.path.remove(str(root))
     name = path.stem.replace(".", "_")
     while name in sys.modules:
         name += "_"

@@ -10,7 +10,7 @@ import os
 import signal
 import sys
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from prl.env_host import caller, ending, warn
@@ -23,7 +23,6 @@ from prl.suite_path import prefer_users_modules
 if TYPE_CHECKING:
     from prl.env_host.atari import AtariBatch
     from prl.env_host.batch import Batch
-    from prl.env_host.network.passes import Passes
     from prl.env_host.vector_batch import VectorBatch
 
 REQUESTS, ANSWERS, MEMORY, LIFELINE = range(3, 7)
@@ -128,29 +127,39 @@ def make_batch(
     return Batch(environments, setting)
 
 
-def _load_module() -> Passes:
+def _load_module(alone: bool) -> dict[bytes, Callable[[], Any]]:
+    """Returns what serves each of the module's requests. Such a function returns its answer, or None for 'done'."""
     gc.disable()  # as in make_batch()
     from prl.env_host.network.hosting import load
 
     gc.freeze()
     gc.enable()
     answer("P")
-    passes, description = load(MODULE_MEMORY, lambda: answer("P"))
+    passes, description = load(MODULE_MEMORY, lambda: answer("P"), may_fork=alone)
     answer(f"D{description}")
-    return passes
+    return {**passes.by_request, b"c": lambda: f"D{passes.compare()}\0".encode()}
+
+
+def _load_module_beside_environments(first_path: Sequence[str]) -> dict[bytes, Callable[[], Any]]:
+    from prl.env_host.own_imports import OwnImports
+    from prl.env_host.unseeded_generators import not_noting
+
+    imports = OwnImports(first_path)
+    with imports, not_noting():
+        return {request: imports(function) for request, function in _load_module(alone=False).items()}
 
 
 def _serve_module_alone() -> None:
     if not await_request(b""):
         return
-    by_request = _load_module().by_request
+    by_request = _load_module(alone=True)
     last_answer = b""
     while request := await_request(last_answer):
-        by_request[request]()
-        last_answer = b"\0"
+        last_answer = by_request[request]() or b"\0"
 
 
 def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> None:
+    first_path = list(sys.path)
     batch = make_batch(name, count, arguments, closing)
     description = batch.description
     answer(f"D{dataclasses.replace(description, warnings=description.warnings + caller.warnings(name))}")
@@ -159,12 +168,12 @@ def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     shared = batch.map(MEMORY)
     run: Any = batch.run  # Atari games have images, so their policy is never loaded
     advance, last_answer = None, b"\0"
-    passes = None
+    of_module: dict[bytes, Callable[[], Any]] = {}
     run(shared)
     while request := await_request(last_answer):
         last_answer = b"\0"
         if request == b"l":
-            advance = load_policy(MEMORY, (MODULE_MEMORY, passes.infer) if passes else None)
+            advance = load_policy(MEMORY, (MODULE_MEMORY, of_module[b"i"]) if of_module else None)
             last_answer = b"\0" if advance else b"N\0"
             if advance and hasattr(batch, "use_native_steps"):
                 batch.use_native_steps(load_step_all())
@@ -172,10 +181,10 @@ def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
             advance()
             run(shared, advance)
         elif request == b"m":
-            passes = _load_module()
+            of_module = _load_module_beside_environments(first_path)
             last_answer = b""
-        elif passes and request in passes.by_request:
-            passes.by_request[request]()
+        elif request in of_module:
+            last_answer = of_module[request]() or b"\0"
         else:
             run(shared)
 

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import gc
 import os
 import random
 import sys
 import traceback
+from collections.abc import Iterator
 from types import FrameType
 from typing import Any
 
@@ -22,6 +24,17 @@ _MOST_LOOKS = 256
 # The file and line that made each bit generator.
 places: dict[Any, str] = {}
 places_of_spaces: dict[Any, str] = {}
+_pauses: list[None] = []
+
+
+@contextlib.contextmanager
+def not_noting() -> Iterator[None]:
+    """The context of code that is not the environment's."""
+    _pauses.append(None)
+    try:
+        yield
+    finally:
+        _pauses.pop()
 
 
 def _being_made() -> list[Any]:
@@ -32,6 +45,8 @@ def _being_made() -> list[Any]:
 
 
 def _is_harmless(caller: FrameType) -> bool:
+    if _pauses:
+        return True
     # A copy starts without a seed too, and then gets the state of its original.
     if caller.f_globals.get("__name__") == "numpy.random._pickle":
         return True
@@ -95,7 +110,7 @@ def start_noting_spaces() -> None:
     @functools.wraps(original)
     def seed(space: Any, seed: Any = None) -> Any:
         used = original(space, seed)
-        if seed is None:
+        if seed is None and not _pauses:
             if len(places_of_spaces) >= _MOST_LOOKS:
                 oldest = next(iter(places_of_spaces.copy()))
                 places_of_spaces.pop(oldest, None)

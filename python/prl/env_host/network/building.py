@@ -50,14 +50,12 @@ def _drops_out(layer: Any) -> bool:
 
 
 def _why_not(layer: Any) -> str:
-    if isinstance(layer, (torch.nn.RNNBase, torch.nn.RNNCellBase)):
-        return "is recurrent, and prl keeps no state for a module: stack frames, or use prl's own --recurrent lstm"
     if _drops_out(layer):
         return "has dropout in training mode, so acting and learning would see different policies: set dropout to 0"
     if _is_kind(layer, "_BatchNorm") and (layer.training or layer.running_mean is None):
         return (
             "is batch norm in training mode, so a row's result would depend on its batch: use LayerNorm or GroupNorm, "
-            "or freeze its statistics with eval()"
+            "or call eval() on it if its statistics are pretrained"
         )
     return ""
 

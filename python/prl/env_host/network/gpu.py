@@ -19,3 +19,5 @@ def prepare_gpu() -> None:
     torch.backends.cudnn.allow_tf32 = False
     torch.backends.cudnn.benchmark = False
     torch.backends.cudnn.deterministic = True
+    # For cuDNN, this method would move a recurrent layer's weights out of prl's flat buffer.
+    torch.nn.RNNBase.flatten_parameters = lambda self: None  # type: ignore[method-assign]

@@ -17,7 +17,7 @@ def _warn(text: str) -> None:
     print(f"prl: warning: --network: {text}", file=sys.stderr, flush=True)
 
 
-def _listed(names: Sequence[str]) -> str:
+def listed(names: Sequence[str]) -> str:
     shown = ", ".join(names[:_MOST_NAMES])
     return shown if len(names) <= _MOST_NAMES else f"{shown} and {len(names) - _MOST_NAMES} more"
 
@@ -55,7 +55,7 @@ def warnings_of_unreached(names: Sequence[str]) -> list[str]:
     """This is no refusal, because a module may use a layer only for some observations."""
     if not names:
         return []
-    text = f"in a trial, no gradient reached {_listed(names)}; what forward() does not use is not trained"
+    text = f"in a trial, no gradient reached {listed(names)}; what forward() does not use is not trained"
     if any("std" in name.lower() for name in names):
         text += ", and prl learns a log standard deviation of its own, which starts at --initial-log-std"
     return [text]
@@ -72,6 +72,6 @@ def warn_of_infinite_gradient(module: torch.nn.Module, outputs: Sequence[torch.T
     names = [name for name, gradient in gradients.items() if gradient is not None and not gradient.isfinite().all()]
     if names:
         _warn(
-            f"forward() returned finite numbers, but the gradient of {_listed(names)} is not finite: unless training "
+            f"forward() returned finite numbers, but the gradient of {listed(names)} is not finite: unless training "
             "has diverged, look for a root or log of 0, also in a branch that torch.where() drops"
         )

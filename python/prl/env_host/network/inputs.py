@@ -49,13 +49,13 @@ def _array_of(part: dict[str, Any], space: Any, columns: Rows) -> NDArray[Any]:
     return columns.reshape(len(columns), *space.shape)
 
 
-def _random_values(space: Any, rows: int, generator: np.random.Generator) -> NDArray[Any]:
-    """Small values within the space's bounds, which may be too wide to compute with."""
+def _random_values(space: Any, rows: int, generator: Any, reach: int = 1) -> NDArray[Any]:
+    """Values from -reach to reach, moved into the space's bounds, which may be too wide to compute with."""
     low = np.asarray(getattr(space, "low", 0), np.float64)
     high = np.asarray(getattr(space, "high", 1), np.float64)
-    low = np.maximum(low, np.minimum(high, 1) - 2)
-    high = np.minimum(high, low + 2)
-    values = generator.uniform(low, high, (rows, *space.shape))
+    low = np.maximum(low, np.minimum(high, reach) - 2 * reach)
+    high = np.minimum(high, low + 2 * reach)
+    values: NDArray[Any] = generator.uniform(low, high, (rows, *space.shape))
     return values if space.dtype.kind == "f" else np.rint(values)
 
 
@@ -89,15 +89,40 @@ class Inputs:
         read: Reader = nested(in_order_of_space(self._parts, readers), _dict_reader, _tuple_reader)
         return read
 
-    def random_rows(self, count: int, generator: np.random.Generator) -> Rows:
+    def _drawn_rows(self, count: int, integers: Callable[..., Any], values_of: Callable[[Any], Any]) -> Rows:
         rows = np.zeros((count, self.size), np.float32)
         for part, space, columns in self._columns(rows):
             if part["kind"] == "one_hot":
                 first = np.cumsum(part["counts"]) - part["counts"]
-                chosen = generator.integers(part["counts"], size=(count, len(first)))
+                chosen = integers(part["counts"], size=(count, len(first)))
                 np.put_along_axis(columns, first + chosen, 1, 1)
             elif part["kind"] == "image":
-                _array_of(part, space, columns)[...] = generator.integers(256, size=(count, *space.shape))
+                _array_of(part, space, columns)[...] = integers(256, size=(count, *space.shape))
             else:
-                _array_of(part, space, columns)[...] = _random_values(space, count, generator)
+                _array_of(part, space, columns)[...] = values_of(space)
+        return rows
+
+    def random_rows(self, count: int, generator: np.random.Generator) -> Rows:
+        return self._drawn_rows(count, generator.integers, lambda space: _random_values(space, count, generator))
+
+    def fixed_rows(self, count: int, reach: int) -> Rows:
+        """Rows that are the same with every version of NumPy."""
+        generator = np.random.RandomState(reach)
+
+        def values_of(space: Any) -> NDArray[Any]:
+            values = _random_values(space, count, generator, reach)
+            if reach > 1 and space.dtype.kind == "f":
+                # Every other row has whole numbers, since a Box of floats may hold codes or a mask.
+                values[::2] = np.clip(np.rint(values[::2]), space.low, space.high)
+            return values
+
+        return self._drawn_rows(count, generator.randint, values_of)
+
+    def nudged(self, rows: Rows, share: float) -> Rows:
+        """A copy whose real values are lower by this share. They keep their whole part, which may be a code."""
+        rows = rows.copy()
+        for part, space, columns in self._columns(rows):
+            if space.dtype.kind == "f":
+                values = _array_of(part, space, columns)
+                values[...] = np.maximum(values - share * np.abs(values), np.maximum(np.floor(values), space.low))
         return rows

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import math
 import mmap
 import os
@@ -13,9 +14,11 @@ import numpy as np
 import torch
 from numpy.typing import NDArray
 
+from prl.env_host.network.building import seeded
 from prl.env_host.network.gradient_flow import warn_of_infinite_gradient
 from prl.env_host.network.inputs import Inputs, Reader
 from prl.env_host.network.outputs import Match, Outputs
+from prl.env_host.network.probe import Probe
 from prl.env_host.network.spaces import Header
 from prl.env_host.network.state import State
 
@@ -107,6 +110,14 @@ class Passes:
         self._times[_SECONDS] = seconds
         words[_COMPUTING] = 0
         return matches
+
+    def compare(self) -> str:
+        """Compares the module with the probe in the memory; ModuleInterpreter::compare() reads the answer."""
+        expected = os.pread(self._descriptor, self._words[_ROWS], self.rows_offset)
+        probe = Probe(self._module, self._header, self._inputs)
+        with seeded(self._header["seed"]):
+            differs = probe.differs_from(json.loads(expected or "null"))
+            return f"{int(differs)}{json.dumps(probe.take())}"
 
     def infer(self) -> None:
         with torch.no_grad():

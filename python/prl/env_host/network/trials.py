@@ -6,23 +6,22 @@ mostly depend on nothing else, and workers then compute the same bits however th
 
 from __future__ import annotations
 
+import contextlib
 from typing import Any
 
 import numpy as np
 import torch
 from numpy.typing import NDArray
 
-from prl.env_host.errors import ContractError
+from prl.env_host.errors import ContractError, explain
 from prl.env_host.network.gradient_flow import require_registered
+from prl.env_host.network.idle_state import SPECTRAL_NORM_REMEDY
 from prl.env_host.network.inputs import Inputs, Rows
-from prl.env_host.network.outputs import Match, Outputs
+from prl.env_host.network.probe import ROWS, WIDE_REACH, Probe, agree
 from prl.env_host.network.spaces import Header
 from prl.env_host.network.state import State
 
-# This size is prime, so an output with swapped axes rarely has the right shape.
-_TRIAL_ROWS = 7
-# Differences above this share of the largest output are no rounding errors.
-_TOLERANCE = 1e-3
+_STATE_REMEDY = "read stacked frames within one call, or use prl's own --recurrent lstm"
 # The costs of calling a layer and of writing one of its outputs, both in multiply-adds.
 _COST_OF_CALL = 2**19
 _COST_OF_OUTPUT = 100
@@ -35,11 +34,6 @@ _MOST_SHIFTS = 8
 
 def _same_bits(first: NDArray[np.float32], second: NDArray[np.float32]) -> bool:
     return first.tobytes() == second.tobytes()
-
-
-def _close(first: NDArray[np.float32], second: NDArray[np.float32]) -> bool:
-    scale = np.abs(first[np.isfinite(first)]).max(initial=0.0)
-    return bool(np.allclose(first, second, rtol=0.0, atol=_TOLERANCE * scale, equal_nan=True))
 
 
 def _parameter_marks(module: torch.nn.Module) -> dict[str, tuple[int, int, bytes]]:
@@ -58,26 +52,29 @@ class Trials:
         self._header = header
         self._inputs = inputs
         self._generator = np.random.default_rng(0)
+        self._probe = Probe(module, header, inputs)
+        self._results = self._probe.results
 
-    def _rows(self, count: int = _TRIAL_ROWS) -> Rows:
+    def _rows(self, count: int = ROWS) -> Rows:
         return self._inputs.random_rows(count, self._generator)
 
-    def _forward(self, rows: Rows) -> tuple[Match, ...]:
-        heads = np.empty((len(rows), self._header["head_size"]), np.float32)
-        outputs = Outputs(self._header, heads, np.empty(len(rows), np.float32))
-        return outputs.match(self._module(self._inputs.reader(rows)()))
-
-    def _results(self, rows: Rows, learning: bool = False) -> NDArray[np.float32]:
-        """Each row's outputs side by side."""
-        with torch.set_grad_enabled(learning):
-            outputs = [output.detach().reshape(len(rows), -1) for output, _ in self._forward(rows)]
-        results: NDArray[np.float32] = torch.cat(outputs, 1).cpu().numpy()
-        return results
+    def _first_outputs(self) -> list[torch.Tensor]:
+        try:
+            return [output for output, _ in self._probe.forward(self._rows())]
+        except (TypeError, ContractError) as error:
+            for path, layer in self._module.named_modules():
+                if isinstance(layer, (torch.nn.RNNBase, torch.nn.RNNCellBase)):
+                    cause, newline, traceback = explain(error).partition("\n")
+                    raise ContractError(
+                        f"{cause}; if its layer {path} ({type(layer).__name__}) needs a recurrent state, which prl "
+                        f"does not keep for a module, {_STATE_REMEDY}{newline}{traceback}"
+                    ) from None
+            raise
 
     def warm_up(self) -> None:
         """Makes one pass forward and back, in which lazy layers get their parameters and PyTorch loads its kernels."""
         with torch.enable_grad():
-            sums = [output.sum() for output, _ in self._forward(self._rows()) if output.requires_grad]
+            sums = [output.sum() for output in self._first_outputs() if output.requires_grad]
         if sums:
             require_registered(self._module, sums)
             torch.autograd.backward(sums)
@@ -92,35 +89,49 @@ class Trials:
         generator_state = torch.get_rng_state()
         acting = self._results(rows)
         learning = self._results(rows, learning=True)
+        same_rows = [learning, self._results(rows)]
+        changed = [name for name, mark in _parameter_marks(self._module).items() if mark != marks.get(name)]
+        tolerance = self._probe.measure(rows)[1]
+        mixes_rows = self._mixes_rows(rows, self._rows(ROWS - 2))
+        wide = self._inputs.fixed_rows(2 * ROWS, WIDE_REACH)
+        with contextlib.suppress(Exception):  # a module need not take all that its space allows
+            mixes_rows = self._mixes_rows(wide[:ROWS], wide[ROWS:]) or mixes_rows
+        same_rows.append(self._results(rows))
         if not torch.get_rng_state().equal(generator_state):
             raise ContractError(
                 "forward() draws random numbers, as dropout does, so acting and learning would see different "
                 "policies: remove the dropout or the noise, and leave sampling to prl"
             )
-        for name, after in state.constants().items():
-            if after != constants[name]:
+        if changed:
+            raise ContractError(
+                f"forward() changes or replaces its parameter {changed[0]} or that one's gradient, which only prl's "
+                "optimiser may do: compute with a changed copy, as torch.nn.utils.parametrize does, and give an "
+                "Embedding no max_norm"
+            )
+        # The tensors are looked up again, since forward() may have put new ones in their places.
+        for name, after in State(self._module).constants().items():
+            if after != constants.get(name):
+                remedy = f"replace running statistics by --normalise-observations true; for a memory, {_STATE_REMEDY}"
                 raise ContractError(
-                    f"forward() changes its buffer {name}, as batch norm does in training mode, so workers would "
-                    "drift apart: call eval() on that layer, or remove it"
+                    f"forward() changes its buffer {name}, so workers would drift apart and the saved policy would "
+                    f"differ: {SPECTRAL_NORM_REMEDY if name.endswith(('_u', '_v')) else remedy}"
                 )
-        for name, mark in _parameter_marks(self._module).items():
-            if mark != marks.get(name):
-                raise ContractError(
-                    f"forward() changes or replaces its parameter {name} or that one's gradient, which only prl's "
-                    "optimiser may do: compute with a changed copy, as torch.nn.utils.parametrize does, and give an "
-                    "Embedding no max_norm"
-                )
-        if not _close(acting, self._results(rows)) or not _close(acting, learning):
+        if not all(agree(acting, again, tolerance) for again in same_rows):
             raise ContractError(
                 "forward() gives other results for the same observations: it must keep no state, draw no random "
-                "numbers, and compute the same with and without gradients"
+                f"numbers, and compute the same with and without gradients; for a memory, {_STATE_REMEDY}"
             )
-        among_others = np.concatenate([rows[-2:], self._rows(_TRIAL_ROWS - 2)])
-        if not _close(acting[-2:], self._results(among_others)[:2]):
+        if mixes_rows:
             raise ContractError(
                 "a row's result depends on the other rows of its batch, as with batch norm: reduce over no batch "
-                "axis, and give attention layers batch_first=True"
+                "axis, and give attention and recurrent layers batch_first=True"
             )
+
+    def _mixes_rows(self, rows: Rows, others: Rows) -> bool:
+        kept = 4
+        results, tolerance = self._probe.measure(rows)
+        among_others = self._results(np.concatenate([rows[-kept:], others[: ROWS - kept]]))
+        return not agree(results[-kept:], among_others[:kept], tolerance[-kept:])
 
     def warnings_of_probabilities(self) -> list[str]:
         """Probabilities are valid logits, but a policy that takes them as such can never become sure of an action."""
@@ -145,7 +156,7 @@ class Trials:
             is_product = isinstance(weight, torch.Tensor) and not isinstance(layer, torch.nn.Embedding)
             depth = weight.shape[1:].numel() if is_product and weight is not None else 0
             outputs = output.numel() if isinstance(output, torch.Tensor) else 0
-            costs.append(outputs / _TRIAL_ROWS * (depth + _COST_OF_OUTPUT if depth > 1 else 1))
+            costs.append(outputs / ROWS * (depth + _COST_OF_OUTPUT if depth > 1 else 1))
 
         leaves = [layer for layer in self._module.modules() if not list(layer.children())]
         hooks = [leaf.register_forward_hook(count) for leaf in leaves if not isinstance(leaf, torch.jit.ScriptModule)]
