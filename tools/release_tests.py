@@ -1,0 +1,81 @@
+"""Runs a release's own Python tests against today's code and build, to find what would break its users' programs.
+
+The status is 0 if the only failures are those that tests/released/RELEASE/expected_failures.toml explains,
+1 if there are others, and 2 if the tests could not be run.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import tomllib
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+
+
+def _git(folder: Path, *words: str) -> str:
+    return subprocess.check_output(["git", *words], cwd=folder, text=True)
+
+
+def _assemble(tree: Path, release: str, build: Path) -> None:
+    """Tests find the code relative to their own files, so they get a copy of the checkout with its edits."""
+    _git(ROOT, "clone", "--quiet", "--shared", "--no-checkout", ".", str(tree))
+    _git(tree, "reset", "--quiet")
+    _git(tree, "restore", f"--source={release}", "--staged", "--worktree", "tests")
+    files = _git(ROOT, "ls-files", "-z", "--cached", "--others", "--exclude-standard", ":!tests")
+    for name in files.split("\0"):
+        if (ROOT / name).is_file():
+            (tree / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy2(ROOT / name, tree / name)
+    (tree / "build").symlink_to(build)
+    (tree / ".venv").symlink_to(sys.prefix)
+
+
+def _failed_tests(release: str, build: Path, pytest_arguments: list[str]) -> list[str]:
+    """The ids of the tests that fail and of the files that cannot be imported. Raises CalledProcessError."""
+    with tempfile.TemporaryDirectory(prefix="release-") as folder:
+        tree = Path(folder)
+        _assemble(tree, release, build)
+        command = [sys.executable, "-m", "pytest", "-q", "--continue-on-collection-errors", "-o", "testpaths=tests"]
+        ended = subprocess.run([*command, *pytest_arguments], cwd=tree, env=os.environ | {"PRL_BUILD_DIR": str(build)})
+        failures = tree / ".pytest_cache/v/cache/lastfailed"
+        if ended.returncode == 1 and failures.is_file():
+            return list(json.loads(failures.read_text(encoding="utf-8")))
+        ended.check_returncode()
+        return []
+
+
+def main() -> int:
+    releases = sorted(folder.name for folder in (ROOT / "tests/released").iterdir() if folder.is_dir())
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("release", choices=releases)
+    parser.add_argument("pytest_arguments", nargs=argparse.REMAINDER, help="such as tests/plots -n 2 (default: all)")
+    options = parser.parse_args()
+    build = Path(os.environ.get("PRL_BUILD_DIR", ROOT / "build")).resolve()
+    listing = ROOT / "tests/released" / options.release / "expected_failures.toml"
+    try:
+        reasons = tomllib.loads(listing.read_text(encoding="utf-8")) if listing.is_file() else {}
+        failed = _failed_tests(options.release, build, options.pytest_arguments)
+    except tomllib.TOMLDecodeError as error:
+        parser.exit(2, f"release_tests: {listing}: {error}\n")
+    except (subprocess.CalledProcessError, OSError) as error:
+        parser.exit(2, f"release_tests: {error}\n")
+    unexplained = 0
+    for test in failed:
+        file, _, name = test.partition("::")
+        of_file = reasons.get(file, {})
+        reason = of_file.get(name) or of_file.get(name.partition("[")[0])
+        print(f"expected: {test}: {reason}" if reason else f"UNEXPLAINED: {test}")
+        unexplained += not reason
+    print(f"{options.release}: {unexplained} unexplained and {len(failed) - unexplained} expected failures")
+    return 1 if unexplained else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
