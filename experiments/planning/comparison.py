@@ -8,6 +8,7 @@ from __future__ import annotations
 import difflib
 import inspect
 import itertools
+import math
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
@@ -16,6 +17,7 @@ from typing import Any
 
 from experiments.criteria.quantities import BOUNDS, LOSS_QUANTITIES, QUANTITIES, QUANTITY_KINDS
 from experiments.planning.configuration import fill
+from experiments.planning.size_limit import MOST_COMPARISONS, MOST_TABLE_ENTRIES, check_count
 
 # The first estimator of each list is the default.
 ESTIMATORS_WITHOUT_BASELINE = ("typical", "mean", "median", "interquartile_mean", "share", "censored_median")
@@ -184,9 +186,18 @@ def _check_functions(declaration: Declaration) -> None:
         raise ValueError(f"{declaration.quantity} needs '{min(missing)}' in its arguments")
 
 
+def _counted(entry: Mapping[str, Any], earlier: int = 0) -> int:
+    """The number of pairs of a subject and a baseline, with the `earlier` ones. Raises ValueError for too many."""
+    repeats = math.prod(len(values) for values in entry.get("for_each", {}).values())
+    count = earlier + repeats * len(_names(entry, "subjects")) * max(1, len(_names(entry, "baseline")))
+    check_count(count, MOST_COMPARISONS, "comparisons", "'for_each', 'subjects' or 'baseline'")
+    return count
+
+
 def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
     """One declaration for each combination of the entry's `for_each`. Raises ValueError."""
     _check_keys(entry)
+    _counted(entry)
     differs = _names(entry, "differs")
     if "mode" in differs:
         differs.remove("mode")
@@ -221,26 +232,32 @@ def load_comparisons(study: str, entries: Any, cells: list[str]) -> tuple[Declar
     if not isinstance(entries, list):
         raise ValueError("write each comparison under a heading [[comparison]], with two brackets")
     declarations: list[Declaration] = []
+    first_by_id: dict[str, Declaration] = {}
+    rows: set[tuple[str, str, str]] = set()
+    count = 0
     for number, entry in enumerate(entries, 1):
         try:
+            _check_keys(entry)
+            count = _counted(entry, count)
             for declaration in declarations_of(study, entry):
-                _check_names(declaration, declarations, cells)
+                _check_names(declaration, cells)
+                first = first_by_id.setdefault(declaration.id, declaration)
+                if first is not declaration and (first.fastest or declaration.fastest):
+                    raise ValueError("a comparison with 'fastest' needs an id of its own")
+                added = {(declaration.id, *row) for row in declaration.rows(cells)}
+                if twice := rows & added:
+                    raise ValueError(f"it is declared twice for {min(twice)[1]}")
+                rows |= added
+                check_count(len(rows), MOST_TABLE_ENTRIES, "estimates", "'for_each', 'subjects' or 'baseline'")
                 declarations.append(declaration)
         except ValueError as error:
             raise ValueError(f"comparison {entry.get('id', number)}: {error}") from error
     return tuple(declarations)
 
 
-def _check_names(declaration: Declaration, earlier: list[Declaration], cells: list[str]) -> None:
+def _check_names(declaration: Declaration, cells: list[str]) -> None:
     if any("*" in name for name in declaration.baseline):
         raise ValueError("a baseline is named in full, without *")
     for pattern in (*declaration.subjects, *declaration.baseline):
         if not any(match(pattern, cell) or match(cell, pattern) for cell in cells):
             raise _unknown_name("configuration", pattern, cells)
-    for other in earlier:
-        if other.id != declaration.id:
-            continue
-        if other.fastest or declaration.fastest:
-            raise ValueError("a comparison with 'fastest' needs an id of its own")
-        if twice := set(other.rows(cells)) & set(declaration.rows(cells)):
-            raise ValueError(f"it is declared twice for {min(twice)[0]}")

@@ -9,6 +9,14 @@ from experiments.planning.configuration import Amounts, Configuration
 
 MOST_CONFIGURATIONS = 2_000
 MOST_RUNS = 100_000
+MOST_COMPARISONS = 20_000
+MOST_TABLE_ENTRIES = 100_000
+
+
+def check_count(count: int, most: int, what: str, keys: str) -> None:
+    """Raises ValueError. A few short lists have billions of combinations, so these are counted before they are made."""
+    if count > most:
+        raise ValueError(f"the study would have more than {most:,} {what}: shorten {keys}, or split the study")
 
 
 def check_size(cells: Iterable[Configuration], amounts: Amounts, profile: str = "", sweep_length: int = 1) -> None:

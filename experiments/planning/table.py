@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import inspect
 import itertools
+import math
 import re
 import tomllib
 from collections.abc import Collection
@@ -93,6 +94,18 @@ def _rows(source: Any, parameters: Values) -> list[Values]:
         named = zip(source, combination, strict=True)
         rows.append({f"{name}_{key}": value for name, entry in named for key, value in entry.items()})
     return rows
+
+
+def entry_count(table: Values, parameters: Values) -> int:
+    """The rows times the columns of all tables that a [[table]] declares, without making them."""
+    source = table["rows"]
+    if isinstance(source, dict):
+        rows = math.prod(len(_entries(part, parameters)) for part in source.values())
+    elif isinstance(source, str) and ":" in source:
+        rows = 1
+    else:
+        rows = sum(1 if isinstance(part, dict) else len(_entries(part, parameters)) for part in listed(source))
+    return len(table.get("for_each", [{}])) * max(1, rows) * max(1, len(table["columns"]))
 
 
 def _declaration(study: str, table: Values, column: Values, subjects: list[str], parameters: Values) -> Declaration:

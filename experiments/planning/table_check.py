@@ -8,8 +8,9 @@ from typing import Any
 
 from experiments.planning.comparison import Declaration
 from experiments.planning.configuration import PLACEHOLDER, fill
+from experiments.planning.size_limit import MOST_TABLE_ENTRIES, check_count
 from experiments.planning.study_file import check_names, listed
-from experiments.planning.table import Column, DeclaredTable, Values, is_planned, tables_of
+from experiments.planning.table import Column, DeclaredTable, Values, entry_count, is_planned, tables_of
 
 
 def _check_row(table: DeclaredTable, row: Values, cells: Collection[str]) -> None:
@@ -54,16 +55,17 @@ def _check_column(table: DeclaredTable, column: Column, comparisons: Sequence[De
         raise ValueError(f"the column '{column.heading}' has the format seeds, which needs the estimator share")
 
 
-def _check_ids(table: DeclaredTable, earlier: Sequence[DeclaredTable], comparisons: Sequence[Declaration]) -> None:
+def _check_ids(table: DeclaredTable, taken: set[tuple[str, str]]) -> None:
+    """`taken` has the id and the subject of each estimate so far, and gains those of this table."""
     if not re.fullmatch(r"[\w.-]+", table.id):
         raise ValueError("its id names a file, so it takes only letters, digits, dots, hyphens and underscores")
     if table.id == "commands":
         raise ValueError("the report writes a table of this id itself: choose another")
-    taken = [*comparisons, *(column.declaration for other in earlier for column in other.columns if column.declaration)]
     for declaration in (column.declaration for column in table.columns if column.declaration):
-        if any(other.id == declaration.id and set(other.subjects) & set(declaration.subjects) for other in taken):
+        added = {(declaration.id, subject) for subject in declaration.subjects}
+        if taken & added:
             raise ValueError(f"two columns give their estimates the id {declaration.id}: change a heading or an id")
-        taken.append(declaration)
+        taken.update(added)
 
 
 def load_tables(
@@ -72,15 +74,20 @@ def load_tables(
     """The tables of a study's parsed file. Raises ValueError, which names the table."""
     experiments = {entry["id"]: entry.get("parameters", {}) for entry in data.get("experiment", ())}
     tables: list[DeclaredTable] = []
+    taken = {(declaration.id, subject) for declaration in comparisons for subject in declaration.subjects}
+    count = 0
     for entry in data.get("table", ()):
         try:
             check_names("", "experiment", listed(entry.get("experiment", ())), experiments)
-            made = tables_of(study, entry, experiments.get(entry.get("experiment"), {}), cells)
+            parameters = experiments.get(entry.get("experiment"), {})
+            count += entry_count(entry, parameters)
+            check_count(count, MOST_TABLE_ENTRIES, "entries in its tables", "'rows', 'columns' or 'for_each'")
+            made = tables_of(study, entry, parameters, cells)
             written = sum(isinstance(row, dict) for row in entry["rows"])
             if not all(table.rows for table in made) or max((len(table.rows) for table in made), default=0) < written:
                 raise ValueError("it has no rows, or one that names none of the study's configurations")
             for table in made:
-                _check_ids(table, tables, comparisons)
+                _check_ids(table, taken)
                 for row in () if isinstance(table.rows, str) else table.rows:
                     _check_row(table, row, cells)
                 for column in table.columns:
