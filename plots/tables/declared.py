@@ -52,7 +52,7 @@ def _lacks_pairs(column: Column, rules: Rules, row: Values) -> bool:
 
 def _cells(table: DeclaredTable, column: Column, rules: Rules, row: Values) -> tuple[str | Verdict, ...]:
     """The row's cell in this column, and a second one if the interval has a column of its own."""
-    nothing = (column.otherwise or NOTHING, NOTHING)[: 2 if column.interval == "column" else 1]
+    nothing = (literal(column.otherwise) or NOTHING, NOTHING)[: 2 if column.interval == "column" else 1]
     if column.text:
         return (literal(fill(column.text, row)),)
     if column.heading not in row.get("only", [column.heading]):

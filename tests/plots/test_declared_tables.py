@@ -77,6 +77,11 @@ def test_only_the_baseline_gets_the_text_of_a_speedup_without_an_estimate():
     assert (serial["speedup"], without_pairs["speedup"], without_pairs["n"]) == ("1", "", "3")
 
 
+def test_the_text_in_place_of_a_figure_stays_text():
+    study = study_of(TABLE.replace('interval = "column"', 'otherwise = "**s** `c`"'))
+    assert rows_of(filled_table(study.views[0], records_of(study)))[0]["speedup"] == "**s** `c`"
+
+
 def test_a_joined_interval_shares_its_figures_column():
     study = study_of(TABLE.replace('interval = "column"', 'interval = "joined"'))
     two = rows_of(filled_table(study.views[0], records_of(study)))[1]
