@@ -9,8 +9,7 @@ import pytest
 
 from experiments.planning.study import study_named
 from plots.records import RecordSet
-from plots.render.blocks import Table
-from plots.verdicts.controls import GAIN, LOSS, NO_GAIN, control_table
+from plots.verdicts.controls import GAIN, LOSS, NO_GAIN, control_blocks
 from plots.verdicts.rules import Rules
 
 ROWS = [{"cell": "meetings-every-8", "label": "rarely"}]
@@ -29,10 +28,10 @@ def training(workers: int, rounds_to_target: float) -> dict[str, Any]:
     }
 
 
-def table_of(runs: dict[str, dict[str, Any]]) -> Table:
+def blocks_of(runs: dict[str, dict[str, Any]]) -> list[Any]:
     seeds = {f"communication.meetings-{cell}": dict.fromkeys(range(1, 9), run) for cell, run in runs.items()}
     rules = Rules(RecordSet({"cells": {}}, {}, seeds, {}, None), "communication")
-    return control_table(rules, "communication.synchronisation_gain", ROWS, "one worker")
+    return control_blocks(rules, "communication.synchronisation_gain", ROWS, "one worker")
 
 
 @pytest.mark.parametrize(
@@ -40,15 +39,17 @@ def table_of(runs: dict[str, dict[str, Any]]) -> Table:
     [(5, 10, 2, GAIN), (10, 10, 1, NO_GAIN), (math.inf, 10, 0.5, LOSS), (math.inf, math.inf, 1, NO_GAIN)],
 )
 def test_the_gain_is_in_steps_of_each_worker(together: float, alone: float, gain: float, outcome: str) -> None:
-    table = table_of({"every-8": training(2, together), "alone": training(1, alone)})
+    table, finding, _ = blocks_of({"every-8": training(2, together), "alone": training(1, alone)})
     assert float(table.rows[0].cells[3]) == gain
     assert table.rows[0].cells[-1] == outcome
     assert table.rows[0].cells[0] == "rarely"
+    assert "rarely" in finding.text
     assert table.title.endswith("one worker")
 
 
 def test_nothing_is_found_without_the_control() -> None:
-    table = table_of({"every-8": training(2, 5)})
+    table, finding = blocks_of({"every-8": training(2, 5)})
+    assert "rarely" not in finding.text
     assert not table.rows[0].measured
     assert table.rows[0].cells[-1] not in (GAIN, LOSS, NO_GAIN)
 

@@ -8,8 +8,10 @@ from collections.abc import Iterable, Mapping
 from plots.pages.answers import opening, stated_claims
 from plots.pages.headline import Answered
 from plots.pages.standard.notes import listed
+from plots.released.pages.checks import checks_sentence
 from plots.render.formats import with_interval
 from plots.studies.whole_training.headline import opening_sentences
+from plots.studies.workers.precision import control_sentence
 from plots.verdicts import Kind
 from plots.verdicts.evidence import Judged
 from plots.verdicts.material import Material
@@ -61,4 +63,5 @@ def claims_sentence(claims: Iterable[Judged], scope: str = "") -> str:
 
 
 def answers(material: Material, tables: Iterable[Answered]) -> tuple[str, ...]:
-    return (*opening(material), claims_sentence(material.claims))
+    checks = checks_sentence(material.estimates)
+    return (*opening(material), claims_sentence(material.claims), control_sentence(material.records), checks)

@@ -163,8 +163,9 @@ def test_only_a_codec_that_learns_is_named(final_return: float, named: set[str])
         "learning-random-k": {"final_evaluation": {"mean": final_return}},
     }
     runs = {f"communication.{cell}": dict.fromkeys(range(1, 7), run) for cell, run in records.items()}
-    _, ranking = crossover_words(STUDY.experiment("communication.less"), RecordSet({"cells": {}}, {}, runs, {}, None))
+    finding, ranking = crossover_words(STUDY.experiment("communication.less"), RecordSet({"cells": {}}, {}, runs, {}, None))
     assert {name for name in ("fp16", "random-k") for item in ranking.items if name in item} == named
+    assert {name for name in named if name in finding.text} == {"random-k" if "random-k" in named else "fp16"}
 
 
 def test_a_difference_of_returns_is_that_of_the_returns_beside_it() -> None:

@@ -23,11 +23,19 @@ def crossover_words(experiment: Experiment, records: RecordSet) -> list[Block]:
     if costs.why_not():
         return []
     floats = parameters["figure_floats"]
-    times = []
+    learned = {}
     for row in parameters["codecs"]:
         returns = Rules(records, "communication").values(row.get("learned", ""), final_return)
         if 2 * sum(value >= parameters["threshold_return"] for value in returns) > len(returns):
-            seconds = update_seconds(4 * floats, costs.typical(row["codec"], floats), parameters["workers"], GIGABIT)
-            times.append(f"{row['label']}: {milliseconds(seconds)} ms")
+            learned[row["label"]] = costs.typical(row["codec"], floats)
+
+    def seconds(gigabits: float, label: str) -> float:
+        return update_seconds(4 * floats, learned[label], parameters["workers"], gigabits * GIGABIT)
+
+    findings = ""
+    for gigabits in (0.1, 1, 10, 100) if learned else ():
+        shortest = min(learned, key=partial(seconds, gigabits))
+        findings += f"At {gigabits:g} Gb/s, {shortest} has the shortest predicted time of the codecs below. "
+    times = [f"{label}: {milliseconds(seconds(1, label))} ms" for label in learned]
     text = f"Most seeds learned with these codecs. An exchange of {floats:,} floats at 1 Gb/s is predicted to take:"
-    return [Paragraph(text), Bullets(tuple(times))]
+    return [Paragraph(findings + text), Bullets(tuple(times))]
