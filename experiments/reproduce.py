@@ -321,6 +321,8 @@ def failed_cells(failures: dict[str, str]) -> dict[str, str]:
 def _output_of_report(task: Task, *options: str) -> str:
     # A program of its own, because plots/ builds on this package.
     words = ["--records", str(task.records), "--output", str(task.output), *options]
+    if task.outside and task.outside.declared_with_functions:
+        words += ["--study", str(task.outside.path)]
     paths = os.pathsep.join(filter(None, [str(ROOT), os.environ.get("PYTHONPATH")]))
     written = subprocess.run(
         [sys.executable, "-P", "-m", "plots.report", *words], env={**os.environ, "PYTHONPATH": paths}, capture_output=True, text=True

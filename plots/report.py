@@ -18,7 +18,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from experiments.planning.comparison import Declaration
+from experiments.planning.own_functions import permitting
 from experiments.planning.quick import GRID_STUDY, is_quick
+from experiments.planning.study import load_study
 from experiments.running.digest_check import check_digests
 from experiments.running.freshness import write_json
 from plots.verdicts.amendments import Amendments, amendments_of
@@ -224,11 +227,21 @@ def _run(options: argparse.Namespace) -> str:
         return write_report(options.records, options.output, not options.tables_only, latex=latex, **choices)
 
 
+def _own_declarations(options: argparse.Namespace) -> list[Declaration]:
+    if not options.study:
+        return []
+    study = load_study(options.study.expanduser(), outside=True)
+    if study.name not in plan_in(options.records).get("studies", ()):
+        raise ValueError(f"{options.study}: these records have no study named {study.name}")
+    return study.declared_with_functions
+
+
 def main(arguments: list[str] | None = None) -> int:
     options = parse_options(sys.argv[1:] if arguments is None else arguments, ROOT)
     program = "prl report" if options.installed else "plots.report"
     try:
-        print(_run(options))
+        with permitting(_own_declarations(options)):
+            print(_run(options))
     except ValueError as error:
         print(f"{program}: {error}", file=sys.stderr)
         return 2

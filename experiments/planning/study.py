@@ -27,6 +27,7 @@ from experiments.criteria.definitions import Experiment, experiment_of
 from experiments.running.freshness import digest_of_sources
 from experiments.running.inputs import Inputs
 from experiments.planning.runs import Comparison, Run, Stage, interleave, planned_run
+from experiments.planning.own_functions import functions_of, import_functions, permitted_table
 from experiments.planning.page import Outline, outline_of
 from experiments.planning.profile import Profile, load_profile, profile_names
 from experiments.planning.size_limit import check_size
@@ -84,6 +85,12 @@ class Study:
     @property
     def by_id(self) -> dict[str, Experiment]:
         return {experiment.id: experiment for experiment in self.experiments}
+
+    @property
+    def declared_with_functions(self) -> list[Declaration]:
+        """The declarations of its comparisons and columns that name a module:function."""
+        of_columns = [column.declaration for view in self.views for column in view.columns if column.declaration]
+        return [declaration for declaration in (*self.comparisons, *of_columns) if functions_of(declaration)]
 
     def amounts_of(self, profile: Profile) -> Amounts:
         own = named_function(self.amounts_function)(profile) if self.amounts_function else self.amounts.get(profile.name, {})
@@ -264,9 +271,6 @@ def _declared(
     comparisons = load_comparisons(name, data.get("comparison", []), names)
     if outside:
         check_design(cells)
-        for declared in comparisons:
-            if ":" in f"{declared.quantity}{declared.bound}{declared.only_if}":
-                raise ValueError(f"comparison {declared.id}: only a study in the tree can name a module:function")
     if standard:
         comparisons += standard_comparisons(name, cells, comparisons)
     views = load_tables(name, data, names, comparisons)
@@ -277,9 +281,8 @@ def _declared(
     for view in views if outside else ():
         if sum(other.id == view.id for other in views) > 1:
             raise ValueError(f"table {view.id}: two tables have this id, which names their files: choose another")
-        quantities = [column.declaration.quantity for column in view.columns if column.declaration]
-        if isinstance(view.rows, str) or ":" in "".join(quantities) or any(column.function for column in view.columns):
-            raise ValueError(f"table {view.id}: only a study in the tree can name a module:function")
+        if isinstance(view.rows, str) or any(column.function for column in view.columns):
+            raise ValueError(f"table {view.id}: name a module:function as a column's 'quantity', not as 'function' or 'rows'")
     return comparisons, views
 
 
@@ -290,7 +293,8 @@ def stored_tables(name: str, source: str) -> tuple[DeclaredTable, ...]:
         if "table" not in data:
             return ()
         check_form(data)
-        return _declared(name, data, cells_of(name, _groups(data, outside=True)), standard=True, outside=True)[1]
+        comparisons, views = _declared(name, data, cells_of(name, _groups(data, outside=True)), standard=True, outside=True)
+        return tuple(permitted_table(view, comparisons) for view in views)
     except ValueError as error:
         raise ValueError(f"plan.json: the stored file of the study {name} is not a study in TOML: {error}") from error
 
@@ -318,7 +322,7 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
     digest_of_sources(directory or ROOT, {pattern for cell in cells for pattern in cell.sources})
     standard = data.get("standard", False) or not (has_module(name) or "page" in data)
     comparisons, views = _declared(name, data, cells, standard, outside)
-    return Study(
+    study = Study(
         name=name,
         title=data.get("title", path.stem),
         order=data.get("order", _LAST),
@@ -340,6 +344,9 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
         views=views,
         outline=outline_of(data),
     )
+    if directory:
+        import_functions(study.declared_with_functions, directory)
+    return study
 
 
 def load_study(path: Path, outside: bool = False, source: str | None = None) -> Study:

@@ -12,6 +12,7 @@ from contextvars import ContextVar
 from typing import Any
 
 from experiments.planning.comparison import Declaration, declarations_of
+from experiments.planning.own_functions import permitted_for
 from experiments.planning.study import built_in_studies as built_in_studies
 from experiments.planning.study import stored_tables
 from experiments.planning.table import DeclaredTable
@@ -30,6 +31,8 @@ def _stored_declarations(plan: dict[str, Any]) -> list[Declaration]:
             entry = dict(stored, prefix="", id=str(stored.get("id", "")).removeprefix(f"{study}."))
             entry.pop("study", None)
             found += declarations_of(study, entry)
+        elif own := permitted_for(stored):
+            found.append(own)
     return found
 
 

@@ -12,6 +12,7 @@ from experiments.criteria.kinds import SPEED, QuantityKind
 from experiments.criteria.quantities import BOUNDS, QUANTITIES, QUANTITY_KINDS, Function
 from experiments.planning.comparison import Declaration
 from experiments.planning.configuration import named_function
+from experiments.planning.own_functions import guarded
 from plots.records.method import Method
 
 
@@ -31,7 +32,7 @@ def quantity_of(declaration: Declaration, method: Method) -> Function:
     arguments = dict(declaration.arguments)
     if inspect.isfunction(function) and "in_a_row" in inspect.signature(function).parameters:
         arguments.setdefault("in_a_row", method.in_a_row)
-    return partial(function, **arguments)
+    return guarded(declaration, declaration.quantity, partial(function, **arguments))
 
 
 def _guessed_kind(quantity: str) -> QuantityKind:
@@ -60,5 +61,5 @@ def bound_of(declaration: Declaration) -> Function | None:
     """The function of the declared bound, if there is one. Raises ValueError."""
     bound = declaration.bound
     if isinstance(bound, str):
-        return _function("bound", bound, BOUNDS) if bound else None
+        return guarded(declaration, bound, _function("bound", bound, BOUNDS)) if bound else None
     return lambda subject, baseline: bound

@@ -32,9 +32,12 @@ def _parser(program: str) -> argparse.ArgumentParser:
     add("--only", type=_names, default=[], metavar="STUDY,...", help="redraw and print only these studies")
     add("--format", type=_formats, default=[], metavar="pdf,latex", help="also write PDF figures and LaTeX tables")
     add("--style", type=Path, metavar="FILE", help="a Matplotlib style sheet for the figures")
+    add("--study", type=Path, metavar="FILE", help="the records' study file, whose Python functions may then run")
     add("--print-only", type=_names, default=[], metavar="STUDY,...", help="write all, but print only these studies")
     add("--tables-only", action="store_true", help="print the documents' tables without the claims")
     add("--open-claims", action="store_true", help="only print, as JSON, the configurations behind close verdicts")
+    # These were abbreviations of --style before there was --study.
+    add("--s", "--st", dest="style", type=Path, help=argparse.SUPPRESS)
     # `prl report` looks below the working folder, and takes the records from --output.
     add("--installed", action="store_true", help=argparse.SUPPRESS)
     return parser

@@ -172,7 +172,7 @@ def _own_comparisons(study: Study, records: RecordSet) -> list[Table]:
     if _stored(records, study.name):
         stored = {entry["id"] for entry in records.plan.get("comparisons", ()) if entry.get("study") == study.name}
         for name in sorted(stored - {entry.id for entry in declared}):
-            gaps.append(Row((literal(name), "all", "A report runs no code that a plan names.")))
+            gaps.append(Row((literal(name), "all", "A report runs no code that a plan names: give `--study FILE`.")))
     columns = ("comparison", "configurations", "reason")
     return [*made, Table("no_estimate", "Comparisons without an estimate", columns, tuple(gaps))] if gaps else made
 
