@@ -1,4 +1,4 @@
-"""What a built-in study's file says of its page, under [page]. docs/writing-a-study.md describes the keys."""
+"""What a built-in study's file says of its page, under [page]. experiments/studies/README.md has the keys."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """Any combination of options trains, saves, resumes and exports, or is refused with status 2 and an option's name.
 
-A refused draw is changed and tried again until it trains. CONTRIBUTING.md says how to run thousands.
+A refused draw is changed and tried again until it trains. tests/README.md says how to run thousands.
 """
 
 import os
