@@ -13,6 +13,7 @@ from history import skip_without_commit
 from matplotlib.figure import Figure
 from plots.time_to_target import updates
 from program import ROOT
+from released_columns import changed_headers
 from traced_intervals import formatted_intervals, untraced
 
 from experiments.check_report import missing
@@ -52,6 +53,7 @@ def test_a_released_folder_opens_whole_and_is_judged_by_both_criteria(tmp_path, 
     with tarfile.open(f"{RELEASED}.tar.xz") as archive:
         names = archive.getnames()
     write_report(RELEASED, tmp_path)
+    assert changed_headers(tmp_path, "amendments") == {}
     listed = "".join(path.read_text() for path in tmp_path.glob("tables/*/commands.csv"))
     assert [name for name in names if re.search(r"\.\d+-\w+\.json", name) and name not in listed] == []
     data = json.loads((tmp_path / "verdicts.json").read_text())
@@ -115,6 +117,17 @@ def test_every_interval_on_every_page_is_a_row_of_the_estimates(redrawn, formatt
     pages = {page.name: page.read_text() for page in redrawn.rglob("*.md")}
     assert {name: lost for name, text in pages.items() if (lost := untraced(text, formatted, document))} == {}
     assert untraced(pages["report.md"], formatted, {"estimates": []})
+
+
+def test_every_released_table_keeps_its_file_and_the_order_of_its_columns(redrawn):
+    assert changed_headers(redrawn, "reference") == {}
+
+
+@pytest.mark.parametrize("study", ["long_training", "learning_at_scale"])
+def test_the_tables_of_the_full_profile_keep_their_columns(tmp_path, monkeypatch, study):
+    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+    write_report(ROOT / "results/reference/full-amd-epyc-avx2-2-cores" / study / "records", tmp_path, only=[study])
+    assert changed_headers(tmp_path, study) == {}
 
 
 def test_a_program_writes_at_most_three_sentences_on_a_page(redrawn):

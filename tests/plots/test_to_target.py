@@ -7,6 +7,7 @@ import math
 import numpy as np
 import pytest
 from program import ROOT
+from released_columns import changed_headers
 from scipy import stats
 
 from plots import report
@@ -88,6 +89,7 @@ def test_the_best_count_is_neither_lucky_nor_oversubscribed():
 def test_a_released_quick_run_redraws_and_ends_with_one_screen(tmp_path):
     printed = report.write_report(RELEASED, tmp_path).replace(str(tmp_path), "results/quick").splitlines()
     assert max(map(len, printed)) <= 100
+    assert changed_headers(tmp_path, "quick") == {}
     with (tmp_path / "tables/report/to_target.csv").open() as file:
         rows = list(csv.DictReader(file))
     screen = "\n".join(printed[-40:])

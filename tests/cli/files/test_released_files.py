@@ -27,7 +27,7 @@ from prl.diagnosis.page import page as page_of_diagnosis
 RELEASED, SECOND, THIRD = (ROOT / "tests/released" / commit for commit in ("f21396c9", "1ba96ee3", "6e872db0"))
 FOURTH = ROOT / "tests/released/4d877aed"
 FIFTH = ROOT / "tests/released/96d99820"
-RUNS = {folder: tomllib.loads((folder / "runs.toml").read_text()) for folder in (RELEASED, SECOND, THIRD, FOURTH)}
+RUNS = {path.parent: tomllib.loads(path.read_text()) for path in sorted(ROOT.glob("tests/released/*/runs.toml"))}
 
 
 def runs_of(*tables):
@@ -105,6 +105,27 @@ def test_a_python_environment_goes_on_and_is_evaluated_as_it_was(tmp_path, stem,
     )
     assert new["returns"] == read_json(stem.with_suffix(".evaluation.json"))["returns"]
     assert prl.load_policy(stem.with_suffix(".policy")).tensors
+
+
+@pytest.mark.preloaded("torch")
+@pytest.mark.parametrize(("stem", "options"), runs_of("modules"))
+def test_a_users_module_is_resumed_evaluated_and_exported_as_it_was(tmp_path, stem, options):
+    shutil.copy(stem.with_name("network.py"), tmp_path)
+    policy = stem.with_suffix(".policy")
+    resume = ["--resume", stem.with_suffix(".checkpoint"), "--save-policy", "new.policy"]
+    resumed = record_of(tmp_path, "train", *options.split(), *resume)
+    lost = fields(prl.load_record(stem.with_suffix(".json"))) - fields(resumed)
+    assert {field for field in lost if not field.startswith((".machine", ".warnings"))} == set()
+    evaluated = record_of(tmp_path, "evaluate", policy, "--network", "py:network.py:Network", "--episodes", 4)
+    assert evaluated["returns"] == read_json(stem.with_suffix(".evaluation.json"))["returns"]
+    old = safe_open(stem.with_suffix(".safetensors"), "np")
+    # PyTorch rounds differently on another CPU.
+    for source, tolerance in ((policy, 0), (tmp_path / "new.policy", 1e-5)):
+        assert run(["export", str(source), "--output", source.stem], tmp_path).status == 0
+        new = safe_open(tmp_path / source.stem, "np")
+        assert old.keys() == new.keys() and old.metadata().keys() <= new.metadata().keys()
+        for name in old.keys():  # noqa: SIM118
+            assert new.get_tensor(name) == pytest.approx(old.get_tensor(name), abs=tolerance)
 
 
 def test_trainer_advice_is_shown_and_a_subject_record_opens():

@@ -5,6 +5,7 @@ import tarfile
 
 import pytest
 from program import ROOT, read_json, run
+from released_columns import changed_headers
 
 import prl
 
@@ -55,6 +56,7 @@ def test_a_folder_is_redrawn_with_the_estimates_that_it_had(tmp_path, name):
         assert row.keys() <= new[key].keys(), key
         assert (new[key]["cells"], new[key]["n"]) == (row["cells"], row["n"]), key
         assert new[key]["value"] == pytest.approx(row["value"]), key
+    assert changed_headers(folder, name) == {}
     assert "CartPole-v1" in (folder / "report.md").read_text()
 
 

@@ -6,34 +6,36 @@ import importlib
 import inspect
 import subprocess
 
+import pytest
 from history import skip_without_commit
 from program import ROOT
 
-RELEASE = "96d99820"
 
-
-def released_functions(module):
+def released_functions(release, module):
     """The module's functions and methods as they were released, by their dotted names."""
     path = module.replace(".", "/")
+    if module.startswith("prl"):
+        path = f"python/{path}"
     files = subprocess.check_output(
-        ["git", "ls-tree", "--name-only", RELEASE, f"{path}.py", f"{path}/__init__.py"], cwd=ROOT, text=True
+        ["git", "ls-tree", "--name-only", release, f"{path}.py", f"{path}/__init__.py"], cwd=ROOT, text=True
     )
     functions = {}
     for file in files.split():
-        source = subprocess.check_output(["git", "show", f"{RELEASE}:{file}"], cwd=ROOT, text=True)
+        source = subprocess.check_output(["git", "show", f"{release}:{file}"], cwd=ROOT, text=True)
         for node in ast.parse(source).body:
             prefix, members = (f"{node.name}.", node.body) if isinstance(node, ast.ClassDef) else ("", [node])
             functions |= {prefix + member.name: member for member in members if isinstance(member, ast.FunctionDef)}
     return functions
 
 
-def test_released_functions_keep_the_names_and_the_order_of_their_parameters():
-    skip_without_commit(RELEASE)
+@pytest.mark.parametrize("release", ["96d99820", "fe86b803"])
+def test_released_functions_keep_the_names_and_the_order_of_their_parameters(release):
+    skip_without_commit(release)
     changed = []
     compared = 0
-    for line in (ROOT / "tests/released" / RELEASE / "python_names.txt").read_text().splitlines():
+    for line in (ROOT / "tests/released" / release / "python_names.txt").read_text().splitlines():
         module, *names = line.split()
-        functions = released_functions(module) if module.partition(".")[0] == "plots" else {}
+        functions = {} if module.startswith(("benchmarks", "prl.trainers")) else released_functions(release, module)
         for name in sorted(functions.keys() & names):
             function = functools.reduce(getattr, name.split("."), importlib.import_module(module))
             if not callable(function):  # a property
