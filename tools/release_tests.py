@@ -10,6 +10,7 @@ import argparse
 import json
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -57,6 +58,8 @@ def main() -> int:
     parser.add_argument("release", choices=releases)
     parser.add_argument("pytest_arguments", nargs=argparse.REMAINDER, help="such as tests/plots -n 2 (default: all)")
     options = parser.parse_args()
+    # A shell's background job ignores SIGINT, and the tests of Ctrl-C would inherit that.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     build = Path(os.environ.get("PRL_BUILD_DIR", ROOT / "build")).resolve()
     listing = ROOT / "tests/released" / options.release / "expected_failures.toml"
     try:

@@ -28,6 +28,12 @@ def released_functions(release, module):
     return functions
 
 
+def required_by(function):
+    parameters = inspect.signature(function).parameters.values()
+    named = [one for one in parameters if one.kind not in (one.VAR_POSITIONAL, one.VAR_KEYWORD)]
+    return {one.name for one in named if one.default is one.empty}
+
+
 @pytest.mark.parametrize("release", ["96d99820", "fe86b803"])
 def test_released_functions_keep_the_names_and_the_order_of_their_parameters(release):
     skip_without_commit(release)
@@ -41,11 +47,14 @@ def test_released_functions_keep_the_names_and_the_order_of_their_parameters(rel
             if not callable(function):  # a property
                 continue
             arguments = functions[name].args
-            positional = [argument.arg for argument in arguments.args if argument.arg not in ("self", "cls")]
+            by_position = arguments.posonlyargs + arguments.args
+            positional = [argument.arg for argument in by_position if argument.arg not in ("self", "cls")]
             today = [parameter for parameter in inspect.signature(function).parameters if parameter != "self"]
             lost = [argument.arg for argument in arguments.kwonlyargs if argument.arg not in today]
+            was_required = positional[: len(positional) - len(arguments.defaults)]
+            was_required += [argument.arg for argument in arguments.kwonlyargs]
             compared += 1
-            if lost or today[: len(positional)] != positional:
+            if lost or required_by(function) - {"self", *was_required} or today[: len(positional)] != positional:
                 changed.append(f"{module}.{name} ({function.__module__}): {positional + lost} became {today}")
     assert compared
     assert not changed, "\n".join(changed)
