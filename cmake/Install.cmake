@@ -40,5 +40,6 @@ install(DIRECTORY ${prl_released_headers}/algorithms ${prl_released_headers}/par
   ${prl_released_headers}/core ${prl_released_headers}/device DESTINATION include/prl)
 install(EXPORT prl NAMESPACE prl:: FILE prlTargets.cmake DESTINATION lib/cmake/prl)
 include(CMakePackageConfigHelpers)
-write_basic_package_version_file(prlConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+# A project that asks for an earlier release must still find this one.
+write_basic_package_version_file(prlConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES cmake/prlConfig.cmake ${CMAKE_BINARY_DIR}/prlConfigVersion.cmake DESTINATION lib/cmake/prl)

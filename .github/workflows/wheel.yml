@@ -22,6 +22,8 @@ jobs:
       - uses: actions/checkout@v7
       - name: Let the build read the commit, which records name
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Check that the tag names the version
+        run: grep -F "project(parallel_rl VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
       - run: tools/build_wheel.sh
       - uses: actions/upload-artifact@v7
         with:

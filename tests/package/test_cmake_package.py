@@ -13,6 +13,8 @@ def test_an_added_environment_trains_in_threads_and_mpi(tmp_path):
     call("cmake", "--install", PRL.parent, "--prefix", tmp_path / "prefix")
     assert not [path for path in (tmp_path / "prefix/lib/cmake/prl").iterdir() if str(ROOT) in path.read_text()]
     shutil.copytree(ROOT / "examples/own_environment", tmp_path / "source")
+    with (tmp_path / "source/CMakeLists.txt").open("a") as project:
+        project.write("find_package(prl 0.1 REQUIRED)\n")  # as a project for the first releases may ask
     call("cmake", "-S", "source", "-B", "build", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={tmp_path / 'prefix'}")
     call("cmake", "--build", "build")
     records = []
