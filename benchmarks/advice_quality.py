@@ -121,7 +121,7 @@ def main() -> int:
     parser.add_argument("--part", choices=["modes", *_PARTS], default="modes")
     parser.add_argument("--only", type=int, nargs="+", metavar="N", help="workloads, from 0")
     parser.add_argument("--python", default=sys.executable, help="a Python with sb3 and advice/requirements.txt")
-    parser.add_argument("--publish", action="store_true", help="make these the errors that predictions are shown with")
+    parser.add_argument("--publish", action="store_true", help="make these the prediction_errors of prl advise --json")
     parser.add_argument("--build", type=Path, default=ROOT / "build")
     parser.add_argument("--output", type=Path, help="[results/bench/advice.json, or advice-PART.json]")
     options, rows = parser.parse_args(), []

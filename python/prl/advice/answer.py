@@ -100,16 +100,9 @@ def _rival(row: Record, best: Record) -> str:
     return f"also timed: {row['mode']}, {ratio:.2f} of its steps/s{tie}"
 
 
-def _tested_errors(found: Record, *kinds: str) -> list[str]:
-    if _has_module(found):
-        return [_UNTESTED_MODEL]
-    errors = found.get("prediction_errors") or {}
-    figures = [
-        f"{errors[kind]['median']:.0%} for {kind} (largest {errors[kind]['largest']:.0%})"
-        for kind in kinds
-        if kind in errors
-    ]
-    return [f"In the project's own tests, its median error was {' and '.join(figures)}."] if figures else []
+def _caution(found: Record) -> str:
+    # The findings' prediction_errors may be those of an earlier model, so the answer does not quote them.
+    return _UNTESTED_MODEL if _has_module(found) else "A prediction can be far off, so time it before you rely on it."
 
 
 def _advice(found: Record) -> Section:
@@ -117,8 +110,7 @@ def _advice(found: Record) -> Section:
     if best is None:
         best = found["this_machine"]["best"]
         title = f"Predicted, not measured: {best['mode']}, {best['speedup']:.2f} times serial."
-        kind = "blocking workers" if found["bottleneck"] == "blocking steps" else "one core predicting two"
-        return title, [best["command"], *_notes(found, best), *_tested_errors(found, kind)]
+        return title, [best["command"], *_notes(found, best), _caution(found)]
     others = [row for row in found["measured"] if row["mode"] not in (best["mode"], "serial")]
     lines = [best["command"]]
     if best["mode"] == "serial":
@@ -156,8 +148,7 @@ def _prediction(found: Record) -> Section:
     lines = [best["command"], "No mode was timed here, so the model's error is unknown."]
     if error:
         lines[1] = f"The model's median error here was {error['median']:.0%}, and its largest {error['largest']:.0%}."
-    kinds = ["two hosts"] if machine["hosts"] > 1 else ["one core predicting two"]
-    lines += _tested_errors(found, *kinds, "blocking workers")
+    lines.append(_caution(found))
     if machine["cores"] * machine["hosts"] > found["workload"]["environments"]:
         lines.append(
             f"Each worker needs an environment, and you have {found['workload']['environments']}: raise --envs."

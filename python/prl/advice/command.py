@@ -53,7 +53,7 @@ def _parser() -> argparse.ArgumentParser:
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     add = parser.add_argument
     add("--budget", default="2m", metavar="TIME", help="the longest it may take, like 90s or 5m [2m]")
-    add("--target-return", type=float, metavar="X", help="search batches and modes by seconds to this return")
+    add("--target-return", type=float, metavar="X", help="experimental: search for the soonest way to this return")
     add("--for", dest="trainer", type=str.lower, choices=["prl", "sb3", "gymnasium"], help="the trainer [prl]")
     add("--workers", metavar="N,...", help="worker counts to consider [powers of two up to --envs]")
     add("--cores", type=int, metavar="N", help="also predict a machine with N cores in each host")
