@@ -1,4 +1,4 @@
-## make reproduce PROFILE=quick                 ten minutes: the PPO report's tables, nine modes on four tasks, and a pass or fail
+## make reproduce PROFILE=quick                 the PPO report's tables, the fastest mode for four tasks, and a pass or fail
 ## make reproduce [PROFILE=smoke|default|full]  train, measure, and write results/PROFILE/report.md and report.html
 ## make reproduce ONLY=real_workloads,...       the same, running only these studies
 ## make reproduce OPTIONS="--env ..."           the three tables for your problem (docs/your-problem.md), or "--study FILE"
@@ -20,6 +20,7 @@
 ## make prerequisites                           only install what the other targets need (see below)
 ## make peers                                   install the libraries for make compare into .venv-peers
 ## make docs                                    build the manual as a site in build/site/; a broken link is an error
+## make docs REPORTS=1                          the same, with the stored results' HTML reports and the regression history
 ## make lint                                    run ruff, mypy, clang-format and clang-tidy on files added since the first release
 ## make format, make check, make tidy           format the C++ code; check its format and layers; run clang-tidy
 ## make clean, make distclean                   remove the builds; remove the Python environments too
@@ -120,9 +121,11 @@ test: build $(python_packages) $(ray)
 test-quick: prl $(python_packages)
 	@PRL_BUILD_DIR=$(build_dir) $(python) -m pytest -q -p no:cacheprovider -n $(if $(filter 1,$(JOBS)),0,2) tests/cli/test_quick.py
 
+site_extensions := myst_parser,docs.site_reports
 docs: .venv/requirements-docs.stamp
-	@$(python) -m sphinx --quiet --fresh-env --fail-on-warning --nitpicky --conf-dir docs --doctree-dir build/doctrees . build/site
-	@cp build/site/README.html build/site/index.html
+	@rm -rf build/site
+	@$(python) -m sphinx --quiet --fresh-env --fail-on-warning --nitpicky --conf-dir docs --doctree-dir build/doctrees . build/site \
+	  $(if $(filter-out 0 no false,$(REPORTS)),--define extensions=$(site_extensions))
 	@echo "manual: build/site/index.html"
 
 plots: $(python_packages)

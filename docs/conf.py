@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import re
+import shutil
+from pathlib import Path
 from typing import Any
 
 project = "prl"
-html_title = "Parallel RL benchmarks"
+_cmake_project = (Path(__file__).parent.parent / "CMakeLists.txt").read_text(encoding="utf-8")
+(release,) = re.findall(r"project\(parallel_rl VERSION ([\d.]+)", _cmake_project)
+html_title = f"Parallel RL benchmarks {release}"
 html_theme = "furo"
 html_show_copyright = False
 html_copy_source = False
@@ -15,7 +19,9 @@ extensions = ["myst_parser"]
 myst_heading_anchors = 4
 root_doc = "README"
 include_patterns = ["*.md", "docs/*.md", "results/README.md", "results/reference/**.md"]
-exclude_patterns = [".*", "build*"]
+# The manual links to notes that lie beside the code.
+include_patterns += [f"{folder}/**README.md" for folder in ("envs", "experiments", "parallel", "tests")]
+exclude_patterns = [".*", "build*", "tests/released/*/**"]
 
 
 def _navigation(_: object, page: str, source: list[str]) -> None:
@@ -25,9 +31,17 @@ def _navigation(_: object, page: str, source: list[str]) -> None:
         for topic, links in re.findall(r"^\| (.*?) \| (\[.*) \|$", table, re.MULTILINE):
             pages = "\n".join(re.findall(r"\]\((.*?)\.md\)", links))
             source[0] += f"\n```{{toctree}}\n:hidden:\n:caption: {topic}\n\n{pages}\n```\n"
+    elif page.endswith("/README"):
+        source[0] = f"---\norphan: true\n---\n{source[0]}"
     elif page.startswith("results/reference/"):
         source[0] = f"---\norphan: true\nnosearch: true\n---\n{source[0]}"
 
 
+def _copy_front_page(app: Any, error: Exception | None) -> None:
+    if not error:
+        shutil.copyfile(app.outdir / f"{root_doc}.html", app.outdir / "index.html")
+
+
 def setup(app: Any) -> None:
     app.connect("source-read", _navigation)
+    app.connect("build-finished", _copy_front_page)

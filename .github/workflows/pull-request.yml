@@ -53,7 +53,7 @@ jobs:
         run: make lint
 
       - name: Build the manual
-        run: make docs
+        run: make docs REPORTS=1
 
       - name: Keep the manual
         uses: actions/upload-artifact@v7
