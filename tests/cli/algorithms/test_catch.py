@@ -6,6 +6,7 @@ from program import ROOT, read_json, run
 pytestmark = pytest.mark.preloaded("gymnasium")
 
 
+# The steps were chosen by trial. With half as many, PPO and DQN miss the optimum in some seeds.
 @pytest.mark.parametrize(
     "options",
     [
