@@ -97,6 +97,7 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
     """The README, its figure and the manual's pages, as the stored results give them. Raises ValueError."""
     quick_run = quick.quick_material(quick.REFERENCE)
     stored = {
+        "docs/other-libraries.md": manual.library_speedups(COMPARE_SAMPLES),
         str(REFERENCE.relative_to(ROOT)): reference.estimates,
         "docs/speed-limits.md": quick_run.estimates,
     }

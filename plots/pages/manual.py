@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from experiments.running.freshness import read_json
+from plots.estimates.measured import Measured
 from plots.pages.mode_limits import mode_limit_tables, share_text
 from plots.records import load_records
 from plots.records.archive import unpacked
@@ -97,6 +98,17 @@ def libraries(folder: Path) -> list[Block]:
     table = Table("libraries", title, columns, tuple(rows), frozenset({2, 3, 4, 5}))
     versions = Bullets(tuple(map(_versions, documents)))
     return [table, _origin(documents), Details("Versions of the libraries", (versions,))]
+
+
+def library_speedups(folder: Path) -> list[Measured]:
+    """The speedups of `libraries` that a sentence may quote, each with the id 'LIBRARY: WORK'."""
+    speedups = []
+    for document in _documents(folder, "selection.*.json", "comparison"):
+        for line in document["lines"]:
+            if line["interval"]:
+                low, high = line["interval"]
+                speedups.append(Measured(line["value"], low, high, line["n"], id=f"{line['peer']}: {line['work']}"))
+    return speedups
 
 
 def _share_row(target: Record) -> Row:
