@@ -7,7 +7,7 @@
 ## make plots [PROFILE=...|RESULTS=folder]      rebuild the report's tables and plots from records alone
 ## make plots ONLY=workers FORMAT=pdf,latex     redraw these studies, also for a paper; STYLE=file applies a Matplotlib style
 ## make difference [A=folder] [B=folder]        compare two result folders; by default the reference and your run
-## make difference STRICT=1                     the same, and fail if a verdict or a learning figure has changed
+## make difference STRICT=1                     the same, and fail if something that must repeat has changed
 ## make bench [FILTER=regex]                    run the benchmarks: tables, a figure, one JSON file each
 ## make limits [FILTER=regex]                   measure this machine's peak rates, with which `make bench` then compares its figures
 ## make bench-targets                           measure what each parallel mode loses against an ideal (docs/speed-limits.md)
