@@ -72,6 +72,17 @@ def warned(monkeypatch):
     return lambda: dict(warn.unsent)
 
 
+@pytest.fixture
+def one_torch_thread():
+    """PyTorch's threads spin while they wait for each other, which is slow beside other tests."""
+    import torch
+
+    threads = torch.get_num_threads()
+    torch.set_num_threads(1)
+    yield
+    torch.set_num_threads(threads)
+
+
 @pytest.fixture(scope="session")
 def python_with_gymnasium():
     from fork_server import forking_python

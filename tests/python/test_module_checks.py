@@ -19,17 +19,13 @@ FILLS = [0, -100, -1e4, -1e8, torch.finfo().min, -torch.inf]
 
 
 @pytest.fixture(autouse=True)
-def as_in_a_worker(monkeypatch):
+def as_in_a_worker(monkeypatch, one_torch_thread):
     monkeypatch.setattr(sys, "path", list(sys.path))
-    threads = torch.get_num_threads()
-    torch.set_num_threads(1)
-    yield
-    torch.set_num_threads(threads)
 
 
 def warnings_of(layer, fill=None, **further):
     request = {"callable": "py:checked_networks:make", "arguments": [f"layer={layer}", f"fill={fill}"], "seed": 1}
-    request |= {"threads": torch.get_num_threads(), "device": "cpu", "exact": False}
+    request |= {"threads": 1, "device": "cpu", "exact": False}
     with tempfile.TemporaryFile(buffering=0) as memory:
         memory.write(json.dumps(HEADER | request | further).encode())
         return hosting.load(memory.fileno(), lambda: None)[1].splitlines()[3:]

@@ -19,9 +19,11 @@ from prl.env_host.fields import Fields
 from prl.env_host.network import hosting
 from prl.env_host.network.spaces import action_space_of, observation_space_of
 
+pytestmark = pytest.mark.usefixtures("one_torch_thread")
+
 REQUEST = {
     "seed": 1,
-    "threads": torch.get_num_threads(),
+    "threads": 1,
     "device": "cpu",
     "environments": 6,
     "exact": True,

@@ -16,7 +16,7 @@ from prl import export
 from prl.env_host.network.spaces import observation_space_of
 from prl.policy_file import read_policy
 
-pytestmark = pytest.mark.preloaded("torch")
+pytestmark = [pytest.mark.preloaded("torch"), pytest.mark.usefixtures("one_torch_thread")]
 
 NETWORKS = f"py:{ROOT}/tests/support/entry_networks.py"
 NORMALISED = "--normalise-observations true"
