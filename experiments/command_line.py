@@ -32,7 +32,6 @@ from prl.advice.command import seconds_of
 from prl.advice.problem import Budget
 from prl.modes import worker_counts
 from prl.options import typed
-from prl.suite_path import PACKAGES, remove_suite_from
 
 _BUDGET = "10m"
 _DESCRIPTION = "Measures speedup, convergence and communication of the built-in studies, or of your problem or trainer."
@@ -209,32 +208,18 @@ def _problem_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ..
     return _with_study(task, study, options.only) if options.command else task
 
 
-def _set_import_path(study: Study) -> None:
-    """A study's programs may import the suite, unless they are all the user's and it would hide the user's modules."""
-    words = [word for cell in study.cells for word in cell.program]
-    modules = [ROOT / word.replace(".", "/") for word in words if word.partition(".")[0] in PACKAGES]
-    runs_suite = any(module.is_dir() or module.with_suffix(".py").is_file() for module in modules)
-    if words and not runs_suite:
-        remove_suite_from(os.environ)
-    # The runs start in the study's folder, and must find the same modules there.
-    paths = [os.path.abspath(path) for path in os.environ.get("PYTHONPATH", "").split(os.pathsep) if path]
-    working = Path(study.directory or ".")
-    folders = [working, *map(Path, paths), *((working / word).parent for word in words if word.endswith(".py"))]
-    of_user = [folder / name for folder in folders if folder.resolve() != ROOT for name in PACKAGES]
-    would_hide = any(any(folder.rglob("*.py")) for folder in of_user)
-    if runs_suite or (words and not would_hide):
-        paths.append(str(ROOT))
-    if paths:
-        os.environ["PYTHONPATH"] = os.pathsep.join(paths)
-
-
 def _with_study(task: Task, study: Study, only: str) -> Task:
     study.check_size(task.profile, task.build)
     names = chosen_names(only, [study])
     check_output(task.output, study)
     if study.experiments:
         check_distinct([*load_studies(), study])
-    _set_import_path(study)
+    # The runs start in the study's folder, and must find the same modules there.
+    paths = [os.path.abspath(path) for path in os.environ.get("PYTHONPATH", "").split(os.pathsep) if path]
+    if any(cell.program for cell in study.cells):
+        paths.append(str(ROOT))
+    if paths:
+        os.environ["PYTHONPATH"] = os.pathsep.join(paths)
     print(f"checking the options in {study.path}", flush=True)
     with chdir(study.directory or "."):
         study = with_default_options(study, task.profile, task.build)

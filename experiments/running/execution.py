@@ -20,6 +20,7 @@ from experiments.machine.build import Build
 from experiments.machine.hosts import command_across
 from experiments.running.freshness import RecordError, append_fields, check_provenance, is_fresh, read_measurement, remove_stale
 from experiments.planning.runs import THEN, Run, Stage
+from experiments.running.import_path import import_settings
 from experiments.running.progress import Progress, warn
 from experiments.running.sittings import compared_cells, to_repeat
 from experiments.running.turn_taking import Launch, TurnTaking
@@ -93,10 +94,15 @@ class Execution:
 
     def command(self, run: Run) -> list[str]:
         silent = () if run.program else ("--progress", "none")
-        command = [*self.words(run), *silent, "--record", os.path.relpath(self.running / run.record)]
+        record = os.path.relpath(self.running / run.record)
+        command = [*import_settings(run.program), *self.words(run), *silent, "--record", record]
         if run.record_kind == COMMAND:
             command += ["--outputs", str(self.records.parent / "runs")]
         return command_across(run.hosts, run.ranks, command, self.build.program) if run.hosts else command
+
+    def _arguments(self, run: Run) -> list[str]:
+        """The words of the command that follow the program."""
+        return self.command(run)[len(import_settings(run.program)) + len(run.program) :]
 
     def words(self, run: Run) -> list[str]:
         """The run as a command without a record."""
@@ -296,7 +302,7 @@ class Execution:
             return
         command = self.command(runs[0])
         for run in runs[1:]:
-            command += [THEN, *self.command(run)[len(run.program) :]]
+            command += [THEN, *self._arguments(run)]
         estimate = sum(run.estimate_seconds for run in runs) or 1.0
         with Child(command, self._allowed_seconds(*runs)) as child:
             status = child.finish(lambda: progress.running([f"{runs[0].title} and {len(runs) - 1} more ({child.seconds:.0f} s)"]))
@@ -314,7 +320,7 @@ class Execution:
 
         if warm := getattr(run.cell, "warm", ""):
             try:
-                self._warm[warm].turn(command, command[len(run.program) :], self._allowed_seconds(run), run.cell.name, tick)
+                self._warm[warm].turn(command, self._arguments(run), self._allowed_seconds(run), run.cell.name, tick)
             except BenchmarkError as error:
                 reason = str(error)
         else:

@@ -1,14 +1,13 @@
 """The suite's folders hide no user's folders of the same names."""
 
-import os
 import subprocess
-import sys
 from types import SimpleNamespace
 
 import pytest
 from program import PRL, ROOT
 
-from experiments.command_line import _set_import_path
+from experiments.planning.runs import Run
+from experiments.running.execution import Execution
 
 NAMES = ("experiments", "plots", "benchmarks", "examples", "tools", "envs")
 IMPORTS = "import " + ", ".join(f"{name}.users_config" for name in NAMES)
@@ -49,7 +48,11 @@ def test_a_training_that_starts_in_the_checkout_finds_them(project):
 @pytest.mark.parametrize(
     "words", [["simulator.py"], ["-m", "experiments.users_config"], ["-m", "experiments.moved_modules"]]
 )
-def test_a_studys_program_starts(project, monkeypatch, words):
-    monkeypatch.setattr(os, "environ", {**os.environ, "PYTHONPATH": str(ROOT), "PYTHONSAFEPATH": "1"})
-    _set_import_path(SimpleNamespace(directory=project, cells=[SimpleNamespace(program=("python", *words))]))
-    assert subprocess.run([sys.executable, *words], cwd=project, env=os.environ).returncode == 0
+def test_the_users_and_the_suites_programs_start_in_one_study(project, monkeypatch, words):
+    monkeypatch.setenv("PYTHONPATH", str(ROOT))
+    monkeypatch.setenv("PYTHONSAFEPATH", "1")
+    monkeypatch.chdir(project)
+    execution = Execution(SimpleNamespace(program=PRL), project)
+    run = Run(None, 1, (), "record.json", 0, ("python", *words))
+    assert subprocess.run(execution.command(run)).returncode == 0
+    assert execution._arguments(run)[0] == "--prl"
