@@ -27,13 +27,15 @@ def _loading_module(network: _Json) -> _Lines:
     seed = network["seed"]
     names = [entry["name"] for entry in network["state"]]
     yield "# The run's seed gives the module the same random tensors outside its state dict."
-    yield f"random.seed({seed!r})"
-    yield f"np.random.seed({seed % 2**32!r})"
-    yield f"torch.manual_seed({seed!r})"
+    seeding = f"random.seed({seed!r}); np.random.seed({seed % 2**32!r}); torch.manual_seed({seed!r})"
+    yield seeding
+    yield "# Import the network's file here and no earlier, if it draws random numbers at its top level."
+    yield seeding
     yield f"# Write make_module(). The run called {network['callable']!r} with the keywords {network['arguments']!r}."
     yield "module = make_module()"
     if left_out := [entry["name"] for entry in network["state"] if not entry.get("persistent", True)]:
         yield f"# A state dict has no buffers with persistent=False, so the module must make {left_out!r}."
+        yield "# If it draws them from an unseeded generator, copy them from prl.load_policy(...).module."
     if all(name.startswith("module.") for name in names):
         yield "# Every name begins with 'module.', as under DataParallel. Remove that to load the inner module alone."
     if any("_orig_mod." in name for name in names):
@@ -41,7 +43,7 @@ def _loading_module(network: _Json) -> _Lines:
         yield "plain = {name.replace('_orig_mod.', ''): tensor for name, tensor in tensors.items()}"
         yield "tensors = {name: plain[name.replace('_orig_mod.', '')] for name in module.state_dict()}"
     yield "module.load_state_dict(tensors)"
-    eval_differs = network.get("probe", {}).get("eval_differs")
+    eval_differs = (network.get("probe") or {}).get("eval_differs")
     if eval_differs:
         yield "# Do not call module.eval(): it changes the outputs, and the policy was trained without it."
     elif eval_differs is None:
@@ -168,10 +170,11 @@ def _takes_mask(header: _Json) -> bool:
 
 def _discrete_action(policy: Network) -> _Lines:
     header = policy.header
-    if _takes_mask(header):
-        yield "# `mask` is flat, with a 1 for each legal choice and a 0 for each other."
-        yield "outputs = outputs.masked_fill(torch.tensor(mask) == 0, -torch.inf)"
     counts = policy.action_counts or [header["head_size"]]
+    if _takes_mask(header):
+        yield "# `mask` is flat, with a 1 for each legal choice and a 0 for each other. If none is legal, all are."
+        yield f"illegal = [(part == 0) & (part != 0).any() for part in torch.tensor(mask).split({counts!r})]"
+        yield "outputs = outputs.masked_fill(torch.cat(illegal), -torch.inf)"
     yield f"action = np.array([int(scores.argmax()) for scores in outputs.flatten().split({counts!r})])"
     plain_space = {"shape": [len(counts)] if policy.action_counts else [], "dtype": "int64"}
     yield f"return {_member(header.get('action_space', plain_space))}"

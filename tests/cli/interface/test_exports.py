@@ -3,6 +3,7 @@
 import inspect
 import json
 import pickle
+import re
 
 import entry_envs
 import entry_networks
@@ -116,6 +117,23 @@ def test_a_compiled_module_loads_into_the_plain_class_too(tmp_path, exported, mo
 def test_the_notes_say_whether_eval_changes_the_outputs(tmp_path, exported, name, differs):
     evaluated_steps(tmp_path, "codes", "one", f"--network {NETWORKS}:{name} {PPO}")
     assert ("eval()" in exported()) == differs
+
+
+def test_a_file_that_draws_numbers_when_it_is_imported(tmp_path, exported):
+    source = inspect.getsource(entry_networks).replace("+ self.phases", "+ self.phases + SHIFT")
+    source += "SHIFT = torch.randn(8)\n"
+    (tmp_path / "drawing.py").write_text(source)
+    steps = evaluated_steps(tmp_path, "codes", "narrow", f"--network py:drawing.py:Waves {PPO}")
+    source += "import entry_envs\nmake_module = lambda: Waves(None, entry_envs.ACTIONS['narrow'])"
+    notes = re.sub("# Import.*", lambda _: source, exported())
+    check_actions(follow(notes), steps, entry_envs.ACTIONS["narrow"])
+
+
+def test_a_mask_that_allows_nothing_allows_everything(tmp_path, exported):
+    steps = evaluated_steps(tmp_path, "mixed", "one", f"--hidden 8 {PPO} {NORMALISED}")
+    act = follow(exported())
+    nothing = np.zeros_like(steps[0][0]["action_mask"])
+    assert [act(seen, nothing) for seen, _ in steps] == [act(seen, 1 - nothing) for seen, _ in steps]
 
 
 def test_a_named_network_is_checked(tmp_path):
