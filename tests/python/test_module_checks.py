@@ -37,7 +37,20 @@ def probe_of(layer, fill=None, frozen=None):
 
 
 @pytest.mark.parametrize(
-    "layer", ["gru", "lstm", "waves", "bfloat16", "picky", "kept", "action-bias", "pretrained", "unit-norm"]
+    "layer",
+    [
+        "gru",
+        "lstm",
+        "waves",
+        "bfloat16",
+        "picky",
+        "kept",
+        "action-bias",
+        "pretrained",
+        "unit-norm",
+        "numpy-pretrained",
+        "cache",
+    ],
 )
 def test_a_correct_module_gets_no_warning(layer):
     assert warnings_of(layer) == []
@@ -73,6 +86,8 @@ def test_masked_logits_neither_hide_nor_feign_a_fault(fill):
     ("layer", "named"),
     [
         ("tracked", "body.1.level"),
+        ("numpy-statistics", "body.1.moments.mean"),
+        ("first-batch-parameter", "body.1.level"),
         ("jitter", "body.1.level"),
         ("batch-norm", "body.1.running_var"),
         ("spectral", "spectral norm of body.1"),

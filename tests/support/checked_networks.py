@@ -2,6 +2,7 @@
 
 import numpy as np
 import torch
+from gymnasium.wrappers.utils import RunningMeanStd
 from torch import nn
 from user_networks import Applying, Heads, Tokens
 
@@ -57,6 +58,43 @@ class Jitter(Shift):
         return super().forward(features) if self.training else features
 
 
+class FirstBatch(nn.Module):
+    """It centres by the mean of its first batch, which it keeps as a parameter or as a plain attribute."""
+
+    def __init__(self, trainable):
+        super().__init__()
+        self.is_set = False
+        self.level = nn.Parameter(torch.zeros(8)) if trainable else torch.zeros(8)
+
+    def forward(self, features):
+        if not self.is_set:
+            self.is_set = True
+            self.level.data.copy_(features.mean(0))
+        return features - self.level
+
+
+class Caching(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.register_buffer("table", torch.zeros(8), persistent=False)
+
+    def forward(self, features):
+        if not self.table.any():
+            self.table.copy_(torch.arange(8))
+        return features + self.table
+
+
+class Standardising(nn.Module):
+    def __init__(self, samples=None):
+        super().__init__()
+        self.moments = RunningMeanStd(shape=(8,))
+        if samples is not None:
+            self.moments.update(samples)
+
+    def forward(self, features):
+        return features - torch.tensor(self.moments.mean).float()
+
+
 class InBfloat16(nn.Linear):
     def __init__(self, fused):
         super().__init__(8, 8)
@@ -107,6 +145,11 @@ LAYERS = {
     "action-bias": lambda: Shift("action_bias", torch.zeros(8)),
     "pretrained": lambda: TrackedShift("level", torch.rand(8)),
     "tracked": lambda: TrackedShift("level", torch.zeros(8)),
+    "numpy-statistics": Standardising,
+    "numpy-pretrained": lambda: Standardising(np.random.rand(5, 8)),
+    "first-batch-parameter": lambda: FirstBatch(True),
+    "first-batch-attribute": lambda: FirstBatch(False),
+    "cache": Caching,
     "jitter": lambda: Jitter("level", torch.rand(8)),
     "batch-norm": lambda: nn.BatchNorm1d(8).eval(),
     "spectral-hook": lambda: nn.utils.spectral_norm(nn.Linear(8, 8)).eval(),

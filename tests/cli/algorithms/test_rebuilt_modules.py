@@ -77,6 +77,23 @@ def test_an_unseeded_tensor_is_refused_unless_an_old_file_has_it(tmp_path, error
     assert "register_buffer" in errors_of("evaluate policy --workers 2", NETWORK, "--network-arg layer=unseeded")
 
 
+@pytest.mark.parametrize("drifts", [True, False])
+def test_the_policy_of_a_resumed_old_run_opens(tmp_path, errors_of, drifts):
+    released = ROOT / "tests/released/fe86b803"
+    source = (released / "network.py").read_text()
+    if drifts:
+        source = source.replace("features = ", "self.scale = 0.999 * self.scale; features = ")
+    (tmp_path / "network.py").write_text(source)
+    command = read_json(released / "module.json")["command"].removeprefix("prl ")
+    errors_of(command, f"--resume {released}/module.checkpoint")
+    assert ("buffer scale" in errors_of("evaluate module.policy --network py:network.py:Network")) == drifts
+    errors_of("export module.policy")
+
+
+def test_a_module_that_keeps_its_first_batch_is_refused(errors_of):
+    assert "first batch" in errors_of(TRAIN, NETWORK, "--network-arg layer=first-batch-attribute", status=2)
+
+
 def test_the_networks_draws_are_not_blamed_on_the_environment(errors_of):
     assert errors_of(TRAIN, NETWORK, "--network-arg layer=kept --env gym:CartPole-v1") == ""
 

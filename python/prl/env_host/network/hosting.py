@@ -20,7 +20,7 @@ from prl.env_host.network.idle_state import warnings_of_idle_state
 from prl.env_host.network.inputs import Inputs
 from prl.env_host.network.passes import Passes
 from prl.env_host.network.probe import Probe
-from prl.env_host.network.state import State
+from prl.env_host.network.state import State, checksums
 from prl.env_host.network.trials import Trials
 from prl.env_host.network.twin import twin_for
 from prl.env_host.own_imports import users_modules
@@ -48,7 +48,7 @@ class _Known(NamedTuple):
 class _Instance:
     """A module that has made its first pass."""
 
-    def __init__(self, request: dict[str, Any], report_progress: Callable[[], None]) -> None:
+    def __init__(self, request: dict[str, Any], report_progress: Callable[[], None], seed_of_rows: int = 0) -> None:
         _prepare_torch(request["threads"])
         device = torch.device(request["device"])
         self.inputs = Inputs(request, device)
@@ -58,19 +58,27 @@ class _Instance:
             prepare_gpu()
         self.module.to(device)
         report_progress()
-        self.trials = Trials(self.module, request, self.inputs)
+        self.trials = Trials(self.module, request, self.inputs, seed_of_rows)
+        before = checksums(self.module)
         self.trials.warm_up()
+        after = checksums(self.module)
+        self.set_by_first_pass = [name for name in before if before[name] != after.get(name)]
         self.unreached = unreached_parameters(self.module)
         self.state = State(self.module)
         self.probe = Probe(self.module, request, self.inputs)
         report_progress()
 
 
-def _build_again(request: dict[str, Any], report_progress: Callable[[], None], known: _Known) -> _Instance:
+def _build_again(
+    request: dict[str, Any], report_progress: Callable[[], None], known: _Known, seed_of_rows: int = 0
+) -> _Instance:
     """Raises ContractError unless the new instance computes what the first one does."""
     shared_files = list(users_modules().values())
-    instance = _Instance(request, report_progress)
-    causes = "keep random tensors with register_buffer() or draw them from PyTorch's global generator, which prl seeds"
+    instance = _Instance(request, report_progress, seed_of_rows)
+    causes = (
+        "keep random tensors with register_buffer() or draw them from PyTorch's global generator, which prl seeds; "
+        "keep no statistics of the first batch"
+    )
     if shared_files:
         causes += f", and check whether it depends on what the environment has imported: {listed(shared_files)}"
     if known.entries != instance.state.entries:
@@ -89,6 +97,11 @@ def _describe(
     trials = instance.trials
     state = instance.state
     warnings = list(warnings_of_idle_state(instance.module))
+    if instance.set_by_first_pass:
+        warnings.append(
+            f"its first pass sets {listed(instance.set_by_first_pass)}, and prl makes that pass with random "
+            "observations: replace statistics of the first batch by --normalise-observations true or LayerNorm"
+        )
     initial = passes.parameters.clone()
     # A last layer that starts at zero would hide all that the trials look for.
     passes.parameters.add_(torch.randn_like(initial), alpha=_TRIAL_NOISE)
@@ -126,9 +139,11 @@ def load(descriptor: int, report_progress: Callable[[], None], may_fork: bool = 
     build_again = functools.partial(_build_again, request, report_progress)
     with seeded(request["seed"]):
         if entries:
-            instance = build_again(_Known(entries, None if request.get("lenient") else probe, constants))
+            instance = build_again(_Known(entries, probe, constants))
             return Passes(instance.module, instance.state, request, instance.inputs, descriptor), ""
-        with twin_for(build_again) if may_fork else contextlib.nullcontext() as twin:
+        # The twin's first pass has other observations, which shows whether the module keeps something of them.
+        build_twin = functools.partial(build_again, seed_of_rows=1)
+        with twin_for(build_twin) if may_fork else contextlib.nullcontext() as twin:
             instance = _Instance(request, report_progress)
             passes = Passes(instance.module, instance.state, request, instance.inputs, descriptor)
             description = _describe(request, instance, passes, twin)

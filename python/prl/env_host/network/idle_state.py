@@ -9,7 +9,9 @@ import dis
 import inspect
 import re
 from collections.abc import Iterator
+from typing import Any
 
+import numpy as np
 import torch
 
 from prl.env_host.network.gradient_flow import listed
@@ -21,9 +23,9 @@ _REDRAWING = re.compile("noise|sample|redraw")
 _CONSTRUCTING = re.compile("^__|init|build|make|create|register|setup|load|reset_parameters|forward")
 
 
-def _writes(layer: torch.nn.Module) -> Iterator[tuple[str, str]]:
+def _writes(owner: object) -> Iterator[tuple[str, str]]:
     """Pairs each attribute that one of the user's methods assigns, or changes in place, with that method's name."""
-    for kind in type(layer).__mro__:
+    for kind in type(owner).__mro__:
         if kind.__module__.startswith("torch."):
             continue
         for name, method in vars(kind).items():
@@ -40,7 +42,19 @@ def _writes(layer: torch.nn.Module) -> Iterator[tuple[str, str]]:
                     yield attribute, name
 
 
+def _waiting_statistics(owner: object, kinds: tuple[type[Any], ...]) -> Iterator[str]:
+    """Names the owner's statistics that are still blank, although one of its methods would update them."""
+    for name, values in getattr(owner, "__dict__", {}).items():
+        is_running = isinstance(values, kinds) and _STATISTIC.search(str(name)) and name in dict(_writes(owner))
+        if is_running and ((values == 0).all() or (values == 1).all()):
+            yield name
+
+
 def _waiting_tensors(layer: torch.nn.Module) -> Iterator[str]:
+    yield from _waiting_statistics(layer, (np.ndarray,))
+    # The RunningMeanStd of Gymnasium and of Stable-Baselines3 is a plain object, and no layer.
+    for attribute, member in vars(layer).items():
+        yield from (f"{attribute}.{name}" for name in _waiting_statistics(member, (np.ndarray, torch.Tensor)))
     writes = list(_writes(layer))
     plain = [(name, value) for name, value in vars(layer).items() if isinstance(value, torch.Tensor)]
     for name, tensor in [*layer.named_buffers(recurse=False), *layer.named_parameters(recurse=False), *plain]:

@@ -5,6 +5,7 @@ Constants are the frozen parameters and the buffers. They travel and are stored 
 
 from __future__ import annotations
 
+import zlib
 from typing import Any
 
 import numpy as np
@@ -23,6 +24,19 @@ def _bytes_of(tensor: torch.Tensor) -> bytes:
 
 def _byte_count(tensor: torch.Tensor) -> int:
     return tensor.numel() * tensor.element_size()
+
+
+def _is_dense(tensor: Any) -> bool:
+    return isinstance(tensor, torch.Tensor) and tensor.layout == torch.strided and not tensor.is_quantized
+
+
+def checksums(module: torch.nn.Module) -> dict[str, int]:
+    """The CRC-32 of each tensor of the state dict that already has values."""
+    return {
+        name: zlib.crc32(_bytes_of(tensor))
+        for name, tensor in module.state_dict(keep_vars=True).items()
+        if _is_dense(tensor) and not torch.nn.parameter.is_lazy(tensor) and tensor.numel() > 0
+    }
 
 
 def _check_trainable(parameters: dict[str, torch.Tensor]) -> None:
@@ -63,7 +77,7 @@ class State:
                 self.entries[-1]["persistent"] = False
 
     def _add(self, name: str, tensor: Any) -> None:
-        if not isinstance(tensor, torch.Tensor) or tensor.layout != torch.strided or tensor.is_quantized:
+        if not _is_dense(tensor):
             raise ContractError(f"its state has {name}, which is no dense tensor, so prl cannot store it")
         if id(tensor) not in self._offsets:
             self._offsets[id(tensor)] = self.constant_bytes

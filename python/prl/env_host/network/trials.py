@@ -47,11 +47,11 @@ def _parameter_marks(module: torch.nn.Module) -> dict[str, tuple[int, int, bytes
 
 
 class Trials:
-    def __init__(self, module: torch.nn.Module, header: Header, inputs: Inputs) -> None:
+    def __init__(self, module: torch.nn.Module, header: Header, inputs: Inputs, seed_of_rows: int = 0) -> None:
         self._module = module
         self._header = header
         self._inputs = inputs
-        self._generator = np.random.default_rng(0)
+        self._generator = np.random.default_rng(seed_of_rows)
         self._probe = Probe(module, header, inputs)
         self._results = self._probe.results
 
