@@ -104,10 +104,12 @@ class SimulatorEntry final : public EnvironmentEntry {
     PlayedEpisodes played{std::vector<double>(area(episodes.count, 1)),
                           std::vector<double>(area(episodes.count, keys))};
     const auto batches = deal_episodes(episodes, simulators);
+    std::atomic<bool> failed{false};
     // A simulator plays the same episodes in the same order, whichever thread drives it.
-    parallel_for(static_cast<int>(simulators.size()), [&](int index) {
+    const auto play_with = [&](int index) {
       const std::shared_ptr<Simulator>& simulator = simulators[static_cast<std::size_t>(index)];
       for (const EpisodeRange range : batches[static_cast<std::size_t>(index)]) {
+        if (failed.load()) return;
         SimulatorVectorEnv environments(simulator, setting, range.first, range.count);
         const std::vector<double> part = play_episodes(environments, layout, parameters, range, seed, mode, *stop);
         if (part.empty()) throw EnvironmentStopped();
@@ -116,7 +118,17 @@ class SimulatorEntry final : public EnvironmentEntry {
         std::ranges::copy(part, played.returns.begin() + offset);
         std::copy_n(simulator->arrays().infos, area(range.count, keys), played.infos.data() + area(offset, keys));
       }
+    };
+    parallel_for(static_cast<int>(simulators.size()), [&](int index) {
+      try {
+        play_with(index);
+      } catch (const EnvironmentError& error) {
+        // The other threads still finish their running episodes, and the message should not wait for that.
+        failed.store(true);
+        fail(error.what());
+      }
     });
+    if (failed.load()) return {};
     const std::lock_guard lock(mutex_);
     idle_.push_back(std::move(simulators));
     return played;

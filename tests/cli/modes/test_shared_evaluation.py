@@ -47,6 +47,15 @@ class Failing(Counting):
         if self.number == 4:
             raise RuntimeError("the fourth engine stalls")
         return super().step(action)
+
+
+class Outlasting(Failing):
+    def step(self, action):
+        if self.number == 3:
+            Path(f"episode-{Counting.steps}").touch()
+            while "engine stalls" not in Path("errors.txt").read_text():
+                time.sleep(0.01)
+        return super().step(action)
 '''
 
 
@@ -94,6 +103,17 @@ def test_two_interpreters_play_at_the_same_time(tmp_path, mode):
 def test_a_failure_on_the_second_thread_is_named(tmp_path):
     outcome = run(training_words(environment(tmp_path, "Failing"), THREADS, "--envs 2 --final-episodes 2"), tmp_path)
     assert outcome.status == 1 and "the fourth engine stalls" in outcome.errors
+
+
+def test_a_failure_is_named_at_once_and_no_further_episode_begins(tmp_path):
+    if train(tmp_path, "--rounds 1")["machine"]["usable_cores"] < 2:
+        pytest.skip("needs two cores")
+    options = "--envs 2 --evaluate-every 1 --evaluation-episodes 9"
+    with (tmp_path / "errors.txt").open("w") as errors:
+        words = training_words(environment(tmp_path, "Outlasting"), THREADS, options)
+        assert run(words, tmp_path, errors=errors.fileno()).status == 1
+    assert "engine stalls" in (tmp_path / "errors.txt").read_text().splitlines()[-1]
+    assert not (tmp_path / "episode-1").exists()
 
 
 @pytest.mark.parametrize(("option", "shared"), [("", True), ("--evaluation-threads 1", False)])
