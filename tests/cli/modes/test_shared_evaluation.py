@@ -5,6 +5,8 @@ from program import read_json, run, train
 from record_schema import faults_of
 from workloads import MPI, PROCESSES, training_words
 
+from experiments.planning.study import study_named
+
 pytestmark = pytest.mark.preloaded("gymnasium")
 THREADS = "--collect threads --workers 2"
 EVALUATED = "--rounds 2 --evaluate-every 1 --evaluation-episodes 3 --final-episodes 19 --evaluation-action sampled"
@@ -98,6 +100,18 @@ def test_two_interpreters_play_at_the_same_time(tmp_path, mode):
         pytest.skip("needs two cores")
     record = train(tmp_path, environment(tmp_path, "Waiting"), mode, "--envs 2 --final-episodes 2")
     assert record["final_evaluation"]["returns"] == [301, 401]
+
+
+def test_the_parallel_long_trainings_divide_their_python_evaluation(tmp_path):
+    cells = [cell for cell in study_named("long_training").cells if ".lander-" in cell.name and cell.option("collect")]
+    assert cells
+    for cell in cells:
+        names = ("evaluation-episodes", "evaluation-instances")
+        options = " ".join(f"--{name} {value}" for name, value in cell.options if name in names)
+        options += " --envs 16 --evaluate-every 1 --final-episodes 4"
+        record = train(tmp_path, environment(tmp_path, "Counting"), THREADS, options)
+        # Each of two interpreters took two steps in the first evaluation, and two in the final one.
+        assert [value % 100 for value in record["final_evaluation"]["returns"]] == [3, 4, 3, 4]
 
 
 def test_a_failure_on_the_second_thread_is_named(tmp_path):
