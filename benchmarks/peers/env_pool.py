@@ -15,6 +15,8 @@ from benchmarks.peers.stepping import random_actions, step_in_rounds, time_stepp
 
 # With `--form async`, the threads step one half of the environments while Python handles the other.
 _ASYNCHRONOUS_BATCHES = 2
+# HalfCheetah's observations and rewards need no contact forces, and prl does not compute them either.
+_TASK_OPTIONS = {"HalfCheetah-v5": {"post_constraint": False}}
 
 
 def _start_asynchronously(pool: Any) -> Callable[[Any], None]:
@@ -43,6 +45,7 @@ def step(arguments: argparse.Namespace) -> Document:
             batch_size=environments // batches,
             num_threads=arguments.threads,
             seed=1,
+            **_TASK_OPTIONS.get(arguments.environment, {}),
         )
         with closing(pool):
             if is_asynchronous:

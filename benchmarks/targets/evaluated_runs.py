@@ -24,7 +24,7 @@ _WORK = {
         "--steps 100000 --evaluate-every 2",
     ),
     "PPO cleanrl, HalfCheetah-v5": (
-        "--env HalfCheetah-v5 --preset cleanrl --envs 8 --evaluation-episodes 2",
+        "--env HalfCheetah-v5 --preset cleanrl --envs 16 --steps-per-round 2048 --evaluation-episodes 2",
         "--rounds 32 --evaluate-every 16",
     ),
 }
