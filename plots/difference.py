@@ -8,6 +8,7 @@ A speedup from a single pair is never listed. The last table says how well the t
 
 --strict checks the learning figures of the synchronous runs that both folders have, and the verdicts. Between different
 machines, it checks only runs that repeat bitwise on any CPU, and only verdicts that rest on those runs alone.
+If such a run has the same command in both folders, it must end with the same parameters and return.
 Exit status: 0; 1 if that check fails; 2 for missing, torn or foreign records.
 """
 
@@ -34,7 +35,7 @@ from plots.estimates.native import native_speedups
 from plots.pages.quick import quick_material
 from plots.pages.stale import stale_text
 from plots.records.archive import plan_in, records_in, unpacked
-from plots.records.repeatable import is_same_machine, repeated_runs
+from plots.records.repeatable import bitwise_repeats, is_same_machine, repeated_runs
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, number, percent
 from plots.render.terminal import WIDTH, render_table
@@ -206,8 +207,9 @@ def _strict_result(
 ) -> tuple[int, str, list[str]]:
     """The exit status, the result, and a sentence for each cause of a failure."""
     has_learning = any(not figure["depends_on_machine"] for figure, _ in _in_both(_figures(a), _figures(b)))
-    # The check of digests counts a quick run's errors itself.
+    # The check of digests covers a quick run's errors and parameters.
     failed = [] if digests else _failed_trainings(*materials)
+    repeats = [] if digests else bitwise_repeats(*(material.records for material in materials))
     if not (has_learning or digests or failed or _in_both(_verdicts(a), _verdicts(b))):
         return 2, "The folders have no verdict and no learning figure in common.", []
     verdicts, learning = _must_agree(materials, a, b)
@@ -220,13 +222,17 @@ def _strict_result(
     if checked := len(verdicts) + len(learning):
         sentences.append(f"{len(causes)} of {checked} verdicts and learning figures differ.")
     if moved := sum(map(_moved_slightly, learning)):
-        sentences.append(f"{moved} more changed too little to count.")
+        sentences.append(f"{moved} more changed within their intervals or by under 10 %.")
+    if repeats:
+        changed = Counter(cell for cell, is_equal in repeats if not is_equal)
+        causes += [f"{literal(cell)} has another result in {count} of its runs." for cell, count in changed.items()]
+        sentences.insert(0, f"{changed.total()} of {len(repeats)} trainings that must repeat bitwise differ.")
     if digests:
         causes += [literal(mismatch.sentence) for mismatch in digests.first_mismatches]
-        sentences.append(f"B: {digests.verdict.removeprefix('FAILED: ')}")
+        sentences.insert(0, f"B: {digests.verdict.removeprefix('FAILED: ')}")
     if failed:
         causes += [f"{literal(cell)} ended with an error in B." for cell in failed]
-        sentences.append("Some trainings of B ended with an error.")
+        sentences.insert(0, "Some trainings of B ended with an error.")
     if causes or (digests and not digests.passed):
         return 1, " ".join(["FAILED:", *sentences]), causes
     if not sentences:

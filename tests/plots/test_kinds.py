@@ -139,6 +139,44 @@ def test_seeds_that_a_budget_left_out_neither_fail_nor_hide_a_change(strict):
     assert strict(whole, folder_of([40], cpu="other")) == 1
 
 
+def trainings(returns=(10, 50, 60, 40), **fields):
+    usual = {"kind": "train", "command": "prl train --preset tuned --record a/1.json", "parameters_digest": "01"}
+    return folder_of(returns, **usual | fields)
+
+
+@pytest.mark.parametrize("cpu", ["one", "other"])
+@pytest.mark.parametrize(
+    ("change", "status"),
+    [
+        ({}, 0),
+        ({"parameters_digest": "02"}, 1),
+        ({"returns": (10, 50, -500, 40)}, 1),
+        ({"parameters_digest": "02", "command": "prl train --preset tuned --record 'my b/1.json'"}, 1),
+        ({"parameters_digest": "02", "configuration": {"steps_per_round": 64}}, 1),
+        ({"parameters_digest": "02", "command": "prl train --preset d4"}, 0),
+        ({"parameters_digest": "02", "configuration": {"workers": 8}}, 0),
+        ({"parameters_digest": "02", "provenance": {"instruction_set": "SSE2"}}, 0),
+    ],
+)
+def test_the_same_command_must_give_the_same_result_though_intervals_overlap(strict, cpu, change, status):
+    assert strict(trainings(), trainings(cpu=cpu, **change)) == status
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        {"simulator": "MuJoCo 4.2.0"},
+        {"interrupted": True},
+        {"command": "prl train --config edited.toml"},
+        {"configuration": {"all_reduce": "library"}},
+        {"configuration": {"schedule": "free-running"}},
+        {"configuration": {"initial_policy": "earlier.policy"}},
+    ],
+)
+def test_a_training_without_a_fixed_result_may_end_with_other_parameters(strict, fields):
+    assert strict(trainings(**fields), trainings(parameters_digest="02", **fields)) == 0
+
+
 def test_a_training_that_ended_with_an_error_fails(strict):
     failed = folder_of([10] * 5, cpu="other")
     failed.records.plan["failures"]["a.json"] = "status 1"
