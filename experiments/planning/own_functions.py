@@ -54,7 +54,9 @@ def import_functions(declarations: Iterable[Declaration], directory: Path) -> No
             try:
                 _check_function(declaration, key, name)
             except (Exception, SystemExit) as error:
-                module = sys.modules.get(name.partition(":")[0])
+                module_name = name.partition(":")[0]
+                # A package of the same name, such as the suite's `experiments`, may hide the user's folder.
+                module = sys.modules.get(module_name) or sys.modules.get(module_name.partition(".")[0])
                 place = getattr(module, "__file__", None) or directory
                 raise ValueError(
                     f"{declaration.id}: the {key} '{name}' is no usable module:function in {place}: {error!r}"

@@ -121,6 +121,7 @@ def test_a_function_that_gives_no_number_is_named(measured, tmp_path, capsys, fu
     [
         ("own_metrics:steps", "own_metric:steps", "'own_metric'"),
         ("own_metrics:steps", "own_metrics.py:steps", "without"),
+        ("own_metrics:steps", "experiments.own_metrics:steps", "experiments/__init__.py"),
         (":absent", ":absnt", "absnt"),
         ("unit = 2", "units = 2", "units"),
         (":limit", ":always", "bound"),
