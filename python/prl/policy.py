@@ -115,6 +115,13 @@ class Policy(network.Network):
             return mask
         return flat_mask(mask, self._action_keys, shape[:-1])
 
+    def _allowed(self, mask: Any) -> Any:
+        """As in training, one of several actions may take any choice if the mask leaves it none."""
+        if not self.action_counts:
+            return mask
+        parts = np.split(np.asarray(mask, bool), np.cumsum(self.action_counts)[:-1], axis=-1)
+        return np.concatenate([part | ~part.any(-1, keepdims=True) for part in parts], axis=-1)
+
     def _choose(self, observation: Any, action_mask: Any, rng: np.random.Generator | None) -> Any:
         outputs, hidden = self._heads_and_features(observation)
         if self.squashed and self.header.get("sde"):
@@ -124,7 +131,7 @@ class Policy(network.Network):
                 action_mask = self._joined(action_mask, outputs.shape)
             if not self.header["discrete"] or not np.any(action_mask, axis=-1).all():
                 raise Error("an action mask needs discrete actions, and must allow one of them")
-            outputs = np.where(action_mask, outputs, np.float32(-np.inf))
+            outputs = np.where(self._allowed(action_mask), outputs, np.float32(-np.inf))
         return self._actions(outputs if rng is None else self._perturbed(outputs, hidden, rng))
 
     def _predict_in_spaces(

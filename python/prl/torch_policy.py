@@ -156,7 +156,10 @@ class TorchPolicy(torch.nn.Module):
         if action_mask is None and self.header.get("masked") and isinstance(observations, Mapping):
             action_mask = self._own_mask(observations, outputs)
         if action_mask is not None:
-            outputs = outputs.masked_fill(action_mask == 0, -torch.inf)
+            # As in training, an action may take any choice if the mask leaves it none.
+            parts = torch.split(action_mask == 0, self.action_counts or self.header["head_size"], -1)
+            illegal = [part & ~part.all(-1, keepdim=True) for part in parts]
+            outputs = outputs.masked_fill(torch.cat(illegal, -1), -torch.inf)
         actions = self._members(self._actions(outputs))
         return actions if self.lstm is None else (actions, state)
 

@@ -136,6 +136,22 @@ def test_a_mask_that_allows_nothing_allows_everything(tmp_path, exported):
     assert [act(seen, nothing) for seen, _ in steps] == [act(seen, 1 - nothing) for seen, _ in steps]
 
 
+@pytest.mark.parametrize("mask", [[0, 0, 0, 1, 1], [0, 1, 0, 0, 0], [0, 0, 0, 0, 0]])
+def test_python_takes_prls_actions_where_a_mask_allows_nothing(tmp_path, mask):
+    import torch
+
+    steps = evaluated_steps(tmp_path, "geared", "several", f"--hidden 8 {PPO} {NORMALISED}")
+    policy = prl.load_policy(tmp_path / "p.policy")
+    module = policy.to_torch()
+    is_free = [not any(mask[:2]), not any(mask[2:])]
+    for seen, unmasked in steps:
+        action = module([torch.tensor(x) for x in policy.inputs(seen)], torch.tensor(mask)).numpy()
+        assert np.array_equal(action[0, is_free], unmasked[0, is_free])
+        assert np.all((action > entry_envs.ACTIONS["several"].start) | is_free)
+        if any(mask):
+            assert np.array_equal(policy.predict(seen, mask), action)
+
+
 def test_a_named_network_is_checked(tmp_path):
     evaluated_steps(tmp_path, "codes", "one", f"--network {NETWORKS}:Waves {PPO}")
     (tmp_path / "edited.py").write_text(inspect.getsource(entry_networks).replace(".sin()", ".cos()"))
