@@ -87,6 +87,8 @@ def test_masked_logits_neither_hide_nor_feign_a_fault(fill):
     [
         ("tracked", "body.1.level"),
         ("numpy-statistics", "body.1.moments.mean"),
+        ("statistics-by-key", "body.1.moments.position.mean"),
+        ("statistics-in-list", "body.1.moments.0.mean"),
         ("first-batch-parameter", "body.1.level"),
         ("jitter", "body.1.level"),
         ("batch-norm", "body.1.running_var"),

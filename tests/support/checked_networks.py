@@ -95,6 +95,16 @@ class Standardising(nn.Module):
         return features - torch.tensor(self.moments.mean).float()
 
 
+class StandardisingEntry(nn.Module):
+    def __init__(self, moments, key):
+        super().__init__()
+        self.moments = moments
+        self.key = key
+
+    def forward(self, features):
+        return features - torch.tensor(self.moments[self.key].mean).float()
+
+
 class InBfloat16(nn.Linear):
     def __init__(self, fused):
         super().__init__(8, 8)
@@ -146,6 +156,8 @@ LAYERS = {
     "pretrained": lambda: TrackedShift("level", torch.rand(8)),
     "tracked": lambda: TrackedShift("level", torch.zeros(8)),
     "numpy-statistics": Standardising,
+    "statistics-by-key": lambda: StandardisingEntry({"position": RunningMeanStd(shape=(8,))}, "position"),
+    "statistics-in-list": lambda: StandardisingEntry([RunningMeanStd(shape=(8,))], 0),
     "numpy-pretrained": lambda: Standardising(np.random.rand(5, 8)),
     "first-batch-parameter": lambda: FirstBatch(True),
     "first-batch-attribute": lambda: FirstBatch(False),

@@ -50,10 +50,19 @@ def _waiting_statistics(owner: object, kinds: tuple[type[Any], ...]) -> Iterator
             yield name
 
 
+def _plain_members(layer: torch.nn.Module) -> Iterator[tuple[str, object]]:
+    """The layer's attributes, and the items of those that are dictionaries, lists or tuples."""
+    for attribute, member in vars(layer).items():
+        yield attribute, member
+        if isinstance(member, (dict, list, tuple)) and attribute != "_modules":
+            items = member.items() if isinstance(member, dict) else enumerate(member)
+            yield from ((f"{attribute}.{key}", item) for key, item in items)
+
+
 def _waiting_tensors(layer: torch.nn.Module) -> Iterator[str]:
     yield from _waiting_statistics(layer, (np.ndarray,))
     # The RunningMeanStd of Gymnasium and of Stable-Baselines3 is a plain object, and no layer.
-    for attribute, member in vars(layer).items():
+    for attribute, member in _plain_members(layer):
         yield from (f"{attribute}.{name}" for name in _waiting_statistics(member, (np.ndarray, torch.Tensor)))
     writes = list(_writes(layer))
     plain = [(name, value) for name, value in vars(layer).items() if isinstance(value, torch.Tensor)]
