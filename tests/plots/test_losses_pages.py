@@ -86,6 +86,15 @@ def test_the_hand_over_to_a_module_has_its_own_name_and_option():
     assert "--envs" in row["option"]
 
 
+def test_both_tables_with_transfer_say_whether_it_includes_the_hand_over():
+    study, records = accounted()
+    for run in records.runs["mine.g-threads-2"].values():
+        run["configuration"]["network"] = "py:net.py:Net"
+    tables = page_of(study, records)[1]
+    assert "hand-over" in tables["mine.g.loss_sizes"].title
+    assert "hand-over" in tables["mine.g.communication"].title
+
+
 def with_alternating_losses():
     study, records = accounted()
     for replicate, run in records.runs["mine.g-threads-2"].items():

@@ -319,6 +319,8 @@ def communication_table(group: Group) -> list[Table]:
         # A terminal has no room for every column, and the CSV file keeps this smallest one.
         columns = [(heading, text) for heading, text in columns if not heading.startswith("control")]
     cells = group.having("thread_gradient_bytes", *(f"{kind}_bytes" for kind in TRAFFIC_KINDS))
+    if any("network" in cell.configuration for cell in cells):
+        title += "; transfer here excludes the hand-over to the module"
     return group_table(group, "communication", title, cells, columns)
 
 
