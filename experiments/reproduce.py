@@ -330,6 +330,7 @@ def _output_of_report(task: Task, *options: str) -> str:
     if written.returncode != 0:
         error = RecordError if written.returncode == 2 else OSError
         raise error(written.stderr.strip().removeprefix("plots.report: "))
+    sys.stderr.write(written.stderr)
     return written.stdout
 
 

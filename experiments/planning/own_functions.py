@@ -21,6 +21,7 @@ from experiments.planning.configuration import named_function
 from experiments.planning.table import DeclaredTable
 
 _permitted: ContextVar[Sequence[Declaration]] = ContextVar("permitted_declarations", default=())
+_causes_of_gaps: ContextVar[dict[str, str]] = ContextVar("causes_of_gaps")
 
 
 def functions_of(declaration: Declaration) -> dict[str, str]:
@@ -67,9 +68,15 @@ def import_functions(declarations: Iterable[Declaration], directory: Path) -> No
 def permitting(declarations: Sequence[Declaration]) -> Iterator[None]:
     """Lets a report run the functions of these declarations, which come from a file that the user has named."""
     token = _permitted.set(declarations)
+    causes: dict[str, str] = {}
+    causes_token = _causes_of_gaps.set(causes)
     try:
         yield
+        # A misspelt key raises the same error as a field that some records rightly lack, so the user must judge.
+        for name, cause in causes.items():
+            print(f"report: warning: {name} lacks figures, because {cause}", file=sys.stderr)
     finally:
+        _causes_of_gaps.reset(causes_token)
         _permitted.reset(token)
 
 
@@ -104,6 +111,7 @@ def guarded(declaration: Declaration, name: str, function: Function) -> Function
             return float(function(*records))
         except (Exception, SystemExit) as error:
             if declaration.optional and isinstance(error, KeyError | TypeError | ZeroDivisionError):
+                _causes_of_gaps.get({}).setdefault(declaration.id, f"the function '{name}' gave no number: {error!r}")
                 return math.nan
             raise ValueError(f"{declaration.id}: the function '{name}' gave no number: {error!r}") from error
 

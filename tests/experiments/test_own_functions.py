@@ -77,6 +77,7 @@ def measured(tmp_path_factory):
     folder = tmp_path_factory.mktemp("elsewhere")
     outcome = run(["reproduce", "--study", str(study), "--output", "out"], folder)
     assert outcome.status == 0, outcome.errors
+    (folder / "errors.txt").write_text(outcome.errors)
     return folder / "out"
 
 
@@ -107,6 +108,13 @@ def test_a_function_that_only_the_records_name_is_not_imported(measured, tmp_pat
     assert "own_metrics" not in sys.modules
     estimates, row = results_in(tmp_path)
     assert "mine.own:g-short" not in estimates and "--study" in row["steps"] and "--study" in row["bound"]
+
+
+def test_the_error_behind_an_empty_column_is_named_once(measured, tmp_path, capsys):
+    assert redraw(measured, tmp_path, "--study", write_study(tmp_path)) == 0
+    (warning,) = (line for line in capsys.readouterr().err.splitlines() if "own_metrics" in line)
+    assert "own_metrics:absent" in warning and "no such field" in warning
+    assert warning in (measured.parent / "errors.txt").read_text()
 
 
 @pytest.mark.parametrize("function", ["absent", "nothing"])
