@@ -65,7 +65,7 @@ def test_the_tables_of_gossip(records):
     runs = rules.Rules(records, "gossip")
     claim = EXPERIMENTS["D3.c2"]
     assert figures_in(gossip.traffic_table(claim, runs), "bytes in all")[0].endswith("MB")
-    table, _, _ = controls.control_blocks(runs, "gossip.gain", claim.parameters["rows"], "a control")
+    table, _ = controls.control_blocks(runs, "gossip.gain", claim.parameters["rows"], "a control")
     assert table.id == "gossip.gain" and table.rows[0].cells[0] == "parameter server"
     assert gossip.mean_of([1.0, 3.0]) == 2
 
