@@ -145,6 +145,7 @@ RULES = (
     Rule("transport/", "bytes copied from the other worker's caches once, and a hand-over each way", required),
     Rule("image/replay/", "the bytes of distinct frames; hashing and comparing come on top", required),
     Rule("image/", "flops of convolutions and dense layers by multiply-adds from registers", required),
+    Rule("product/", "flops by multiply-adds from registers; reading the operands comes on top", required),
     Rule("simulator/", "another library's physics; `make compare` holds MuJoCo against a bare mj_step loop", None),
 )
 
