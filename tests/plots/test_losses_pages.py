@@ -232,4 +232,4 @@ def test_a_packed_run_of_64_cores_is_small_and_keeps_the_losses_of_the_whole_gri
     speedups = {(row["task"], row["speedup"]) for row in csv_rows(tables["grid"])}
     assert {(row["task"], row["speedup"]) for row in rows} == speedups
     for row in rows:
-        assert bool(row["waiting_side"]) == row["mode"].startswith(("pipelined", "asynchronous"))
+        assert bool(row["waiting_side"]) == row["mode"].startswith(("pipeline", "asynchronous"))
