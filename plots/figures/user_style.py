@@ -93,7 +93,7 @@ def resize(drawing: Drawing, settings: Mapping[str, Any]) -> None:
     if "figure.figsize" in settings:
         width, height = settings["figure.figsize"]
         if drawing.get_figwidth() == PHONE_INCHES:
-            # Its rows are lines of text, which would overlap in less room.
+            # The rows of this figure are lines of text, which would overlap in less room.
             height = max(height, drawing.get_figheight() * wanted_size / drawn_size)
         drawing.set_size_inches(width, height)
     texts_by_setting = _texts_by_setting(drawing)

@@ -134,7 +134,7 @@ def _draw_task(axes: Axes, grid: Grid, task: str, ranking: Ranking) -> None:
 
 
 def target_figure(grid: Grid, records: RecordSet) -> Figure:
-    """It explains itself, since the README shows it without this page."""
+    """The figure explains itself, since the README shows it without this page."""
     rankings = _rankings(grid, records)
     title = f"Speedup to a target return over the serial run\n{grid.workers} workers on {records.usable_cores} cores"
     title += ", without emulation"
