@@ -36,7 +36,7 @@ def _parser(program: str) -> argparse.ArgumentParser:
     add("--print-only", type=_names, default=[], metavar="STUDY,...", help="write all, but print only these studies")
     add("--tables-only", action="store_true", help="print the documents' tables without the claims")
     add("--open-claims", action="store_true", help="only print, as JSON, the configurations behind close verdicts")
-    # These were abbreviations of --style before there was --study.
+    # Scripts abbreviate --style in these two ways, which --study would make ambiguous.
     add("--s", "--st", dest="style", type=Path, help=argparse.SUPPRESS)
     # `prl report` looks below the working folder, and takes the records from --output.
     add("--installed", action="store_true", help=argparse.SUPPRESS)

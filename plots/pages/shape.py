@@ -10,6 +10,7 @@ from plots.pages.not_run import without_rows_not_run
 from plots.render.blocks import (
     Answer,
     Block,
+    Bullets,
     Caveat,
     Command,
     Details,
@@ -53,7 +54,7 @@ def _folded(blocks: Sequence[Block]) -> list[Block]:
     folds: list[Block] = []
     for title, inside in parts:
         kept = without_rows_not_run(inside)
-        if any(isinstance(block, Table | Figure) for block in all_blocks(kept)):
+        if any(isinstance(block, Table | Figure | Bullets) for block in all_blocks(kept)):
             folds.append(Details(title, tuple(kept)))
     return folds
 

@@ -25,6 +25,7 @@ from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
 from plots.estimates.export import declared_estimates, estimates_document
 from plots.pages.chosen import page_for_terminal
+from plots.pages.shape import shaped
 from plots.pages.standard.curves import scaling_curves
 from plots.pages.standard.groups import groups_of
 from plots.pages.standard.tables import speed_table
@@ -68,6 +69,12 @@ def test_own_entries_and_missing_runs_reach_the_page_as_text():
     assert tables["no_estimate"].rows[0].cells[:2] == ("rate", "g-serial")
     assert "10,000" in tables["mine.rate"].rows[0].cells
     assert "speedup" not in tables["mine.g.speedup"].columns
+
+
+def test_a_users_criteria_stay_on_the_shaped_page():
+    criterion = 'experiment = [{ id = "mine.c1", quantity = "speed", line = "twice as fast", setting = "any" }]'
+    study, records = study_and_records(criterion + PAIR)
+    assert "twice as fast" in render_markdown(shaped(blocks_of(study, records)).further)
 
 
 @pytest.mark.parametrize("hosts", [1, 2])
