@@ -59,6 +59,17 @@ def thinned(record: dict[str, Any]) -> dict[str, Any]:
     return {**record, "thinned": True, "diagnostics": [], "curve": curve, "seconds": {**record["seconds"], "rounds": []}}
 
 
+def with_whole_nanoseconds(record: dict[str, Any]) -> dict[str, Any]:
+    """The clock counts nanoseconds, so further digits of a curve's times are rounding errors, which do not compress."""
+    if "curve" not in record:
+        return record
+    curve = [dict(point) for point in record["curve"]]
+    for point in curve:
+        if point.get("seconds"):
+            point["seconds"] = round(point["seconds"], 9)
+    return {**record, "curve": curve}
+
+
 def evaluations_only(record: dict[str, Any]) -> dict[str, Any]:
     """A training's totals and evaluated returns. Only a timed run, which has a wall time or turns, keeps their seconds."""
     if record.get("kind") != "train":
@@ -159,7 +170,7 @@ def main(arguments: list[str] | None = None) -> int:
         if name == "plan.json":
             rename_hosts_in_failures(document, aliases)
         study = studies.get(name, "plan")
-        copy = thinned(document) if study in thin else document
+        copy = with_whole_nanoseconds(thinned(document)) if study in thin else document
         if options.evaluations_only:
             copy = evaluations_only(copy)
         # The report reads gpu.sh's document as plain JSON.

@@ -61,3 +61,9 @@ def test_one_study_is_copied_alone(tmp_path: Path) -> None:
     assert reference.main([*words, "a"]) == 0
     assert sorted(path.name for path in (tmp_path / "kept").iterdir()) == ["a.json", "plan.json"]
     assert read_json(tmp_path / "kept/plan.json", "plan")["only_studies"] == ["a"]
+
+
+def test_stored_times_keep_every_digit_that_the_clock_has():
+    record = {"curve": [{"seconds": 0.000571680000575725, "error": 1 / 3}, {"steps": 2}]}
+    stored = reference.with_whole_nanoseconds(record)
+    assert stored == {"curve": [{"seconds": 571_680 / 1e9, "error": 1 / 3}, {"steps": 2}]}
