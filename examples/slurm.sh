@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
 # A training run that survives pre-emption and the time limit: sbatch examples/slurm.sh [options of prl train]
-# For learners on GPUs, give sbatch --gpus-per-node N, and prl --device cuda (docs/clusters.md).
+#
+# For learners on GPUs, give prl --device cuda, and give sbatch as many --gpus-per-node as --ntasks-per-node.
+# With --gpus-per-task, a rank cannot tell that the others have their own GPU, and warns. With a central learner, only
+# the first node needs a GPU. No job with GPUs has run on a real cluster.
 #SBATCH --ntasks=4
 #SBATCH --time=01:00:00
 #SBATCH --requeue

@@ -3,6 +3,15 @@
     steady speed = steps between the first and the last report / seconds between them
     start-up = seconds until the first report - that report's steps / steady speed
 
+The record has the kind `command`. It has `steps_per_second`, `seconds.start_up`, `curve` and `warnings` as a training
+has, and the fields below. What the program did not report is absent.
+
+    wall_seconds, cpu_seconds, peak_bytes   the time and memory of all its processes, from launch to end
+    stopped                                 whether it was stopped at its time limit
+    steps_from, return_tag                  where its steps and returns were read
+    return_kind                             "training" or "evaluation"
+    reported_communication_share            its `communication_seconds` as a share of its training time
+
 Every check raises ValueError with the cause, which becomes the row's remark.
 """
 

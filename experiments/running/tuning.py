@@ -1,6 +1,8 @@
 """Searches the learning rate of each cell that has `tuning_seeds`, for `prl reproduce --tune-learning-rates`.
 
 The search starts with two neighbouring RATES, and moves outwards until the best rate has a worse one on each side.
+It needs the group's `target_return`, and uses the seeds from FIRST_SEED on, so the study's replicates must have others.
+The best rates are printed for the user to copy into the study's file, and FILE_NAME gets every trial.
 """
 
 from __future__ import annotations

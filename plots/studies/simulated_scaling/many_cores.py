@@ -2,6 +2,9 @@
 
     speedup <= (CPU seconds of a step in the serial run) / (CPU seconds of a step in the busiest thread)
 
+The bound holds only for threads and processes with prl's own environments and networks, because `cpu_seconds` omits
+Python's time and steps that sleep.
+
 A thread cannot finish in less than its own CPU time, however many cores the others have.
 """
 
