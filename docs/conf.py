@@ -20,7 +20,7 @@ myst_heading_anchors = 4
 root_doc = "README"
 include_patterns = ["*.md", "docs/*.md", "results/README.md", "results/reference/**.md"]
 # The manual links to notes that lie beside the code.
-include_patterns += [f"{folder}/**README.md" for folder in ("envs", "experiments", "parallel", "tests")]
+include_patterns += [f"{folder}/**README.md" for folder in ("core", "envs", "experiments", "parallel", "tests")]
 exclude_patterns = [".*", "build*", "tests/released/*/**"]
 
 
