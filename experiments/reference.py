@@ -24,6 +24,7 @@ from experiments.running.freshness import RecordError, read_json
 from prl.row_tables import as_table, read_with_tables
 
 _MOST_ROUNDS = 400
+_DIGITS = 5
 
 
 def compact(value: Any, indent: str = "") -> str:
@@ -59,15 +60,26 @@ def thinned(record: dict[str, Any]) -> dict[str, Any]:
     return {**record, "thinned": True, "diagnostics": [], "curve": curve, "seconds": {**record["seconds"], "rounds": []}}
 
 
-def with_whole_nanoseconds(record: dict[str, Any]) -> dict[str, Any]:
-    """The clock counts nanoseconds, so further digits of a curve's times are rounding errors, which do not compress."""
+def _with_fewer_digits(value: Any) -> Any:
+    if isinstance(value, list):
+        return [_with_fewer_digits(member) for member in value]
+    if isinstance(value, dict):
+        return {key: _with_fewer_digits(member) for key, member in value.items()}
+    if isinstance(value, float):
+        return float(f"{value:.{_DIGITS}g}")
+    return value
+
+
+def with_short_curves(record: dict[str, Any]) -> dict[str, Any]:
+    """Shortens what a record holds for each round, since last digits do not compress. Its totals stay exact."""
     if "curve" not in record:
         return record
-    curve = [dict(point) for point in record["curve"]]
-    for point in curve:
-        if point.get("seconds"):
-            point["seconds"] = round(point["seconds"], 9)
-    return {**record, "curve": curve}
+    copy = {**record, "curve": _with_fewer_digits(record["curve"])}
+    if "diagnostics" in record:
+        copy["diagnostics"] = []
+    if rounds := record.get("seconds", {}).get("rounds"):
+        copy["seconds"] = {**record["seconds"], "rounds": _with_fewer_digits(rounds)}
+    return copy
 
 
 def evaluations_only(record: dict[str, Any]) -> dict[str, Any]:
@@ -135,6 +147,8 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument("--archives", action="store_true", help="write STUDY.tar.xz for each study, and plan.tar.xz")
     parser.add_argument("--thin", default="", metavar="STUDY,...",
                         help=f"in these studies, runs of over {_MOST_ROUNDS} rounds keep only totals and evaluated rounds")
+    parser.add_argument("--short-curves", action="store_true",
+                        help=f"keep {_DIGITS} significant digits of curves and rounds' times, and no diagnostics")
     parser.add_argument("--only", metavar="STUDY", help="copy this study alone")
     parser.add_argument("--evaluations-only", action="store_true",
                         help="keep only totals and evaluated returns, which is all that learning_at_scale reads")
@@ -170,9 +184,11 @@ def main(arguments: list[str] | None = None) -> int:
         if name == "plan.json":
             rename_hosts_in_failures(document, aliases)
         study = studies.get(name, "plan")
-        copy = with_whole_nanoseconds(thinned(document)) if study in thin else document
+        copy = thinned(document) if study in thin else document
         if options.evaluations_only:
             copy = evaluations_only(copy)
+        if options.short_curves:
+            copy = with_short_curves(copy)
         # The report reads gpu.sh's document as plain JSON.
         by_study.setdefault(study, {})[name] = (json.dumps(copy) if name == gpu.FILE_NAME else compact(copy)) + "\n"
     options.output.mkdir(parents=True, exist_ok=True)

@@ -63,12 +63,20 @@ def test_one_study_is_copied_alone(tmp_path: Path) -> None:
     assert read_json(tmp_path / "kept/plan.json", "plan")["only_studies"] == ["a"]
 
 
-def test_stored_times_keep_every_digit_that_the_clock_has(tmp_path):
-    record = {"curve": [{"seconds": 0.000571680000575725, "error": 1 / 3}, {"steps": 2}]}
+def test_short_curves_keep_five_digits_and_leave_counts_and_totals_exact(tmp_path):
+    record = {
+        "curve": [{"seconds": 0.000571680000575725, "error": 1 / 3}, {"steps": 1_234_567}],
+        "seconds": {"total": 2 / 3, "rounds": [{"total": 2 / 3}]},
+        "diagnostics": [{"entropy": 0.5}],
+    }
     plan = {"kind": "plan", "schema_version": 1, "optimum": "", "cells": {"a": {"study": "a"}}}
     plan["runs"] = [{"cell": "a", "record": "a.json"}]
     (tmp_path / "a.json").write_text(json.dumps(record))
     (tmp_path / "plan.json").write_text(json.dumps(plan))
-    assert reference.main(["--records", str(tmp_path), "--output", str(tmp_path / "kept"), "--thin", "a"]) == 0
+    assert reference.main(["--records", str(tmp_path), "--output", str(tmp_path / "kept"), "--short-curves"]) == 0
     stored = read_with_tables((tmp_path / "kept/a.json").read_text())
-    assert stored == {"curve": [{"seconds": 571_680 / 1e9, "error": 1 / 3}, {"steps": 2}]}
+    assert stored == {
+        "curve": [{"seconds": 0.00057168, "error": 0.33333}, {"steps": 1_234_567}],
+        "seconds": {"total": 2 / 3, "rounds": [{"total": 0.66667}]},
+        "diagnostics": [],
+    }
