@@ -17,6 +17,7 @@ from plots.figures.stacked_bars import label_rows, star_note, starred
 from plots.pages.grid import Grid, controls_table, grid_caveats, grid_of, serial_rows
 from plots.pages.grid_losses import grid_loss_blocks, main_loss
 from plots.pages.recommendation import options_of_run, recommendation, train_command
+from plots.pages.standard.notes import listed
 from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Row, Table
@@ -196,7 +197,7 @@ def _origin_of_factors(records: RecordSet) -> str:
     return (
         "**The factors that are not exactly 1 are stored, and were not measured in this run.** "
         "They come from whole trainings with the "
-        f"grid's settings on {literal(' and '.join(sorted(machines)))}. A seed that missed the target counts with all "
+        f"grid's settings on {literal(listed(sorted(machines)))}. A seed that missed the target counts with all "
         "its steps. The factor of an asynchronous mode can differ between machines."
     )
 

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from plots.estimates.declared import built_in_studies
+from plots.pages.standard.notes import listed
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Table
 from plots.render.formats import NOTHING
 from plots.studies import own_function
@@ -28,15 +29,8 @@ def answered_tables(material: Material) -> list[Answered]:
     return [answered for study in built_in_studies() for answered in answered_tables_of(material, study)]
 
 
-def _shared_verdict(table: Table) -> str:
-    """One sentence for the columns of verdicts and reasons, or '' if the rows need their own."""
-    outcomes = set()
-    for *_, verdict, reason in (row.cells for row in table.rows):
-        if isinstance(verdict, Verdict) and verdict.kind is not Kind.NOT_JUDGED:
-            outcomes.add((verdict.short(), str(reason)))
-    if len(outcomes) != 1:
-        return ""
-    outcome, reason = outcomes.pop()
+def _verdict_sentence(outcome: str, reason: str) -> str:
+    """A verdict and its reason as one sentence, or '' if the reason does not state the verdict."""
     if reason == NOTHING:
         return ""
     if outcome == Kind.NOT_COMPARABLE.value:
@@ -44,12 +38,27 @@ def _shared_verdict(table: Table) -> str:
     return reason if outcome in (Kind.EXCEEDED.value, Kind.NOT_REACHED.value) else ""
 
 
+def _verdicts_as_text(table: Table) -> str:
+    """What replaces the columns of verdicts and reasons, or '' if the rows need their own."""
+    rows_of_sentence: dict[str, list[str]] = {}
+    for label, *_, verdict, reason in (row.cells for row in table.rows):
+        if isinstance(verdict, Verdict) and verdict.kind is not Kind.NOT_JUDGED:
+            sentence = _verdict_sentence(verdict.short(), str(reason))
+            rows_of_sentence.setdefault(sentence, []).append(f"'{label}'")
+    if len(rows_of_sentence) == 1:
+        return next(iter(rows_of_sentence))
+    labels_are_unique = len({row.cells[0] for row in table.rows}) == len(table.rows)
+    if "" in rows_of_sentence or not labels_are_unique:
+        return ""
+    return " ".join(f"For {listed(labels)}: {sentence}" for sentence, labels in rows_of_sentence.items())
+
+
 def document_blocks(tables: Sequence[Answered], figures: Mapping[str, Figure]) -> list[Block]:
     """`figures` are those of the studies' pages, by name."""
     blocks: list[Block] = [Heading(2, "The documents' tables"), Paragraph(_READING)]
     for answered in tables:
         table = replace(answered.table.without(*answered.omits), data=answered.table)
-        sentence = _shared_verdict(table)
+        sentence = _verdicts_as_text(table)
         judged: list[Block] = [table.without("verdict", "reason"), Paragraph(sentence)] if sentence else [table]
         blocks += [Heading(3, answered.heading), *judged, *answered.notes]
         blocks += [figures[answered.drawing]] if answered.drawing in figures else []

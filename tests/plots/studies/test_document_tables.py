@@ -140,3 +140,15 @@ def test_a_verdict_that_all_rows_share_is_one_sentence_and_stays_in_the_csv_file
     other = replace(last, cells=(*last.cells[:-2], *communication.table.rows[-1].cells[-2:]))
     mixed = replace(speed, table=replace(speed.table, rows=(*rows, other)))
     assert "verdict" in document_blocks([mixed], {})[3].columns
+
+
+def test_verdicts_that_differ_are_sentences_that_name_their_rows(material):
+    speed, _, _, communication, _ = answered_tables(material)
+    first, *rows = communication.table.rows
+    emulated = replace(first, cells=(*first.cells[:-2], *speed.table.rows[-1].cells[-2:]))
+    mixed = replace(communication, table=replace(communication.table, rows=(emulated, *rows)))
+    table, paragraph = document_blocks([mixed], {})[3:5]
+    assert "verdict" not in table.columns
+    for row in mixed.table.rows:
+        (sentence,) = [sentence for sentence in paragraph.text.split(". ") if row.cells[0] in sentence]
+        assert row.cells[-1].removesuffix(".") in sentence
