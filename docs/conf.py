@@ -37,6 +37,11 @@ def _navigation(_: object, page: str, source: list[str]) -> None:
         source[0] = f"---\norphan: true\nnosearch: true\n---\n{source[0]}"
 
 
+def _without_estimate_titles(_: object, page: str, source: list[str]) -> None:
+    """A quoted figure's title is meant for plots.readme. As a tooltip, its range would pass for an interval."""
+    source[0] = re.sub(r'^(\[[\w-]+\]: \S+) ".+, from [\d.]+ to [\d.]+"$', r"\1", source[0], flags=re.MULTILINE)
+
+
 def _copy_front_page(app: Any, error: Exception | None) -> None:
     if not error:
         shutil.copyfile(app.outdir / f"{root_doc}.html", app.outdir / "index.html")
@@ -44,4 +49,5 @@ def _copy_front_page(app: Any, error: Exception | None) -> None:
 
 def setup(app: Any) -> None:
     app.connect("source-read", _navigation)
+    app.connect("source-read", _without_estimate_titles)
     app.connect("build-finished", _copy_front_page)

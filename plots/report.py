@@ -20,7 +20,7 @@ from pathlib import Path
 
 from experiments.planning.comparison import Declaration
 from experiments.planning.own_functions import permitting
-from experiments.planning.quick import GRID_STUDY, is_quick
+from experiments.planning.quick import GRID_STUDY, is_in_grid, is_quick
 from experiments.planning.study import load_study
 from experiments.running.digest_check import check_digests
 from experiments.running.freshness import write_json
@@ -114,6 +114,15 @@ def _printed(material: Material, texts: list[str], output: Path, pages: list[str
     return "\n\n".join(filter(None, [*texts, *wrapped, paths]))
 
 
+def _study_text(material: Material, name: str, page: StudyPage) -> str:
+    """The grid prints its own answer, so its study has nothing to add when no other group was measured."""
+    measured = [cell for cell, runs in material.records.runs.items() if runs and cell.startswith(f"{name}.")]
+    compared = [cell for cell in measured if not cell.startswith(f"{GRID_STUDY}.control-")]
+    if compared and all(map(is_in_grid, compared)):
+        return ""
+    return page_for_terminal(page.printed)
+
+
 def _write_all(material: Material, output: Path, with_claims: bool, print_only: list[str], latex: bool) -> str:
     amendments = amendments_of(material)
     pages = {study.name: build_page(material, amendments, study) for study in material.studies}
@@ -134,7 +143,7 @@ def _write_all(material: Material, output: Path, with_claims: bool, print_only: 
     write_files(output, files)
     write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
     write_json(output / "verdicts.json", verdict_data(material, amendments))
-    texts = [page_for_terminal(pages[name].printed) for name in print_only] or [terminal_text(material, with_claims)]
+    texts = [_study_text(material, name, pages[name]) for name in print_only] or [terminal_text(material, with_claims)]
     if not print_only or GRID_STUDY in print_only:
         texts.append(blocks_for_terminal(answer_blocks(material.records)))
     stale = textwrap.fill(stale_text(material.records), width=100)

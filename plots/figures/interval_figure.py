@@ -41,12 +41,22 @@ def _write(axes: Axes, text: str, place: float, letters: int = _LETTERS, side: s
     return place + len(lines)
 
 
+def mark_cut_interval(axes: Axes, estimate: Estimate, place: float, colour: str) -> None:
+    """Draws an arrowhead at each edge of the axis beyond which the interval continues."""
+    left, right = axes.get_xlim()
+    if estimate.low < left:
+        axes.plot(left, place, "<", color=colour, markersize=3, clip_on=False)
+    if estimate.high > right:
+        axes.plot(right, place, ">", color=colour, markersize=3, clip_on=False)
+
+
 def _draw_dot(axes: Axes, dot: Dot, place: float) -> None:
     left, right = axes.get_xlim()
     value, low, high = np.clip([dot.estimate.value, dot.estimate.low, dot.estimate.high], left, right)
     marker = {left: "<", right: ">"}.get(value, "o")
     axes.plot([low, high], [place, place], color=dot.colour, label=dot.meaning)
     axes.plot(value, place, marker, color=dot.colour, clip_on=False)
+    mark_cut_interval(axes, dot.estimate, place, dot.colour)
 
 
 def _set_scale(axes: Axes, estimates: Sequence[Estimate], logarithmic: bool) -> None:

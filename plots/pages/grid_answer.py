@@ -13,6 +13,7 @@ from plots.estimates.measured import Measured
 from plots.estimates.to_target import Ranking, ranking_of, stored_steps
 from plots.figures.canvas import PHONE_INCHES, open_canvas
 from plots.figures.drawing import BLACK, GREY, PALETTE
+from plots.figures.interval_figure import mark_cut_interval
 from plots.figures.stacked_bars import label_rows, star_note, starred
 from plots.pages.grid import Grid, controls_table, grid_caveats, grid_of, serial_rows
 from plots.pages.grid_losses import grid_loss_blocks, main_loss
@@ -127,6 +128,7 @@ def _draw_task(axes: Axes, grid: Grid, task: str, ranking: Ranking) -> None:
             if row.factor:
                 axes.barh(place, gain.value, 0.75, fill=False, hatch="///", edgecolor="white", linewidth=0)
             axes.plot([gain.low, gain.high], [place, place], color=BLACK, linewidth=1)
+            mark_cut_interval(axes, gain, place, BLACK)
             text = f"{gain.value:.2f} ★" if cell == ranking.winner else f"{gain.value:.2f}"
         axes.text(1.02, place, text, transform=axes.get_yaxis_transform(), va="center", fontsize=9)
     if ranking.winner == ranking.baseline:
@@ -142,17 +144,19 @@ def target_figure(grid: Grid, records: RecordSet) -> Figure:
     notes = (
         "Lines are 95 % intervals. Hatched modes learn differently,\n"
         "so their bars are predicted with the steps of stored trainings.\n"
-        "Among tied modes, the surest gain is recommended."
+        "A wide interval can leave a short bar tied. Among tied modes,\n"
+        "★ is the fastest if the predicted ones do as badly as is plausible."
     )
-    inches = (PHONE_INCHES, 1.4 + len(rankings) * (0.5 + 0.165 * len(grid.speedups)))
+    inches = (PHONE_INCHES, 1.55 + len(rankings) * (0.5 + 0.165 * len(grid.speedups)))
     values = [row.to_target.value for ranking in rankings.values() for row in ranking.rows.values()]
     with open_canvas("to-target", inches, title, nrows=len(rankings)) as canvas:
         for axes, (task, ranking) in zip(canvas.panels, rankings.items(), strict=True):
+            axes.set_xlim(0, 1.3 * max([1.0, *values]))
             _draw_task(axes, grid, task, ranking)
             axes.set_title(textwrap.fill(_goal(records, task, ranking), 50), fontsize=9.5, loc="right")
-            axes.set_xlim(0, 1.3 * max([1.0, *values]))
         canvas.legend(note=f"{notes}\n{star_note(map(grid.label, grid.speedups))}".strip())
         caption = "A bar beyond the dotted line reaches the target sooner than the serial run."
+        caption += " An arrowhead marks an interval that continues beyond the axis."
         return canvas.figure(caption, "Speedups to the target by task and parallel mode")
 
 

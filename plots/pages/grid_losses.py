@@ -25,6 +25,11 @@ from prl.losses import CAUSE_NAMES, LOSS_NAMES, largest_cause
 
 _Cells = dict[tuple[str, str], Cell]  # by task and mode
 
+_REMAINDER = (
+    "Slower work is what the speedup and the other losses leave of the ideal. Its interval comes from the single "
+    "pairs, and is extended to that value where it would miss it."
+)
+
 
 def loss_estimates(records: RecordSet, speedup: Measured) -> ByComparison:
     study = records.study_of(speedup.subject)
@@ -107,5 +112,5 @@ def grid_loss_blocks(grid: Grid, records: RecordSet) -> list[Block]:
         figure,
         Paragraph(losses.METHOD),
         Details("The largest losses, and options against them", (largest,)),
-        Details("The sizes of all losses", (_sizes_table(cells),)),
+        Details("The sizes of all losses", (_sizes_table(cells), Paragraph(_REMAINDER))),
     ]

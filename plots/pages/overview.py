@@ -81,6 +81,8 @@ def stored_study_blocks(material: Material, first_page: Path) -> list[Block]:
     for study in _unmeasured(material) if stored.name == "reference" else ():
         for page in sorted(stored.rglob(f"{study.name}/{first_page.name}")):
             links.append(Link(_title(study), f"../{page.relative_to(stored).with_suffix('')}"))
+    if stored.name == "reference" and (stored / "grid" / first_page.name).is_file():
+        links.append(Link("The same four tasks in a longer run, which ranks the modes more surely", "../grid/report"))
     return [Paragraph("Separate runs measured these studies:"), Bullets(tuple(links))] if links else []
 
 

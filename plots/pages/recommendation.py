@@ -64,6 +64,8 @@ def recommendation(records: RecordSet, ranking: Ranking, labels: Mapping[str, st
         lead += "No mode clearly beats the serial run. The most promising is"
     elif any(ranking.rows[cell].to_target.value > row.to_target.value for cell in ranking.tied):
         lead += "The surest of the fastest modes is"
+    elif tied:
+        lead += "The leading mode is"
     else:
         lead += "The fastest mode is"
     return _with_tied(f"{lead} **{labels[ranking.winner]}**, {speed}. {loss}", tied)

@@ -45,6 +45,11 @@ def _usual_reason(claim: Judged) -> str:
     if claim.verdict.kind is Kind.MIXED and len(sides := deciding_evidence(claim)) == 2:
         met, missed = (row.what if sides[0].where == sides[1].where else row.where for row in sides)
         return f"The claim is confirmed in one case ({met}) and refuted in another ({missed})."
+    undecided = {row.where for row in claim.evidence if row.verdict.kind is Kind.INCONCLUSIVE}
+    if claim.verdict.kind is Kind.REFUTED and (refuting := deciding_evidence(claim)):
+        setting = refuting[0].where
+        if others := sorted(undecided - {setting}):
+            return f"The claim is refuted in one case ({setting}) and undecided in another ({others[0]})."
     return "An interval includes its threshold." if claim.verdict.kind is Kind.INCONCLUSIVE else NOTHING
 
 

@@ -181,7 +181,10 @@ def losses_figure(group: Group) -> list[Figure]:
 
 
 def phase_bars(name: str, titles: Sequence[str], phases: Mapping[str, Sequence[float]], unit: str) -> Figure:
-    caption = "Where worker 0's time goes. Each phase includes its communication, and shorter is faster."
+    caption = (
+        "Where worker 0's time goes. Each phase includes its communication, and shorter is faster. "
+        "The bars are not paired, so their ratios can differ from the speedups."
+    )
     return bars_figure(name, {"": (titles, phases)}, unit, caption, "Bars of collection and learning time.")
 
 

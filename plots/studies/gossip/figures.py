@@ -84,7 +84,8 @@ def _curves(
                 lines.append(Line(label, colour, amounts.mean(axis=1), interquartile_mean(values)))
         panels.append(Panel(lines, yscale=scale, ylabel=quantity.replace("_", " "), **across))
     title += ": interquartile means over n seeds, without intervals"
-    return lines_figure(name, title, panels, "All runs take the same number of steps.", f"Return over {unit}.")
+    caption = "All runs take the same number of steps. They clip their gradients, which can hurt small batches."
+    return lines_figure(name, title, panels, caption, f"Return over {unit}.")
 
 
 def bytes_figure(claim: Experiment, rules: Rules) -> Figure | None:

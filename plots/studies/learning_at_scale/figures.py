@@ -54,6 +54,7 @@ def seconds_figure(results: Results) -> list[Block]:
         title = f"{results.labels[task]}:\n{steps}"
         panels.append(_panel(lines, "workers; the batch grows too", [1, 4, 16, 64, 256], "seconds", title=title))
     caption = (
+        "The lines are projections, and only the crosses are measured. "
         "The workers' gain is the gap between the two lines, since a larger batch changes a serial run too. "
         "Both lines rest on the same seeds, so only one has bars for the intervals."
     )

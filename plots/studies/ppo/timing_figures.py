@@ -63,7 +63,7 @@ def _by_workers(name: str, records: RecordSet, series: _Series, reported: list[L
     for regime in REGIMES:
         if lines := _lines(Timing(records, regime), series, 100 if "%" in quantity else 1):
             panels.append(Panel(reported + lines, title=TITLES[regime], ylabel=quantity, yscale="log", **across))
-    caption = "The vertical scale is logarithmic."
+    caption = "The vertical scale is logarithmic. The curves are shifted sideways, so that equal values stay visible."
     return lines_figure(name, _CAVEAT, panels, caption, f"{name.capitalize()} by workers", narrow=True) if panels else None
 
 

@@ -45,7 +45,7 @@ def phases_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             "both at once": [0, overlap, 0],
             "the longer synchronous phase": [0, 0, max(collect, learn)],
         }
-        panels[f"emulated {row['label']}"] = ["synchronous", "pipelined", "the pipeline's bound"], parts
+        panels[f"emulated {row['label']}"] = ["synchronous", "pipelined", "the longer phase alone"], parts
     caption = "A round of PPO by phase. At best, a pipeline hides the shorter phase behind the longer one."
     unit = "mean milliseconds of a round"
     return bars_figure("schedules-phases", panels, unit, caption, "Phases of a round by schedule.") if panels else None
