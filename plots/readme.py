@@ -102,7 +102,7 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
         "docs/speed-limits.md": quick_run.estimates,
     }
     tally = part_text(tally_table(reference.claims, amendments))
-    grid_run = quick.quick_material(LONG_GRID / "records") if LONG_GRID.is_dir() else quick_run
+    grid_run = quick.quick_material(LONG_GRID / "records")
     stored[str(LONG_GRID.relative_to(ROOT))] = grid_run.estimates
     parts: dict[str, str | None] = {**sample_parts(), **document_parts(reference), _TALLY: tally}
     files = {}

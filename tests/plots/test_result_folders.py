@@ -20,12 +20,14 @@ from experiments.check_report import missing
 from plots import difference
 from plots.pages.headline import headline_tables
 from plots.pages.overview import stored_study_blocks
-from plots.pages.study import study_page
+from plots.pages.study import StudyPage, study_page
 from plots.pages.unequal_cores import unequal_cores_note
+from plots.pages.verdict_table import reason_cell
 from plots.readme import README, REFERENCE, published_files, with_tables
+from plots.render.blocks import Paragraph
 from plots.render.formats import NOTHING
 from plots.render.markdown import render_markdown
-from plots.report import terminal_text, write_report
+from plots.report import _study_text, terminal_text, write_report
 from plots.studies.workers import precision
 from plots.verdicts import not_run
 from plots.verdicts.amendments import amendments_of
@@ -158,7 +160,7 @@ def test_no_table_or_link_is_missing(redrawn):
 def test_a_stored_report_links_to_the_studies_that_are_stored_beside_it(reference, tmp_path):
     _, links = stored_study_blocks(reference, REFERENCE / "report.md")
     pages = [REFERENCE / f"{link.page}.md" for link in links.items]
-    assert {page.parent.name for page in pages if page.is_file()} == {"zoo", "stale_data", "long_training"}
+    assert {page.parent.name for page in pages if page.is_file()} == {"zoo", "stale_data", "long_training", "grid"}
     assert stored_study_blocks(reference, tmp_path / "reference/machine/report.md") == []
 
 
@@ -293,3 +295,21 @@ def test_a_page_names_a_profile_that_runs_its_study(reference):
     for name, profile in (("zoo", "full"), ("atari", "default")):
         (study,) = [study for study in reference.studies if study.name == name]
         assert f"PROFILE={profile} ONLY={name}" in render_markdown(study_page(reference, {}, study))
+
+
+def test_a_run_of_the_grid_alone_prints_no_empty_page_of_its_study(reference):
+    page = StudyPage([], [], [Paragraph("The page.")])
+    groups = ("workers.grid_", "workers.control-")
+    runs = {cell: runs for cell, runs in reference.records.runs.items() if cell.startswith(groups)}
+    grid_alone = replace(reference, records=replace(reference.records, runs=runs))
+    assert _study_text(grid_alone, "workers", page) == ""
+    assert "The page." in _study_text(grid_alone, "ppo", page)
+    assert "The page." in _study_text(reference, "workers", page)
+
+
+def test_a_claim_that_is_refuted_in_only_one_case_names_the_undecided_one():
+    (hybrid,) = [claim for claim in gather(RELEASED).claims if claim.id == "D0.c6"]
+    undecided, refuted = hybrid.evidence
+    reason = reason_cell(hybrid)
+    assert reason.index(refuted.where) < reason.index(undecided.where)
+    assert reason_cell(replace(hybrid, evidence=(refuted,))) == NOTHING
