@@ -88,7 +88,10 @@ def test_a_process_killed_after_the_last_round_is_not_missed(tmp_path: Path, rou
     arguments = f"train --collect processes --workers 3 {rounds} --checkpoint kept --checkpoint-every 2 --final-episodes 50000"
     program = Program([*arguments.split(), *SMALL, "--record", "record.json"], tmp_path)
     program.await_condition((tmp_path / "kept").exists, "finish the last round")
-    os.kill(program.await_workers(2)[-1], signal.SIGKILL)
+    # The evaluation can end sooner than await_workers() returns, so the learner is held while its worker is found.
+    program.process.send_signal(signal.SIGSTOP)
+    os.kill(max(program.workers()), signal.SIGKILL)
+    program.process.send_signal(signal.SIGCONT)
     assert program.finish().status == 0
     assert len(read_json(tmp_path / "record.json")["final_evaluation"]["returns"]) == 50000
 
