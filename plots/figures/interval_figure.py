@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import compress
 from typing import Any
 
 import numpy as np
@@ -41,13 +42,12 @@ def _write(axes: Axes, text: str, place: float, letters: int = _LETTERS, side: s
     return place + len(lines)
 
 
-def mark_cut_interval(axes: Axes, estimate: Estimate, place: float, colour: str) -> None:
-    """Draws an arrowhead at each edge of the axis beyond which the interval continues."""
-    left, right = axes.get_xlim()
-    if estimate.low < left:
-        axes.plot(left, place, "<", color=colour, markersize=3, clip_on=False)
-    if estimate.high > right:
-        axes.plot(right, place, ">", color=colour, markersize=3, clip_on=False)
+def mark_cut_interval(axes: Axes, ends: Iterable[tuple[float, float]], colour: str) -> None:
+    """Draws an arrowhead at each edge of the axes beyond which the interval continues."""
+    lowest, highest = np.sort([axes.get_xlim(), axes.get_ylim()]).T
+    for end in ends:
+        for arrow in compress("<v>^", [*(end < lowest), *(end > highest)]):
+            axes.plot(*np.clip(end, lowest, highest), arrow, color=colour, ms=3, clip_on=False)
 
 
 def _draw_dot(axes: Axes, dot: Dot, place: float) -> None:
@@ -56,7 +56,7 @@ def _draw_dot(axes: Axes, dot: Dot, place: float) -> None:
     marker = {left: "<", right: ">"}.get(value, "o")
     axes.plot([low, high], [place, place], color=dot.colour, label=dot.meaning)
     axes.plot(value, place, marker, color=dot.colour, clip_on=False)
-    mark_cut_interval(axes, dot.estimate, place, dot.colour)
+    mark_cut_interval(axes, [(dot.estimate.low, place), (dot.estimate.high, place)], dot.colour)
 
 
 def _set_scale(axes: Axes, estimates: Sequence[Estimate], logarithmic: bool) -> None:

@@ -128,7 +128,7 @@ def _draw_task(axes: Axes, grid: Grid, task: str, ranking: Ranking) -> None:
             if row.factor:
                 axes.barh(place, gain.value, 0.75, fill=False, hatch="///", edgecolor="white", linewidth=0)
             axes.plot([gain.low, gain.high], [place, place], color=BLACK, linewidth=1)
-            mark_cut_interval(axes, gain, place, BLACK)
+            mark_cut_interval(axes, [(gain.low, place), (gain.high, place)], BLACK)
             text = f"{gain.value:.2f} ★" if cell == ranking.winner else f"{gain.value:.2f}"
         axes.text(1.02, place, text, transform=axes.get_yaxis_transform(), va="center", fontsize=9)
     if ranking.winner == ranking.baseline:

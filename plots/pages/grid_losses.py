@@ -26,8 +26,8 @@ from prl.losses import CAUSE_NAMES, LOSS_NAMES, largest_cause
 _Cells = dict[tuple[str, str], Cell]  # by task and mode
 
 _REMAINDER = (
-    "Slower work is what the speedup and the other losses leave of the ideal. Its interval comes from the single "
-    "pairs, and is extended to that value where it would miss it."
+    "Slower work is the ideal speedup minus the measured speedup and the other losses. Its interval is estimated "
+    "separately, from each pair of runs, and is widened where necessary to include the value shown."
 )
 
 

@@ -18,8 +18,11 @@ from traced_intervals import formatted_intervals, untraced
 
 from experiments.check_report import missing
 from plots import difference
+from plots.pages.grid import grid_of
+from plots.pages.grid_answer import _rankings
 from plots.pages.headline import headline_tables
 from plots.pages.overview import stored_study_blocks
+from plots.pages.recommendation import recommendation
 from plots.pages.study import StudyPage, study_page
 from plots.pages.unequal_cores import unequal_cores_note
 from plots.pages.verdict_table import reason_cell
@@ -313,3 +316,12 @@ def test_a_claim_that_is_refuted_in_only_one_case_names_the_undecided_one():
     reason = reason_cell(hybrid)
     assert reason.index(refuted.where) < reason.index(undecided.where)
     assert reason_cell(replace(hybrid, evidence=(refuted,))) == NOTHING
+
+
+def test_a_mode_that_leads_a_tie_is_not_called_the_fastest(reference):
+    records = reference.records.as_measured("workers")
+    ranking, *_ = _rankings(grid_of(records), records).values()
+    *_, second, first = sorted(ranking.rows, key=lambda cell: ranking.rows[cell].to_target.value)
+    labels = {first: "first", second: "second"}
+    assert "fastest" in recommendation(records, replace(ranking, winner=first, tied=()), labels)
+    assert "fastest" not in recommendation(records, replace(ranking, winner=first, tied=(second,)), labels)

@@ -7,7 +7,6 @@ import math
 import re
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
-from itertools import compress
 from typing import Any
 
 import numpy as np
@@ -18,6 +17,7 @@ from experiments.criteria.quantities import TRAFFIC_KINDS
 from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.figures.canvas import open_canvas
 from plots.figures.drawing import BLACK, GREY, PALETTE, SKY, legend_label
+from plots.figures.interval_figure import mark_cut_interval
 from plots.figures.loss_bars import loss_figure
 from plots.figures.stacked_bars import bars_figure, draw_bars, label_rows
 from plots.pages.standard.curves import Curve, curves_of
@@ -143,11 +143,8 @@ def _draw_speeds(axes: Axes, group: Group, comparison: str, quantity: str) -> No
 
 def _mark_cut_intervals(drawing: Any) -> None:
     for axes in drawing.axes:
-        lowest, highest = np.sort([axes.get_xlim(), axes.get_ylim()]).T
         for line in [line for line in axes.lines if line.get_label() == _INTERVAL["label"]]:
-            for end in line.get_xydata():
-                for arrow in compress("<v>^", [*(end < lowest), *(end > highest)]):
-                    axes.plot(*np.clip(end, lowest, highest), arrow, color=line.get_color(), ms=3, clip_on=False)
+            mark_cut_interval(axes, line.get_xydata(), line.get_color())
 
 
 def speed_figure(group: Group) -> list[Figure]:
