@@ -22,6 +22,7 @@ from experiments.running.freshness import RecordError, append_fields, check_prov
 from experiments.planning.runs import THEN, Run, Stage
 from experiments.running.import_path import import_settings
 from experiments.running.progress import Progress, warn
+from experiments.running.scratch import Scratch
 from experiments.running.sittings import compared_cells, to_repeat
 from experiments.running.turn_taking import Launch, TurnTaking
 from prl import core_distance
@@ -120,7 +121,8 @@ class Execution:
     def run_stages(self, stages: Sequence[Stage], due: set[str], progress: Progress) -> None:
         """Their passes are spread over the time that all of them take."""
         with ExitStack() as stack:
-            self._warm: dict[str, WarmProgram] = defaultdict(lambda: stack.enter_context(WarmProgram()))
+            self._scratch = stack.enter_context(Scratch(self.records))
+            self._warm: dict[str, WarmProgram] = defaultdict(lambda: stack.enter_context(WarmProgram(folder=self._scratch.folder)))
             compared = compared_cells(stages) if self.repeats_passes else []
             for series in spread(*(self._series_of(stage, due, progress) for stage in stages)):
                 for cells in compared:
@@ -169,7 +171,11 @@ class Execution:
         # The baseline is a group's first row. In the middle of the order, its turns are nearest to all others.
         middle = len(runs) // 2
         runs = runs[middle:] + runs[:middle]
-        launches = [Launch(self.command(run), partial(self._allowed_seconds, run)) for run in runs]
+        launches = []
+        for run in runs:
+            command = [*self._scratch.mpi_settings, *self.command(run)]
+            program = WarmProgram(folder=self._scratch.folder)
+            launches.append(Launch(command, partial(self._allowed_seconds, run), program=program))
         seen: dict[str, Any] = {"sitting": self.sitting, "started_at": datetime.now(UTC).timestamp()}
         before = self._cores.look()
         watch = LoadWatch(os.sched_getaffinity(0))
