@@ -42,8 +42,16 @@ _EXAMPLES = """With --env, all other options are those of prl train. Examples:
   prl reproduce --env py:my_env.py:MyEnv --preset cleanrl --target-return 200 --output out
   prl reproduce --command 'python ppo.py --num-envs {workers} --seed {seed}' --workers 1,2,4
 
-A command prints lines like {"steps": 4096, "return": -310.5}, or writes TensorBoard events
-below its working folder or {output}, which is a new folder for each run."""
+A command prints lines like {"steps": 4096, "return": -310.5} or Stable-Baselines3's tables,
+or writes TensorBoard events or a CSV file below its working folder or {output}, which is a
+new folder for each run. Give --return-tag, --steps-tag, --steps-factor and --pattern once
+for all commands, or once for each."""
+_READING = {
+    "return_tag": ("TAG", "the TensorBoard tag, column or JSON key of a command's returns"),
+    "steps_tag": ("TAG", "the tag, column or key whose values are the environment steps of all workers"),
+    "steps_factor": ("N", "the environment steps for each count in the log, such as 1, 1/4 or {24*workers}"),
+    "pattern": ("REGEX", r"read printed lines, as with 'step (?P<steps>\d+) reward (?P<return>\S+)'"),
+}
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -64,7 +72,8 @@ def _parser() -> argparse.ArgumentParser:
     add("--env", metavar="NAME", help="write a study of this environment into the output folder, and run it")
     add("--command", action="append", help="the same for any trainer, with {workers}, {seed} and {output}; repeatable")
     add("--name", action="append", help="the name of each --command, in their order (default: its script's)")
-    add("--return-tag", metavar="TAG", help="the TensorBoard tag or JSON key of a command's returns")
+    for key, (metavar, meaning) in _READING.items():
+        add(f"--{key.replace('_', '-')}", action="append", metavar=metavar, help=meaning)
     add(
         "--target-return",
         "--target_return",
@@ -95,8 +104,14 @@ def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
             parser.error(f"{word} is unknown; the nearest is {nearest}")
     if options.command and (has_problem or problem or options.study):
         parser.error("--command takes a whole command in quotes, and no --env, --study or options of prl train")
-    if not options.command and (options.name or options.return_tag):
-        parser.error("--name and --return-tag need --command")
+    options.reading = {key: getattr(options, key) for key in _READING if getattr(options, key)}
+    if not options.command and (options.name or options.reading):
+        parser.error("--name, --return-tag, --steps-tag, --steps-factor and --pattern need --command")
+    # Unless each of several commands has its own tag of returns, the last one holds for all.
+    if options.return_tag and not 1 < len(options.return_tag) == len(options.command):
+        options.return_tag = options.reading.pop("return_tag")[-1]
+    else:
+        options.return_tag = None
     if options.command and options.workers and not any(map(has_workers, options.command)):
         parser.error("--workers needs {workers} in a --command")
     has_problem = has_problem or bool(options.command)
@@ -184,7 +199,9 @@ def _problem_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ..
     if options.command:
         counts = counts or [1, *counts_for_cores(task.build.physical_cores)]
         names = options.name or ()
-        request = CommandRequest(options.command, names, seconds, options.target_return, counts, options.return_tag)
+        request = CommandRequest(
+            options.command, names, seconds, options.target_return, counts, options.return_tag, options.reading
+        )
     else:
         request = Request(options_of(options.problem), seconds, options.target_return, counts, hosts)
     request.check()

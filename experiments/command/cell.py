@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import math
 import re
 import shlex
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from fractions import Fraction
 from typing import Any
 
-from experiments.planning.configuration import PLACEHOLDER
+from experiments.planning.configuration import PLACEHOLDER, fill
 from experiments.planning.study_file import COMMAND_KEYS, check_names, nearest_name
 
 # Python's option -P keeps a user's own folder `experiments` from hiding the suite's package.
 PROGRAM = ("python", "-P", "-m", "experiments.command.run")
 _OF_A_SHELL = re.compile(r"\|\|?|&&?|;|<|[12&]?>>?(&[12]|/.*)?")
 _PLACEHOLDERS = ("workers", "seed", "output")
+_GROUPS = ("steps", "return", "evaluation_return", "seconds", "communication_seconds")
 
 
 def split_command(command: str | Sequence[str]) -> list[str]:
@@ -43,6 +47,31 @@ def has_workers(command: str) -> bool:
     return any(found["name"] in ("workers", "one_worker_less") for found in PLACEHOLDER.finditer(command))
 
 
+def steps_factor(text: str) -> float:
+    """The value of a factor like 4, 1/4 or {24*workers}, for one worker. Raises ValueError."""
+    with suppress(ValueError, ArithmeticError):
+        factor = float(math.prod(map(Fraction, fill(text, {"workers": 1}).split("*"))))
+        if factor > 0:
+            return factor
+    raise ValueError(f"--steps-factor cannot be '{text}': give a number above 0, such as 1, 1/4 or {{24*workers}}")
+
+
+def check_reading(keys: Mapping[str, Any], knows_workers: bool) -> None:
+    """Checks the keys that say how a command's log is read. Raises ValueError."""
+    factor = str(keys.get("steps_factor", 1))
+    steps_factor(factor)
+    if has_workers(factor) and not knows_workers:
+        raise ValueError("--steps-factor has {workers}, but its command has not: give that command a number")
+    if "pattern" in keys:
+        try:
+            groups = re.compile(keys["pattern"]).groupindex
+        except (re.error, OverflowError) as error:
+            raise ValueError(f"--pattern is no regular expression: {error}") from None
+        check_names("--pattern", "group", groups, _GROUPS)
+        if "steps" not in groups or keys.get("steps_tag"):
+            raise ValueError(r"--pattern needs a group like (?P<steps>\d+), which takes the place of --steps-tag")
+
+
 def command_options(name: str, keys: Mapping[str, Any], own: Mapping[str, Any]) -> dict[str, str]:
     """The options of run.py. `own` is the cell's table, and `keys` also has those of its group. Raises ValueError."""
     check_names("beside a command", "key", own, [*keys, *COMMAND_KEYS, "workers"])
@@ -59,4 +88,9 @@ def command_options(name: str, keys: Mapping[str, Any], own: Mapping[str, Any]) 
         if type(own["workers"]) is not int or own["workers"] < 1:
             raise ValueError(f"workers cannot be {own['workers']!r}: give a whole number from 1")
         options["workers"] = str(own["workers"])
+        if "steps-factor" in options:
+            options["steps-factor"] = fill(options["steps-factor"], {"workers": own["workers"]})
+    check_reading(keys, "workers" in options)
+    if options.get("pattern", "").startswith("-"):
+        options["pattern"] = "\\" + options["pattern"]  # run.py would take it for an option
     return options

@@ -24,6 +24,7 @@ from prl.suite_path import remove_suite_from
 _PR_SET_PDEATHSIG = 1
 _PR_SET_CHILD_SUBREAPER = 36
 _KEPT_BYTES = 1 << 16
+TRACEBACK = "Traceback (most recent call last)"
 _GRACE_SECONDS = 3.0  # for writing the last events
 _POLL_SECONDS = 0.05
 _SAMPLING_SHARE = 0.01  # of one core
@@ -52,6 +53,7 @@ class Launch:
         self._streams: dict[int, str] = {}  # the names of the open ones, by descriptor
         self._unfinished = {"stdout": b"", "stderr": b""}
         self.tails = {"stdout": b"", "stderr": b""}
+        self.tracebacks = {"stderr": b"", "stdout": b""}  # the output that begins with a traceback
         self.status: int | None = None  # stays None if the command had to be stopped
         self.seconds = 0.0
         self.cpu_seconds = 0.0
@@ -62,14 +64,16 @@ class Launch:
         self.started_at = time.time()
         self._started = time.monotonic()
 
-    def run(self, words: Sequence[str], limit_seconds: float) -> None:
-        """Raises OSError if the command cannot start."""
+    def run(self, words: Sequence[str], limit_seconds: float, watchers: Sequence[Callable[[], None]] = ()) -> None:
+        """The `watchers` are called again and again while it runs. Raises OSError if the command cannot start."""
         prctl = ctypes.CDLL(None).prctl
         prctl(_PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1))
         prctl(_PR_SET_PDEATHSIG, ctypes.c_ulong(signal.SIGTERM))
         ended = threading.Event()
-        for sample in (self._sample_threads, self._sample_memory):
-            threading.Thread(target=_repeat, args=[sample, ended], daemon=True).start()
+        samples = (self._sample_threads, self._sample_memory, *watchers)
+        threads = [threading.Thread(target=_repeat, args=[sample, ended], daemon=True) for sample in samples]
+        for thread in threads:
+            thread.start()
         try:
             process = self._start(words)
             self.status = self._follow(process, limit_seconds)
@@ -82,6 +86,8 @@ class Launch:
             self._kill_all()
         while self._read(0):
             pass
+        for thread in threads:
+            thread.join()
         usage = resource.getrusage(resource.RUSAGE_CHILDREN)
         self.cpu_seconds = usage.ru_utime + usage.ru_stime
 
@@ -124,6 +130,10 @@ class Launch:
             is_stopping = self.seconds and self.status is None
             if not is_stopping:
                 self._on_lines(lines, self._elapsed())
+                if 0 < len(self.tracebacks[name]) < _KEPT_BYTES:
+                    self.tracebacks[name] += b"\n" + lines
+                elif TRACEBACK.encode() in lines:
+                    self.tracebacks[name] = lines
         return bool(ready)
 
     def _sample_threads(self) -> None:

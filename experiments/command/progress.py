@@ -9,6 +9,11 @@ has, and the fields below. What the program did not report is absent.
     wall_seconds, cpu_seconds, peak_bytes   the time and memory of all its processes, from launch to end
     stopped                                 whether it was stopped at its time limit
     steps_from, return_tag                  where its steps and returns were read
+    steps_unit, steps_factor                "known", "stated", "unknown" or "repeated", and the user's factor
+    reported_share                          the share of the run that its reports cover, unless they give seconds
+    late_steps_per_second                   the speed in the second half of its time, if its speed changed
+    traceback                               the last line of a traceback that it printed
+    curve[].episode_return                  the single episode, where `training_return` is prl's mean of 100
     return_kind                             "training" or "evaluation"
     reported_communication_share            its `communication_seconds` as a share of its training time
 
@@ -19,12 +24,13 @@ from __future__ import annotations
 
 import math
 import re
+import textwrap
 from collections.abc import Sequence
 from itertools import pairwise
 from statistics import fmean, median
 
-from experiments.command.reports import EPISODE_TAG, Point, Reports
-from prl.records import Record
+from experiments.command.reports import EPISODE_TAG, KNOWN, STATED, Point, Reports, printable
+from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT, Record, has_unit, return_key
 
 _AVERAGED_EPISODES = 100  # as in Stable-Baselines3 and Sample Factory
 _CURVE_POINTS = 1000
@@ -35,6 +41,17 @@ _SHORTEST_SHARE = 0.05
 _SILENT_GAPS = 5
 _UNSTEADY_FACTOR = 1.5
 _LONGER = "raise --budget, or run_seconds in the study"
+_WARM_UP_GAPS = 3
+_UNITS = {
+    KNOWN: "environment steps",
+    STATED: "environment steps, as you stated",
+    UNKNOWN_UNIT: "unknown",
+    REPEATED_COUNTS: "unknown, since each count arrived once for each worker",
+}
+UNIT_ADVICE = (
+    "Add `--steps-factor 1` if the counts are the environment steps of all workers, or `--steps-factor '{workers}'` if "
+    "they are one worker's. Iterations need a factor like `'{24*workers}'`, and `--steps-tag` names another counter."
+)
 
 
 def _check_rising(name: str, values: Sequence[float]) -> None:
@@ -68,16 +85,20 @@ def _by_own_clock(points: Sequence[Point], run_seconds: float) -> list[Point]:
     return [point._replace(seconds=point.value + offset) for point in points]
 
 
-def _by_arrival(points: Sequence[Point], warnings: list[str]) -> list[Point]:
-    """When buffered reports arrive together, the arrival time is right only for the last of them."""
+def _check_spread(points: Sequence[Point]) -> None:
     gaps = _gaps(points)
     # Reading a large buffer takes some time too.
     is_one_burst = median(gaps) < _BURST_SECONDS and sum(gaps) < _SHORTEST_SHARE * points[-1].seconds
     if is_one_burst or sum(gaps) < _SHORTEST_SECONDS:
         raise ValueError(
-            'its reports arrived all at once, so its output is buffered or its training is too short: add "seconds" '
-            "to each report, flush each line, or train for longer"
+            "its reports arrived all at once, so they are buffered, are logged after the training, or the training is "
+            'too short: report "seconds" too, flush each report, or train for longer'
         )
+
+
+def _by_arrival(points: Sequence[Point], warnings: list[str]) -> list[Point]:
+    """When buffered reports arrive together, the arrival time is right only for the last of them."""
+    gaps = _gaps(points)
     if _BURST_FACTOR * median(gaps) < fmean(gaps):
         warnings.append('its reports arrived in bursts, so the times on its curve may be late: report "seconds"')
     together = sum(point.seconds <= points[0].seconds + _BURST_SECONDS for point in points)
@@ -89,25 +110,51 @@ def _timed_points(reports: Reports, run_seconds: float, was_stopped: bool) -> li
     points = _advancing(reports.series[reports.clock])
     if len(points) < 2:
         count = "only one report" if points else "no report"
-        if was_stopped:
-            raise ValueError(f"it gave {count} in {run_seconds:.1f} s: unless it hangs or buffers output, {_LONGER}")
-        raise ValueError(
-            f'it ended with {count}: print lines of JSON like {{"steps": 4096, "return": -310.5}}, or write '
-            "TensorBoard events below {output} or the working folder"
+        advice = (
+            'print lines of JSON like {"steps": 4096, "return": -310.5}, give a --pattern that matches its lines, or '
+            "write TensorBoard events or a CSV file below {output}; --steps-tag names the key or column of the steps"
         )
+        if was_stopped:
+            advice = _LONGER if points else f"{_LONGER}, or {advice}"
+            raise ValueError(f"it gave {count} in {run_seconds:.1f} s: unless it hangs or buffers output, {advice}")
+        raise ValueError(f"it ended with {count}: {'train for longer, or log more often' if points else advice}")
     silence = run_seconds - points[-1].seconds
     if was_stopped and silence > max(_SILENT_GAPS * max(_gaps(points)), sum(_gaps(points)) / 2):
         raise ValueError(
             f"it reported nothing in the {silence:.1f} s after step {points[-1].steps:,.0f}: unless it hangs, {_LONGER}"
         )
-    if not reports.are_printed:
-        return points
-    if len(with_seconds := _advancing(reports.series["seconds"])) >= 2:
-        return _by_own_clock(with_seconds, run_seconds)
-    return _by_arrival(points, reports.warnings)
+    if _has_own_clock(reports):
+        return _by_own_clock(_advancing(reports.series["seconds"]), run_seconds)
+    _check_spread(points)
+    return _by_arrival(points, reports.warnings) if reports.are_printed else points
 
 
-def _returns(reports: Reports, tag: str) -> list[Point]:
+def _has_own_clock(reports: Reports) -> bool:
+    return reports.are_printed and len(_advancing(reports.series["seconds"])) >= 2
+
+
+def _start_of_warm_up(points: Sequence[Point], returns: Sequence[Point]) -> float | None:
+    """A program may log no speed while it quickly fills a replay buffer. Its returns then tell when it began."""
+    early = _advancing([point for point in returns if point.steps < points[0].steps])
+    if len(early) < 2 or points[0].steps < _WARM_UP_GAPS * (points[1].steps - points[0].steps):
+        return None
+    start = early[0].seconds - early[0].steps / _speed(early)
+    return start if start > 0 else None
+
+
+def _late_speed(points: Sequence[Point], warnings: list[str]) -> Record:
+    halfway = (points[0].seconds + points[-1].seconds) / 2
+    late = sum(point.seconds <= halfway for point in points) - 1
+    for middle in (len(points) // 2, late):
+        change = _speed(points[middle:]) / _speed(points[: middle + 1])
+        if max(change, 1 / change) > _UNSTEADY_FACTOR:
+            warnings.append(f"its speed changed by a factor of over {_UNSTEADY_FACTOR} between a run's halves")
+            return {"late_steps_per_second": _speed(points[late:])}
+    return {}
+
+
+def _returns(reports: Reports, tag: str) -> list[tuple[Point, float]]:
+    """The returns that the curve keeps, each with the value that it shows."""
     points = reports.series[tag]
     _check_rising("steps", [point.steps for point in points])
     finite = [point for point in points if math.isfinite(point.value)]
@@ -120,7 +167,7 @@ def _returns(reports: Reports, tag: str) -> list[Point]:
     kept = []
     for end in reversed(range(len(finite), 0, -1 - len(finite) // _CURVE_POINTS)):
         latest = finite[max(0, end - length) : end]
-        kept.append(latest[-1]._replace(value=fmean(point.value for point in latest)))
+        kept.append((latest[-1], fmean(point.value for point in latest)))
     return kept
 
 
@@ -134,41 +181,70 @@ def _communication(points: Sequence[Point], seconds_at: dict[float, float]) -> R
 
 def figures_of(reports: Reports, run_seconds: float, was_stopped: bool, return_tag: str = "", kind: str = "") -> Record:
     """`kind` says whether the returns are from training or evaluation, where their tag does not."""
+    if reports.unread_lines:
+        reports.warnings.append(
+            f"{reports.unread_lines} of its lines looked like reports but could not be read, "
+            f"and the first was: {reports.first_unread}"
+        )
     points = _timed_points(reports, run_seconds, was_stopped)
     speed = _speed(points)
     if not 0 < speed < math.inf:
         raise ValueError("no time passed between its reports: report the seconds since the training began")
-    middle = len(points) // 2
-    change = _speed(points[middle:]) / _speed(points[: middle + 1])
-    if max(change, 1 / change) > _UNSTEADY_FACTOR:
-        reports.warnings.append(f"its speed changed by a factor of over {_UNSTEADY_FACTOR} between a run's halves")
-    start_up = max(0.0, points[0].seconds - points[0].steps / speed)
+    tag = reports.return_tag(return_tag)
+    warm_up = None if reports.are_printed else _start_of_warm_up(points, reports.series[tag])
+    start_up = warm_up or max(0.0, points[0].seconds - points[0].steps / speed)
     seconds_at = {point.steps: point.seconds for point in points}
     figures: Record = {
         "steps_per_second": speed,
         "counts": {"environment_steps": int(points[-1].steps)},
         "seconds": {"start_up": start_up, "total": points[-1].seconds - start_up},
-        "steps_from": "printed lines" if reports.are_printed else reports.clock,
+        "steps_from": reports.source,
+        "steps_unit": reports.unit,
         "curve": [],
         **_communication(reports.series["communication_seconds"], seconds_at),
+        **_late_speed(points, reports.warnings),
     }
-    if points[0].steps / speed > _UNSTEADY_FACTOR * points[0].seconds:
+    if not _has_own_clock(reports):
+        figures["reported_share"] = figures["seconds"]["total"] / run_seconds
+    if not warm_up and points[0].steps / speed > _UNSTEADY_FACTOR * points[0].seconds:
         del figures["seconds"]["start_up"]
         reports.warnings.append(
             "its first report has too many steps for its speed, so its times include an unknown start-up: "
-            "if it resumed from a checkpoint, let it save below {output}"
+            "it had a quick warm-up, or it resumed from a checkpoint and should save below {output}"
         )
-    tag = reports.return_tag(return_tag)
-    if return_tag not in ("", tag):
+    if return_tag and not reports.named(return_tag):
         reports.warnings.append(f"it reported nothing under the tag {return_tag}")
     if returns := _returns(reports, tag):
-        kind = kind or ("evaluation" if re.search("(?i)(?<![a-z])(eval|test|valid)", tag) else "training")
+        kind = kind or ("evaluation" if re.search("(?i:(?<![a-z])(eval|test|valid))|Eval|Test", tag) else "training")
         figures |= {"return_kind": kind, "return_tag": tag}
-        for point in returns:
+        for point, value in returns:
             seconds = seconds_at.get(point.steps, point.seconds) - start_up
-            if point.steps < points[0].steps:
+            if point.steps < points[0].steps and not warm_up:
                 seconds = (points[0].seconds - start_up) * point.steps / points[0].steps
             # A ratio of times to a target needs times above 0.
             if point.steps and seconds > 0:
-                figures["curve"].append({"steps": int(point.steps), "seconds": seconds, f"{kind}_return": point.value})
+                figures["curve"].append({"steps": int(point.steps), "seconds": seconds, f"{kind}_return": value})
+                if tag == EPISODE_TAG:
+                    figures["curve"][-1]["episode_return"] = point.value
     return figures | {"warnings": reports.warnings}
+
+
+def unit_words(record: Record) -> str:
+    words = _UNITS.get(record.get("steps_unit", "")) or _UNITS[KNOWN if has_unit(record) else UNKNOWN_UNIT]
+    return f"{words} ({record['steps_factor']:g} for each count)" if "steps_factor" in record else words
+
+
+def what_was_read(record: Record) -> str:
+    """Lines for the terminal, with which a user can stop a study that misreads the program."""
+    last_return = "none"
+    if record["curve"]:
+        last_return = f"{record['curve'][-1][return_key(record)]:g} in {record['return_kind']} ({record['return_tag']})"
+    lines = [
+        f"steps from:  {record['steps_from']}",
+        f"last count:  {record['counts']['environment_steps']:,}",
+        f"unit:        {unit_words(record)}" + ("" if has_unit(record) else f". {UNIT_ADVICE.replace('`', '')}"),
+        f"last return: {last_return}",
+        *(f"warning:     {warning}" for warning in record["warnings"]),
+    ]
+    wrapper = textwrap.TextWrapper(100, "  ", " " * 15, break_on_hyphens=False)
+    return "\n".join(wrapper.fill(printable(line)) for line in lines)

@@ -1,30 +1,43 @@
-"""What a program reports, from printed lines of JSON or from TensorBoard's event files."""
+"""What a program reports, in the form that all readers give, and the readers of JSON lines and TensorBoard events."""
 
 from __future__ import annotations
 
+import heapq
 import json
 import math
 import os
 import re
 import struct
+from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from itertools import pairwise
 from pathlib import Path
 from typing import Any, NamedTuple
 
-# The TensorBoard tags of CleanRL, Stable-Baselines3, Sample Factory and prl, in the order of preference.
+from experiments.planning.configuration import whole_number
+from prl.records import UNKNOWN_UNIT
+
+KNOWN = "known"  # the log's format defines the unit of its steps
+STATED = "stated"  # the user gave the unit
+# The tags of CleanRL, Stable-Baselines3, Sample Factory, prl, Spinning Up, rlpyt and PFRL, in the order of preference.
 EPISODE_TAG = "charts/episodic_return"
 RETURN_TAGS = (
     *("return", EPISODE_TAG, "rollout/ep_rew_mean", "reward/reward", "return/training"),
     *("evaluation_return", "eval/mean_reward", "return/evaluation"),
+    *("AverageEpRet", "ReturnAverage", "Return/Average", "eval/mean"),
 )
 # Only the steps and times of these count. Unlike the ends of episodes, they enclose whole training iterations.
 _CLOCK_TAGS = ("charts/SPS", "time/fps", "perf/_fps", "time/steps_per_second")
 _MOST_POINTS = 100_000
 _MOST_TAGS = 12
 _COLOUR = re.compile(r"\x1b\[[\d;]*m")
+_THOUSANDS = re.compile(r"-?[1-9]\d{0,2}([,'\s]\d{3})+(\.\d*)?")
+_JSON = json.JSONDecoder(parse_int=float)
+_OBJECT_START = re.compile(r'\{\s*"')
+_QUOTED_CHARACTERS = 120
 _EVENT_HEADER = struct.Struct("<Q4x")
 _CHECKSUM_BYTES = 4
 # PyTorch and TensorFlow put the writer's host and process id into a file's name.
@@ -41,8 +54,17 @@ class Point(NamedTuple):
 class Reports:
     series: dict[str, list[Point]] = field(default_factory=lambda: defaultdict(list))  # by tag or key
     clock: str = "steps"  # the series that gives the speed
-    are_printed: bool = True
+    are_printed: bool = True  # whether their times are those of their arrival
     warnings: list[str] = field(default_factory=list)
+    source: str = "printed lines"
+    steps_tag: str = "steps"
+    unit: str = KNOWN
+    unread_lines: int = 0
+    first_unread: str = ""
+
+    @property
+    def counts(self) -> set[float]:
+        return {point.steps for point in self.series[self.clock]}
 
     def add(self, tag: str, point: Point) -> None:
         points = self.series[tag]
@@ -50,43 +72,116 @@ class Reports:
             del points[1::2]
         points.append(point)
 
+    def add_row(self, steps: float, seconds: float, cells: Mapping[str, Any]) -> None:
+        for key, value in {**cells, "steps": steps}.items():
+            if key and value not in (None, "", "None"):
+                self.add(key, Point(steps, seconds, number_in(value)))
+                if key in _CLOCK_TAGS:
+                    self.clock = key
+
+    def note_unread(self, line: str) -> None:
+        self.unread_lines += 1
+        self.first_unread = self.first_unread or printable(line.expandtabs(1))[:_QUOTED_CHARACTERS]
+
     def add_lines(self, return_tag: str, lines: bytes, seconds: float) -> None:
-        if b'"steps"' not in lines:
+        if self.steps_tag.encode() not in lines:
             return
-        for line in _COLOUR.sub("", lines.decode(errors="replace")).splitlines():
-            try:
-                report = json.loads(line[line.index("{") : line.rindex("}") + 1], parse_int=float)
-                steps = _number(report["steps"])
-            except (ValueError, KeyError, RecursionError):
-                continue
-            for key in report.keys() & {"steps", "seconds", "communication_seconds", return_tag, *RETURN_TAGS}:
-                if report[key] is not None:
-                    self.add(key, Point(steps, seconds, _number(report[key])))
+        wanted = {"seconds", "communication_seconds", return_tag, *RETURN_TAGS}
+        for line in text_lines(lines):
+            # Ranks that print at the same time can put several reports on one line.
+            rest = line
+            with suppress(ValueError, RecursionError):
+                while start := _OBJECT_START.search(rest):
+                    report, end = _JSON.raw_decode(rest, start.start())
+                    rest = rest[end:]
+                    if report.get(self.steps_tag) is not None:
+                        cells = {key: report[key] for key in report.keys() & wanted}
+                        self.add_row(number_in(report[self.steps_tag]), seconds, cells)
+            if re.search("[{}]", rest) and re.search(rf"""["'{{]{re.escape(self.steps_tag)}["':][^}}]""", rest):
+                self.note_unread(line)
+
+    def named(self, name: str) -> str:
+        """The tag of this name, or ''. Its section may be left out, as a printed table shows it on another line."""
+        if self.series.get(name):
+            return name
+        tags = [tag for tag, points in self.series.items() if points and tag.partition("/")[2] == name]
+        return tags[0] if name and len(tags) == 1 else ""
 
     def return_tag(self, chosen: str) -> str:
         """The chosen tag, or else a usual one, since the commands of a study need not all have the same."""
-        return next((tag for tag in (chosen, *RETURN_TAGS) if self.series.get(tag)), "")
+        return self.named(chosen) or next((tag for tag in RETURN_TAGS if self.series.get(tag)), "")
+
+    def offered(self, likely: str) -> str:
+        """Some tags for a message, beginning with those that match the regular expression."""
+        tags = [tag for tag, points in self.series.items() if points]
+        return ", ".join(sorted(tags, key=lambda tag: not re.search(likely, tag.lower()))[:_MOST_TAGS])
 
 
-def _number(value: Any) -> float:
-    """A number may be in quotes, as NumPy's are after json.dumps(..., default=str)."""
+def text_lines(lines: bytes) -> list[str]:
+    return _COLOUR.sub("", lines.decode(errors="replace")).splitlines()
+
+
+def printable(line: str) -> str:
+    return "".join(filter(str.isprintable, line))
+
+
+def number_in(value: Any) -> float:
+    """A number may be text, such as 4096, 4,096 or 4k. Anything else gives NaN."""
     with suppress(TypeError, ValueError):
         return float(value)
+    text = str(value).strip(" ,;").replace("\N{MINUS SIGN}", "-")
+    if _THOUSANDS.fullmatch(text):
+        text = re.sub(r"[,'\s]", "", text)
+    with suppress(ValueError, ArithmeticError):
+        count = whole_number(text)
+        return float(text if count is None else count)
     return math.nan
 
 
-def _event_files(root: Path, since: float) -> Iterator[Path]:
-    seen = set()
-    for folder, below, names in os.walk(root, followlinks=True):
-        real = os.path.realpath(folder)
-        if real in seen or "conda-meta" in below or os.path.basename(folder) in (".git", "site-packages"):
-            below.clear()
-            continue
-        seen.add(real)
-        for path in (Path(folder, name) for name in names if "tfevents" in name):
-            # Some file systems round a file's time down to a second or two.
-            if not path.is_symlink() and path.is_file() and path.stat().st_mtime >= since - 2:
-                yield path
+def interpolated(pairs: Sequence[tuple[float, float]], place: float) -> float:
+    """Interpolates between sorted pairs of a place and a value. Beyond their ends it takes the nearest value."""
+    index = bisect_left(pairs, (place,))
+    if index in (0, len(pairs)):
+        return pairs[min(index, len(pairs) - 1)][1]
+    (left, low), (right, high) = pairs[index - 1 : index + 1]
+    return low + (high - low) * (place - left) / (right - left)
+
+
+def joined(pieces: Sequence[Reports], files: str, tags: Sequence[str] = ()) -> Reports:
+    """One log from the reports of several files. Raises ValueError unless they follow each other under these tags."""
+    whole = replace(max(pieces, key=lambda piece: piece.unread_lines), series=defaultdict(list))
+    whole.unread_lines = sum(piece.unread_lines for piece in pieces)
+    for tag in dict.fromkeys(tag for piece in pieces for tag in piece.series):
+        parts = sorted(piece.series[tag] for piece in pieces if piece.series[tag])
+        for before, after in pairwise(parts if tag in tags else ()):
+            if after[0].seconds < before[-1].seconds or after[0].steps < before[-1].steps:
+                raise ValueError(
+                    f"{len(parts)} new {files} have {tag}, and overlap in time or in steps: "
+                    "let one process log one rising count, below {output}"
+                )
+        whole.series[tag] = [point for part in parts for point in part]
+    return whole
+
+
+def changed_files(root: Path, since: float, names: str, most_folders: float = math.inf) -> Iterator[Path]:
+    """The files whose names match a regular expression. The folders that changed last are searched first."""
+    seen: set[tuple[int, int]] = set()
+    waiting = [(0.0, str(root))]
+    while waiting and len(seen) < most_folders:
+        _, folder = heapq.heappop(waiting)
+        entries = []
+        with suppress(OSError):
+            status = os.stat(folder)
+            if (status.st_dev, status.st_ino) not in seen and not os.path.exists(f"{folder}/conda-meta"):
+                seen.add((status.st_dev, status.st_ino))
+                entries = list(os.scandir(folder))
+        for entry in entries:
+            with suppress(OSError):
+                is_wanted = entry.is_file(follow_symlinks=False) and re.search(names, entry.name)
+                if is_wanted and entry.stat().st_mtime >= since:
+                    yield Path(entry)
+                elif entry.is_dir() and entry.name not in (".git", "site-packages"):
+                    heapq.heappush(waiting, (-entry.stat().st_mtime, entry.path))
 
 
 def _events(path: Path, warnings: list[str]) -> Iterator[Any]:
@@ -118,34 +213,56 @@ def _scalars(event: Any) -> Iterator[tuple[str, float]]:
             yield value.tag, float(make_ndarray(value.tensor))
 
 
+def _recounted(points: Sequence[Point], counter: Sequence[Point]) -> Iterator[Point]:
+    """Replaces the axis by the counter's values. Tags may have different axes, so they are matched by their times."""
+    counts = [(count.seconds, count.value) for count in counter]
+    for point in points:
+        index = bisect_left(counts, (point.seconds,))
+        beside = [count.value for count in counter[max(0, index - 1) : index + 1] if count.steps == point.steps]
+        yield point._replace(steps=beside[-1] if beside else round(interpolated(counts, point.seconds), 0))
+
+
 def read_events(
-    root: Path, started_at: float, until_seconds: float, return_tag: str, processes: Collection[int] = ()
+    root: Path,
+    started_at: float,
+    until_seconds: float,
+    return_tag: str,
+    processes: Collection[int] = (),
+    steps_tag: str = "",
 ) -> Reports | None:
     """The scalars in the files begun after the launch, by `processes` if given, or else None. Raises ValueError."""
-    reports = Reports(are_printed=False)
-    files = defaultdict(set)
-    for path in _event_files(root, started_at):
+    pieces = []
+    warnings: list[str] = []
+    # Some file systems round a file's time down to a second or two.
+    for path in changed_files(root, started_at - 2, "tfevents"):
         writer = _WRITER.search(path.name)
         if processes and writer and int(writer[1]) not in processes:
             continue
-        for event in _events(path, reports.warnings):
+        pieces.append(Reports(are_printed=False, warnings=warnings, unit=UNKNOWN_UNIT))
+        for event in _events(path, warnings):
             # TensorFlow gives a file's first event a time in whole seconds.
             if event.wall_time < (math.floor(started_at) if event.file_version else started_at):
                 break
             seconds = event.wall_time - started_at
             for tag, value in _scalars(event) if seconds <= until_seconds else ():
-                files[tag].add(path)
-                reports.add(tag, Point(event.step, seconds, value))
-    if not files:
+                pieces[-1].add(tag, Point(event.step, seconds, value))
+    if not any(piece.series for piece in pieces):
         return None
-    returns = reports.return_tag(return_tag)
-    reports.clock = next((tag for tag in _CLOCK_TAGS if tag in files), returns)
-    tags = ", ".join(sorted(files, key=lambda tag: not re.search("(?i)ret|rew|score", tag))[:_MOST_TAGS])
+    found = joined(pieces, "event files")
+    returns = found.return_tag(return_tag)
+    counter = found.named(steps_tag)
+    if steps_tag and counter in ("", returns, *_CLOCK_TAGS):
+        raise ValueError(
+            f"its events have no counter {steps_tag}: give --steps-factor to use their axis, or give --steps-tag a "
+            f"tag whose values are the steps; they have {found.offered('step|frame')}"
+        )
+    clock = counter or next((tag for tag in _CLOCK_TAGS if tag in found.series), returns)
     if not returns:
-        reports.warnings.append(f"no tag of returns was found among its events: give --return-tag one of {tags}")
-    if not reports.clock:
-        raise ValueError(reports.warnings[-1])
-    for tag in (reports.clock, returns):
-        if len(files[tag]) > 1:
-            raise ValueError(f"{len(files[tag])} new event files have {tag}: let one process log, below {{output}}")
+        tags = found.offered("ret|rew|score")
+        warnings.append(f"no tag of returns was found among its events: give --return-tag one of {tags}")
+    if not clock:
+        raise ValueError(warnings[-1])
+    reports = replace(joined(pieces, "event files", [clock, returns]), clock=clock, source=clock)
+    for tag in (returns, counter) if counter else ():
+        reports.series[tag] = list(_recounted(found.series[tag], found.series[counter]))
     return reports

@@ -7,11 +7,11 @@ import math
 import os
 import re
 import shlex
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 
-from experiments.command.cell import check_spelling, has_workers, split_command
+from experiments.command.cell import check_reading, check_spelling, has_workers, split_command
 from experiments.machine.build import Build
 from experiments.planning.cells import REPLICATES
 from experiments.problem.design import REPORT_SECONDS
@@ -48,9 +48,19 @@ class CommandRequest:
     target_return: float | None
     worker_counts: Sequence[int]
     return_tag: str | None
+    # The cells' keys that say how logs are read. Each has one value for all commands, or one for each.
+    reading: Mapping[str, Sequence[str]] = field(default_factory=dict)
+
+    def _reading_of(self, index: int) -> dict[str, str]:
+        chosen = {key: values[index % len(values)] for key, values in self.reading.items()}
+        return {key: value for key, value in chosen.items() if value}
 
     def check(self) -> None:
-        for command in self.commands:
+        for key, values in self.reading.items():
+            if len(values) not in (1, len(self.commands)):
+                raise ValueError(f"give --{key.replace('_', '-')} once, or once for each --command")
+        for index, command in enumerate(self.commands):
+            check_reading(self._reading_of(index), has_workers(command))
             split_command(command)
             check_spelling(command)
         if self.names and not len(self.commands) == len(self.names) == len(set(self.names)):
@@ -73,6 +83,7 @@ class CommandRequest:
     def line(self) -> str:
         options: Options = {"command": list(self.commands), "name": list(self.names), "return-tag": self.return_tag}
         options |= {"workers": ",".join(map(str, self.worker_counts)), "target-return": self.target_return}
+        options |= {key.replace("_", "-"): list(values) for key, values in self.reading.items()}
         options["budget"] = f"{self.budget_seconds:g}s"
         given = {key: value for key, value in options.items() if value is not None}
         return " ".join(shlex.join(words_of(given)).splitlines())
@@ -102,6 +113,9 @@ class CommandRequest:
         if self.return_tag:
             shared["return_tag"] = self.return_tag
         cells = {}
-        for name, command in commands.items():
-            cells[f"{name}-{{workers}}" if has_workers(command) else name] = {"command": command}
+        for index, (name, command) in enumerate(commands.items()):
+            cells[f"{name}-{{workers}}" if has_workers(command) else name] = {
+                "command": command,
+                **self._reading_of(index),
+            }
         return with_request(self.line, study_text(keys, (), [Group("commands", _COMMENT, shared, cells)]))

@@ -12,9 +12,13 @@ import tempfile
 from functools import partial
 from pathlib import Path
 
-from experiments.command.process import Launch
+from experiments.command.cell import steps_factor
+from experiments.command.printed import PrintedTables, add_matches
+from experiments.command.process import TRACEBACK, Launch
 from experiments.command.progress import figures_of
-from experiments.command.reports import Reports, read_events
+from experiments.command.progress_files import ProgressFiles
+from experiments.command.reports import Reports, printable, read_events, text_lines
+from experiments.command.sources import Reader, best_source, settle_unit
 from experiments.machine.build import BuildError, describe_build
 from experiments.planning.configuration import fill
 from experiments.running.freshness import SCHEMA_VERSION, write_json
@@ -25,6 +29,7 @@ _RUN_SECONDS = 600.0
 _MOST_CHARACTERS = 300
 _FLOOD_BYTES_PER_SECOND = 2e6
 _CROWDED_SHARE = 0.25
+_EXCEPTION = re.compile(r"(\w+\.)*([A-Z]+[a-z]\w*|error)(: |$)")
 
 
 def _parse_arguments() -> argparse.Namespace:
@@ -34,11 +39,14 @@ def _parse_arguments() -> argparse.Namespace:
     parser.add_argument("--prl", type=Path, required=True)
     parser.add_argument("--record", type=Path, required=True)
     parser.add_argument("--outputs", type=Path, required=True)
-    parser.add_argument("--workers", type=int, default=1)
+    parser.add_argument("--workers", type=int)
     parser.add_argument("--run-seconds", type=float, default=_RUN_SECONDS)
     parser.add_argument("--directory", type=os.path.expanduser, default=".")
     parser.add_argument("--return-tag", default="")
     parser.add_argument("--returns", default="")
+    parser.add_argument("--steps-tag", default="")
+    parser.add_argument("--steps-factor", type=steps_factor)
+    parser.add_argument("--pattern", type=re.compile)
     return parser.parse_args()
 
 
@@ -48,7 +56,58 @@ def _last_words(launch: Launch) -> str:
     lines = [line for line in re.sub(r"\x1b\[[\d;?]*\w", "", text).splitlines() if re.search(r"\w", line)]
     errors = [line for line in lines if re.search(r"(?i)error(:|$)|exception:|unrecogni[sz]ed", line)]
     line = (errors or lines or ["it printed nothing"])[-1]
-    return "".join(filter(str.isprintable, line)).strip(" │")[:_MOST_CHARACTERS]
+    return printable(line).strip(" │")[:_MOST_CHARACTERS]
+
+
+def _traceback(launch: Launch) -> str:
+    """The last line of the last traceback, or ''. A launcher may have put the worker's name before each line."""
+    last = ""
+    margin = None
+    for line in text_lines(launch.tracebacks["stderr"] or launch.tracebacks["stdout"]):
+        if TRACEBACK in line:
+            margin = line.index(TRACEBACK)
+        elif margin is not None and (_EXCEPTION.match(line, margin) or _EXCEPTION.match(line)):
+            margin = None
+            last = line
+        elif margin is not None and 'File "' in line:
+            last = line.strip()  # The program's end may cut a traceback off.
+    return printable(last)[:_MOST_CHARACTERS]
+
+
+def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[Launch, Reports]:
+    printed = Reports(steps_tag=options.steps_tag or "steps")
+    tables = PrintedTables(options.steps_tag)
+
+    def on_lines(lines: bytes, seconds: float) -> None:
+        if options.pattern:
+            add_matches(printed, options.pattern, lines, seconds)
+        else:
+            printed.add_lines(options.return_tag, lines, seconds)
+            tables.add_lines(lines, seconds)
+
+    launch = Launch(on_lines)
+    own_files = ProgressFiles(output, launch.started_at)
+    other_files = ProgressFiles(Path.cwd(), launch.started_at)
+    watchers = [own_files.search, own_files.measure, other_files.search, other_files.measure]
+    launch.run(words, options.run_seconds, watchers)
+    for stream, tail in launch.tails.items():
+        Path(f"{output}.{stream}").write_bytes(tail)
+    if launch.status:
+        ending = f"status {launch.status}" if launch.status > 0 else f"signal {-launch.status}"
+        raise ValueError(f"it ended with {ending}: {_last_words(launch)}")
+    events = partial(read_events, steps_tag=options.steps_tag)
+    window = (launch.started_at, launch.seconds, options.return_tag)
+    readers: list[Reader] = [
+        lambda: [events(output, *window) or events(Path.cwd(), *window, launch.processes)],
+        lambda: own_files.read(options.steps_tag, launch.seconds, launch.status is None),
+        lambda: [tables.reports],
+        lambda: other_files.read(options.steps_tag, launch.seconds, launch.status is None),
+    ]
+    reports = best_source(printed, [] if options.pattern else readers, options.return_tag)
+    if options.steps_tag and not reports.counts:
+        reports.warnings.append(f"no count was found under the name {options.steps_tag}")
+    settle_unit(reports, bool(options.steps_tag or options.pattern), options.steps_factor, options.workers)
+    return launch, reports
 
 
 def _record(options: argparse.Namespace) -> Record:
@@ -59,17 +118,9 @@ def _record(options: argparse.Namespace) -> Record:
     words = [os.path.expanduser(word).replace("{output}", str(output)) for word in seeded]
     os.chdir(options.directory)
     os.environ["PWD"] = os.getcwd()
-    reports = Reports()
-    launch = Launch(partial(reports.add_lines, options.return_tag))
-    launch.run(words, options.run_seconds)
-    for stream, tail in launch.tails.items():
-        Path(f"{output}.{stream}").write_bytes(tail)
-    if launch.status:
-        ending = f"status {launch.status}" if launch.status > 0 else f"signal {-launch.status}"
-        raise ValueError(f"it ended with {ending}: {_last_words(launch)}")
-    if len(reports.series["steps"]) < 2:
-        window = (launch.started_at, launch.seconds, options.return_tag)
-        reports = read_events(output, *window) or read_events(Path.cwd(), *window, launch.processes) or reports
+    launch, reports = _run(words, output, options)
+    if traceback := _traceback(launch):
+        reports.warnings.append(f"it printed a traceback: {traceback}")
     if launch.printed_bytes > _FLOOD_BYTES_PER_SECOND * max(1.0, launch.seconds):
         reports.warnings.append("it printed so much that reading its output may have slowed it down")
     try:
@@ -80,14 +131,15 @@ def _record(options: argparse.Namespace) -> Record:
     # What a command calls workers may be environments in one process, or may mostly sleep.
     runnable = [count for seconds, count in launch.runnable if seconds > figures["seconds"].get("start_up", 0)]
     crowded = sum(count > build.physical_cores for count in runnable)
+    workers = options.workers or 1
     record = {
         "schema_version": SCHEMA_VERSION,
         "kind": COMMAND,
         "command": shlex.join(seeded),
-        "configuration": {"workers": options.workers},
+        "configuration": {"workers": workers},
         "provenance": build.build,
         "machine": build.machine,
-        "oversubscribed": options.workers > build.physical_cores and crowded > _CROWDED_SHARE * len(runnable),
+        "oversubscribed": workers > build.physical_cores and crowded > _CROWDED_SHARE * len(runnable),
         "stopped": launch.status is None,
         "wall_seconds": launch.seconds,
         "cpu_seconds": launch.cpu_seconds,
@@ -95,9 +147,8 @@ def _record(options: argparse.Namespace) -> Record:
     }
     if seeded != options.command:
         record["configuration"]["seed"] = options.seed
-    if launch.peak_bytes:
-        record["peak_bytes"] = launch.peak_bytes
-    return record
+    optional = {"peak_bytes": launch.peak_bytes, "steps_factor": options.steps_factor, "traceback": traceback}
+    return record | {key: value for key, value in optional.items() if value}
 
 
 def main() -> None:

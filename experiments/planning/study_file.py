@@ -52,7 +52,8 @@ _TABLES = _list_of(_TABLE, "a list of tables, as under headings with two bracket
 COMMAND_KEYS = {
     "command": _NAMES,
     "run_seconds": _Kind("a number of seconds above 0", lambda value: _NUMBER.accepts(value) and value > 0),
-    **dict.fromkeys(("directory", "return_tag", "returns"), _TEXT),
+    **dict.fromkeys(("directory", "return_tag", "returns", "steps_tag", "pattern"), _TEXT),
+    "steps_factor": _either(_NUMBER, _TEXT),
 }
 # Keys of a group that one of its cells may override. All other keys of a cell are options.
 CELL_KEYS = {

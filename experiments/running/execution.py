@@ -16,6 +16,7 @@ from itertools import count, groupby, takewhile
 from pathlib import Path
 from typing import Any
 
+from experiments.command.progress import what_was_read
 from experiments.machine.build import Build
 from experiments.machine.hosts import command_across
 from experiments.running.freshness import RecordError, append_fields, check_provenance, is_fresh, read_measurement, remove_stale
@@ -376,11 +377,15 @@ class Execution:
         if run.record_kind == COMMAND:
             # This status is that of the measuring program, whose message has the command's own.
             reason = reason.removesuffix(" (exit status 1)")
+        is_first = run.cell.name not in self._taken
         self._taken[run.cell.name] = seconds
         self._settled.add(run.record)
         if reason:
             self.failures[run.record] = self.failed_cells[run.cell.name] = reason
         progress.finished(run.record, run.title, seconds, share, f"failed: {reason}" if reason else "")
+        if run.record_kind == COMMAND and is_first and not reason:
+            record = read_measurement(self.records / run.record, COMMAND)
+            progress.say(f"read from the first run of {run.cell.name}:\n{what_was_read(record)}")
 
     def _accept(self, run: Run, seen: dict[str, Any] | None) -> str:
         """Moves the record into place, with what was `seen` from outside; why it cannot be, otherwise."""

@@ -55,7 +55,7 @@ _PHASES = "total collect learn overlap"
 _EVALUATION = _fields("episodes mean standard_error", "action", returns=[_NUMBER])
 _CURVE_POINT = _fields(
     "steps seconds round error training_return? training_episodes busiest_worker_steps evaluation_return "
-    "evaluation_standard_error disagreement weights_bytes_of_all_workers"
+    "evaluation_standard_error disagreement weights_bytes_of_all_workers episode_return"
 )
 _ACCOUNTING = _fields(
     "window_seconds rounds ideal_speedup resets? thread_gradient_bytes",
@@ -88,7 +88,9 @@ _TRAINING = _fields(
     warnings=[_TEXT],
 )
 _COMMAND = _fields(
-    "cpu_seconds peak_bytes reported_communication_share", "steps_from return_kind return_tag", "stopped"
+    "cpu_seconds peak_bytes reported_communication_share steps_factor reported_share late_steps_per_second",
+    "steps_from steps_unit return_kind return_tag traceback",
+    "stopped",
 )
 _TRIAL = _fields("trial stage rounds steps steps_before objective?", parameters={})
 _SEARCH = _fields(

@@ -13,6 +13,9 @@ from prl.errors import Error
 Record = dict[str, Any]
 SCHEMA_VERSION = 1
 COMMAND = "command"  # the kind of record that `prl reproduce --command` writes
+# With these values of a command's `steps_unit`, its counts may not be the environment steps of all workers.
+UNKNOWN_UNIT = "unknown"
+REPEATED_COUNTS = "repeated"
 # The newest version of each kind whose layout has changed. Its earlier versions still open.
 _NEWEST_VERSION = {"diagnosis": 2, "regression check": 2}
 
@@ -49,6 +52,13 @@ def return_key(record: Record) -> str:
 def is_unseeded(record: Record) -> bool:
     """Whether it is of a command without {seed}, whose runs may all be the same training."""
     return record.get("kind") == COMMAND and "seed" not in record["configuration"]
+
+
+def has_unit(record: Record) -> bool:
+    """Whether its steps are known to be environment steps. Early records of commands tell that only by their source."""
+    if "steps_unit" in record:
+        return record["steps_unit"] not in (UNKNOWN_UNIT, REPEATED_COUNTS)
+    return record.get("steps_from") in (None, "printed lines")
 
 
 def held_from(record: Record, threshold: float, in_a_row: int, axis: str) -> float:

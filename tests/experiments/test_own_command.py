@@ -76,7 +76,7 @@ def test_a_script_gets_its_speedup_and_runs_again_only_when_its_code_changes(cal
 
 
 def test_a_fast_row_that_misses_the_target_is_not_recommended(call):
-    commands = [trainer(1), trainer(1) + " twin", trainer(4, seed="-{seed}")]
+    commands = [trainer(1), trainer(1) + " twin", trainer(4, seed="-1{seed}")]
     assert call(*(f"--command={command}" for command in commands), "--target-return", "5") == 0
     text, rows = report()
     assert rows["held_share:commands-train_3"]["value"] == 0
@@ -144,6 +144,34 @@ def test_the_cpu_time_of_an_orphan_counts_and_a_flood_of_output_is_not_kept(call
     assert sum(path.stat().st_size for path in Path("out/runs").iterdir()) < 1e6
 
 
+def test_each_command_is_read_with_its_own_options_and_its_first_run_is_shown(call, capsys, monkeypatch):
+    monkeypatch.setattr("experiments.command.request.REPLICATES", 1)
+    Path("file.sh").write_text(r"printf 'epoch;score;Time\n1;5;0.0001\n2;7;0.0002\n' > $1/log.csv")
+    Path("text.sh").write_text(f"""
+        {sys.executable} -S -c 'raise OSError("port in use")'
+        printf -- '-at=100 0.0001\\n-at=300 0.0002\\n'
+    """)
+    first = [
+        "--command=sh file.sh {output} {workers}",
+        "--steps-tag=epoch",
+        "--steps-factor={24*workers}",
+        "--pattern=",
+    ]
+    second = [
+        "--command=sh text.sh",
+        "--steps-tag=",
+        "--steps-factor=",
+        r"--pattern=-at=(?P<steps>\d{3}).(?P<seconds>.+)",
+    ]
+    assert call(*first, *second, "--return-tag=score", "--workers=3") == 0
+    (from_file,) = records("file-3")
+    (from_text,) = records("text")
+    assert (from_file["curve"][-1]["steps"], from_file["curve"][-1]["training_return"]) == (144, 7)
+    assert (from_text["counts"]["environment_steps"], from_text["traceback"]) == (300, "OSError: port in use")
+    shown = capsys.readouterr().out
+    assert all(word in shown for word in ("log.csv", "144", "score", "port in use"))
+
+
 def test_ctrl_c_leaves_no_process_behind(call):
     Path("run.sh").write_text(STUBBORN)
     os.mkfifo("started")
@@ -166,6 +194,11 @@ def test_ctrl_c_leaves_no_process_behind(call):
         (["a", "--name", "../x"], "--name"),
         (["a {workers}", "--workers", "0"], "--workers"),
         (["a {workers}", "--budget", "5s"], "--budget"),
+        (["a", "--steps-factor", "0"], "--steps-factor"),
+        (["a", "--steps-factor", "{workers}"], "--steps-factor"),
+        (["a", "--steps-tag", "b", "--steps-tag", "c"], "--steps-tag"),
+        (["a", "--pattern", "("], "--pattern"),
+        (["a", "--pattern", "(?P<step>.)"], "steps"),
     ],
 )
 def test_a_mistake_is_named_before_anything_is_written(call, capsys, words, named):

@@ -1,0 +1,60 @@
+"""Reads printed text that is not JSON: the tables of Stable-Baselines3, and lines that match a user's pattern."""
+
+from __future__ import annotations
+
+import math
+import re
+
+from experiments.command.reports import Point, Reports, number_in, text_lines
+
+_TABLE_ROW = re.compile(r"\| (?P<indent> *)(?P<key>[^|]+)\|(?P<value>[^|]*)\|\s*$")
+_REST_OF_NUMBER = re.compile(r"[eE][+-]?\d|,\d{3}\b|[kM]\b")
+
+
+class PrintedTables:
+    def __init__(self, steps_tag: str):
+        self.reports = Reports(source="printed tables", steps_tag=steps_tag or "time/total_timesteps")
+        self._section = ""
+        self._cells: dict[str, str] = {}
+
+    def add_lines(self, lines: bytes, seconds: float) -> None:
+        for line in text_lines(lines) if self._cells or b"| " in lines else ():
+            if row := _TABLE_ROW.search(line):
+                key = row["key"].strip()
+                if key.endswith("/"):
+                    self._section = key
+                else:
+                    self._cells[self._section + key if row["indent"] else key] = row["value"].strip()
+            elif "-----" in line:
+                self._end_table(seconds)
+
+    def _end_table(self, seconds: float) -> None:
+        names = (self.reports.steps_tag, self.reports.steps_tag.removeprefix("time/"))
+        for key, count in self._cells.items():
+            if key in names or key.rpartition("/")[2] in names:
+                # A count like 1.23e+04 has lost the digits that a speed needs.
+                if count.isdecimal():
+                    self.reports.add_row(float(count), seconds, self._cells)
+                else:
+                    self.reports.note_unread(f"| {key} | {count} |")
+        self._cells = {}
+        self._section = ""
+
+
+def add_matches(reports: Reports, pattern: re.Pattern[str], lines: bytes, seconds: float) -> None:
+    """A match without steps belongs to the latest count, so a pattern's alternatives can read several lines."""
+    first_words = re.match(r"\^?([\w :=/-]{3,})", pattern.pattern)
+    for line in text_lines(lines):
+        matches = list(pattern.finditer(line))
+        if not matches and first_words and re.search(rf"\b{re.escape(first_words[1])}\s*\d", line):
+            reports.note_unread(line)
+        for match in matches:
+            cells = {name: text for name, text in match.groupdict().items() if text}
+            cuts_number = match[0][-1:].isdigit() and _REST_OF_NUMBER.match(line, match.end())
+            if cuts_number or math.isnan(number_in(cells.get("steps", 0))):
+                reports.note_unread(line)
+            elif "steps" in cells:
+                reports.add_row(number_in(cells["steps"]), seconds, cells)
+            elif reports.series["steps"]:
+                for name, text in cells.items():
+                    reports.add(name, Point(reports.series["steps"][-1].steps, seconds, number_in(text)))

@@ -1,0 +1,170 @@
+"""Logs of many forms give the same figures. After a start-up of 3 s, each program takes 1,000 steps a second."""
+
+import os
+import re
+
+import pytest
+from test_command_reports import LAUNCH, write_events
+
+from experiments.command.printed import PrintedTables, add_matches
+from experiments.command.progress import figures_of
+from experiments.command.progress_files import ProgressFiles
+from experiments.command.reports import Reports, read_events
+from experiments.command.sources import best_source, settle_unit
+from prl.records import has_unit, return_key
+
+ITERATIONS = range(1, 11)
+TABLE = """----------------------------
+| rollout/           |      |
+|    ep_rew_mean     | {0}.5 |
+| time/              |      |
+|    fps             | 7    |
+|    total_timesteps | {0}000 |
+----------------------------"""
+
+
+def figures(reports, tag="", factor=None, workers=2):
+    settle_unit(reports, False, factor, workers)
+    return figures_of(reports, 13, False, tag)
+
+
+def assert_right(found):
+    assert found["steps_per_second"] == pytest.approx(1000)
+    assert found["seconds"]["start_up"] == pytest.approx(3)
+    curve = [(point["steps"], point[return_key(found)]) for point in found["curve"]]
+    assert curve == [(1000 * index, index + 0.5) for index in ITERATIONS]
+
+
+def events(folder, scalars, steps_tag=""):
+    write_events(folder / "a.tfevents", scalars)
+    return read_events(folder, LAUNCH, 13, "", steps_tag=steps_tag)
+
+
+def returns(steps_of_iteration):
+    return [(3 + index, steps_of_iteration * index, "return", index + 0.5) for index in ITERATIONS]
+
+
+def lines(form):
+    reports = Reports()
+    for index in ITERATIONS:
+        reports.add_lines("", form.replace("N", str(index)).encode(), 3 + index)
+    return reports
+
+
+def watched(folder, header, row, encoding="utf-8", flushes=True, cut=""):
+    files = ProgressFiles(folder, LAUNCH)
+    path = folder / "progress.txt"
+    for last in ITERATIONS if flushes else [10]:
+        path.write_bytes((header + "".join(map(row.format, ITERATIONS[:last])) + cut).encode(encoding))
+        os.utime(path, (0, LAUNCH + 3 + last))
+        files.search()
+        files.measure()
+    (reports,) = files.read("", 13, was_stopped=bool(cut))
+    return reports
+
+
+@pytest.mark.parametrize("first", [0, 1])
+def test_an_axis_has_no_unit_until_a_factor_states_it(tmp_path, first):
+    scalars = [
+        (at, step - 1 + first, tag, value) for at, step, _, value in returns(1) for tag in ("return", "time/fps")
+    ]
+    assert not has_unit(figures(events(tmp_path, scalars)))
+    found = figures(events(tmp_path, scalars), factor=1000)
+    assert_right(found)
+    assert has_unit(found)
+
+
+@pytest.mark.parametrize("episodes", [1, 2])
+def test_a_counter_replaces_the_axis_even_of_a_tag_with_another_axis(tmp_path, episodes):
+    scalars = returns(episodes) + [(3 + index, index, "frames", 1000 * index) for index in ITERATIONS]
+    assert_right(figures(events(tmp_path, scalars, "frames")))
+    with pytest.raises(ValueError, match="frames"):
+        events(tmp_path, scalars, "misspelt")
+
+
+def test_event_files_are_joined_and_printed_settings_do_not_hide_them(tmp_path):
+    write_events(tmp_path / "b.tfevents", returns(1000)[:4])
+    log = events(tmp_path, returns(1000)[4:])
+    assert_right(figures(best_source(lines('{"steps": 4000}'), [lambda: [log]], "")))
+
+
+def test_events_that_are_logged_after_the_training_are_refused_or_cover_little_of_it(tmp_path):
+    with pytest.raises(ValueError, match="at once"):
+        figures(events(tmp_path, [(12 + at / 1000, *rest) for at, *rest in returns(1000)]))
+    slowly = figures(events(tmp_path, [(11 + at / 10, *rest) for at, *rest in returns(1000)]))
+    assert slowly["reported_share"] == pytest.approx(1 / 13)
+
+
+def test_a_warm_up_changes_neither_the_start_up_nor_the_later_speed(tmp_path):
+    filling = [(3 + index / 10, 1000 * index, "return", 0) for index in ITERATIONS]
+    training = [(4 + index, 10_000 + 100 * index, "charts/SPS", 0) for index in range(1, 9)]
+    assert figures(events(tmp_path, filling + training))["seconds"]["start_up"] == pytest.approx(3)
+    all_timed = [(at, steps, "return", 0) for at, steps, _, _ in filling + training]
+    assert figures(events(tmp_path, all_timed))["late_steps_per_second"] == pytest.approx(100)
+
+
+def test_a_count_from_each_rank_is_noticed_but_an_evaluation_is_no_rank():
+    line = '{"steps": N00, "return": N.5}'
+    assert not has_unit(figures(lines(line * 10), workers=10))
+    assert_right(figures(lines(line * 10), factor=10, workers=10))
+    assert has_unit(figures(lines(line + '\n{"steps": N00, "evaluation_return": 0}')))
+
+
+@pytest.mark.parametrize("line", ['{"steps": 5, "return": 1,}', "{'steps': 5}", '{"steps": 5, "ret', "{steps: 5}"])
+def test_a_malformed_report_is_counted_and_quoted(line):
+    found = figures(lines('{"steps": N000, "return": N.5}\n' + line))
+    assert_right(found)
+    (warning,) = found["warnings"]
+    assert line in warning and "10" in warning
+
+
+@pytest.mark.parametrize("axis", [1, 1000])
+def test_printed_tables_are_read_and_prove_the_unit_of_events_with_their_counts(tmp_path, axis):
+    tables = PrintedTables("")
+    for index in ITERATIONS:
+        for line in TABLE.format(index).splitlines():
+            tables.add_lines(line.encode(), 3 + index)
+    assert_right(figures(tables.reports, "ep_rew_mean"))
+    chosen = best_source(Reports(), [lambda: [events(tmp_path, returns(axis)), tables.reports]], "")
+    assert has_unit(figures(chosen)) == (axis == 1000)
+
+
+def test_a_pattern_reads_several_lines_and_never_half_a_number():
+    pattern = re.compile(r"steps: (?P<steps>[\d,]+)|reward: (?P<return>[\d.]+)")
+    reports = Reports()
+    for index in ITERATIONS:
+        add_matches(reports, pattern, f"steps: {index},000\nreward: {index}.5".encode(), 3 + index)
+    add_matches(reports, pattern, b"reward: 1.2e+03", 13)
+    found = figures(reports)
+    assert_right(found)
+    assert "1.2e+03" in found["warnings"][0]
+
+
+@pytest.mark.parametrize(
+    ("header", "row", "encoding", "is_known"),
+    [
+        ("AverageEpRet\tTotalEnvInteracts\n", "{0}.5\t{0}000\n", "utf-8", True),
+        ("steps\tepisodes\telapsed\tmean\tmedian\n", "{0}000\t1\t{0}.25\t{0}.5\t0\n", "utf-8", True),
+        ("Run, steps, and returns\r\n\r\nCumSteps;ReturnAverage\r\n", "{0}.000;{0},5\r\n", "utf-8-sig", True),
+        ('"step", "return", "time"\r', '"{0},000", {0}.5, 0.9\r', "utf-16", False),
+        ("", "# frames  return\n  {0}e3  {0}.5\n", "utf-8", False),
+    ],
+)
+def test_progress_files_are_timed_as_they_grow(tmp_path, header, row, encoding, is_known):
+    found = figures(watched(tmp_path, header, row, encoding))
+    assert_right(found)
+    assert has_unit(found) == is_known and not found["warnings"]
+
+
+@pytest.mark.parametrize("earlier", ["9000,1\n", "10x0,1\n", "500,1,2\n"])
+def test_rows_that_are_damaged_or_of_an_earlier_run_are_omitted_with_a_warning(tmp_path, earlier):
+    found = figures(watched(tmp_path, "steps,return\n" + earlier, "{0}000,{0}.5\n"))
+    assert_right(found)
+    assert found["warnings"]
+
+
+def test_a_buffered_file_needs_its_own_times_and_loses_an_unfinished_row(tmp_path):
+    row = "{0}000,{0}.1,{0}.5\n"
+    assert_right(figures(watched(tmp_path, "steps,Time,return\n", row, flushes=False, cut="11000,11.1,1")))
+    with pytest.raises(ValueError, match="at once"):
+        figures(watched(tmp_path, "steps,loss,return\n", row, flushes=False))
