@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Any
 
 import numpy as np
@@ -19,6 +19,7 @@ from plots.estimates.endings import error_of
 from plots.estimates.measured import Measured
 from plots.estimates.pairing import Runs, in_turns, pairs_of, ratio_in_pairs
 from plots.estimates.quantities import bound_of, kind_of, quantity_of
+from plots.estimates.target_window import WINDOWED, Window, window_of
 from plots.records import RecordSet
 from plots.records.method import Method
 from prl.losses import ideal_speedup, losses_of
@@ -143,10 +144,9 @@ def _estimate(
         return bootstrap(groups, _OVER_SEEDS[estimator], tail, positive=estimator.startswith(("ratio", "median")))
 
 
-def _is_recorded(declaration: Declaration, method: Method, quantity: Function, sides: list[Runs]) -> bool:
-    """A run with too few evaluations to hold a target has not missed it."""
+def _is_recorded(declaration: Declaration, needed: int, quantity: Function, sides: list[Runs]) -> bool:
+    """A run with fewer evaluations than are `needed` to hold a target has not missed it."""
     runs = [run for side in sides for run in side.values()]
-    needed = declaration.arguments.get("in_a_row", method.in_a_row)
     if "target" in declaration.arguments and any(len(evaluation_returns(run)) < needed for run in runs):
         return False
     try:
@@ -228,13 +228,27 @@ class Estimates:
             return sides, ERROR
         return in_turns(*sides) if self.method.in_turns else sides, error_of(self._plan, cells, sides)
 
+    def target_window(self, cell: str) -> Window | None:
+        """The window of the configuration's group, if that has commands."""
+        groups = {name: (entry.get("study"), entry.get("group")) for name, entry in self._plan.get("cells", {}).items()}
+        members = [name for name, group in groups.items() if group == groups.get(cell)]
+        return window_of([run for name in members for run in self.records.runs.get(name, {}).values()])
+
+    def _quantity(self, declaration: Declaration, subject: str) -> tuple[Function, int]:
+        """The quantity's function, and the fewest returns with which a run can hold a target."""
+        arguments = declaration.arguments
+        if declaration.quantity in WINDOWED and "in_a_row" not in arguments and (window := self.target_window(subject)):
+            return partial(window.measure, declaration.quantity, arguments["target"]), 1
+        return quantity_of(declaration, self.method), arguments.get("in_a_row", self.method.in_a_row)
+
     def head_to_head(self, declaration: Declaration, subject: str, rival: str, among: int) -> Estimate | None:
         """The subject's gain over any other configuration, without the checks of a declared row."""
         sides, error = self._paired(
             declaration, [subject, rival], [self.records.runs[subject], self.records.runs[rival]]
         )
         above, below = sides[::-1] if declaration.inverse else sides
-        return ratio_in_pairs(self.method, above, below, quantity_of(declaration, self.method), among, error)
+        quantity, _ = self._quantity(declaration, subject)
+        return ratio_in_pairs(self.method, above, below, quantity, among, error)
 
     def _measure(self, declaration: Declaration, subject: str, baseline: str, after: int) -> Measured | None:
         cells = [subject, baseline] if baseline else [subject]
@@ -253,8 +267,8 @@ class Estimates:
         if kind.from_returns and len({return_key(run) for runs in sides for run in runs.values()}) > 1:
             return None
         sides, error = self._paired(declaration, cells, sides)
-        quantity = quantity_of(declaration, self.method)
-        if declaration.optional and not _is_recorded(declaration, self.method, quantity, sides):
+        quantity, needed = self._quantity(declaration, subject)
+        if declaration.optional and not _is_recorded(declaration, needed, quantity, sides):
             return None
         estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides, error)
         if estimate is None:

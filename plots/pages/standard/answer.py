@@ -41,6 +41,9 @@ def _unranked(group: Group, race: Fastest) -> str:
 
 
 def speed_sentences(group: Group) -> Iterator[str]:
+    if group.doubt_of_steps:
+        yield f"The figures in steps/s give no verdict on speed, since {group.doubt_of_steps}."
+        return
     races = group.winners("fastest")
     for race in races:
         cell = group.known[race.speedup.subject]

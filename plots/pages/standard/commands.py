@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import math
+from statistics import median
 
+from experiments.command.progress import unit_words
+from experiments.criteria.run_traits import typical_steps
 from plots.pages.recommendation import options_of_run, train_command
 from plots.pages.standard.groups import Cell, Group, unbeaten, why_undecided
 from plots.pages.standard.losses import START_UP
@@ -14,11 +17,11 @@ from plots.render.formats import NOTHING, number, percent, whole, with_interval
 from plots.render.text import literal
 from prl.records import return_key
 
+_CLEAR_REVERSAL = 1.05
 METHOD = (
     "A command's speed is taken between its first and its last report. It includes the program's evaluations, unless "
     "the program reports seconds without them. Its start-up is the time until the first report, less the time of that "
-    "report's steps at this speed. Memory is sampled, and shared pages count once. For a target, each reported return "
-    "counts as one evaluation."
+    "report's steps at this speed. Memory is sampled, and shared pages count once."
 )
 
 
@@ -34,20 +37,50 @@ def _held_seconds(cell: Cell) -> float:
     return cell.estimates["held_seconds"].value if "held_seconds" in cell.estimates else math.inf
 
 
-def _soonest(group: Group, cell: Cell) -> Cell:
-    """The row with the shortest median time to this row's target, among those that can be ranked against it."""
-    rivals = [other for other in group.measured if other.target == cell.target and not other.oversubscribed]
+def _rivals(group: Group, cell: Cell) -> list[Cell]:
+    """This row, and those whose times to its target can be ranked against it."""
+    rivals = [other for other in group.having("throughput") if other.target == cell.target and not other.oversubscribed]
     if "last_return" in cell.estimates:
         rivals = [other for other in rivals if return_key(other.record) == return_key(cell.record)]
-    return min([cell, *rivals], key=_held_seconds)
+    return [cell, *rivals]
+
+
+def _reversal(group: Group, best: Cell, by_steps: bool) -> str:
+    """A clause if another row is ahead once the start-up counts, or else ''."""
+    rivals = _rivals(group, best)
+    steps = min(typical_steps(cell.runs) for cell in rivals)
+    goal = f"{whole(steps)} steps" if by_steps else "the target"
+    seconds = {}
+    for cell in rivals:
+        training = steps / cell.estimates["throughput"].value if by_steps else _held_seconds(cell)
+        seconds[cell.name] = training + median(run.get("seconds", {}).get("start_up", 0) for run in cell.runs.values())
+    first = min(rivals, key=lambda cell: seconds[cell.name])
+    if seconds[best.name] <= _CLEAR_REVERSAL * seconds[first.name]:
+        return ""
+    return (
+        f"the start-up reverses the order: with it, {titles([first])} reaches {goal} in "
+        f"{number(seconds[first.name])} s, and {titles([best])} in {number(seconds[best.name])} s"
+    )
+
+
+def _late_speed(cell: Cell) -> float:
+    return cell.late_speed or cell.estimates["throughput"].value
 
 
 def recommendation(group: Group, lead: str) -> list[Block]:
     """The time to the target decides if it tells the rows apart. Otherwise steps/s do, unless it contradicts them."""
     if not group.commands or not group.timed or len(group.cells) < 2:
         return []
+    if crashed := [cell for cell in group.commands if cell.traceback]:
+        lead += f"A worker of {titles(crashed)} may have died, which would void this comparison. "
+        lead += f"Its traceback ends with '{literal(crashed[0].traceback)}'. "
     refusal = f"{lead}No configuration is recommended, since"
     races = [*group.winners("soonest")[:1], *group.winners("fastest")[:1]]
+    if group.doubt_of_steps and not any(map(unbeaten, races)):
+        others = (
+            "The times to the target name no winner." if races else "The time to a `--target-return` can rank them."
+        )
+        return [Recommendation(f"{refusal} {group.doubt_of_steps}. {others}")]
     if not races:
         return [Recommendation(f"{refusal} that takes results of the baseline and of another row.")]
     race = next(filter(unbeaten, races), races[-1])
@@ -59,12 +92,18 @@ def recommendation(group: Group, lead: str) -> list[Block]:
         text = f"{lead}No ranked configuration was clearly faster than **{titles([baseline])}**."
         if speedup := rival.estimates.get("speedup"):
             text += f" In {speedup.n} runs, {titles([rival])} ran {with_interval(speedup)} times as fast."
-        return [Recommendation(f"{text} More replicates may tell them apart.")]
+        remedy = "Longer runs" if any(cell.late_speed for cell in group.commands) else "More replicates"
+        return [Recommendation(f"{text} {remedy} may tell them apart.")]
     best, *tied = [group.known[name] for name in unbeaten(race)]
-    if race.speedup.quantity == "steps_per_second":
+    by_steps = race.speedup.quantity == "steps_per_second"
+    if by_steps:
         if not group.mixes_returns:
             best, *tied = sorted([best, *tied], key=_held_seconds)
-        soonest = _soonest(group, best)
+        later = max(_rivals(group, best), key=_late_speed)
+        if later not in (best, *tied) and (later.late_speed or best.late_speed):
+            reason = f"steps/s favour {titles([best])}, but {titles([later])} was faster in the second half of its runs"
+            return [Recommendation(f"{refusal} {reason}. Let them run for longer.")]
+        soonest = min(_rivals(group, best), key=_held_seconds)
         if soonest is not best:
             reason = f"steps/s favour {titles([best])}, but {titles([soonest])} has the shortest median time"
             return [Recommendation(f"{refusal} {reason} to the target.")]
@@ -77,6 +116,10 @@ def recommendation(group: Group, lead: str) -> list[Block]:
     else:
         text = f"{lead}By the time to the target, use **{titles([best])}**."
         text += f" Its median was {number(_held_seconds(best))} s of training."
+    if reversal := _reversal(group, best, by_steps):
+        if best.is_partly_reported:
+            return [Recommendation(f"{refusal} {reversal}.")]
+        text += f" But {reversal}."
     if held := best.estimates.get("held_share"):
         text += f" With it, {held_seeds(held)} seeds held the target."
     if tied:
@@ -106,7 +149,7 @@ def sources_table(group: Group) -> list[Table]:
     for cell in group.commands:
         run = cell.record
         returns = f"{run['return_kind']} ({run['return_tag']})" if "return_kind" in run else NOTHING
-        rows.append(Row(tuple(map(literal, (cell.title, run["command"], run["steps_from"], returns)))))
-    columns = ("configuration", "first run", "steps from", "returns from")
+        rows.append(Row(tuple(map(literal, (cell.title, run["command"], run["steps_from"], returns, unit_words(run))))))
+    columns = ("configuration", "first run", "steps from", "returns from", "unit of the steps")
     title = f"The commands and what they reported ({literal(group.title)})"
     return [Table(f"{group.study}.{group.name}.sources", title, columns, tuple(rows))] if rows else []

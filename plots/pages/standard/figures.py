@@ -36,7 +36,13 @@ _REFERENCE: dict[str, Any] = {"color": GREY, "linewidth": 1, "linestyle": "dashe
 _BESIDE: dict[str, Any] = {"loc": "upper left", "bbox_to_anchor": (1.02, 1.0), "fontsize": 9}
 _INTERVAL: dict[str, Any] = {"linewidth": 1, "label": "_interval"}
 _CAVEATS = {"o": "oversubscribed", "e": "emulated", "u": "other work", "t": "out of turn", "b": "above its bound"}
-_CAVEATS |= {"r": "too few resets", "l": "other length", "s": "other seeds"}
+_CAVEATS |= {
+    "r": "too few resets",
+    "l": "other length",
+    "s": "other seeds",
+    "c": "unknown unit",
+    "p": "partly reported",
+}
 _CURVE_POINTS = 100
 # What a learning curve shows is the first of these that its runs have.
 _CURVE_KEYS = {"evaluation_return": "evaluation return", "training_return": "training return", "error": "error of Q"}

@@ -24,8 +24,9 @@ from plots.render.formats import percent
 from prl.machine_load import RUN_LIMIT
 from prl.measuring.estimates import FEWEST
 from prl.modes import network_name
-from prl.records import COMMAND, return_key
+from prl.records import COMMAND, has_unit, return_key
 
+_LEAST_REPORTED_SHARE = 1 / 3
 _NAMED_BY_MODE = frozenset({*MODE_OPTIONS, "schedule", "device"})
 # How a mode's name gives each setting. Defaults are left out.
 _WORDS = {
@@ -70,6 +71,26 @@ class Cell:
     @property
     def oversubscribed(self) -> bool:
         return any(run.get("oversubscribed") for run in self.runs.values())
+
+    @property
+    def lacks_unit(self) -> bool:
+        return not all(map(has_unit, self.runs.values()))
+
+    @property
+    def is_partly_reported(self) -> bool:
+        """Whether its reports cover so little of its runs that the training may have happened outside them."""
+        shares = [run.get("reported_share", 1) for run in self.runs.values()]
+        return bool(shares) and median(shares) < _LEAST_REPORTED_SHARE
+
+    @property
+    def late_speed(self) -> float | None:
+        """Its steps/s in the second half of a run, if the speed changed in most runs."""
+        speeds = [run["late_steps_per_second"] for run in self.runs.values() if "late_steps_per_second" in run]
+        return median(speeds) if 2 * len(speeds) > len(self.runs) else None
+
+    @property
+    def traceback(self) -> str:
+        return next((run["traceback"] for run in self.runs.values() if "traceback" in run), "")
 
     @property
     def above_bound(self) -> bool:
@@ -138,10 +159,22 @@ class Group:
         """Groups that show only convergence have their steps/s, and nothing else on speed."""
         return any(entry.quantity == "learning_microseconds" for entry in self.declared)
 
+    @property
+    def doubt_of_steps(self) -> str:
+        """Why steps and steps/s cannot rank its rows, or '' if they can."""
+        cells = [*self.measured, *self.baselines]
+        if any(cell.lacks_unit for cell in cells):
+            return "the unit of the steps is unknown (add `--steps-factor` or `--steps-tag`)"
+        if self.timed and any(cell.is_partly_reported for cell in cells):
+            return "the reports cover too little of the runs (train for longer)"
+        return ""
+
     def winners(self, race: str) -> list[Fastest]:
         """Of the race `fastest` or `soonest`, one for each baseline."""
-        races = [entry.id for entry in self.declared if entry.id.startswith(f"{self.study}.{race}_")]
-        return list(filter(None, (fastest(Estimates(self.records), name) for name in races)))
+        races = [entry for entry in self.declared if entry.id.startswith(f"{self.study}.{race}_")]
+        if self.doubt_of_steps:
+            races = [entry for entry in races if entry.quantity == "seconds_to_target"]
+        return list(filter(None, (fastest(Estimates(self.records), entry.id) for entry in races)))
 
 
 def why_undecided(race: Fastest) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
+from experiments.command.progress import UNIT_ADVICE
 from experiments.criteria import run_traits
 from plots.pages.standard.groups import Cell, Group
 from plots.records import RecordSet
@@ -13,7 +14,7 @@ from plots.render.formats import NOTHING, percent, time_text, whole
 from plots.render.text import literal
 from prl.machine_load import RUN_LIMIT
 from prl.modes import network_name
-from prl.records import is_unseeded
+from prl.records import REPEATED_COUNTS, is_unseeded
 
 _MOST_NAMES = 8
 _SIZES = ("environments", "steps_per_round", "minibatch", "steps")
@@ -42,7 +43,13 @@ _WARNINGS = {
     "no seed": "A command **without a seed** may repeat one training, so its returns are those of its first run alone. "
     "Put `{{seed}}` into it.",
     "no return reported": "Some commands gave no usable returns, so only their speed is shown.",
-    "too few returns": "Some commands reported fewer than the {in_a_row} returns in a row that hold a target.",
+    "unknown unit": "prl **does not know what some logs count**, so their speedups may be far off. {unit_advice}",
+    "repeated counts": "In some rows **each count arrived once for each worker**. Is it their total, or one worker's?",
+    "partly reported": "Some **reports cover under a third of their run**. Either the training is too short beside its "
+    "start-up, or it did not happen while they were logged.",
+    "changing speed": "The **speed changed during some runs**, as it does after a warm-up, so let them run for longer. "
+    "The table of remarks has the later speed.",
+    "traceback": "Some commands **printed a traceback**, so a worker may have died. The table of remarks quotes it.",
 }
 
 
@@ -111,7 +118,12 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
     if cell.is_command:
         del applies["communication not counted by kind"]
         applies["no return reported"] = applies.pop("no return")
-        applies["too few returns"] = applies.pop("too few evaluations") and has_return
+        del applies["too few evaluations"]
+        applies["unknown unit"] = cell.lacks_unit
+        applies["repeated counts"] = any(run.get("steps_unit") == REPEATED_COUNTS for run in cell.runs.values())
+        applies["partly reported"] = cell.is_partly_reported
+        applies[f"changing speed: {whole(cell.late_speed or 0)} steps/s in the second half"] = cell.late_speed
+        applies[f"traceback: {cell.traceback}"] = cell.traceback
         applies["stopped at its time limit"] = any(run.get("stopped") for run in cell.runs.values())
         applies["no seed"] = has_return and is_unseeded(cell.record)
     return [remark for remark, is_true in applies.items() if is_true]
@@ -122,7 +134,7 @@ def limits(group: Group) -> Iterator[str]:
     remarks = {remark.partition(":")[0] for cell in group.measured for remark in _remarks(group, cell)}
     for remark, warning in _WARNINGS.items():
         if remark in remarks:
-            yield warning.format(in_a_row=group.records.method.in_a_row)
+            yield warning.format(in_a_row=group.records.method.in_a_row, unit_advice=UNIT_ADVICE)
     if group.commands and len(group.measured) > 1:
         yield (
             "prl **cannot check whether these programs do the same work**. More workers may also mean a larger batch, "
@@ -130,6 +142,8 @@ def limits(group: Group) -> Iterator[str]:
         )
     if group.mixes_returns:
         yield "Some returns are from training and others from evaluation. One kind is not ranked against the other."
+    elif len({cell.record.get("return_tag") for cell in group.commands} - {None}) > 1:
+        yield "The returns have different tags. A program that logs a mean over more episodes shows a target later."
     if group.measured and not group.timed:
         yield "Some runs shared the machine, so no times are shown for them. A group with `timed = true` has times."
 

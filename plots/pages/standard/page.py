@@ -125,8 +125,7 @@ def _method(groups: Sequence[Group]) -> Iterator[str]:
             "Differences of final results are paired by seed. Evaluations usually take the policy's most likely "
             "action, so their returns can differ widely from training's."
         )
-    if any(group.having("held_share") for group in groups):
-        yield tables.HELD.format(groups[0].records.method.in_a_row)
+    yield from dict.fromkeys(tables.held_rule(group) for group in groups if group.having("held_share"))
     yield tables.COUNTS
 
 

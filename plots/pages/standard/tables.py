@@ -13,6 +13,7 @@ import numpy as np
 from experiments.criteria.quantities import LAST_EPISODES, TRAFFIC_KINDS, evaluation_steps
 from experiments.criteria.run_traits import differ_in_length, lack_resets, seeds_of, typical_steps
 from experiments.planning.comparison import Declaration
+from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured, faults_of
 from plots.pages.standard.groups import Cell, Group, load_warning, unbeaten, work_factor, workload_name
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
@@ -37,6 +38,8 @@ _MARKS = {
     "l": "trainings of another length than the baseline's",
     "s": "other seeds than the baseline's, so that only the pairs can be compared",
     "x": "returns from training, which are not ranked against those from evaluation",
+    "c": "counts of an unknown unit, which rank no row until `--steps-factor` or `--steps-tag` states it",
+    "p": "reports that cover under a third of the run, whose speed ranks no row",
     "f": "the fastest, or those that no rival beats",
 }
 _RACES = {"speedup": "fastest", "seconds_to_target": "soonest", "steps_to_target": "soonest"}
@@ -101,6 +104,9 @@ def marks(group: Group, table: str, cell: Cell) -> list[str]:
         applies["r"] = lack_resets(cell.runs)
     if table in ("speedup", "losses", "loss_sizes"):
         applies |= {"u": _work(group, cell) != 1, "b": cell.above_bound}
+    sides = (cell, group.known.get(cell.baseline, cell)) if table == "speedup" else (cell,)
+    applies["c"] = table in ("speedup", "steps_to_target") and any(side.lacks_unit for side in sides)
+    applies["p"] = table in ("speedup", "seconds_to_target") and any(side.is_partly_reported for side in sides)
     return [letter for letter in _MARKS if applies.get(letter)]
 
 
@@ -149,12 +155,22 @@ def fields_of(group: Group, table: str, cell: Cell) -> dict[str, object]:
     return fields
 
 
+def held_rule(group: Group) -> str:
+    window = Estimates(group.records).target_window(group.cells[0].name)
+    if window is None:
+        return HELD.format(group.records.method.in_a_row)
+    return (
+        f"A target is held once the mean return stays at it in each quarter of the next {number(window.width)} "
+        f"{window.axis}, or until the run ends. A seed that misses it, or ends far below it, counts as infinite."
+    )
+
+
 def _explanation(group: Group, table: str) -> str:
     sentences = ["The column n counts runs." if table == "communication" else COUNTS]
     if table == "speedup" and group.having("speedup"):
         sentences.append(PAIRED)
     if table.endswith("_to_target"):
-        sentences.append(HELD.format(group.records.method.in_a_row))
+        sentences.append(held_rule(group))
     if table not in _WITHOUT_TIMES:
         sentences.append(load_warning(group.records, (cell.name for cell in (*group.cells, *group.baselines))))
     return " ".join(sentences).strip()
@@ -215,7 +231,8 @@ def speed_table(group: Group) -> list[Table]:
     columns = [estimate_column("steps/s", "throughput", lambda estimate: whole(estimate.value))]
     if not group.having("speedup"):
         columns += [estimate_column(INTERVAL, "throughput", interval), _count("throughput")]
-        return group_table(group, "speedup", "Environment steps per second", cells, columns)
+        counted = "Counts" if any(cell.lacks_unit for cell in cells) else "Environment steps"
+        return group_table(group, "speedup", f"{counted} per second", cells, columns)
     title = f"Speedup over {baseline_words(group)}"
     if group.scaling == "weak":
         title = f"Scaled speedup over {baseline_words(group)}"

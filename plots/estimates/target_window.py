@@ -1,0 +1,86 @@
+"""When a run reaches a target, in a group with commands.
+
+Programs log at different rates, so a number of returns in a row would ask more of one than of another. All rows of the
+group get one window instead. It looks ahead, so its width does not delay a run whose returns only rise.
+"""
+
+from __future__ import annotations
+
+import math
+from bisect import bisect_left, bisect_right
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import accumulate, pairwise
+from statistics import fmean, median
+
+from prl.records import COMMAND, Record, has_unit, return_key
+
+WINDOWED = ("steps_to_target", "restricted_steps_to_target", "seconds_to_target", "holds_target")
+_GAPS = 4  # between the five evaluations that hold a target in prl's own studies
+_SHARE_OF_RUN = 0.1
+_MEANS_OF_100_EPISODES = ("rollout/ep_rew_mean", "reward/reward", "Train/mean_reward", "Training/mean_reward")
+
+
+def _points(record: Record) -> list[Record]:
+    return [point for point in record.get("curve", ()) if point.get(return_key(record)) is not None]
+
+
+@dataclass(frozen=True)
+class Window:
+    axis: str
+    width: float
+    averages_episodes: bool  # whether single episodes must lag as another row's running mean does
+
+    def _holds(self, places: list[float], margins: list[float]) -> bool:
+        """Frequent returns are averaged over each quarter of the window, in which the rarest ones come once."""
+        if any(total < 0 for total in accumulate(margins)):
+            return False
+        ends = [bisect_right(places, places[0] + self.width * part / _GAPS) for part in range(_GAPS)]
+        return all(sum(margins[begin:end]) >= 0 for begin, end in pairwise([*ends, len(margins)]))
+
+    def _reached_at(self, record: Record, target: float) -> Record | None:
+        points = _points(record)
+        key = return_key(record)
+        if "episode_return" in points[0] and not self.averages_episodes:
+            key = "episode_return"
+        places = [point[self.axis] for point in points]
+        margins = [point[key] - target for point in points]
+        ends_far_below = fmean(margins[bisect_left(places, places[-1] - self.width) :]) < min(0, *margins) / 2
+        streak = 0
+        longest_streak = 0
+        for first, margin in enumerate(margins):
+            last = bisect_left(places, places[first] + self.width, first)
+            if last < len(points) - 1:
+                counts = not ends_far_below
+            else:
+                # The run's end cuts this window short. Last episodes must then outlast any earlier streak of luck.
+                counts = key == "evaluation_return" or len(points) - first >= longest_streak
+            if counts and self._holds(places[first : last + 1], margins[first : last + 1]):
+                return points[first]
+            streak = streak + 1 if margin >= 0 else 0
+            longest_streak = max(longest_streak, streak)
+        return None
+
+    def measure(self, quantity: str, target: float, record: Record) -> float:
+        """One of the WINDOWED quantities, or NaN for a run without returns."""
+        if not _points(record):
+            return math.nan
+        point = self._reached_at(record, target)
+        if quantity == "holds_target":
+            return float(point is not None)
+        if point:
+            return float(point["seconds" if quantity == "seconds_to_target" else "steps"])
+        return float(record["counts"]["environment_steps"]) if quantity.startswith("restricted") else math.inf
+
+
+def window_of(runs: Sequence[Record]) -> Window | None:
+    """The window for all runs of a group, or None if none of them is a command's."""
+    if not any(run.get("kind") == COMMAND for run in runs):
+        return None
+    axis = "steps" if all(map(has_unit, runs)) else "seconds"
+    curves = [[0, *(point[axis] for point in points)] for points in map(_points, runs) if points]
+    widths = [_SHARE_OF_RUN * min((places[-1] for places in curves), default=0)]
+    for places in curves:
+        gaps = [after - before for before, after in pairwise(places)]
+        widths += [_GAPS * median(gaps), *gaps[1:]]
+    return Window(axis, max(widths), any(run.get("return_tag") in _MEANS_OF_100_EPISODES for run in runs))
