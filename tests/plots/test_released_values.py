@@ -1,0 +1,30 @@
+"""A released run keeps the values that its release drew, apart from the changes that docs/upgrading.md explains."""
+
+import json
+import lzma
+
+import pytest
+from program import ROOT, read_json
+
+from plots.report import write_report
+
+RELEASE = ROOT / "tests/released/fe86b803"
+# The ideal speedup of the pipelined and asynchronous rows is now limited by the cores, which changes these losses.
+CHANGED_LOSSES = {
+    "pendulum": ("serial", "uneven", "transfer", "synchronisation", "slower_work"),
+    "cheetah": ("uneven", "transfer", "synchronisation", "slower_work"),
+    "python": ("uneven", "transfer", "synchronisation", "slower_work"),
+    "sac": ("serial", "uneven", "synchronisation", "slower_work"),
+}
+
+
+def test_only_the_listed_values_have_changed(tmp_path):
+    released = json.loads(lzma.decompress((RELEASE / "quick_values.json.xz").read_bytes()))
+    write_report(RELEASE / "quick.tar.xz", tmp_path)
+    today = {row["id"]: row["value"] for row in read_json(tmp_path / "estimates.json")["estimates"]}
+    assert {name for name, value in released.items() if today[name] != pytest.approx(value)} == {
+        f"workers.{loss}_loss:grid_{task}-{mode}-2/grid_{task}-serial"
+        for task, losses in CHANGED_LOSSES.items()
+        for loss in losses
+        for mode in ("pipelined", "asynchronous")
+    }
