@@ -8,6 +8,10 @@
 //
 //   ppo/end_to_end/PRESET/environments:N/cores:1|2
 //
+// Preset tuned beside a busy process on every CPU, so that no worker can avoid one:
+//
+//   ppo/busy_neighbour/serial|learner_threads|processes_split
+//
 // MODE: serial, threads, processes, mpi, where one learner waits for its workers, and what is put behind that:
 //   _remote      the learner chooses the actions, a message each step
 //   _split       every worker computes gradients, which are summed
@@ -22,16 +26,19 @@
 // share_serial, share_uneven, share_transfer and share_synchronisation cover all threads. MPI jobs that have more ranks
 // than workers, which serve parameters or learn, say so: ranks:N. round_matrix.cpp has the other algorithms, and the GPU.
 #include <algorithm>
+#include <list>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
+#include "benchmarks/micro/support/busy_neighbour.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/preset_network.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "benchmarks/micro/support/timed_rounds.hpp"
+#include "parallel/transport/usable_cores.hpp"
 #include "runner/config/cell_matrix.hpp"
 
 namespace prl {
@@ -132,6 +139,25 @@ void register_end_to_end(std::string_view preset, int environments) {
   }
 }
 
+void register_beside_busy_neighbours(const std::string& mode, const RunConfiguration& c) {
+  const auto measure_crowded = [c](benchmark::State& state) {
+    std::list<BusyNeighbour> neighbours;
+    for (std::size_t cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
+      if (CPU_ISSET(cpu, &process_affinity())) neighbours.emplace_back(cpu);
+    }
+    measure(state, c);
+  };
+  register_local("ppo/busy_neighbour/" + mode, measure_crowded, Clock::kManual);
+}
+
+void register_busy_machine() {
+  RunConfiguration c = configuration_of("tuned", 16, 1);
+  register_beside_busy_neighbours("serial", c);
+  register_beside_busy_neighbours("learner_threads", configuration_of("tuned", 16, 2));
+  set_mode({.collect = CollectMode::kProcesses, .agreement = Agreement::kAllReduce}, 2, c);
+  register_beside_busy_neighbours("processes_split", c);
+}
+
 }  // namespace
 }  // namespace prl
 
@@ -142,6 +168,7 @@ int main(int argc, char** argv) {
   }
   for (const char* preset : {"d4", "sb3", "tuned", "fast"}) prl::register_end_to_end(preset, 16);
   prl::register_end_to_end("sb3", 4);
+  prl::register_busy_machine();
   prl::register_round_matrix();
   return prl::run_benchmarks_of_ranks(argc, argv);
 }

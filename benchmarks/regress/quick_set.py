@@ -46,6 +46,8 @@ ROWS_OF_PROGRAM = {
     "training_round": (
         "ppo/end_to_end/fast/environments:16/cores:1",
         "ppo/end_to_end/fast/environments:16/cores:2",
+        "ppo/busy_neighbour/learner_threads",
+        "ppo/busy_neighbour/processes_split",
         "a2c/round/processes/workers:2",
         "a2c/round/processes_remote/workers:2",
         "a2c/round/processes_split/workers:2",

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "parallel/transport/usable_cores.hpp"
+#include "parallel/transport/yield_backoff.hpp"
 
 namespace prl {
 
@@ -24,6 +25,22 @@ bool futex_wait(const std::atomic<std::uint32_t>& word, std::uint32_t expected, 
 
 void futex_wake_all(const std::atomic<std::uint32_t>& word) {
   syscall(SYS_futex, &word, FUTEX_WAKE, INT_MAX, nullptr, nullptr, 0);
+}
+
+bool keep_spinning(double begin, double seconds) {
+  // An offer takes a microsecond, which would double the usual wait between two learners.
+  constexpr double kSecondsBeforeFirstOffer = 12e-6;
+  // Beside a busy neighbour, spinning uses up the thread's share of the core, whereas sleeping saves it for the work.
+  constexpr double kCrowdedSpinSeconds = 50e-6;
+  thread_local YieldBackoff backoff;
+  const double now = monotonic_seconds();
+  const double spun_seconds = now - begin;
+  if (spun_seconds >= seconds) return false;
+  if (spun_seconds < kSecondsBeforeFirstOffer) return true;
+  if (!backoff.allows_yield(now)) return spun_seconds < kCrowdedSpinSeconds;
+  sched_yield();
+  backoff.add_yield(now, monotonic_seconds());
+  return true;
 }
 
 Waiter waiter_for(int participants, std::function<void()> watch) {

@@ -49,25 +49,24 @@ inline void spin_pause() {
 #endif
 }
 
-// Spins until condition() holds, at most about `seconds`. Returns whether it holds. Where other programs have taken the
-// core of the one that is waited for, it may be ready to run on this one: so the core is offered now and then.
+// Whether a spin of at most `seconds`, which began at `begin` of monotonic_seconds(), should go on. The thread that is
+// waited for may be ready to run on this very core, so the core is offered, unless a busy neighbour would keep it
+// (yield_backoff.hpp). The spin then ends early.
+bool keep_spinning(double begin, double seconds);
+
+// Spins until condition() holds, at most about `seconds`. Returns whether it holds.
 template <typename Condition>
 bool spin_until(const Condition& condition, double seconds) {
   constexpr int kLooksPerOffer = 64;
-  // An offer takes a microsecond, which would double the usual wait between two learners.
-  constexpr int kLooksBeforeFirstOffer = 512;
   if (condition()) return true;
   if (seconds <= 0.0) return false;
-  const double deadline = monotonic_seconds() + seconds;
-  int looks = kLooksBeforeFirstOffer;
+  const double begin = monotonic_seconds();
   do {
-    for (; looks > 0; --looks) {
+    for (int look = 0; look < kLooksPerOffer; ++look) {
       spin_pause();
       if (condition()) return true;
     }
-    sched_yield();
-    looks = kLooksPerOffer;
-  } while (monotonic_seconds() < deadline);
+  } while (keep_spinning(begin, seconds));
   return false;
 }
 
