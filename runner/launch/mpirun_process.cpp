@@ -26,6 +26,7 @@ namespace prl {
 namespace {
 
 constexpr int kEndsMpirun = SIGINT;
+constexpr int kStoppedStatus = 128 + SIGINT;
 
 struct Pipe {
   Pipe() {
@@ -136,6 +137,7 @@ MpirunEnd attend(pid_t mpirun, bool hydra, int signals, int errors) {
   std::array<pollfd, 2> sources{{{signals, POLLIN, 0}, {errors, POLLIN, 0}}};
   int status = 0;
   bool stopping = false;
+  bool signalled_mpirun = false;
   while (::waitpid(mpirun, &status, WNOHANG) == 0) {
     ::poll(sources.data(), sources.size(), -1);
     if (sources[1].revents != 0 && !pass_on(errors, notice)) sources[1].fd = -1;
@@ -148,6 +150,7 @@ MpirunEnd attend(pid_t mpirun, bool hydra, int signals, int errors) {
       const int passed = signal.ssi_signo == SIGINT ? SIGINT : SIGTERM;
       const pid_t rank = rank_to_signal(mpirun, hydra, static_cast<unsigned>(passed));
       ::kill(rank > 0 ? rank : mpirun, rank > 0 ? passed : kEndsMpirun);
+      if (rank == 0) signalled_mpirun = true;
       notice.of_open_mpi.hide_notices();
     }
   }
@@ -158,8 +161,8 @@ MpirunEnd attend(pid_t mpirun, bool hydra, int signals, int errors) {
   write_whole(STDOUT_FILENO, notice.of_hydra.rest());
   MpirunEnd end{exit_status_of(status), notice.of_open_mpi.killed_by()};
   if (hydra) end = notice.of_hydra.end(end.status);
-  // A stopped MPI run has the status of a signalled mpirun.
-  if (stopping && status != 0) end.status = 1;
+  // A signalled mpirun has a status of its own. If rank 0 was told, another status says that the run could not be saved.
+  if (stopping && status != 0) end.status = signalled_mpirun || end.status == kStoppedStatus ? kStoppedStatus : 1;
   return end;
 }
 

@@ -30,8 +30,6 @@ MODES = [
     "mpi --workers 2 --agreement gossip",
 ]
 INTERRUPTED = 130
-# Open MPI 4.1's own: see docs/run-record.md.
-INTERRUPTED_MPIRUN = 1
 
 
 # Says when the first round is over.
@@ -54,7 +52,7 @@ def processes_beside(mode: str) -> int:
 def interrupted_record(program: Program, mode: str) -> dict[str, Any]:
     program.interrupt()
     outcome = program.finish()
-    assert outcome.status == (INTERRUPTED_MPIRUN if mode.startswith("mpi") else INTERRUPTED), outcome.errors
+    assert outcome.status == INTERRUPTED, outcome.errors
     assert outcome.own_errors == []
     record = read_json(program.folder / "record.json")
     assert record["interrupted"] is True

@@ -28,13 +28,13 @@ def test_an_interrupt_keeps_what_was_learned(tmp_path: Path, team: str) -> None:
     assert faults_of(record, "tabular") == []
 
 
-# However seldom the table is looked at. mpirun's own status: docs/run-record.md.
+# However seldom the table is looked at.
 @pytest.mark.parametrize(
     ("mode", "ranks", "status"),
     [
         ("threads --agreement gossip", 0, 130),
-        ("mpi --agreement gossip", 2, 1),
-        ("mpi --agreement server --schedule free-running", 3, 1),
+        ("mpi --agreement gossip", 2, 130),
+        ("mpi --agreement server --schedule free-running", 3, 130),
     ],
 )
 def test_an_interrupt_is_heard_between_looks(tmp_path: Path, mode: str, ranks: int, status: int) -> None:

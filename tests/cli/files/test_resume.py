@@ -22,7 +22,7 @@ def stopped(folder, words):
     program.process.terminate()
     outcome = program.finish()
     assert outcome.errors == ""
-    assert outcome.status == (1 if "mpi" in words else 130)
+    assert outcome.status == 130
     return read_json(folder / "stopped.json")
 
 
