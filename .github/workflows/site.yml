@@ -17,7 +17,14 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
+    outputs:
+      has_pages: ${{ steps.settings.outputs.has_pages }}
     steps:
+      - id: settings
+        name: Ask whether Pages is enabled, which it is not in a new repository or a fork
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: echo "has_pages=$(gh api "repos/$GITHUB_REPOSITORY" --jq .has_pages)" >>"$GITHUB_OUTPUT"
       - uses: actions/checkout@v7
       - run: make docs REPORTS=1
       - uses: actions/upload-pages-artifact@v5
@@ -26,6 +33,7 @@ jobs:
 
   publish:
     needs: build
+    if: needs.build.outputs.has_pages == 'true'
     runs-on: ubuntu-24.04
     permissions:
       pages: write

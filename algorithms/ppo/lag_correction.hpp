@@ -8,7 +8,8 @@
 // loss with pi_prox in place of mu and w A in place of A. With mu = pi_prox, every bit is that of plain PPO.
 //
 // Source: Hilton, Cobbe and Schulman, "Batch size-invariance for policy optimization" (2022, arXiv 2110.00641).
-// Deviations: w is capped, and a recurrent network starts each rollout from the state that the actor had.
+// Deviations: the authors' code keeps the actor's values, and caps the whole ratio pi / mu at 100. Here the values are
+// computed again, and w is capped at 2. A recurrent network starts each rollout from the state that the actor had.
 #pragma once
 
 #include <span>

@@ -6,7 +6,6 @@ sources were ever compiled here takes seconds: paths below the sources count rel
 
 from __future__ import annotations
 
-import os
 import subprocess
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -46,10 +45,16 @@ class Side:
         return self.build / STEADY_LOOPS
 
 
+def _jobs_that_fit() -> int:
+    """The compilers that the cores, the CPU quota and the memory allow. An installed suite lacks the script."""
+    script = ROOT / "tools" / "jobs.sh"
+    return int(subprocess.check_output(["bash", script])) if script.exists() else 1
+
+
 @dataclass(frozen=True)
 class BuildSetting:
     cmake_arguments: Sequence[str] = ()
-    jobs: int = os.cpu_count() or 1
+    jobs: int = _jobs_that_fit()
 
 
 def build_side(side: Side, setting: BuildSetting, programs: Sequence[str] | None = None) -> None:

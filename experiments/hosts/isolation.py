@@ -18,15 +18,11 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from prl.user_namespaces import remedy as remedy
+
 _MARK = "PRL_HOSTS_ISOLATED"
 _NEEDED = (("unshare", "util-linux"), ("nsenter", "util-linux"), ("taskset", "util-linux"), ("hostname", "hostname"))
 _ROUTING = (("ip", "iproute2"), ("tc", "iproute2"), ("mpirun", "openmpi-bin"))
-# Of Ubuntu from 23.10, of Debian, and of Red Hat's systems: the value that forbids, and one that allows.
-_SWITCHES = {
-    "kernel.apparmor_restrict_unprivileged_userns": ("1", "0"),
-    "kernel.unprivileged_userns_clone": ("0", "1"),
-    "user.max_user_namespaces": ("0", "15000"),
-}
 
 
 def _own_network() -> list[str]:
@@ -36,15 +32,6 @@ def _own_network() -> list[str]:
 
 def _prefix() -> list[str]:
     return [*_own_network(), "--pid", "--mount-proc", "--fork", "--kill-child"]
-
-
-def remedy(settings: Path = Path("/proc/sys")) -> str:
-    """What lets this user make namespaces, by the setting that forbids them on this system."""
-    for name, (forbidding, allowing) in _SWITCHES.items():
-        file = settings / name.replace(".", "/")
-        if file.exists() and file.read_text().strip() == forbidding:
-            return f"run as root, or allow user namespaces (sysctl {name}={allowing})"
-    return "run as root, in a container with the capabilities SYS_ADMIN and NET_ADMIN, or allow user namespaces"
 
 
 def loopback_prefix() -> list[str]:

@@ -8,6 +8,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
 
 namespace prl {
 
@@ -32,10 +33,23 @@ bool is_about_as_fast(const KindTraits& slower, const KindTraits& faster) {
   return compared;
 }
 
+// Some kernels report very different frequencies for the equal cores of these CPUs (hwloc's issue 690). hwloc itself
+// ignores their kinds from version 2.13 on.
+bool is_amd_before_zen_5(hwloc_topology* topology) {
+  constexpr long kFamilyOfZen5 = 0x1a;
+  hwloc_obj* package = hwloc_get_obj_by_type(topology, HWLOC_OBJ_PACKAGE, 0);
+  if (package == nullptr) package = hwloc_get_root_obj(topology);
+  const char* const vendor = hwloc_obj_get_info_by_name(package, "CPUVendor");
+  const char* const family = hwloc_obj_get_info_by_name(package, "CPUFamilyNumber");
+  if (vendor == nullptr || family == nullptr) return false;
+  return std::string_view(vendor) == "AuthenticAMD" && std::strtol(family, nullptr, 10) < kFamilyOfZen5;
+}
+
 }  // namespace
 
 std::vector<int> kinds_of_cpus(hwloc_topology* topology) {
   std::vector<int> kinds(CPU_SETSIZE);
+  if (is_amd_before_zen_5(topology)) return kinds;
   const std::unique_ptr<hwloc_bitmap_s, void (*)(hwloc_bitmap_t)> cpus(hwloc_bitmap_alloc(), hwloc_bitmap_free);
   KindTraits fastest_of_kind;
   int kind = -1;

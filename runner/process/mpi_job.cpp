@@ -43,6 +43,9 @@ LaunchedJob launched_job() {
     if (ranks == nullptr || rank == nullptr) continue;
     const char* on_host = std::getenv(names.ranks_on_host);
     const char* rank_on_host = std::getenv(names.rank_on_host);
+    // srun --mpi=pmi2 sets only the first two of Hydra's variables.
+    if (on_host == nullptr) on_host = std::getenv("SLURM_STEP_TASKS_PER_NODE");
+    if (rank_on_host == nullptr) rank_on_host = std::getenv("SLURM_LOCALID");
     return {number_in(ranks), number_in(rank), number_in(on_host != nullptr ? on_host : ranks),
             number_in(rank_on_host != nullptr ? rank_on_host : rank)};
   }
@@ -90,11 +93,13 @@ int cores_of_job(int usable_cores) {
 void check_joined_ranks(int joined) {
   if (joined > 1 || launched_ranks() <= 1) return;
   const MpiLibrary library = loaded_mpi_library();
+  const char* const known_fault =
+      library.name == "MPICH" ? "; the MPICH of Ubuntu 24.04 always does this, so take conda-forge's there" : "";
   throw std::runtime_error(
       fmt::format("the launcher started {} ranks, but each is alone in MPI: the launcher does not match prl's MPI "
                   "library, {} {}; put "
-                  "that library's mpirun first on the PATH, or use srun --mpi=pmix",
-                  launched_ranks(), library.name, library.version));
+                  "that library's mpirun first on the PATH, or use srun --mpi=pmix{}",
+                  launched_ranks(), library.name, library.version, known_fault));
 }
 
 }  // namespace prl

@@ -23,6 +23,7 @@ from prl.errors import Error
 from prl.executable import interpreter
 from prl.output_file import check_output, write_output
 from prl.records import Record
+from prl.user_namespaces import remedy
 
 _START_UP_SECONDS, _UNHOOKED_SECONDS = 120.0, 20.0
 _EXAMPLES = """Everything after the script is the script's. Examples:
@@ -74,6 +75,8 @@ def _protected(options: argparse.Namespace) -> bool:
     if not (why := "--no-overlay" if options.no_overlay else why_no_overlay()):
         return True
     print(_UNPROTECTED.format(why=why), file=sys.stderr)
+    if not options.no_overlay:
+        print(f"An overlay needs Linux 5.12 and namespaces: {remedy()}.", file=sys.stderr)
     if not options.yes:
         if not sys.stdin.isatty():
             raise Error("nothing was run: give --yes to allow that")

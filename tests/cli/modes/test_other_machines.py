@@ -237,3 +237,9 @@ def test_an_assumed_number_of_cores_is_recorded_beside_the_real_one(tmp_path):
     for wrong in ("0", "8x", "-4", "99999999999"):
         outcome = run(["train", "--rounds", "1"], tmp_path, environment={"PRL_ASSUME_CORES": wrong})
         assert outcome.status == 2 and "PRL_ASSUME_CORES" in outcome.errors
+
+
+@pytest.mark.parametrize(("local_rank", "speaks"), [("0", True), ("1", False)])
+def test_under_pmi2_the_first_rank_of_each_host_names_an_error(tmp_path, local_rank, speaks):
+    task = {"PMI_SIZE": "4", "PMI_RANK": "2", "SLURM_STEP_TASKS_PER_NODE": "2(x2)", "SLURM_LOCALID": local_rank}
+    assert ("--envs" in run(["train", "--envs", "0"], tmp_path, environment=task).errors) == speaks
