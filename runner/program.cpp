@@ -18,6 +18,7 @@
 
 #include "core/process/error_text.hpp"
 #include "core/simulator.hpp"
+#include "parallel/transport/core_choice.hpp"
 #include "runner/cli/actor_command.hpp"
 #include "runner/cli/add_option.hpp"
 #include "runner/cli/commands.hpp"
@@ -32,6 +33,7 @@
 #include "runner/cli/tabular_command.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/config/spelling.hpp"
+#include "runner/config/validation_parts.hpp"
 #include "runner/io/machine.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/launch/mpi_launch.hpp"
@@ -153,6 +155,7 @@ const CLI::App& command_of(const CLI::App& app, const std::vector<std::string>& 
 // A type of --help in words.
 std::string expected_value(const std::string& type) {
   if (type == "N") return "a whole number that is not too large";
+  if (type == "N|auto") return "a whole number that is not too large, or auto";
   if (type == "X") return "a number";
   return type;
 }
@@ -166,7 +169,8 @@ std::string explain(const CLI::ParseError& error, const CLI::App& command, bool 
     const std::string option = word.substr(0, word.find('='));
     if (tabular && CommandLine(false).train->get_option_no_throw(option) != nullptr) {
       return fmt::format(
-          "prl train has no option '{}' for a table: it belongs to the algorithms that train a network on rollouts", option);
+          "prl train has no option '{}' for a table: it belongs to the algorithms that train a network on rollouts",
+          option);
     }
     return fmt::format("prl {} has no option '{}': {}", name, option,
                        suggestion(option, option_names(command), fmt::format("see prl {} --help", name)));
@@ -174,6 +178,10 @@ std::string explain(const CLI::ParseError& error, const CLI::App& command, bool 
   for (const CLI::Option* option : command.get_options()) {
     const std::string begin = fmt::format("Could not convert: {} = ", option->get_name());
     if (what.rfind(begin, 0) == 0) {
+      if (tabular && option->get_name() == "--workers" && plain_words(what.substr(begin.size())) == "auto") {
+        return "--workers auto changes the threads between the rounds of a network's training, and a table has no "
+               "such rounds: give a number";
+      }
       return fmt::format("{} cannot be '{}': give {}", option->get_name(), what.substr(begin.size()),
                          expected_value(option->get_type_name()));
     }
@@ -259,6 +267,7 @@ void tell_error_of_some_ranks(const char* error) {
 int run_program(int argc, char** argv) {
   try {
     assumed_cores();  // a wrong value must not show only once the record is written
+    as_usage_error([] { core_policy(); });
     const int status = run({argv + 1, argv + argc});
     flush_output();
     return status;

@@ -52,6 +52,8 @@ class ThreadUpdate : private LoopThreads {
   // learner throws in any thread; the learner is then not to be used any more.
   void run();
 
+  int threads() const { return threads_; }
+
   // The bytes that threads read of what other threads wrote in one update: gradients, their square sums and parameters.
   std::size_t exchanged_bytes() const { return exchanged_bytes_; }
 

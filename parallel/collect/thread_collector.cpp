@@ -61,10 +61,38 @@ ThreadCollector::ThreadCollector(const CollectionPlan& plan, const ActorFactory&
 
 ThreadCollector::~ThreadCollector() { leave_core_share(); }
 
+std::span<ThreadCollector::Part> ThreadCollector::parts_of_worker(int worker) {
+  const EnvironmentRange own = environments_of(worker, plan_.workers, static_cast<int>(parts_.size()));
+  return std::span(parts_).subspan(static_cast<std::size_t>(own.first), static_cast<std::size_t>(own.count));
+}
+
+void ThreadCollector::set_workers(int workers) {
+  team_.reset();
+  plan_.workers = workers;
+  seconds_.resize(static_cast<std::size_t>(workers));
+  steps_.resize(static_cast<std::size_t>(workers));
+  for (int worker = 0; worker < workers; ++worker) {
+    for (Part& part : parts_of_worker(worker)) part.worker = worker;
+  }
+}
+
+void ThreadCollector::replace_actors(int count, const ActorFactory& make_actor, std::uint64_t step) {
+  parts_.clear();
+  for (int index = 0; index < count; ++index) {
+    Part& part = parts_.emplace_back();
+    part.range = environments_of(index, count, plan_.environments);
+    part.moved = !plan_.layout.whole_episodes;
+    // An actor makes its environments again when it takes them over, so one is enough until then.
+    part.actor = make_actor(part.range.first, part.moved ? 1 : part.range.count);
+    part.actor->start_anew(step);
+    part.rounds = std::make_unique<CutRounds>(plan_.cut_share, count, plan_.layout.steps, left_, *part.actor);
+  }
+}
+
 void ThreadCollector::collect_part(Part& part, const std::atomic<bool>& stop) {
   take_role(ThreadRole::kActor);
   if (plan_.grain > 0) part.worker = tbb::this_task_arena::current_thread_index();
-  keep_to_core_share(plan_.core_share_of(part.worker), plan_.working_together());
+  if (plan_.working_together() > 1) keep_to_core_share(plan_.core_share_of(part.worker), plan_.working_together());
   slow_down_this_thread(plan_.slowness_of(part.worker));
   thread_local const bool precise = (request_precise_sleep(), true);
   static_cast<void>(precise);
@@ -85,7 +113,7 @@ double ThreadCollector::collect_in_team(const std::atomic<bool>& stop) {
   double started_seconds = 0.0;
   idle_threads()->run([&](int worker) {
     if (worker == 0) started_seconds = monotonic_seconds();
-    collect_part(parts_[static_cast<std::size_t>(worker)], stop);
+    for (Part& part : parts_of_worker(worker)) collect_part(part, stop);
   });
   return started_seconds;
 }

@@ -54,6 +54,14 @@ class ThreadCollector final : public Collector {
   std::vector<int> worker_environments() const override;
   CommunicationLedger& ledger() override { return ledger_; }
 
+  // From the next round on, `workers` threads share the actors, which must be at least as many. The team of
+  // idle_threads() may end. This is not for a plan with a grain, an early cut or balancing.
+  void set_workers(int workers);
+
+  // Deals the environments to `count` new actors, which go on from step `step` of the run. This needs a finished round
+  // that has kept its states, or whole episodes. set_workers() must follow.
+  void replace_actors(int count, const ActorFactory& make_actor, std::uint64_t step);
+
  private:
   // What a worker takes at a time. On a cache line of its own: workers write theirs at the same time.
   struct alignas(kCacheLineBytes) Part {
@@ -67,6 +75,7 @@ class ThreadCollector final : public Collector {
   };
 
   SegmentView part_of(const Part& part) const { return segment_.part(part.range.first, part.range.count); }
+  std::span<Part> parts_of_worker(int worker);
   void collect_part(Part& part, const std::atomic<bool>& stop);
   // Both return the moment at which the other workers had been handed their work.
   double collect_in_team(const std::atomic<bool>& stop);

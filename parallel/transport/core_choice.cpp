@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <stdexcept>
+#include <string>
 #include <string_view>
 #include <tuple>
 #include <vector>
@@ -31,9 +33,13 @@ ChosenCores& choice_of_process() {
   return choice;
 }
 
+// Only benchmark programs have a standing choice.
+bool is_timed_run() { return core_policy() == CorePolicy::kFastest || !choice_of_process().standing.empty(); }
+
 bool divides_all_cores(const CoreDemand& demand) {
-  const char* const wish = std::getenv("PRL_CORES");
-  if (wish != nullptr && std::string_view(wish) == "all") return true;
+  if (core_policy() == CorePolicy::kAll || core_policy() == CorePolicy::kUnpinned) return true;
+  // Users start a serial run for each core, and all of those would crowd onto the fastest kind.
+  if (demand.shares == 1 && !is_timed_run()) return true;
   if (!demand.spreads) return false;
   // The fastest kind of core is enough if it has a spare core for each share.
   const std::vector<int> counts = host_topology().cores_by_kind(job_affinity());
@@ -62,6 +68,16 @@ std::vector<PhysicalCore> best_cores_first(const CoreDemand& demand, int near_cp
 }
 
 }  // namespace
+
+CorePolicy core_policy() {
+  const char* const variable = std::getenv("PRL_CORES");
+  const std::string_view value = variable != nullptr ? variable : "";
+  if (value.empty()) return CorePolicy::kDefault;
+  if (value == "fastest") return CorePolicy::kFastest;
+  if (value == "all") return CorePolicy::kAll;
+  if (value == "unpinned") return CorePolicy::kUnpinned;
+  throw std::invalid_argument("PRL_CORES is '" + std::string(value) + "': give unpinned, all or fastest, or unset it");
+}
 
 CoreChoice::CoreChoice(const CoreDemand& demand) : holds_(::syscall(SYS_gettid) == ::getpid()) {
   if (!holds_) return;
@@ -118,6 +134,8 @@ cpu_set_t chosen_cores(int workers) {
   }
   return cpus;
 }
+
+cpu_set_t cores_of_lone_worker(int workers) { return is_timed_run() ? chosen_cores(workers) : process_affinity(); }
 
 int shares_beside_ranks() {
   const ChosenCores& choice = choice_of_process();

@@ -7,7 +7,20 @@
 
 #include <sched.h>
 
+#include <cstdint>
+
 namespace prl {
+
+// The values of the variable PRL_CORES.
+enum class CorePolicy : std::uint8_t {
+  kDefault,   // Workers are pinned to the best cores, and a thread that works alone may use any core.
+  kFastest,   // Such a thread keeps to the best cores too, as a timed baseline must.
+  kAll,       // Workers divide all cores evenly and in order.
+  kUnpinned,  // No affinity mask is changed.
+};
+
+// Throws std::invalid_argument for an unknown value.
+CorePolicy core_policy();
 
 struct CoreDemand {
   int shares = 1;         // The most workers or learner threads that are busy at a time on this host.
@@ -18,7 +31,7 @@ struct CoreDemand {
 };
 
 // The choice holds for the whole process while this object lives. It is made before the workers start. It has no effect
-// with PRL_CORES=all, or outside of the main thread, where a run shares the process with others.
+// with PRL_CORES=all or unpinned, or outside of the main thread, where a run shares the process with others.
 class CoreChoice {
  public:
   explicit CoreChoice(const CoreDemand& demand);
@@ -37,8 +50,11 @@ void choose_cores_of_program();
 // Makes the choice again around this CPU. The ranks of a host must all name the same one.
 void choose_cores_near(int cpu);
 
-// The CPUs that `workers` workers divide. A serial run gets all of the fastest kind. This allocates nothing.
+// The CPUs that `workers` workers divide. A timed serial run gets all of the fastest kind. This allocates nothing.
 cpu_set_t chosen_cores(int workers);
+
+// The CPUs of one of `workers` workers while it works alone.
+cpu_set_t cores_of_lone_worker(int workers);
 
 // The `beside_ranks` of the choice, or 0 without one.
 int shares_beside_ranks();

@@ -25,4 +25,15 @@ class CoreShare {
   CoreShare& operator=(const CoreShare&) = delete;
 };
 
+// Lets a pinned thread use any core of its run within a scope in which it learns alone. Simultaneous trainings would
+// otherwise all learn on the first core. If returning to its share takes long, as it does when another program has that
+// core, the thread stays free for some further scopes.
+class LoneWorkScope {
+ public:
+  LoneWorkScope();
+  ~LoneWorkScope();
+  LoneWorkScope(const LoneWorkScope&) = delete;
+  LoneWorkScope& operator=(const LoneWorkScope&) = delete;
+};
+
 }  // namespace prl

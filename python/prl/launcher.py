@@ -38,6 +38,8 @@ def one_host_environment() -> dict[str, str]:
     excluded = inherited.get("HWLOC_PLUGINS_BLACKLIST", "")
     if "hwloc_gl" not in excluded:
         inherited["HWLOC_PLUGINS_BLACKLIST"] = f"{excluded},hwloc_gl".lstrip(",")
+    # These programs are timed, and a serial baseline on an efficiency core would inflate every speedup.
+    inherited["PRL_CORES"] = inherited.get("PRL_CORES") or "fastest"
     return inherited | ONE_HOST_SETTINGS
 
 

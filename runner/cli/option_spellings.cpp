@@ -46,7 +46,8 @@ std::string usual_spelling(const std::string& option, const std::string& type, c
   }
   if (option == "--algorithm") return known_spelling(text, algorithm_names());
   if (option == "--env") return environment_spelling(text);
-  if (type == "N") return plain_count(text);
+  if (type == "N|auto" && plain_words(text) == "auto") return "auto";
+  if (type == "N" || type == "N|auto") return plain_count(text);
   if (type == "WIDTHS" || type == "ROUNDS") return plain_list(text);
   if (option == "--preset" || type == "COST" || type == "CODEC" || type == "SCHEDULE") return plain_words(text);
   return type.find('|') == std::string::npos ? text : known_spelling(text, CLI::detail::split(type, '|'));

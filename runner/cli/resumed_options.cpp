@@ -27,6 +27,11 @@ constexpr std::array kBesideMode = {"preset",      "evaluation_threads", "step_c
                                     "slow_worker", "cost_rounds",        "local_updates", "batch",
                                     "steps",       "look_every",         "stop_at_error", "record_points"};
 
+// These options say only who does the work, in the modes that are bitwise identical to the serial run.
+constexpr std::array kPlacingWork = {"--collect",    "--learner-threads",    "--agreement",
+                                     "--all-reduce", "--inference",          "--broadcast",
+                                     "--grain",      "--threads-per-worker", "--balance"};
+
 void take(const Json& from, const std::string& key, const std::string& option, Options& options) {
   if (!from.contains(key) || from.at(key).empty()) return;
   const Json& value = from.at(key);
@@ -115,6 +120,12 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
       take(mode, std::string(field.name), option_name(field.name), options);
     for (const char* key : kBesideMode) take(mode, key, option_name(key), options);
     if (mode.value("shared_evaluation", false)) options.erase("--evaluation-threads");
+    // The threads of --workers auto follow the machine on which the run goes on.
+    const bool asks_for_auto = typed.contains("--workers") && plain_words(typed.at("--workers")) == "auto";
+    if (mode.value("auto_workers", false) || (asks_for_auto && settings.value("/agreement", "") == "none")) {
+      options["--workers"] = "auto";
+      for (const char* option : kPlacingWork) options.erase(option);
+    }
   }
   if (typed.contains("--checkpoint")) take(mode, "checkpoint_every", "--checkpoint-every", options);
   take(settings, "/steps", "--steps", options);

@@ -78,6 +78,7 @@ void RunOutputs::after_evaluation(const Evaluation& evaluation, std::span<const 
 void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, RoundRunner& rounds) {
   const RunConfiguration& c = configuration_;
   rounds_done_ = rounds_done;
+  contention_.read_if_due();
   if (!c.checkpoint.periodic_after(rounds_done)) return;
   rounds.pause();
   const UntimedScope saving;
@@ -139,6 +140,7 @@ void RunOutputs::finish(const TrainingResult& result, RoundRunner& rounds, const
   if (options_.record.empty()) return;
   errors_.attempt([&] {
     record_ = record_json(command_, configuration_, describe_machine(), result);
+    contention_.add_to(record_);
     for (const std::string& warning : warnings_) record_["warnings"].push_back(warning);
   });
   complete_record(error);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "runner/cli/contention_report.hpp"
 #include "runner/cli/train_options.hpp"
 #include "runner/io/output_errors.hpp"
 #include "runner/io/policy_file.hpp"
@@ -36,6 +37,7 @@ class RunOutputs {
   void complete_record(const std::string& error);
 
   OutputErrors& errors() { return errors_; }
+  const ContentionReport& contention() const { return contention_; }
 
  private:
   Policy policy_of(std::span<const float> parameters) const;
@@ -54,6 +56,7 @@ class RunOutputs {
   std::optional<long> checkpoint_round_;  // the round of the last checkpoint that this process wrote
   std::optional<double> best_return_;
   std::optional<Policy> unsaved_best_;
+  ContentionReport contention_{configuration_};
 };
 
 }  // namespace prl

@@ -7,6 +7,7 @@
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/contention_report.hpp"
 #include "runner/cli/memory_demand.hpp"
 #include "runner/cli/run_summary.hpp"
 #include "runner/io/atomic_file.hpp"
@@ -53,7 +54,9 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   if (launched_rank() == 0) check_outputs(options);
   if (mode.uses_mpi && launched_ranks() == 0) start_under_mpirun(ranks, arguments, configuration.checkpoint.file);
   double last_line_seconds = monotonic_seconds();
+  ContentionReport contention(configuration.workers, mode.uses_mpi);
   const auto tell = [&](const TabularPoint& point) {
+    contention.read_if_due();
     if (options.progress == ProgressStyle::kNone || monotonic_seconds() - last_line_seconds < kSecondsBetweenLines) {
       return;
     }
@@ -66,7 +69,8 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   const auto keep = [&](const TabularResult& result) {
     errors = result.output_errors;
     if (options.record.empty()) return;
-    const Json record = tabular_record_json(command_text(arguments), configuration, describe_machine(), result);
+    Json record = tabular_record_json(command_text(arguments), configuration, describe_machine(), result);
+    contention.add_to(record);
     errors.attempt([&] { write_file_atomically(options.record, text_of(record)); });
   };
   const CheckpointWatch kept(configuration.checkpoint.file);
@@ -80,6 +84,7 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   errors.throw_if_any();
   if (options.progress != ProgressStyle::kNone) {
     print_summary(configuration, *result);
+    contention.print();
     print_files({options.record, configuration.checkpoint.file});
   }
   return result->interrupted ? kExitInterrupted : 0;

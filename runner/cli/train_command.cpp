@@ -13,6 +13,7 @@
 #include "parallel/transport/usable_cores.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/cli/actor_command.hpp"
+#include "runner/cli/auto_workers.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/episode_phase_watch.hpp"
 #include "runner/cli/lag_report.hpp"
@@ -210,6 +211,8 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     print_summary(configuration, result);
     if (accounting) print_shares(*accounting);
     print_lag(configuration, result);
+    if (configuration.auto_workers) print_chosen_threads(configuration, result);
+    outputs.contention().print();
     print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,
                  options.trace, options.tensorboard});
   }

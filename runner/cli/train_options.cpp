@@ -13,6 +13,7 @@
 #include "envs/registry.hpp"
 #include "parallel/transport/mpi/mpi_spawner.hpp"
 #include "parallel/transport/usable_cores.hpp"
+#include "runner/cli/auto_workers.hpp"
 #include "runner/cli/environment_options.hpp"
 #include "runner/cli/network_options.hpp"
 #include "runner/cli/option_spellings.hpp"
@@ -66,6 +67,16 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
       ->check(file_name());
 }
 
+// The word auto counts as one worker until configure() knows the run, so that all defaults are the serial run's.
+CLI::Validator auto_workers_into(bool& automatic) {
+  const auto read = [&automatic](std::string& text) {
+    automatic = text == "auto";
+    if (automatic) text = "1";
+    return std::string();
+  };
+  return {read, ""};
+}
+
 // Some options that are no fields of a mode stand between those in --help.
 void add_mode_options(CLI::App& command, TrainOptions& o) {
   RunConfiguration& c = o.base;
@@ -79,6 +90,7 @@ void add_mode_options(CLI::App& command, TrainOptions& o) {
     }
     if (field.name == "device") command.get_option("--device")->transform(gpu_number_into(c.gpu_number));
     if (field.name == "workers") {
+      command.get_option("--workers")->type_name("N|auto")->transform(auto_workers_into(c.auto_workers));
       add_value(command, "--envs", c.environments, kWhole, "environments of all workers together");
       add_value(command, "--stagger-resets", c.stagger_resets, "true|false",
                 "truncate the first episodes at different lengths, so that environments do not run in phase");
@@ -308,6 +320,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (!options.save_best_policy.empty() && c.evaluation.every_rounds == 0 && c.evaluation.final_episodes == 0) {
     throw UsageError("--save-best-policy needs evaluations: give --evaluate-every");
   }
+  if (c.auto_workers) check_auto_workers(options);
   check_module_options(options);
   const auto trained_spaces = trained_spaces_of(c);
   if (!trained_spaces.empty()) trained_spaces.front().second.impose_on(c.environment_options);
@@ -372,6 +385,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (options.slow_worker) set_slow_worker(*options.slow_worker, c);
   if (options.cost_rounds) c.cost_rounds = parse_rounds(*options.cost_rounds);
   validate(c);
+  if (c.auto_workers) allow_most_threads(c);
   warn_of_thread_pools(c);
   c.checkpoint.stop_after_all = c.warmup_rounds + c.rounds_to_run();
   return c;

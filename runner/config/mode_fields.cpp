@@ -67,7 +67,7 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
       {"device", choice_of(c.device, kDeviceNames),
        "where the network learns and does central inference; cuda:N chooses a GPU, also for --collect gpu; cuda has "
        "not run on a device yet [cpu]"},
-      count_of("workers", c.workers, "threads, processes or MPI ranks"),
+      count_of("workers", c.workers, "threads, processes or MPI ranks; auto adapts the threads while it runs"),
       {"inference", choice_of(c.inference, kInferenceNames),
        "where the policy runs: in the rollout workers, or batched at the learner [workers]"},
       {"agreement", choice_of(c.agreement, kAgreementNames),

@@ -171,6 +171,7 @@ struct RunConfiguration {
   std::optional<int> gpu_number;  // the N of --device cuda:N; empty: the local rank chooses the GPU
   std::optional<int> max_lag;     // in published versions; empty: the policy lag has no bound
   OnMaxLag on_max_lag = OnMaxLag::kWait;
+  bool auto_workers = false;  // `workers` and `learner_threads` are then the most that the run may choose
 
   std::string_view algorithm() const { return name_of(rule); }
   int steps_per_environment() const { return steps_per_round / environments; }

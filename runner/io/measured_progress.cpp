@@ -88,6 +88,9 @@ Json progress_json(const TrainingResult& result) {
   for (const LagBoundCounts& worker : result.lag_bound) {
     json["lag_bound"].push_back({worker.learned_steps, worker.dropped_steps, worker.waited_seconds});
   }
+  for (const auto& [round, rounds, threads] : result.thread_changes) {
+    json["thread_changes"].push_back({round, rounds, threads.collecting, threads.learning});
+  }
   if (const auto& replay = result.replay) json["replay"] = {replay->added, replay->sampled, replay->size};
   if (const auto& faults = result.faults) {
     json["faults"] = {faults->ended, faults->replaced, faults->segments_begun, faults->segments_lost,
@@ -113,6 +116,10 @@ TrainingResult progress_from(const Json& json) {
   for (const Json& lag : json.at("lags")) result.lags[lag.at(0).get<long>()] = lag.at(1).get<long>();
   for (const Json& worker : json.value("lag_bound", Json::array())) {
     result.lag_bound.push_back({worker.at(0).get<long>(), worker.at(1).get<long>(), worker.at(2).get<double>()});
+  }
+  for (const Json& change : json.value("thread_changes", Json::array())) {
+    const ThreadCounts threads{change.at(2).get<int>(), change.at(3).get<int>()};
+    result.thread_changes.push_back({change.at(0).get<long>(), change.at(1).get<long>(), threads});
   }
   for (const Json& division : json.at("divisions")) {
     result.divisions.push_back({division.at(0).get<long>(), division.at(1).get<std::vector<int>>()});

@@ -225,6 +225,7 @@ Json configuration_json(const RunConfiguration& c) {
     json["network_threads"] = c.module.threads;
   }
   json.update(mode_options_json(c));
+  if (c.auto_workers) json["auto_workers"] = true;
   if (!mode_of(c).takes("gpu_kernels")) json["gpu_kernels"] = nullptr;
   json["merge_rate"] = c.merge_rate_or_mean();
   json.update(Json{
@@ -303,6 +304,10 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
     json["lag_bound"].push_back({{"learned_steps", worker.learned_steps},
                                  {"dropped_steps", worker.dropped_steps},
                                  {"waited_seconds", worker.waited_seconds}});
+  }
+  for (const auto& [round, rounds, threads] : result.thread_changes) {
+    json["thread_changes"].push_back(
+        {{"round", round}, {"rounds", rounds}, {"collecting", threads.collecting}, {"learning", threads.learning}});
   }
   if (!result.divisions.empty()) json["divisions"] = divisions_json(result);
   if (c.solved_return) json["first_episode_above"] = first_episode_json(*c.solved_return, result.first_episode_above);

@@ -12,6 +12,7 @@
 #include "parallel/schedule/mpi/mpi_actors.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/launch/rank_warnings.hpp"
+#include "runner/trainers/adaptive_rounds.hpp"
 #include "runner/trainers/central_rounds.hpp"
 #include "runner/trainers/free_rounds.hpp"
 #include "runner/trainers/gpu_collector.hpp"
@@ -80,6 +81,11 @@ void learn_serially(const CellParts& parts, const LearnerMain& learner_main) {
 }
 
 void learn_from_threads(const CellParts& parts, const LearnerMain& learner_main) {
+  if (parts.configuration.auto_workers) {
+    require_threads(parts.configuration);
+    AdaptiveRounds rounds(parts.configuration, parts.layout, parts.plan, parts.actors);
+    return learner_main(rounds);
+  }
   learn_centrally(parts, std::make_unique<ThreadCollector>(parts.plan, parts.actors), learner_main);
 }
 

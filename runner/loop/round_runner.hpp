@@ -12,6 +12,7 @@
 #include "core/policies/network_layout.hpp"
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/collect/collector.hpp"
+#include "parallel/schedule/thread_counts.hpp"
 #include "parallel/transport/communication.hpp"
 #include "parallel/transport/fault_counts.hpp"
 
@@ -57,6 +58,7 @@ struct RoundOutcome {
   long simulators_replaced = 0;
   double seconds_of_next_round = 0.0;  // of a steady pipeline: the end of this call, which the next round counts
   std::vector<LagBoundCounts> lag_bound = {};  // by worker; empty without --max-lag
+  std::optional<ThreadCounts> threads = {};    // as --workers auto chose them
 };
 
 // Where the normaliser's statistics lie among the parameters.

@@ -7,6 +7,13 @@
 namespace prl {
 namespace {
 
+void take_threads(long round, ThreadCounts threads, std::vector<ThreadChange>& changes) {
+  // A resumed run may have had a fixed number of workers in between.
+  const bool follows = !changes.empty() && changes.back().round + changes.back().rounds == round;
+  if (!follows || changes.back().threads != threads) changes.push_back({round, 0, threads});
+  ++changes.back().rounds;
+}
+
 void take_round(long round, const RoundOutcome& outcome, TrainingResult& result) {
   result.rounds.push_back(outcome.seconds);
   // A resumed run may have another number of workers than it began with.
@@ -21,6 +28,7 @@ void take_round(long round, const RoundOutcome& outcome, TrainingResult& result)
   for (const long lag : outcome.lags) ++result.lags[lag];
   result.lag_bound.resize(std::max(result.lag_bound.size(), outcome.lag_bound.size()));
   for (std::size_t w = 0; w < outcome.lag_bound.size(); ++w) result.lag_bound[w].add(outcome.lag_bound[w]);
+  if (outcome.threads) take_threads(round, *outcome.threads, result.thread_changes);
   const bool moved = result.divisions.empty() || result.divisions.back().environments != outcome.worker_environments;
   if (!outcome.worker_environments.empty() && moved) {
     result.divisions.push_back({round, outcome.worker_environments});

@@ -49,6 +49,13 @@ struct Division {
   std::vector<int> environments;
 };
 
+// The threads that --workers auto used from a counted round on.
+struct ThreadChange {
+  long round = 0;  // from 1
+  long rounds = 0;
+  ThreadCounts threads;
+};
+
 struct TrainingResult {
   std::vector<RoundSeconds> rounds;            // of each point of the curve
   std::vector<double> worker_collect_seconds;  // sums over counted rounds
@@ -82,6 +89,7 @@ struct TrainingResult {
   bool disagreement_includes_statistics = false;
   TimedWindow window;  // checkpoints do not keep it
   std::vector<LagBoundCounts> lag_bound = {};  // by worker, over the counted rounds that had a bound
+  std::vector<ThreadChange> thread_changes = {};
 
   long counted_rounds() const { return curve.empty() ? static_cast<long>(rounds.size()) : curve.back().round; }
   RoundSeconds sum() const;

@@ -65,6 +65,16 @@ bool await_job(int jobs) {
   return false;
 }
 
+void pause_until_turn(Rounds rounds) {
+  const UntimedScope untimed;
+  static const int jobs = open_pipe_of_turns("jobs", O_RDONLY);
+  static const int answers = open_pipe_of_turns("answers", O_WRONLY);
+  std::this_thread::sleep_for(kTimeToComeToRest);
+  const std::string_view answer = rounds == Rounds::kFinished ? "\"finished\"\n" : "\"paused\"\n";
+  const bool has_turn = ::write(answers, answer.data(), answer.size()) > 0 && await_job(jobs);
+  if (!has_turn && rounds == Rounds::kRemain) stop_requested().store(true);
+}
+
 }  // namespace
 
 long rounds_of_a_turn() {
@@ -83,14 +93,13 @@ void end_with_giver_of_turns() {
 }
 
 void await_turn(Rounds rounds) {
-  if (rounds_of_a_turn() == 0) return;
-  const UntimedScope untimed;
-  static const int jobs = open_pipe_of_turns("jobs", O_RDONLY);
-  static const int answers = open_pipe_of_turns("answers", O_WRONLY);
-  std::this_thread::sleep_for(kTimeToComeToRest);
-  const std::string_view answer = rounds == Rounds::kFinished ? "\"finished\"\n" : "\"paused\"\n";
-  const bool has_turn = ::write(answers, answer.data(), answer.size()) > 0 && await_job(jobs);
-  if (!has_turn && rounds == Rounds::kRemain) stop_requested().store(true);
+  if (rounds_of_a_turn() > 0) pause_until_turn(rounds);
+}
+
+void await_turn_of_benchmark(Rounds rounds) {
+  if (folder_of_turns().empty()) return;
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  pause_until_turn(rounds);
 }
 
 }  // namespace prl

@@ -23,4 +23,7 @@ enum class Rounds : std::uint8_t { kRemain, kFinished };
 // Reports the pause, and returns at the next turn or when the run is to stop. Throws std::system_error without pipes.
 void await_turn(Rounds rounds);
 
+// A benchmark program pauses in the same way before each repetition, and needs only PRL_TURNS.
+void await_turn_of_benchmark(Rounds rounds);
+
 }  // namespace prl

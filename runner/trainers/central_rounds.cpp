@@ -5,6 +5,7 @@
 
 #include "algorithms/tensor/staged_learner.hpp"
 #include "parallel/schedule/own_updates.hpp"
+#include "parallel/transport/core_share.hpp"
 #include "runner/config/learner_choice.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/trainers/starting_parameters.hpp"
@@ -72,9 +73,7 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
     storage.gradients.push_back(gradients_.back().span());
   }
   learner_ = make_central_learner(c, layout, learner_plan(c, {c.shards, 0, c.shards}), std::move(storage));
-  if (c.shards > 1 || c.learner_threads > 1) {
-    threads_ = std::make_unique<ThreadUpdate>(*learner_, c.shards, c.learner_threads, collector_->idle_threads());
-  }
+  set_learner_threads(c.learner_threads);
   RunState state;
   add_learner_state(state);
   restore_state(c, state);
@@ -87,6 +86,14 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
   } catch (...) {
     start_failure_ = std::current_exception();
   }
+}
+
+void CentralRounds::set_learner_threads(int threads) {
+  const auto shards = static_cast<int>(gradients_.size());
+  learns_alone_ = threads == 1 && (workers_ > 1 || pipelined_);
+  threads_.reset();
+  if (shards == 1 && threads == 1) return;
+  threads_ = std::make_unique<ThreadUpdate>(*learner_, shards, threads, collector_->idle_threads());
 }
 
 void CentralRounds::add_learner_state(RunState& state) {
@@ -163,6 +170,8 @@ void CentralRounds::pause() {
 }
 
 void CentralRounds::learn() {
+  std::optional<LoneWorkScope> any_core;
+  if (learns_alone_) any_core.emplace();
   if (threads_ == nullptr) {
     learner_->ingest(collector_->segment());
     take_own_updates(*learner_);

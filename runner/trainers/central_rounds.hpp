@@ -19,7 +19,7 @@
 
 namespace prl {
 
-class CentralRounds final : public RoundRunner {
+class CentralRounds : public RoundRunner {
  public:
   // Initialises the parameters, in the collector's storage, from the run's seed, and waits until the workers have made
   // their environments.
@@ -38,6 +38,11 @@ class CentralRounds final : public RoundRunner {
   CommunicationLedger communication() override { return collector_->ledger(); }
   void reset_communication() override { collector_->ledger().reset(); }
 
+ protected:
+  Collector& collector() { return *collector_; }
+  // Between rounds, after the collector's threads have changed too, since the learner may borrow those.
+  void set_learner_threads(int threads);
+
  private:
   // What the learner goes on with.
   void add_learner_state(RunState& state);
@@ -50,6 +55,7 @@ class CentralRounds final : public RoundRunner {
   std::unique_ptr<Collector> collector_;
   int lag_;
   bool pipelined_;
+  bool learns_alone_ = false;  // one thread learns from several workers, or beside them
   bool publish_;
   bool times_steady_rounds_;  // a pipeline with a warm-up
   RoundClock clock_;

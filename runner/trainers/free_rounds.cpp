@@ -7,6 +7,7 @@
 #include "core/accounting/time_account.hpp"
 #include "parallel/schedule/delayed_parameters.hpp"
 #include "parallel/schedule/lag_gate.hpp"
+#include "parallel/transport/core_share.hpp"
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/process/interrupt.hpp"
@@ -164,6 +165,8 @@ void FreeRounds::drop(const SegmentSource::Arrival& arrival, RoundOutcome& outco
 void FreeRounds::learn(const SegmentSource::Arrival& arrival, RoundOutcome& outcome) {
   const auto actor = static_cast<std::size_t>(arrival.taken.actor);
   const SegmentView& segment = arrival.trajectories;
+  std::optional<LoneWorkScope> any_core;
+  if (threads_->threads() == 1) any_core.emplace();
   learner_->measure(segment);
   learner_->ingest(SegmentView(segment.layout(), segment.bytes(), continued_ ? segment.first() : 0, segment.count()));
   outcome.worker_steps[actor] += steps_taken(segment);

@@ -18,6 +18,7 @@
 #include "parallel/host/process_watch.hpp"
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/communication.hpp"
+#include "parallel/transport/core_choice.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/launch/gpu_placement.hpp"
@@ -86,7 +87,8 @@ TrialProcesses::TrialProcesses(int workers, bool share_cores, double patience_se
   process_affinity();  // of all cores, before a child is kept to some
   host_topology();     // a forked child may not load it
   // Trials without cores of their own would all choose the fastest ones.
-  if (workers > 1 && (!share_cores || workers > usable_cores())) setenv("PRL_CORES", "all", 0);
+  const bool crowd = workers > 1 && (!share_cores || workers > usable_cores());
+  if (crowd && core_policy() != CorePolicy::kUnpinned) setenv("PRL_CORES", "all", 1);
 }
 
 TrialProcesses::~TrialProcesses() {

@@ -2,8 +2,10 @@
 
 import pytest
 from imitated_machine import imitated, imitated_hybrid
-from program import PRL, SMALL, run, train
+from program import PRL, SMALL, expect_usage_error, run, train
 from record_schema import faults_of
+
+from prl.launcher import one_host_environment
 
 # The efficiency cores come first, as on Arm, and two performance cores boost a little higher.
 LAPTOP = [3500] * 6 + [4800, 4800, 5000, 5000]
@@ -32,8 +34,6 @@ def shares(folder, options, machine, program=PRL):
 @pytest.mark.parametrize(
     ("options", "expected"),
     [
-        (PPO, [[6, 7, 8, 9]]),
-        (TABLE, [[6, 7, 8, 9]]),
         (f"{PPO} --collect threads --workers 2 --learner-threads 2 --shards 2", [[6, 7], [8, 9]]),
         (f"{PPO} --collect mpi --workers 2", [[6, 7], [8, 9]]),
         (f"{TABLE} --collect threads --workers 2", [[6, 7], [8, 9]]),
@@ -103,3 +103,37 @@ def test_the_record_has_sockets_caches_and_the_quota(tmp_path):
     expected = {"sockets": 2, "cache_groups": 4, "cores_by_kind": [16], "cpu_quota": 2.5}
     assert {name: record["machine"][name] for name in expected} == expected
     assert faults_of(record, "train") == []
+
+
+@pytest.mark.parametrize("options", [PPO, TABLE])
+def test_only_a_timed_serial_run_keeps_to_the_fastest_cores(tmp_path, options, monkeypatch):
+    laptop = imitated_hybrid(tmp_path, LAPTOP)
+    assert shares(tmp_path, options, laptop) == []
+    monkeypatch.delenv("PRL_CORES")
+    assert shares(tmp_path, options, laptop | {"PRL_CORES": one_host_environment()["PRL_CORES"]}) == [[6, 7, 8, 9]]
+
+
+@pytest.mark.parametrize("mode", ["threads", "processes", "mpi", "threads --schedule pipelined"])
+def test_a_lone_learner_gets_all_cores_and_returns_to_its_own(tmp_path, mode):
+    shares(tmp_path, f"{PPO} --workers 2 --collect {mode}", imitated(0, 3))
+    masks = (tmp_path / "masks").read_text().splitlines()
+    freed = masks.index("prl: 0 2 4", masks.index("prl: 0"))
+    assert "prl: 0" in masks[freed:]
+
+
+@pytest.mark.parametrize("mode", ["threads --learner-threads 2", "mpi", "processes --schedule async"])
+def test_pinning_can_be_turned_off(tmp_path, mode):
+    assert shares(tmp_path, f"{PPO} --workers 2 --collect {mode}", server() | {"PRL_CORES": "unpinned"}) == []
+
+
+def test_an_unknown_choice_of_cores_is_refused(tmp_path):
+    expect_usage_error(run(["train", *PPO.split()], tmp_path, environment={"PRL_CORES": "al"}), "PRL_CORES")
+
+
+@pytest.mark.parametrize(("family", "kinds"), [(25, [16]), (26, [5, 11])])
+def test_amd_cores_before_zen_5_are_of_one_kind(tmp_path, family, kinds):
+    machine = imitated_hybrid(tmp_path, [5352] * 9 + [5517, 5677, 5837, 6001, 6161, 6321, 6482])
+    file = tmp_path / "topology.xml"
+    model = f'<info name="CPUVendor" value="AuthenticAMD"/><info name="CPUFamilyNumber" value="{family}"/>'
+    file.write_text(file.read_text().replace('<object type="NUMANode"', model + '<object type="NUMANode"'))
+    assert train(tmp_path, "--rounds 1", environment=machine)["machine"]["cores_by_kind"] == kinds

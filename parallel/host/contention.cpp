@@ -1,0 +1,143 @@
+#include "parallel/host/contention.hpp"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace prl {
+namespace {
+
+// /proc/stat counts in steps of 10 ms. The other two terms keep a reading's cost near a thousandth of the time.
+constexpr double kShortestIntervalSeconds = 0.25;
+constexpr double kIntervalSecondsPerThread = 0.01;
+constexpr double kIntervalSecondsPerProcess = 0.0005;
+
+std::vector<int> numbered_entries(const std::filesystem::path& folder) {
+  std::vector<int> numbers;
+  std::error_code error;
+  std::filesystem::directory_iterator entry(folder, error);
+  for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
+    const long number = std::strtol(entry->path().filename().c_str(), nullptr, 10);
+    if (number > 0) numbers.push_back(static_cast<int>(number));
+  }
+  return numbers;
+}
+
+struct ProcessStat {
+  int parent = 0;
+  double cpu_seconds = 0.0;  // with the threads and children that have ended
+};
+
+ProcessStat read_process_stat(const std::filesystem::path& folder) {
+  std::string text;
+  std::getline(std::ifstream(folder / "stat"), text, '\0');
+  // The program's name stands in parentheses, and may contain any character.
+  std::istringstream fields(text.substr(text.rfind(')') + 1));
+  ProcessStat stat;
+  char state = 0;
+  fields >> state >> stat.parent;
+  // These are the numbers of the fields utime and cstime in proc(5).
+  constexpr int kFirstTime = 14;
+  constexpr int kLastTime = 17;
+  double ticks = 0.0;
+  for (int field = 5; field <= kLastTime && fields >> ticks; ++field) {
+    if (field >= kFirstTime) stat.cpu_seconds += ticks / static_cast<double>(sysconf(_SC_CLK_TCK));
+  }
+  return stat;
+}
+
+// The kernel measures idle time exactly, but only samples busy time. So the busy time is taken to be the remainder.
+double busy_seconds_in_stat(const std::filesystem::path& file, const cpu_set_t& cpus, double now) {
+  // Programs of a lower priority give way to the run.
+  const bool outranks_nice = getpriority(PRIO_PROCESS, 0) <= 0;
+  double seconds = 0.0;
+  std::ifstream stat(file);
+  std::string line;
+  std::getline(stat, line);  // The first line is the sum of the others.
+  while (std::getline(stat, line) && line.starts_with("cpu")) {
+    std::istringstream fields(line.substr(3));
+    std::size_t cpu = 0;
+    fields >> cpu;
+    if (cpu >= CPU_SETSIZE || !CPU_ISSET(cpu, &cpus)) continue;
+    std::array<double, 8> ticks{};
+    for (double& count : ticks) fields >> count;
+    const auto [user, nice, system, idle, io_wait, irq, soft_irq, stolen] = ticks;
+    const double unused = idle + io_wait + stolen + (outranks_nice ? nice : 0.0);
+    seconds += now - unused / static_cast<double>(sysconf(_SC_CLK_TCK));
+  }
+  return seconds;
+}
+
+}  // namespace
+
+ContentionWatch::ContentionWatch(int root, std::filesystem::path proc) : root_(root), proc_(std::move(proc)) {}
+
+// Not every kernel lists a process's children, so each new process is asked for its parent.
+void ContentionWatch::list_processes() {
+  std::map<int, int> parents;
+  for (const int process : numbered_entries(proc_)) {
+    const bool known = parents_.contains(process);
+    parents[process] = known ? parents_.at(process) : read_process_stat(proc_ / std::to_string(process)).parent;
+  }
+  parents_ = std::move(parents);
+}
+
+bool ContentionWatch::belongs_to_run(int process) const {
+  // The remembered parents could form a circle once a process id has been used again.
+  constexpr int kMostGenerations = 16;
+  for (int generation = 0; generation < kMostGenerations && parents_.contains(process); ++generation) {
+    if (process == root_) return true;
+    process = parents_.at(process);
+  }
+  return false;
+}
+
+ContentionWatch::Reading ContentionWatch::read(double now, const cpu_set_t& cpus) {
+  Reading reading{now, busy_seconds_in_stat(proc_ / "stat", cpus, now), 0.0, {}};
+  list_processes();
+  for (const auto& [process, parent] : parents_) {
+    if (!belongs_to_run(process)) continue;
+    reading.running_seconds += read_process_stat(proc_ / std::to_string(process)).cpu_seconds;
+    const std::filesystem::path tasks = proc_ / std::to_string(process) / "task";
+    for (const int thread : numbered_entries(tasks)) {
+      double running = 0.0;
+      double waiting = 0.0;
+      std::ifstream(tasks / std::to_string(thread) / "schedstat") >> running >> waiting;
+      if (running > 0.0) reading.waiting_seconds[thread] = 1e-9 * waiting;
+    }
+  }
+  return reading;
+}
+
+std::optional<Contention> ContentionWatch::read_if_due(double now, const cpu_set_t& cpus) {
+  // The first reading costs most, and very short runs are spared it.
+  if (!due_) due_ = now + kShortestIntervalSeconds;
+  if (now < *due_) return std::nullopt;
+  Reading before = std::exchange(last_, read(now, cpus));
+  const auto threads = static_cast<double>(last_.waiting_seconds.size());
+  const auto processes = static_cast<double>(parents_.size());
+  due_ = now + kShortestIntervalSeconds + kIntervalSecondsPerThread * threads + kIntervalSecondsPerProcess * processes;
+  Contention interval{now - before.moment, last_.running_seconds - before.running_seconds};
+  // A process that has ended without being awaited has taken its CPU time with it.
+  if (before.waiting_seconds.empty() || interval.running_seconds < 0.0) return std::nullopt;
+
+  double waiting_seconds = 0.0;
+  for (const auto& [thread, waited] : last_.waiting_seconds) waiting_seconds += waited - before.waiting_seconds[thread];
+  interval.others_seconds = std::max(0.0, last_.busy_seconds - before.busy_seconds - interval.running_seconds);
+  interval.lost_seconds = std::min(waiting_seconds, interval.others_seconds);
+  total_.seconds += interval.seconds;
+  total_.running_seconds += interval.running_seconds;
+  total_.lost_seconds += interval.lost_seconds;
+  total_.others_seconds += interval.others_seconds;
+  return interval;
+}
+
+}  // namespace prl

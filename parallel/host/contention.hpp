@@ -1,0 +1,57 @@
+// Measures how much time a run loses to other programs.
+//
+// Linux reports how long each thread has run, and how long it has waited for a core. A run with more threads than cores
+// also waits for itself, so only as much waiting counts as other programs have used of the run's CPUs.
+#pragma once
+
+#include <sched.h>
+
+#include <filesystem>
+#include <map>
+#include <optional>
+
+namespace prl {
+
+// The seconds of threads are sums over all threads of the run on this host, with those of its Python interpreters.
+struct Contention {
+  double seconds = 0.0;  // of wall-clock time
+  double running_seconds = 0.0;
+  double lost_seconds = 0.0;
+  double others_seconds = 0.0;  // the CPU time of other programs
+
+  // The lost share of the time in which the threads wanted a core.
+  double lost_share() const { return lost_seconds > 0.0 ? lost_seconds / (lost_seconds + running_seconds) : 0.0; }
+};
+
+class ContentionWatch {
+ public:
+  // The run is the process `root` with its descendants.
+  explicit ContentionWatch(int root, std::filesystem::path proc = "/proc");
+
+  // Returns the interval since the last reading, a few times in a second. Other calls return nothing, as all do where
+  // the kernel does not report these times.
+  std::optional<Contention> read_if_due(double now, const cpu_set_t& cpus);
+
+  const Contention& total() const { return total_; }
+
+ private:
+  struct Reading {
+    double moment = 0.0;
+    double busy_seconds = 0.0;  // of the run's CPUs, from an arbitrary origin
+    double running_seconds = 0.0;
+    std::map<int, double> waiting_seconds;  // by thread
+  };
+
+  void list_processes();
+  bool belongs_to_run(int process) const;
+  Reading read(double now, const cpu_set_t& cpus);
+
+  int root_;
+  std::filesystem::path proc_;
+  std::map<int, int> parents_;  // of all processes of the host
+  std::optional<double> due_;
+  Reading last_;
+  Contention total_;
+};
+
+}  // namespace prl

@@ -1,0 +1,17 @@
+// The command line's side of --workers auto: which runs can have it, how many threads they may use, and the summary.
+#pragma once
+
+#include "runner/cli/train_options.hpp"
+#include "runner/loop/training_run.hpp"
+
+namespace prl {
+
+// Throws UsageError for options that contradict it.
+void check_auto_workers(const TrainOptions& options);
+
+// Gives a valid serial run the most threads that fit the machine and leave its result unchanged.
+void allow_most_threads(RunConfiguration& configuration);
+
+void print_chosen_threads(const RunConfiguration& configuration, const TrainingResult& result);
+
+}  // namespace prl

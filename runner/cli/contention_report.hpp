@@ -1,0 +1,31 @@
+// Says in a run's summary and record how much of its time other programs have taken.
+#pragma once
+
+#include <string>
+
+#include "parallel/host/contention.hpp"
+#include "runner/io/run_record.hpp"
+
+namespace prl {
+
+class ContentionReport {
+ public:
+  explicit ContentionReport(const RunConfiguration& configuration);
+  // This constructor is for a tabular run.
+  ContentionReport(int workers, bool uses_mpi);
+
+  // Worker 0 calls this often while the workers are alive.
+  void read_if_due();
+
+  void add_to(Json& record) const;
+  void print() const;
+
+ private:
+  // A sentence on the loss, or '' if it was small.
+  std::string finding() const;
+
+  ContentionWatch watch_;
+  std::string remedy_;
+};
+
+}  // namespace prl

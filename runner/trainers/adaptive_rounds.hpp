@@ -1,0 +1,38 @@
+// The rounds of --workers auto: rollout threads and a central learner, whose numbers of threads change between rounds.
+#pragma once
+
+#include <vector>
+
+#include "parallel/collect/collection_plan.hpp"
+#include "parallel/host/contention.hpp"
+#include "parallel/schedule/thread_tuner.hpp"
+#include "runner/trainers/central_rounds.hpp"
+
+namespace prl {
+
+// The numbers of learner threads up to `most` that can share the run's shards and networks evenly, in ascending order.
+std::vector<int> possible_learner_threads(const RunConfiguration& configuration, int most);
+
+class AdaptiveRounds final : public CentralRounds {
+ public:
+  // The configuration has the largest numbers of threads, and must outlive this object.
+  AdaptiveRounds(const RunConfiguration& configuration, const NetworkLayout& layout, const CollectionPlan& plan,
+                 const ActorFactory& make_actor);
+
+  bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) override;
+
+ private:
+  ThreadCounts next_threads() const;
+  void change_threads(ThreadCounts threads);
+
+  const RunConfiguration& configuration_;
+  ActorFactory make_actor_;
+  bool moves_environments_;
+  bool changes_every_round_;
+  long rounds_done_;
+  ThreadTuner tuner_;
+  ThreadCounts threads_;
+  ContentionWatch watch_;
+};
+
+}  // namespace prl

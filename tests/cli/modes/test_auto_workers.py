@@ -1,0 +1,87 @@
+"""--workers auto ends with the serial run's parameters, however its threads change."""
+
+import pytest
+from imitated_machine import imitated
+from program import digest, expect_usage_error, read_json, run, train
+from record_schema import faults_of
+
+FORCED = {"PRL_FORCE_THREAD_CHANGES": "1", "PRL_ASSUME_CORES": "4"}
+
+
+@pytest.mark.preloaded("gymnasium")
+@pytest.mark.parametrize(
+    "options",
+    [
+        "--trunk separate --stagger-resets true --normalise-observations true --normalise-rewards true",
+        "--trunk separate --shards 2 --lag 1 --warmup-rounds 2",
+        "--recurrent lstm --shards 2 --env CartPole-v1",
+        "--sde true",
+        "--algorithm a2c --shards 4",
+        "--algorithm vtrace --shards 2",
+        "--algorithm dqn --shards 2",
+        "--algorithm sac",
+        "--algorithm trpo --shards 2",
+        "--algorithm reinforce --env CartPole-v1 --shards 2",
+        "--algorithm ippo --env simple_spread_v4",
+        "--algorithm mappo --env simple_spread_v4",
+        "--env Hopper-v5",
+        "--env gym:CartPole-v1 --trunk separate",
+    ],
+)
+def test_forced_changes_keep_the_serial_digest(tmp_path, options):
+    record = train(tmp_path, options, "--rounds 8 --workers auto", environment=FORCED)
+    assert record["parameters_digest"] == digest(tmp_path, options, "--rounds 8")
+    changes = record["thread_changes"]
+    assert {change["collecting"] for change in changes} == {1, 2, 3, 4}
+    assert {change["learning"] for change in changes} >= {1, record["configuration"]["learner_threads"]}
+    assert sum(change["rounds"] for change in changes) == 8
+    assert faults_of(record, "train") == []
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "adapting_rounds"),
+    [
+        ("--workers auto", "", 8),
+        ("--workers auto", "--workers 1", 3),
+        ("", "--workers auto", 5),
+        ("--workers 2 --collect processes --agreement all-reduce", "--workers auto", 5),
+    ],
+)
+def test_a_run_is_resumed_on_another_machine(tmp_path, before, after, adapting_rounds):
+    options = "--trunk separate --shards 2 --rounds 8"
+    train(tmp_path, options, before, "--stop-after 3 --checkpoint saved", environment=FORCED)
+    words = f"train --resume saved --record resumed.json {after}".split()
+    outcome = run(words, tmp_path, environment=FORCED | {"PRL_ASSUME_CORES": "3"})
+    assert outcome.status == 0, outcome.errors
+    record = read_json(tmp_path / "resumed.json")
+    assert record["parameters_digest"] == digest(tmp_path, options)
+    assert sum(change["rounds"] for change in record["thread_changes"]) == adapting_rounds
+
+
+def test_a_config_file_may_ask_for_it_and_a_number_never_adapts(tmp_path):
+    (tmp_path / "run.toml").write_text('workers = "Auto"\nrounds = 3\n')
+    assert "thread_changes" in train(tmp_path, "--config run.toml", environment=FORCED)
+    assert "thread_changes" not in train(tmp_path, "--config run.toml --workers 2", environment=FORCED)
+
+
+@pytest.mark.parametrize(("quota", "threads"), [("max", 4), ("250000", 2), ("50000", 1)])
+def test_the_mask_and_the_quota_limit_the_threads(tmp_path, quota, threads):
+    (tmp_path / "quota").write_text(f"{quota} 100000")
+    machine = imitated(4) | {"FAKE_CPU_MAX": str(tmp_path / "quota")}
+    first = train(tmp_path, "--workers auto --rounds 1 --shards 8", environment=machine)["thread_changes"][0]
+    assert first["collecting"] == first["learning"] == threads
+
+
+@pytest.mark.parametrize(
+    ("options", "cause"),
+    [
+        ("--collect mpi", "--collect"),
+        ("--algorithm impala", "async"),
+        ("--agreement all-reduce", "--agreement"),
+        ("--learner-threads 2", "--learner-threads"),
+        ("--grain 1", "--grain"),
+        ("--algorithm q-learning", "table"),
+    ],
+)
+def test_what_cannot_adapt_is_refused(tmp_path, options, cause):
+    expect_usage_error(run(f"train --workers auto {options}".split(), tmp_path), cause)
