@@ -50,7 +50,7 @@ prl_add_benchmark(micro/schedule)
 prl_add_benchmark(micro/shared_steps)
 prl_add_benchmark(micro/tabular_updates prl_tabular)
 if(TARGET prl_mujoco_headers)
-  prl_add_benchmark(micro/simulator_stepping prl_simulators prl_mujoco_headers fmt::fmt)
+  prl_add_benchmark(micro/simulator_stepping prl_simulators prl_mujoco_headers prl_runner fmt::fmt)
 endif()
 
 # Programs that also have benchmarks of MPI ranks.

@@ -105,13 +105,12 @@ def _document_of(name: str, command: Sequence[str], timeout_seconds: float) -> d
     return document
 
 
-def run_launch(benchmarks: Sequence[Benchmark], options: Sequence[str], timeout_seconds: float) -> dict[str, Any]:
-    """Runs them, which are of one program, and returns Google Benchmark's document, failed rows included.
-    Raises BenchmarkError."""
+def launch_command(benchmarks: Sequence[Benchmark], options: Sequence[str]) -> list[str]:
+    """The command that runs these rows of one program, and writes their document to OUTPUT."""
     first = benchmarks[0]
     # Under mpirun names get what Google Benchmark adds for iterations and clock.
     names = "|".join(re.escape(b.name).replace(r"\-", "-") for b in benchmarks)
-    command = [
+    return [
         *(mpirun(first.ranks, first.program) if first.ranks else []),
         str(first.program.resolve()),
         f"--benchmark_filter=^({names})(/iterations:[0-9]+)?(/manual_time)?$",
@@ -119,7 +118,13 @@ def run_launch(benchmarks: Sequence[Benchmark], options: Sequence[str], timeout_
         "--benchmark_out_format=json",
         *options,
     ]
-    document = _document_of(first.program.name, command, timeout_seconds)
+
+
+def run_launch(benchmarks: Sequence[Benchmark], options: Sequence[str], timeout_seconds: float) -> dict[str, Any]:
+    """Runs them, which are of one program, and returns Google Benchmark's document, failed rows included.
+    Raises BenchmarkError."""
+    first = benchmarks[0]
+    document = _document_of(first.program.name, launch_command(benchmarks, options), timeout_seconds)
     measured = {short_name(str(result["name"])) for result in document["benchmarks"]}
     if missing_names := [short_name(b.name) for b in benchmarks if short_name(b.name) not in measured]:
         raise BenchmarkError(f"{first.program.name} measured no {', '.join(missing_names)}")

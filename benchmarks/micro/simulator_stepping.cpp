@@ -18,6 +18,7 @@
 #include "envs/runtime/simulator_entry.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/turn_gate.hpp"
+#include "runner/process/turns.hpp"
 
 namespace prl {
 namespace {
@@ -132,6 +133,7 @@ void step_simulators(benchmark::State& state, const std::string& name, int count
   if (!is_kept) last_team.emplace(name, count, environments);
   const auto& entry = last_team->entry;
   std::vector<Worker>& workers = last_team->workers;
+  await_turn_of_benchmark(Rounds::kRemain);
   time_workers(state, workers, steps);
   if (!entry->failure().empty()) throw EnvironmentError(entry->failure());
   set_rate(state, "steps/s", static_cast<double>(state.iterations()) * steps * environments);
@@ -183,6 +185,7 @@ void register_all() {
 int main(int argc, char** argv) {
   prl::register_all();
   const int status = prl::run_benchmarks(argc, argv);
+  prl::await_turn_of_benchmark(prl::Rounds::kFinished);
   prl::last_team.reset();
   return status;
 }

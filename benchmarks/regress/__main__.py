@@ -60,7 +60,7 @@ def parse_arguments(words: list[str] | None = None) -> argparse.Namespace:
         "--history", action="store_true", help="add head's medians to results/history; head is then a commit"
     )
     parser.add_argument(
-        "--time-all", action="store_true", help="time every row for all rounds, also where the code is the same"
+        "--time-all", action="store_true", help="time every row for at least half the rounds, also where the code is the same"
     )
     parser.add_argument(
         "--accept",
@@ -69,6 +69,7 @@ def parse_arguments(words: list[str] | None = None) -> argparse.Namespace:
         metavar="ROWS=REASON",
         help="let these rows be slower; * matches any text; may be repeated",
     )
+    parser.add_argument("--strict", action="store_true", help="exit with 1 if a row stays undecided")
     parser.add_argument("--no-counts", action="store_true", help="times alone: no counts, memory or learning")
     parser.add_argument("--counts-only", action="store_true", help="counts alone, against counts.json; builds nothing")
     parser.add_argument(
@@ -100,11 +101,16 @@ def request_of(arguments: argparse.Namespace) -> Request:
     except ValueError as error:
         raise BenchmarkError(f"--cmake-arguments {arguments.cmake_arguments!r}: {error}") from error
     thrifty = not (arguments.time_all or arguments.history)
+    # A record that may serve as a base, or enter the history, needs more samples than a clear verdict does.
+    fewest_rounds = 0 if thrifty else arguments.rounds // 2
+    measure = MeasureSetting(
+        arguments.rounds, arguments.min_time, arguments.threshold / 100, stop_early=True, fewest_rounds=fewest_rounds, paired=True
+    )
     return Request(
         base=arguments.base,
         head=arguments.head,
         pattern=arguments.filter,
-        measure=MeasureSetting(arguments.rounds, arguments.min_time, arguments.threshold / 100, stop_early=thrifty),
+        measure=measure,
         build=BuildSetting(cmake_arguments, max(1, arguments.jobs)),
         head_build=arguments.build.resolve(),
         counts=not arguments.no_counts,
@@ -112,6 +118,7 @@ def request_of(arguments: argparse.Namespace) -> Request:
         output=arguments.output,
         accepted=[parse_acceptance(text) for text in arguments.accept],
         skip_same_code=thrifty,
+        strict=arguments.strict,
     )
 
 

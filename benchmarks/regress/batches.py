@@ -10,6 +10,7 @@ from statistics import median
 
 from benchmarks.regress.decision import Comparison, compare, compare_apart, confirmed, is_cleared, suspects, undecided
 from benchmarks.regress.interleaving import Sides, Turns
+from benchmarks.regress.paired_turns import PairedTurns
 from benchmarks.regress.verdicts import FAILED, Finding
 from prl.machine_load import speed_note
 from prl.statistics import Estimate
@@ -19,8 +20,8 @@ _TELL_EVERY = 5
 LOOKS = 4  # at each batch, and one more before them where it may stop early
 _LEAST_LEAD = 5
 _FEWEST_FOR_A_LOOK = 10
-# For the rounds of a batch beyond those that were asked for: 90 s at the default of 20 rounds.
-_FURTHER_SECONDS_A_ROUND = 4.5
+# Undecided rows go on until a batch has taken this long for each round that was asked for: 290 s by default.
+_SECONDS_A_ROUND = 14.5
 
 
 @dataclass(frozen=True)
@@ -30,6 +31,8 @@ class MeasureSetting:
     threshold: float  # 0.1: 10 %
     judged_together: int | None = None  # that the first batch is corrected for; its own number where None
     stop_early: bool = False  # whether rows that are clear get fewer than `rounds`
+    fewest_rounds: int = 0  # that such a row gets all the same
+    paired: bool = False  # whether the sides run at once or in short turns (paired_turns.py)
 
     @property
     def looks(self) -> list[int]:
@@ -105,27 +108,26 @@ def _run_batch(
     title: str, sides: Sides, setting: MeasureSetting, recorded: Mapping[str, Sequence[float]], benchmarks: int
 ) -> Batches:
     """Without a `title` it prints nothing."""
-    turns = Turns(sides, setting.min_time_seconds)
+    taker = PairedTurns if setting.paired and sides.base else Turns
+    turns = taker(sides, setting.min_time_seconds)
     batch = Batches({}, {}, unpaired=turns.unpaired)
     names = sides.names
     started = time.monotonic()
-    deadline = math.inf
+    deadline = started + _SECONDS_A_ROUND * setting.rounds if setting.stop_early else math.inf
     for rounds in range(1, setting.looks[-1] + 1):
         taken = turns.take(names)
         for name, seconds in taken.items():
             batch.first.setdefault(name, []).append(seconds)
         names = list(taken)
-        out_of_time = time.monotonic() > deadline
+        out_of_time = rounds >= setting.rounds and time.monotonic() > deadline
         if rounds in setting.looks or out_of_time:
             looked = judge({name: batch.first[name] for name in names}, recorded, len(setting.looks) * benchmarks)
             batch.comparisons |= looked
             names = _open_after_look(looked, rounds, setting)
-        if setting.stop_early and sides.base:
+        if setting.stop_early and sides.base and rounds >= setting.fewest_rounds:
             names = _clear(batch, names, setting)
         if not names or out_of_time:
             break
-        if setting.stop_early and rounds == setting.rounds:
-            deadline = time.monotonic() + _FURTHER_SECONDS_A_ROUND * setting.rounds
         if title and (rounds == 1 or rounds % _TELL_EVERY == 0):
             elapsed = clock(time.monotonic() - started)
             left = f"rows left to decide: {len(names)} of {len(sides.head)}"

@@ -53,6 +53,7 @@ class Request:
     output: Path
     accepted: Sequence[Intention] = ()
     skip_same_code: bool = False
+    strict: bool = False  # whether an undecided row fails the check
 
 
 def say(text: str) -> None:
@@ -228,7 +229,8 @@ def compare_built(
     sides, skipped = worth_timing(selection.sides, same, intended)
     check.findings += skipped
     batches = _time_rows(request, sides, base, check, notes) if sides.head else None
-    outcome = Outcome(batches, request.measure.threshold, rows, counted, notes, check.findings, [*intended, *request.accepted])
+    intended = [*intended, *request.accepted]
+    outcome = Outcome(batches, request.measure.threshold, rows, counted, notes, check.findings, intended, request.strict)
     for entry in outcome.intended:
         if entry.kind == ACCEPTED and not any(map(entry.covers, outcome.named(ACCEPTED))):
             notes.append(f"a slowdown of `{entry.rows}` is accepted, but no such row was slower")

@@ -3,7 +3,7 @@
   t_i   = sqrt(base_i head_i)   of round i,   level_i = median(t) / t_i
   ratio = median(level_i head_i) / median(level_i base_i),   slower where   low > 1 + threshold   in two batches
 
-A round runs base and head once each, next to each other, in fresh processes (interleaving.py), so rounds are the
+A round runs base and head once each, together, in fresh processes (paired_turns.py), so rounds are the
 replicates. What disturbs a round disturbs both sides of it, most of all the speed that the host leaves a virtual
 machine, which changes by half: it is divided out before medians are taken. Rounds are resampled as pairs, by the
 bootstrap of python/prl/statistics.py with its wider tails for few replicates. `low` is the lower end of the interval.
@@ -117,6 +117,14 @@ def is_cleared(ratios: Sequence[float], threshold: float, lead: int) -> bool:
     beyond = sum(ratio > 1 + threshold for ratio in ratios)
     within = len(ratios) - beyond
     return within - beyond >= lead
+
+
+def smallest_visible_slowdown(pairs: Sequence[Sequence[float]], threshold: float) -> float:
+    """An estimate of the slowdown that would have put nine in ten of such rounds beyond the threshold, as a share."""
+    logs = np.log([head / base for base, head in pairs])
+    # Four fifths of the rounds lie within this distance, so a tenth lie further below.
+    scatter = np.quantile(np.abs(logs - np.median(logs)), 0.8)
+    return float((1 + threshold) * np.exp(scatter) - 1)
 
 
 def suspects(comparisons: Mapping[str, Comparison], threshold: float) -> list[str]:

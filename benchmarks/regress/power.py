@@ -104,7 +104,7 @@ def planted_runs(arguments: argparse.Namespace) -> list[str]:
     commit = git("rev-parse", "HEAD")
     programs = [f"benchmarks/{plant.program}"]
     base = build_at("base", FOLDER / "base", commit, programs)
-    setting = MeasureSetting(arguments.rounds, arguments.min_time, THRESHOLD, len(QUICK_SET), stop_early=True)
+    setting = MeasureSetting(arguments.rounds, arguments.min_time, THRESHOLD, len(QUICK_SET), stop_early=True, paired=True)
     table = []
     for percent in arguments.percent:
         head = build_at("planted", FOLDER / "planted", commit, programs, arguments.kernel, percent)
@@ -127,7 +127,7 @@ def equal_runs(arguments: argparse.Namespace) -> list[str]:
     base = build_at("base", FOLDER / "base", commit, None)
     benchmarks = chosen(find_benchmarks(base.programs), None)
     sides = paired(benchmarks, benchmarks).sides
-    setting = MeasureSetting(arguments.rounds, arguments.min_time, THRESHOLD)
+    setting = MeasureSetting(arguments.rounds, arguments.min_time, THRESHOLD, paired=True)
     red = 0
     for run in range(arguments.runs):
         batches, load = checked_run(sides, setting, arguments.output, "equal", commit)

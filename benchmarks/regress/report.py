@@ -6,10 +6,11 @@ import math
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
+from statistics import median
 
 from benchmarks.regress.batches import Batches
 from benchmarks.regress.counts import CountRow
-from benchmarks.regress.decision import Comparison
+from benchmarks.regress.decision import Comparison, smallest_visible_slowdown
 from benchmarks.regress.intended import Intention, reason_for
 from benchmarks.regress.verdicts import (
     ACCEPTED,
@@ -49,6 +50,7 @@ class Outcome:
     notes: Sequence[str]
     findings: Sequence[Finding] = ()  # of all rows but those that were timed
     intended: Sequence[Intention] = ()
+    strict: bool = False  # whether an undecided row is red
 
     @property
     def rows(self) -> list[Finding]:
@@ -66,6 +68,10 @@ class Outcome:
 
     @property
     def red(self) -> bool:
+        return self.has_regression or (self.strict and bool(self.named(UNDECIDED)))
+
+    @property
+    def has_regression(self) -> bool:
         return bool(self.slower) or any(row.red for row in self.counts)
 
     @property
@@ -138,20 +144,34 @@ def _counts(rows: Sequence[CountRow]) -> list[tuple[str, ...]]:
 
 
 def _status(outcome: Outcome) -> str:
-    if outcome.red:
+    if outcome.has_regression:
         return "REGRESSION"
     if outcome.named(FAILED):
         return "FAILED"
+    if outcome.red:
+        return "UNDECIDED, which fails a strict check"
     return UNDECIDED if outcome.named(UNDECIDED) else "no regression"
 
 
+def _sensitivity(outcome: Outcome) -> str:
+    """A sentence on the smallest slowdown that the timings could have shown, or '' without pairs of timings."""
+    timed = outcome.batches.first.values() if outcome.batches else ()
+    visible = [smallest_visible_slowdown(pairs, outcome.threshold) for pairs in timed if pairs and len(pairs[0]) == 2]
+    if not visible:
+        return ""
+    sentence = f". The timings could have shown a slowdown of about {math.ceil(100 * median(visible))} %"
+    if len(visible) > 1:
+        sentence += f" in a typical row, and {math.ceil(100 * max(visible))} % in the noisiest"
+    return sentence + "."
+
+
 def headline(outcome: Outcome) -> str:
-    """The report's first line: how many rows got each verdict."""
+    """The report's first line: how many rows got each verdict, and how sensitive the timings were."""
     rows = Counter(row.verdict for row in outcome.rows)
     rows["with a changed count"] = sum(row.red for row in outcome.counts)
     always = ", ".join(f"{rows[verdict]} {verdict}" for verdict in _ALWAYS_COUNTED)
     others = ", ".join(f"{count} {verdict}" for verdict, count in rows.items() if count and verdict not in _ALWAYS_COUNTED)
-    return f"{_status(outcome)}: {always}" + (f"; {others}" if others else "")
+    return f"{_status(outcome)}: {always}" + (f"; {others}" if others else "") + _sensitivity(outcome)
 
 
 def summary(outcome: Outcome) -> str:

@@ -14,6 +14,7 @@
 #include "parallel/transport/core_choice.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
 #include "runner/launch/mpi_launch.hpp"
+#include "runner/process/turns.hpp"
 
 namespace prl {
 namespace {
@@ -111,11 +112,18 @@ void register_as_not_run(const std::string& name, int ranks) {
 BenchmarkFunction guarded(const BenchmarkFunction& function) {
   return [function](benchmark::State& state) {
     try {
+      await_turn_of_benchmark(Rounds::kRemain);
       function(state);
     } catch (const std::exception& error) {
       state.SkipWithError(error.what());
     }
   };
+}
+
+int run_benchmarks_in_turns(int argc, char** argv) {
+  const int status = run_benchmarks(argc, argv);
+  await_turn_of_benchmark(Rounds::kFinished);
+  return status;
 }
 
 }  // namespace
@@ -135,6 +143,7 @@ void register_mpi(const std::string& name, int ranks, benchmark::IterationCount 
   if (launched_ranks() != ranks) return other_rows().push_back({name, ranks, function});
   const Row row{name + "/iterations:" + std::to_string(iterations), ranks, function};
   const auto lead = [row, index = rows_of_job().size()](benchmark::State& state) {
+    await_turn_of_benchmark(Rounds::kRemain);
     broadcast({index, state.max_iterations});
     run_on_this_rank(row, state);
   };
@@ -152,7 +161,7 @@ bool can_start_mpi(benchmark::State& state) {
 }
 
 int run_benchmarks_of_ranks(int argc, char** argv) {
-  if (launched_ranks() == 0) return run_benchmarks(argc, argv);
+  if (launched_ranks() == 0) return run_benchmarks_in_turns(argc, argv);
   const std::vector<std::string> arguments(argv, argv + argc);
   if (std::ranges::find(arguments, "--help") != arguments.end()) return run_benchmarks(argc, argv);
   const std::vector<std::string> selected = selected_names(benchmark_flag(arguments, "filter"));
@@ -168,7 +177,7 @@ int run_benchmarks_of_ranks(int argc, char** argv) {
     follow_orders(argv[0]);
     return 0;
   }
-  const int status = run_benchmarks(argc, argv);
+  const int status = run_benchmarks_in_turns(argc, argv);
   broadcast({});
   return status;
 }

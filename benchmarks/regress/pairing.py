@@ -1,0 +1,92 @@
+"""Runs one row of base and head so close together that both meet the same noise.
+
+In a duet, both run at once on one CPU, and the kernel alternates between them every few milliseconds. Several workers
+cannot share a CPU, so their programs stay alive and take turns of one repetition.
+
+Source: Bulej and others, "Duet benchmarking" (2020, arXiv 2001.05811), who give each side a core of its own.
+"""
+
+from __future__ import annotations
+
+import json
+import tempfile
+from collections.abc import Mapping, Sequence
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+from benchmarks.programs import Benchmark, launch_command
+from benchmarks.repetitions import is_measurement
+from prl.launcher import OUTPUT, BenchmarkError, Child
+from prl.measuring.warm import WarmProgram
+
+Repetitions = list[dict[str, Any]]
+
+
+class SideFailedError(BenchmarkError):
+    def __init__(self, side: str, reason: str) -> None:
+        super().__init__(reason)
+        self.side = side
+
+
+def _command(row: Benchmark, options: Sequence[str], output: Path) -> list[str]:
+    return [word.replace(OUTPUT, str(output)) for word in launch_command([row], options)]
+
+
+def _repetitions(side: str, folder: Path) -> Repetitions:
+    try:
+        document = json.loads((folder / side).read_text(encoding="utf-8"))
+    except (OSError, ValueError) as error:
+        raise SideFailedError(side, "the program wrote no JSON") from error
+    return measured_repetitions(side, document)
+
+
+def measured_repetitions(side: str, document: Mapping[str, Any]) -> Repetitions:
+    """The repetitions in a document of Google Benchmark. Raises SideFailedError if one has no time."""
+    results = list(filter(is_measurement, document["benchmarks"]))
+    for result in results:
+        if result.get("error_occurred") or result["real_time"] <= 0:
+            raise SideFailedError(side, result.get("error_message", "it gave no time"))
+    return results
+
+
+def run_duet(rows: Mapping[str, Benchmark], options: Sequence[str], cpu: int, seconds: float) -> dict[str, Repetitions]:
+    """The repetitions of each side, which may take `seconds`. Raises SideFailedError."""
+    with ExitStack() as stack:
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        children = {}
+        for side, row in rows.items():
+            command = ["taskset", "--cpu-list", str(cpu), *_command(row, options, folder / side)]
+            children[side] = stack.enter_context(Child(command, seconds))
+        for side, child in children.items():
+            if child.finish() != 0:
+                raise SideFailedError(side, child.reason())
+        return {side: _repetitions(side, folder) for side in rows}
+
+
+def run_in_turns(rows: Mapping[str, Benchmark], options: Sequence[str], seconds: float) -> dict[str, Repetitions]:
+    """The repetitions of each side, or nothing if one of them ended without pausing. Raises SideFailedError."""
+    with ExitStack() as stack:
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        programs = {side: stack.enter_context(WarmProgram()) for side in rows}
+        for side, row in rows.items():
+            programs[side].start(_command(row, options, folder / side))
+        try:
+            for program in programs.values():
+                program.await_answer(seconds, lambda: None)
+        except BenchmarkError:
+            return {}
+        waiting = list(rows)
+        try:
+            while waiting:
+                side = waiting.pop(0)
+                programs[side].give(None)
+                if programs[side].await_answer(seconds, lambda: None) != "finished":
+                    waiting.append(side)
+            for program in programs.values():
+                program.give(None)
+            for side in rows:
+                programs[side].await_end(seconds, lambda: None)
+        except BenchmarkError as error:
+            raise SideFailedError(side, str(error)) from error
+        return {side: _repetitions(side, folder) for side in rows}
