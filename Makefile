@@ -2,7 +2,8 @@
 ## make reproduce [PROFILE=smoke|default|full]  train, measure, and write results/PROFILE/report.md and report.html
 ## make reproduce ONLY=real_workloads,...       the same, running only these studies
 ## make reproduce OPTIONS="--env ..."           the three tables for your problem (docs/your-problem.md), or "--study FILE"
-## make test [PRESET=release]                   build, then run every test
+## make test [PRESET=release]                   build and run the main tests: every algorithm and mode, gradients, stored files
+## make test ALL=1                              build and run every test; ALL=rest leaves out the main ones
 ## make test-quick                              after make prl: train every algorithm in every CPU mode, and write a report
 ## make plots [PROFILE=...|RESULTS=folder]      rebuild the report's tables and plots from records alone
 ## make plots ONLY=workers FORMAT=pdf,latex     redraw these studies, also for a paper; STYLE=file applies a Matplotlib style
@@ -112,11 +113,22 @@ reproduce: $(build_dir)/configured.stamp $(python_packages) $(reproduce_needs) |
 	@ninja -C $(build_dir) -j $(JOBS) $(reproduce_programs)
 	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}" $(OPTIONS)
 
+# CTEST_ARGS may name any test, so it selects from all of them.
+ALL ?= $(if $(CTEST_ARGS),1,0)
+ifneq (,$(and $(filter test,$(MAKECMDGOALS)),$(filter-out 0 1 rest,$(ALL))))
+  $(error ALL=$(ALL) is not known; it is one of: 0 1 rest)
+endif
+all_tests := $(filter-out 0,$(ALL))
+test_labels := $(if $(all_tests),$(if $(filter rest,$(ALL)),--label-exclude main),--label-regex main)
+
 # The numbers of pytest's workers are part of the configuration.
-test: build $(python_packages) $(ray)
+test: $(if $(all_tests),build $(ray),$(build_dir)/configured.stamp) $(python_packages) | $(if $(filter build reproduce bench install,$(MAKECMDGOALS)),build)
 	@grep -qx 'PRL_JOBS:STRING=$(JOBS)' $(build_dir)/CMakeCache.txt \
 	  || cmake -DPRL_JOBS:STRING=$(JOBS) $(build_dir) >>$(build_dir)/configure.log
-	@ctest --preset $(PRESET) --parallel $(JOBS) $(CTEST_ARGS)
+	@ninja -C $(build_dir) -j $(JOBS) main_test_programs
+	@ctest --preset $(PRESET) --parallel $(JOBS) --no-label-summary $(test_labels) $(CTEST_ARGS)
+	@awk -f tools/test_counts.awk $(build_dir)/Testing/Temporary/LastTest.log
+	@$(if $(all_tests),,echo "These were the main tests. 'make test ALL=rest' runs the others, and 'make test ALL=1' runs both.")
 
 test-quick: prl $(python_packages)
 	@PRL_BUILD_DIR=$(build_dir) $(python) -m pytest -q -p no:cacheprovider -n $(if $(filter 1,$(JOBS)),0,2) tests/cli/test_quick.py
@@ -154,12 +166,12 @@ compare: build $(python_packages)
 	@$(MAKE) --keep-going peers || true
 	@$(python) -m benchmarks.compare --build $(build_dir) $(if $(ONLY),--only "$(ONLY)") $(if $(PEERS),--peers "$(PEERS)") $(if $(PASSES),--passes $(PASSES)) $(if $(BUDGET),--budget $(BUDGET))
 
-# FILTER, ROUNDS, THRESHOLD (per cent), ACCEPT, TIME_ALL=1, HISTORY=1: docs/regressions.md has them.
+# FILTER, ROUNDS, THRESHOLD (per cent), ACCEPT, TIME_ALL=1, STRICT=1, HISTORY=1: docs/regressions.md has them.
 regress: build $(python_packages)
 	@tools/system_packages.sh $(setup_log) regress || echo "regress: going on without Valgrind"
 	@$(python) -m benchmarks.regress $(if $(BASE),--base "$(BASE)") $(if $(filter-out '.' '',$(filter)),--filter=$(filter)) \
 	  $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(THRESHOLD),--threshold $(THRESHOLD)) \
-	  $(if $(HISTORY),--history) $(if $(TIME_ALL),--time-all) --jobs $(JOBS) \
+	  $(if $(HISTORY),--history) $(if $(TIME_ALL),--time-all) $(if $(filter-out 0 no false,$(STRICT)),--strict) --jobs $(JOBS) \
 	  $(if $(value ACCEPT),--accept '$(subst ','\'',$(value ACCEPT))') \
 	  $(if $(strip $(own_torch)$(CMAKE_ARGS)),--cmake-arguments '$(own_torch) $(CMAKE_ARGS)')
 

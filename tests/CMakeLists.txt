@@ -40,12 +40,28 @@ function(prl_add_program path)
   prl_link_tests(${name} ${path}.cpp ${ARGN})
 endfunction()
 
+# `make test` builds this target, and runs the tests with the label "main": the Catch2 tests of these folders, and the
+# Python tests of main_tests.txt.
+set(prl_main_folders "^(algorithms|envs)/")
+add_custom_target(main_test_programs)
+add_dependencies(main_test_programs prl core_distance prl_torch_library returns fake_machine)
+
+# prl_label_if_main(PATH PROGRAM): PROGRAM runs the tests of tests/PATH.cpp.
+function(prl_label_if_main path program)
+  if(path MATCHES ${prl_main_folders})
+    get_filename_component(name ${path} NAME)
+    set_tests_properties(${name} PROPERTIES LABELS main)
+    add_dependencies(main_test_programs ${program})
+  endif()
+endfunction()
+
 # prl_add_test(NAME LIBRARY...): such a program, run by ctest.
 function(prl_add_test path)
   get_filename_component(name ${path} NAME)
   prl_add_program(${path} ${ARGN})
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT ${prl_hang_seconds})
+  prl_label_if_main(${path} ${name})
 endfunction()
 
 # prl_add_test_group(GROUP "NAME;..." LIBRARY...): the tests of these files.
@@ -74,6 +90,7 @@ function(prl_add_test_group group paths)
     set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
     add_test(NAME ${name} COMMAND ${group} --filenames-as-tags "[#${name}]")
     set_tests_properties(${name} PROPERTIES TIMEOUT ${prl_hang_seconds})
+    prl_label_if_main(${path} ${group})
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path}.cpp)
   endforeach()
   list(REMOVE_DUPLICATES headers)
@@ -147,6 +164,7 @@ set_tests_properties(simple_spread_records PROPERTIES FIXTURES_SETUP simple_spre
 set_tests_properties(simple_spread_test PROPERTIES FIXTURES_REQUIRED simple_spread)
 
 set_tests_properties(tabular_gymnasium_test PROPERTIES FIXTURES_REQUIRED gymnasium_tables)
+set_tests_properties(gymnasium_records gymnasium_tables mujoco_records simple_spread_records PROPERTIES LABELS main)
 
 # The hot kernels for this machine and for each level of x86-64, as a portable build has them. The level is linked behind
 # prl_settings, since of two -march the last one counts.
@@ -195,6 +213,16 @@ function(prl_add_pytest name)
   set_tests_properties(pytest_${name} PROPERTIES TIMEOUT 7200 ENVIRONMENT "PRL_BUILD_DIR=${CMAKE_BINARY_DIR}")
 endfunction()
 
+# Each line is a test of its own for ctest, which so shows their progress. The long groups below leave them out.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS main_tests.txt)
+file(STRINGS main_tests.txt prl_main_pytests REGEX "^tests/")
+foreach(test ${prl_main_pytests})
+  string(REGEX REPLACE "^tests/([a-z]+)/(.*/)?test_([a-z_0-9]+)\\.py.*" "\\1_\\3" name ${test})
+  prl_add_pytest(${name} ${test})
+  set_tests_properties(pytest_${name} PROPERTIES LABELS main COST 10)
+endforeach()
+list(TRANSFORM prl_main_pytests PREPEND --deselect= OUTPUT_VARIABLE prl_without_main_pytests)
+
 # These count all processes of a user, or all network namespaces of the machine, so nothing may run beside them.
 set(prl_counts_processes tests/cli/faults/test_process_limit.py)
 set(prl_counts_namespaces tests/cli/modes/test_hosts.py::test_nothing_is_left_however_it_ends)
@@ -219,7 +247,7 @@ math(EXPR prl_half_and_one "${prl_half_of_cores} + 1")
 
 # prl_add_long_pytest(NAME COST ARGUMENT...): the group with the highest cost, roughly its CPU seconds, starts first.
 function(prl_add_long_pytest name cost)
-  prl_add_pytest(${name} --dist loadfile ${ARGN})
+  prl_add_pytest(${name} --dist loadfile ${prl_without_main_pytests} ${ARGN})
   set_tests_properties(pytest_${name} PROPERTIES COST ${cost} PROCESSORS ${prl_half_of_cores} DEPENDS "${prl_short_tests}")
 endfunction()
 # xdist would leave the files with the fewest tests to the end, and some of those take longest.

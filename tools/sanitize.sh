@@ -4,7 +4,7 @@
 # usage: tools/sanitize.sh [asan-ubsan] [tsan]     default: both
 #
 # Each preset runs the Catch2 and MPI tests of the code that shares memory, then the tests of the program that start every
-# parallel mode. `make test PRESET=...` runs all tests, which takes hours.
+# parallel mode. `make test ALL=1 PRESET=...` runs all tests, which takes hours.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 

@@ -20,8 +20,8 @@ concurrency:
 env:
   CCACHE_DIR: ${{ github.workspace }}/.cache/ccache
   CCACHE_MAXSIZE: 1G
-  # A variable of the repository: an index with LibTorch for the processor alone spares a download of 2.3 GB.
-  PIP_EXTRA_INDEX_URL: ${{ vars.PIP_EXTRA_INDEX_URL }}
+  # PyTorch's build without CUDA spares a download of 2.3 GB. A variable of the repository can name another index.
+  PIP_EXTRA_INDEX_URL: ${{ vars.PIP_EXTRA_INDEX_URL || 'https://download.pytorch.org/whl/cpu' }}
 
 jobs:
   check:
@@ -47,7 +47,7 @@ jobs:
           tools/system_packages.sh build/setup.log isolation
 
       - name: Test
-        run: make test
+        run: make test ALL=1
 
       - name: Lint
         run: make lint
@@ -180,7 +180,7 @@ jobs:
 
       - name: Test against current dependencies
         shell: bash -el {0}
-        run: make test
+        run: make test ALL=1
 
   # Real Arm cores reorder memory accesses, which no emulation on x86 shows.
   arm:
@@ -202,4 +202,4 @@ jobs:
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
           tools/system_packages.sh build/setup.log isolation
 
-      - run: make test
+      - run: make test ALL=1

@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tomllib
 from collections import Counter
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -24,7 +25,7 @@ from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
 from experiments.planning.profile import load_profile
 from experiments.released.rules import load_rules
-from experiments.planning.study import study_named
+from experiments.planning.study import FOLDER, study_named
 from plots.records import RecordSet, load_records
 from plots.report import gather, write_report
 from plots.report import main as report_main
@@ -98,7 +99,11 @@ def test_page_needs_no_other_file_and_holds_no_date(report: Report) -> None:
 
 def test_opening_names_the_claim_that_judges_an_oversubscribed_speed(report: Report) -> None:
     opening = (report.folder / "run.md").read_text(encoding="utf-8")
-    assert "oversubscribed" in opening and "D3.c8" in opening
+    (rule,) = [line for line in opening.splitlines() if "oversubscribed" in line and not line.startswith("|")]
+    studies = [tomllib.loads(file.read_text(encoding="utf-8")) for file in FOLDER.glob("*.toml")]
+    criteria = [criterion for study in studies for criterion in study.get("experiment", [])]
+    exempt = {entry["id"] for entry in criteria if "oversubscribed rows count" in entry.get("line", "").lower()}
+    assert set(re.findall(r"D\d\.c\d+", rule)) == exempt
 
 
 def test_terminal_tables_fit_a_hundred_columns(report: Report) -> None:

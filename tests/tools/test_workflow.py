@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import re
+import shlex
+import subprocess
 from typing import Any
 
 import yaml
 
+from benchmarks.regress.__main__ import parse_arguments, request_of
 from benchmarks.regress.revisions import ROOT
 
 WORKFLOW = ROOT / ".github/workflows/pull-request.yml"
@@ -19,15 +22,25 @@ def steps() -> list[dict[str, Any]]:
     return [step for job in document["jobs"].values() for step in job["steps"]]
 
 
-def test_it_tests_reproduces_and_compares() -> None:
-    commands = "\n".join(step.get("run", "") for step in steps())
-    targets = re.findall(r"^make (\w+)", commands, re.MULTILINE)
-    assert targets
-    assert "python -m benchmarks.regress --base" in commands
-    assert "make reproduce PROFILE=smoke" in commands
-    assert "make reproduce PROFILE=quick" in commands
-    known = (ROOT / "Makefile").read_text()
-    assert all(re.search(rf"^{target}:", known, re.MULTILINE) for target in targets)
+def commands_of(start: str) -> list[list[str]]:
+    """The words of each line of a step that begins so."""
+    lines = {line for step in steps() for line in step.get("run", "").splitlines() if line.startswith(start)}
+    assert lines
+    return [shlex.split(re.sub(r"\$\(.*\)", "VALUE", line)) for line in sorted(lines)]
+
+
+def test_make_accepts_its_commands_and_they_cover_the_local_checks() -> None:
+    commands = commands_of("make ")
+    for words in commands:
+        dry_run = subprocess.run([*words, "--dry-run"], cwd=ROOT, capture_output=True, text=True)
+        assert dry_run.returncode == 0, dry_run.stderr
+    local = re.findall(r"section make (\w+)", (ROOT / ".ci/run").read_text())
+    assert set(local) <= {words[1] for words in commands}
+
+
+def test_the_regression_check_accepts_its_options() -> None:
+    for words in commands_of(".venv/bin/python -m benchmarks.regress"):
+        assert request_of(parse_arguments(words[3:])).base
 
 
 def test_nothing_that_a_contributor_wrote_becomes_part_of_a_command() -> None:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import itertools
 import json
+import re
 import subprocess
 import tomllib
 from pathlib import Path
@@ -56,11 +58,13 @@ def test_other_cells_are_refused_for_the_reason_given(tmp_path: Path, cell: dict
 
 def test_the_list_has_every_combination_once() -> None:
     assert faults_of(LIST, "list") == []
-    names = [name_of(cell) for cell in LIST["cells"]]
-    assert len(set(names)) == len(names)
-    for part, values in (("collect", 5), ("inference", 2), ("agreement", 5), ("schedule", 3)):
-        assert len({cell[part] for cell in LIST["cells"]}) == values
-    assert len(names) == 150 * len({cell["algorithm"] for cell in LIST["cells"]})
+    listed = [tuple(cell[part] for part in PARTS) for cell in LIST["cells"]]
+    values = {part: {cell[part] for cell in LIST["cells"]} for part in PARTS}
+    assert sorted(listed) == sorted(itertools.product(*values.values()))
+    offered = subprocess.check_output([PRL, "train", "--help-all"], text=True)
+    for part in PARTS[1:]:
+        choices = re.search(rf"--{part} (\S+\|\S+)", offered)[1]
+        assert len(values[part]) == len(choices.split("|")), part
 
 
 @pytest.mark.parametrize("known", LIST["known_names"], ids=lambda known: known["name"])
