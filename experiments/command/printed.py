@@ -8,7 +8,8 @@ import re
 from experiments.command.reports import Point, Reports, number_in, text_lines
 
 _TABLE_ROW = re.compile(r"\| (?P<indent> *)(?P<key>[^|]+)\|(?P<value>[^|]*)\|\s*$")
-_REST_OF_NUMBER = re.compile(r"[eE][+-]?\d|,\d{3}\b|[kM]\b")
+_REST_OF_NUMBER = re.compile(r"\.?\d*[1-9]|\d|(\.0*)?([eE][+-]?\d|[kM]\b)|,\d{3}\b")
+_WITHIN_NUMBER = re.compile(r"(?<=\d)|(?<=\d\.)|(?<=\d,)\d{3}\b|(?<=\d[eE][+-])|(?<=(?<![\w-])[-\N{MINUS SIGN}])")
 
 
 class PrintedTables:
@@ -41,6 +42,19 @@ class PrintedTables:
         self._section = ""
 
 
+def _cuts_number(match: re.Match[str], name: str) -> bool:
+    """Whether a group has only a part of a number. A separator that the pattern spells out ends a number."""
+    line = match.string
+    start, end = match.span(name)
+    spelt = match.re.pattern.replace("\\", "")
+    starts, ends = zip(*map(match.span, match.groupdict()), strict=True)
+    is_opened = start == 0 or start - 1 in ends or f"{line[start - 1]}(?P<{name}>" in spelt
+    is_closed = end + 1 in starts or re.search(rf"<{name}>[^)]*\){re.escape(line[end : end + 1])}(?![*+])", spelt)
+    lacks_start = not is_opened and line[start].isdigit() and _WITHIN_NUMBER.match(line, start)
+    lacks_end = not is_closed and line[end - 1].isdigit() and _REST_OF_NUMBER.match(line, end)
+    return bool(lacks_start or lacks_end)
+
+
 def add_matches(reports: Reports, pattern: re.Pattern[str], lines: bytes, seconds: float) -> None:
     """A match without steps belongs to the latest count, so a pattern's alternatives can read several lines."""
     first_words = re.match(r"\^?([\w :=/-]{3,})", pattern.pattern)
@@ -50,7 +64,7 @@ def add_matches(reports: Reports, pattern: re.Pattern[str], lines: bytes, second
             reports.note_unread(line)
         for match in matches:
             cells = {name: text for name, text in match.groupdict().items() if text}
-            cuts_number = match[0][-1:].isdigit() and _REST_OF_NUMBER.match(line, match.end())
+            cuts_number = any(_cuts_number(match, name) for name in cells)
             if cuts_number or math.isnan(number_in(cells.get("steps", 0))):
                 reports.note_unread(line)
             elif "steps" in cells:

@@ -13,7 +13,7 @@ has, and the fields below. What the program did not report is absent.
     reported_share                          the share of the run that its reports cover, unless they give seconds
     late_steps_per_second                   the speed in the second half of its time, if its speed changed
     traceback                               the last line of a traceback that it printed
-    curve[].episode_return                  the single episode, where `training_return` is prl's mean of 100
+    curve[].episode_return                  the mean since the previous point, if prl averages or thins the curve
     return_kind                             "training" or "evaluation"
     reported_communication_share            its `communication_seconds` as a share of its training time
 
@@ -154,7 +154,7 @@ def _late_speed(points: Sequence[Point], warnings: list[str]) -> Record:
 
 
 def _returns(reports: Reports, tag: str) -> list[tuple[Point, float]]:
-    """The returns that the curve keeps, each with the value that it shows."""
+    """The returns that the curve keeps, averaged with those omitted before them, and the values that it shows."""
     points = reports.series[tag]
     _check_rising("steps", [point.steps for point in points])
     finite = [point for point in points if math.isfinite(point.value)]
@@ -165,9 +165,13 @@ def _returns(reports: Reports, tag: str) -> list[tuple[Point, float]]:
         reports.warnings.append("returns that are not finite numbers were left out")
     length = _AVERAGED_EPISODES if tag == EPISODE_TAG else 1
     kept = []
-    for end in reversed(range(len(finite), 0, -1 - len(finite) // _CURVE_POINTS)):
-        latest = finite[max(0, end - length) : end]
-        kept.append((latest[-1], fmean(point.value for point in latest)))
+    values = [point.value for point in finite]
+    stride = 1 + len(finite) // _CURVE_POINTS
+    for end in reversed(range(len(finite), 0, -stride)):
+        # A program may stop at its first return that reaches the target, which a mean would hide.
+        ends_at_best = end == len(values) and values.index(max(values)) == end - 1
+        judged = values[-1] if ends_at_best else fmean(values[max(0, end - stride) : end])
+        kept.append((finite[end - 1]._replace(value=judged), fmean(values[max(0, end - length) : end])))
     return kept
 
 
@@ -224,7 +228,7 @@ def figures_of(reports: Reports, run_seconds: float, was_stopped: bool, return_t
             # A ratio of times to a target needs times above 0.
             if point.steps and seconds > 0:
                 figures["curve"].append({"steps": int(point.steps), "seconds": seconds, f"{kind}_return": value})
-                if tag == EPISODE_TAG:
+                if tag == EPISODE_TAG or (kind == "training" and len(reports.series[tag]) >= _CURVE_POINTS):
                     figures["curve"][-1]["episode_return"] = point.value
     return figures | {"warnings": reports.warnings}
 

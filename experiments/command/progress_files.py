@@ -26,6 +26,7 @@ _COUNT = re.compile(r"(?i)(\w+/)?((total|global|env|num)[_ ]?)*((time)?steps?|fr
 _CLOCK = re.compile(r"(?i)(\w+/)?(seconds|(wall_|total_|elapsed_)?time|(time_)?elapsed|CumTime \(s\))")
 _SHORTEST_IN_WHOLE_SECONDS = 50
 _LEAST_CLOCK_SHARE = 0.5
+_LEAST_RUN_SHARE = 0.02  # A column of minutes spans at most a sixtieth of the run's seconds.
 
 
 def _text_of(path: Path) -> str:
@@ -53,39 +54,60 @@ def _header(line: str, steps_tag: str) -> tuple[str, list[str], str] | None:
     return None
 
 
-def _is_clock(points: list[Point], run_seconds: float) -> bool:
+def _is_clock(name: str, points: list[Point], run_seconds: float) -> bool:
     """A column named 'time' may also hold each iteration's duration, another unit, or coarsely rounded seconds."""
     span = points[-1].value - points[0].value
     if span < _SHORTEST_IN_WHOLE_SECONDS and all(point.value.is_integer() for point in points):
+        return False
+    if span < _LEAST_RUN_SHARE * run_seconds and not name.lower().endswith(("seconds", "(s)")):
         return False
     rises = all(before.value <= after.value for before, after in pairwise(points))
     return rises and _LEAST_CLOCK_SHARE * (points[-1].seconds - points[0].seconds) < span <= run_seconds
 
 
+def _has_decimal_commas(lines: list[str], separator: str, steps_column: int) -> bool:
+    """Titles and dates say nothing of it, and counts like 4,096 show that commas separate thousands."""
+    if separator == ",":
+        return False
+    rows = [_cells(line, separator) for line in lines if "," in line]
+    rows = [row for row in rows if len(row) > steps_column and row[steps_column][:1].isdigit()]
+    counts = [row[steps_column] for row in rows if "," in row[steps_column]]
+    if counts and all(math.isfinite(number_in(count)) for count in counts):
+        return False
+    numbers = "\n".join(cell for row in rows for cell in row if re.fullmatch(r"[-+\N{MINUS SIGN}\d.,eE]+", cell))
+    return "," in numbers and not re.search(r"(?m)^[^.\n]*\.(\d\d?|\d{4,})$|,\d{3}\.", numbers)
+
+
 def _read_table(text: str, lengths: list[tuple[float, float]], steps_tag: str, until_seconds: float) -> Reports:
     """`lengths` are the numbers of lines that the file has had, each with its seconds since the launch."""
     reports = Reports()
-    has_decimal_points = re.search(r"\d\.(\d\d?|\d{4,})\b", text)
-    has_decimal_commas = re.search(r"\d,\d", text) and not has_decimal_points
+    lines = text.split("\n")
+    first_length = lengths[0][0]
+    has_decimal_commas = False
     separator = ","
     columns: list[str] = []
-    for number, line in enumerate(text.split("\n"), 1):
+    for number, line in enumerate(lines, 1):
+        # What precedes the first steps may have been written before the start-up, so its time says nothing of theirs.
+        if not any(point.steps for point in reports.series["steps"][-1:]):
+            lengths = [length for length in lengths if length[0] >= number] or lengths
         seconds = interpolated(lengths, number)
         if seconds > until_seconds or (number > _MOST_TITLE_LINES and not columns):
             break
         cells = _cells(line, separator)
-        if has_decimal_commas and separator != ",":
+        if has_decimal_commas:
             cells = [cell.replace(".", "").replace(",", ".") for cell in cells]
         row = dict(zip(columns, cells, strict=False))
         steps = number_in(row.get(reports.steps_tag))
         if math.isfinite(steps) and len(cells) >= len(list(filter(None, columns))) and not any(cells[len(columns) :]):
             # A program that appends to its file leaves the rows of earlier runs above its own.
-            if number <= lengths[0][0] + 1 and reports.series["steps"] and steps < reports.series["steps"][-1].steps:
+            if number <= first_length + 1 and reports.series["steps"] and steps < reports.series["steps"][-1].steps:
                 reports.series.clear()
                 reports.warnings = [f"the steps in its file start again in line {number}, so earlier rows are omitted"]
             reports.add_row(steps, seconds, row)
         elif header := _header(line, steps_tag):
-            separator, columns, reports.steps_tag = header
+            if header != (separator, columns, reports.steps_tag):
+                separator, columns, reports.steps_tag = header
+                has_decimal_commas = _has_decimal_commas(lines[number:], separator, columns.index(reports.steps_tag))
         elif len(cells) > 1 and columns and row.get(reports.steps_tag) != "" and re.match(r"[^#]*\d", line):
             reports.note_unread(line)
     reports.unit = KNOWN if reports.steps_tag in _TOTALS else UNKNOWN_UNIT
@@ -93,8 +115,8 @@ def _read_table(text: str, lengths: list[tuple[float, float]], steps_tag: str, u
         reports.unit = KNOWN
         for name in ("mean", "median"):
             reports.series[f"eval/{name}"] = reports.series.pop(name, [])
-    clocks = [points for name, points in reports.series.items() if _CLOCK.fullmatch(name)]
-    reports.series["seconds"] = next((points for points in clocks if _is_clock(points, until_seconds)), [])
+    clocks = [(name, points) for name, points in reports.series.items() if _CLOCK.fullmatch(name)]
+    reports.series["seconds"] = next((points for name, points in clocks if _is_clock(name, points, until_seconds)), [])
     return reports
 
 
@@ -124,7 +146,7 @@ class ProgressFiles:
                         lengths.append((lines, seconds))
 
     def read(self, steps_tag: str, until_seconds: float, was_stopped: bool) -> list[Reports]:
-        """Files whose names differ only in their digits are pieces of one log. Raises ValueError if they overlap."""
+        """Files whose names differ only in their digits are pieces of one log. Raises ValueError if all overlap."""
         self.search(math.inf)
         self.measure()
         logs = defaultdict(list)
@@ -137,4 +159,13 @@ class ProgressFiles:
                 piece.source = f"the column {piece.steps_tag} of {path.name}"
                 if piece.series["steps"] or piece.unread_lines:
                     logs[re.sub(r"\d+", "", path.name)].append(piece)
-        return [joined(pieces, "progress files", ["steps"]) for pieces in logs.values()]
+        found = []
+        errors = []
+        for pieces in logs.values():
+            try:
+                found.append(joined(pieces, "progress files", ["steps"]))
+            except ValueError as error:
+                errors.append(error)
+        if errors and not any(len(log.counts) > 1 for log in found):
+            raise errors[0]
+        return found

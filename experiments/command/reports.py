@@ -61,6 +61,7 @@ class Reports:
     unit: str = KNOWN
     unread_lines: int = 0
     first_unread: str = ""
+    latest_keys: frozenset[str] = frozenset()  # of the JSON lines that make up the latest report
 
     @property
     def counts(self) -> set[float]:
@@ -83,6 +84,15 @@ class Reports:
         self.unread_lines += 1
         self.first_unread = self.first_unread or printable(line.expandtabs(1))[:_QUOTED_CHARACTERS]
 
+    def _join_parts(self, keys: frozenset[str]) -> None:
+        """Two lines with one count are parts of one report if each has a key that the other lacks."""
+        points = self.series["steps"]
+        repeats_count = len(points) > 1 and points[-2].steps == points[-1].steps
+        if repeats_count and keys - self.latest_keys and self.latest_keys - keys:
+            points.pop()
+            keys |= self.latest_keys
+        self.latest_keys = keys
+
     def add_lines(self, return_tag: str, lines: bytes, seconds: float) -> None:
         if self.steps_tag.encode() not in lines:
             return
@@ -97,6 +107,7 @@ class Reports:
                     if report.get(self.steps_tag) is not None:
                         cells = {key: report[key] for key in report.keys() & wanted}
                         self.add_row(number_in(report[self.steps_tag]), seconds, cells)
+                        self._join_parts(frozenset(() if "evaluation_return" in report else report))
             if re.search("[{}]", rest) and re.search(rf"""["'{{]{re.escape(self.steps_tag)}["':][^}}]""", rest):
                 self.note_unread(line)
 

@@ -65,7 +65,7 @@ def _traceback(launch: Launch) -> str:
     margin = None
     for line in text_lines(launch.tracebacks["stderr"] or launch.tracebacks["stdout"]):
         if TRACEBACK in line:
-            margin = line.index(TRACEBACK)
+            margin = len(line.partition(TRACEBACK)[0].removesuffix("Exception Group "))
         elif margin is not None and (_EXCEPTION.match(line, margin) or _EXCEPTION.match(line)):
             margin = None
             last = line

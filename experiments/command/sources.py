@@ -31,7 +31,8 @@ def best_source(printed: Reports, readers: Sequence[Reader], return_tag: str) ->
         return max(found, key=lambda log: (len(log.counts), log.unread_lines))
     best = max(usable, key=lambda log: (bool(log.named(return_tag)), bool(log.return_tag(return_tag))))
     # Another log of the same run proves the unit if it has the same counts.
-    if any(log.unit == KNOWN and len(best.counts ^ log.counts) <= 1 for log in usable):
+    totals = [log for log in usable if log.unit == KNOWN and not _arrives_for_each_worker(log, None)]
+    if any(len(best.counts ^ log.counts) <= 1 for log in totals):
         best.unit = KNOWN
     if not best.return_tag(return_tag) and best.are_printed:
         best.warnings.append(f"no returns were found: give --return-tag one of {best.offered('ret|rew|score')}")

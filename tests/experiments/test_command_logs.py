@@ -7,10 +7,13 @@ import pytest
 from test_command_reports import LAUNCH, write_events
 
 from experiments.command.printed import PrintedTables, add_matches
+from experiments.command.process import Launch
 from experiments.command.progress import figures_of
 from experiments.command.progress_files import ProgressFiles
 from experiments.command.reports import Reports, read_events
+from experiments.command.run import _traceback
 from experiments.command.sources import best_source, settle_unit
+from plots.estimates.target_window import window_of
 from prl.records import has_unit, return_key
 
 ITERATIONS = range(1, 11)
@@ -168,3 +171,89 @@ def test_a_buffered_file_needs_its_own_times_and_loses_an_unfinished_row(tmp_pat
     assert_right(figures(watched(tmp_path, "steps,Time,return\n", row, flushes=False, cut="11000,11.1,1")))
     with pytest.raises(ValueError, match="at once"):
         figures(watched(tmp_path, "steps,loss,return\n", row, flushes=False))
+
+
+@pytest.mark.parametrize(
+    ("header", "row"),
+    [
+        ("seeds 1,2\nsteps\treturn\n", "{0}000\t{0}.500\n"),
+        ("version 1.2\nsteps;return\n", "{0}000;{0},500\n"),
+        ("steps;return;date\n", "{0}000;{0},500;31.12.2020\n"),
+        ("steps\treturn\n", "{0},000\t{0}.500\n"),
+    ],
+)
+def test_only_the_numbers_of_the_rows_decide_what_a_comma_means(tmp_path, header, row):
+    assert_right(figures(watched(tmp_path, header, row)))
+
+
+@pytest.mark.parametrize("header", ["steps,return\n", "steps,return\n0,0\n"])
+def test_a_header_that_precedes_the_start_up_times_no_row(tmp_path, header):
+    files = ProgressFiles(tmp_path, LAUNCH)
+    for rows, seconds in [(0, 0), (3, 6), (10, 13)]:
+        (tmp_path / "a.csv").write_text(header + "".join(map("{0}000,{0}.5\n".format, ITERATIONS[:rows])))
+        os.utime(tmp_path / "a.csv", (0, LAUNCH + seconds))
+        logs = files.read("", 13, False)
+    assert_right(figures(*logs))
+
+
+def test_minutes_in_a_buffered_file_are_not_taken_for_seconds(tmp_path):
+    with pytest.raises(ValueError, match="at once"):
+        figures(watched(tmp_path, "steps,time\n", "{0}000,0.{0:02}\n", flushes=False))
+
+
+def test_files_of_single_workers_do_not_hide_the_main_log(tmp_path):
+    for worker in range(2):
+        (tmp_path / f"worker{worker}.csv").write_text("step,loss\n1,0\n2,0\n")
+        os.utime(tmp_path / f"worker{worker}.csv", (0, LAUNCH + 5))
+    with pytest.raises(ValueError, match="overlap"):
+        ProgressFiles(tmp_path, LAUNCH).read("", 13, False)
+    assert_right(figures(watched(tmp_path, "steps,return\n", "{0}000,{0}.5\n")))
+
+
+@pytest.mark.parametrize(
+    ("pattern", "line", "is_read"),
+    [
+        (r"(?P<steps>\d+).* (?P<return>\S+)", "1,000 gave 2", False),
+        (r"(?P<steps>\d+) gave", "1,200 gave 2", False),
+        (r"step (?P<steps>\d+)", "step 1.5M", False),
+        (r"(?P<steps>\d+) .*?(?P<return>[\d.]+)", "100 gave -2.5", False),
+        (r"(?P<steps>\d+) .*(?P<return>\d+)", "100 gave 25", False),
+        (r"(?P<steps>\d+),\d+,(?P<return>\d+)", "100,200,300", True),
+        (r"(?P<steps>\d+)\W(?P<return>\d+)", "100,200", True),
+        (r"step.(?P<steps>\d+)k", "step-100k", True),
+    ],
+)
+def test_no_group_takes_a_part_of_a_number_unless_the_pattern_asks_for_it(pattern, line, is_read):
+    reports = Reports()
+    add_matches(reports, re.compile(pattern), line.encode(), 1)
+    assert (reports.counts, reports.unread_lines) == (({100}, 0) if is_read else (set(), 1))
+
+
+def test_lines_with_different_keys_are_one_report():
+    report = '{"steps": N000, "loss": 1}\n{"steps": N000, "return": N.5}\n'
+    assert_right(figures(lines(report)))
+    assert has_unit(figures(lines(report)))
+    assert not has_unit(figures(lines(report * 2)))
+    assert not has_unit(figures(lines('{"steps": N000}\n{"steps": N000, "return": N.5}')))
+
+
+def test_counts_from_each_rank_prove_no_unit_of_another_log(tmp_path):
+    logs = [events(tmp_path, returns(1000)), lines('{"steps": N000}' * 2)]
+    assert not has_unit(figures(best_source(Reports(), [lambda: logs], "")))
+
+
+def test_a_group_of_exceptions_is_quoted_by_its_message():
+    launch = Launch(print)
+    launch.tracebacks["stderr"] = (
+        b'  + Exception Group Traceback (most recent call last):\n  |   File "a.py"\n  | ExceptionGroup: gone'
+    )
+    assert _traceback(launch).endswith("gone")
+
+
+@pytest.mark.parametrize(("values", "holds"), [([0, 0, 0, 3000] * 800, False), (range(3001), True)])
+def test_a_thinned_curve_is_judged_by_all_its_returns(values, holds):
+    reports = Reports()
+    for steps, value in enumerate(values, 1):
+        reports.add_row(steps, steps / 300, {"return": value})
+    run = figures(reports) | {"kind": "command"}
+    assert window_of([run]).measure("holds_target", 3000, run) == holds

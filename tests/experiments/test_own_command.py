@@ -146,7 +146,7 @@ def test_the_cpu_time_of_an_orphan_counts_and_a_flood_of_output_is_not_kept(call
 
 def test_each_command_is_read_with_its_own_options_and_its_first_run_is_shown(call, capsys, monkeypatch):
     monkeypatch.setattr("experiments.command.request.REPLICATES", 1)
-    Path("file.sh").write_text(r"printf 'epoch;score;Time\n1;5;0.0001\n2;7;0.0002\n' > $1/log.csv")
+    Path("file.sh").write_text(r"printf 'epoch;score;Seconds\n1;5;0.0001\n2;7;0.0002\n' > $1/log.csv")
     Path("text.sh").write_text(f"""
         {sys.executable} -S -c 'raise OSError("port in use")'
         printf -- '-at=100 0.0001\\n-at=300 0.0002\\n'
