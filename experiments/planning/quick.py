@@ -16,6 +16,7 @@ GRID_STUDY = "workers"
 MEASURING_SECONDS = 330.0
 _CURVE_SECONDS = 180.0  # on top of those, where there is a curve
 _FEWEST_CURVE_CORES = 4
+_WORKERS_PER_TURN_ROUND = 16
 CURVE_GROUP = "curve"
 # The grid has the first of these counts on every machine, and the curve has those that fit the cores.
 GRID_WORKERS = (2, 4, 8, 16, 32, 64)
@@ -67,10 +68,18 @@ def _with_curve_counts(cell: StudyCell, cores: int) -> StudyCell:
     return replace(cell, worker_counts=tuple(sorted(counts)))
 
 
+def _with_longer_turns(cell: StudyCell, cores: int) -> StudyCell:
+    """Many workers finish a round so soon that waking them would be much of a turn, so their turns have more rounds."""
+    factor = max(1, grid_workers(cores) // _WORKERS_PER_TURN_ROUND)
+    options = dict(cell.options) | {"rounds": str(factor * int(cell.option("rounds")))}
+    return replace(cell, options=tuple(options.items()), turn_rounds=factor * cell.turn_rounds)
+
+
 def _grid_and_curve(study: Study, cores: int) -> Study:
     cells = [cell for cell in study.cells if is_in_grid(cell.name)]
     if cores >= _FEWEST_CURVE_CORES:
-        cells += [_with_curve_counts(cell, cores) for cell in study.cells if is_in_curve(cell.name)]
+        curve = [_with_curve_counts(cell, cores) for cell in study.cells if is_in_curve(cell.name)]
+        cells += [_with_longer_turns(cell, cores) for cell in curve]
     return replace(study, cells=tuple(cells))
 
 

@@ -74,6 +74,7 @@ def test_the_curve_reaches_the_cores_and_gives_each_worker_a_core_and_enough_wor
     assert sorted(threads - {1}) == counts
     for run in runs:
         assert expected_digests.serial_equivalent(run.arguments) in STORED["digests"]
+        assert run.turn_rounds * int(run.cell.option("steps-per-round")) / run.cell.workers >= 512
         if run.cell.option("agreement"):
             assert int(run.cell.option("envs")) % run.cell.workers == 0
             assert int(run.cell.option("minibatch")) / run.cell.workers >= 32
