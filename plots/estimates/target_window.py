@@ -54,7 +54,7 @@ class Window:
                 counts = not ends_far_below
             else:
                 # The run's end cuts this window short. Last episodes must then outlast any earlier streak of luck.
-                counts = key == "evaluation_return" or len(points) - first >= longest_streak
+                counts = key == "evaluation_return" or len(points) - first > longest_streak
             if counts and self._holds(places[first : last + 1], margins[first : last + 1]):
                 return points[first]
             streak = streak + 1 if margin >= 0 else 0

@@ -86,3 +86,7 @@ def test_the_answer_names_a_traceback_and_a_start_up_that_reverses_the_order():
     assert "start-up" not in repr(recommendation(group_with(), ""))
     text = repr(recommendation(group_with(two={"seconds": {"start_up": 2}, "traceback": "port in use"}), ""))
     assert "start-up" in text and "port in use" in text
+
+
+def test_a_last_lucky_episode_among_many_holds_no_target():
+    assert steps_to_100(run_of([0, 0, 0, 110] * 50)) == [math.inf]
