@@ -76,7 +76,23 @@ double busy_seconds_in_stat(const std::filesystem::path& file, const cpu_set_t& 
   return seconds;
 }
 
+bool has_mpi_rank(const std::filesystem::path& folder) {
+  std::ifstream variables(folder / "environ");
+  for (std::string variable; std::getline(variables, variable, '\0');) {
+    if (variable.starts_with("PMIX_RANK=") || variable.starts_with("PMI_RANK=")) return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+int launcher_of_this_rank() {
+  for (int process = getppid();;) {
+    const std::filesystem::path folder = "/proc/" + std::to_string(process);
+    if (!has_mpi_rank(folder)) return process;
+    process = read_process_stat(folder).parent;
+  }
+}
 
 ContentionWatch::ContentionWatch(int root, std::filesystem::path proc) : root_(root), proc_(std::move(proc)) {}
 

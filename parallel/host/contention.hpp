@@ -6,6 +6,7 @@
 
 #include <sched.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <optional>
@@ -19,9 +20,13 @@ struct Contention {
   double lost_seconds = 0.0;
   double others_seconds = 0.0;  // the CPU time of other programs
 
-  // The lost share of the time in which the threads wanted a core.
-  double lost_share() const { return lost_seconds > 0.0 ? lost_seconds / (lost_seconds + running_seconds) : 0.0; }
+  double wanted_seconds() const { return running_seconds + lost_seconds; }
+  // The lost share of the time in which the threads wanted a core, or of the wall-clock time if they mostly slept.
+  double lost_share() const { return lost_seconds > 0.0 ? lost_seconds / std::max(wanted_seconds(), seconds) : 0.0; }
 };
+
+// The process that has started this host's MPI ranks, which may each run within a wrapper such as a shell.
+int launcher_of_this_rank();
 
 class ContentionWatch {
  public:

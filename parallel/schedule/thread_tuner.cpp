@@ -9,12 +9,18 @@ namespace {
 constexpr double kWindowSeconds = 0.04;
 // The trials of one candidate then cost at most 0.5 % of the time.
 constexpr double kPausePerLostSecond = 200.0;
+// A passing disturbance hurts many threads more than few, so more threads are tried again sooner, unless they were far
+// slower.
+constexpr double kHopelessSpeedup = 0.6;
+constexpr double kPausePerLostSecondOfMore = 50.0;
 constexpr double kLongestPauseByAgeSeconds = 60.0;
 // More threads must be this much faster, so that a tie goes to fewer.
 constexpr double kLeastGainOfThreads = 1.02;
 // A core still counts as free if others use this share of it.
 constexpr double kToleratedLoad = 0.3;
 constexpr double kToleratedLostShare = 0.1;
+// A run that computes always wants at least one core. Below this share its steps block, and its threads need no cores.
+constexpr double kLeastBusyShare = 0.8;
 
 int count_at_most(const std::vector<int>& counts, int limit) {
   return *(std::ranges::upper_bound(counts, std::max(1, limit)) - 1);
@@ -90,12 +96,15 @@ void ThreadTuner::end_trial(double step_seconds) {
     // The former choice soon gets a trial of its own, in case it has lost by chance.
     next_trial_[chosen_] = age_seconds_ + 4 * since_change_.seconds;
     chosen_ = running_;
+    chosen_at_seconds_ = age_seconds_;
     step_seconds_ = {0.0, step_seconds};
     return;
   }
   const double lost_seconds = since_change_.seconds - usual_seconds * since_change_.steps;
-  const double pause_by_age = std::min(age_seconds_, kLongestPauseByAgeSeconds);
-  next_trial_[running_] = age_seconds_ + std::max(kPausePerLostSecond * lost_seconds, pause_by_age);
+  const double pause_by_age = std::min(age_seconds_ - chosen_at_seconds_, kLongestPauseByAgeSeconds);
+  const bool may_recover = has_more && speedup > kHopelessSpeedup;
+  const double pause_by_loss = lost_seconds * (may_recover ? kPausePerLostSecondOfMore : kPausePerLostSecond);
+  next_trial_[running_] = age_seconds_ + std::max(pause_by_loss, pause_by_age);
   run_with(chosen_);
 }
 
@@ -103,6 +112,9 @@ void ThreadTuner::add_contention(const Contention& interval, int cpus) {
   int free_cores = std::max(1, static_cast<int>(cpus - interval.others_seconds / interval.seconds + kToleratedLoad));
   // Threads that hardly wait for their cores are in nobody's way.
   if (interval.lost_share() < kToleratedLostShare) free_cores = std::max(free_cores, chosen_.cores());
+  const bool mostly_sleeps = interval.wanted_seconds() < kLeastBusyShare * interval.seconds;
+  if (mostly_sleeps) free_cores = cpus;
+  if (free_cores > most_cores_) chosen_at_seconds_ = age_seconds_;
   most_cores_ = free_cores;
   // The candidates beyond the limit are tried as soon as it rises.
   std::erase_if(next_trial_, [this](const auto& trial) { return trial.first.cores() > most_cores_; });

@@ -2,7 +2,7 @@
 //
 // Rounds are timed in windows. Now and then, one window is a trial of other numbers: the most that the free cores allow,
 // one step up or down in either phase or both, or the serial run. A faster trial becomes the choice. A slower one is
-// repeated only after a pause that grows with the time that it has lost, and with the age of the run.
+// repeated only after a pause that grows with the time that it has lost, and with the age of the choice.
 //
 // Timing alone would never leave a core to another program, since more threads win a larger share of a busy machine.
 // So the threads are also limited to the cores that others leave free.
@@ -48,6 +48,7 @@ class ThreadTuner {
   ThreadCounts running_;  // It differs from chosen_ during a trial.
   int most_cores_;
   double age_seconds_ = 0.0;
+  double chosen_at_seconds_ = 0.0;  // the age at which a trial last won, or cores became free
   Window window_;
   Window since_change_;
   std::array<double, 2> step_seconds_{};       // of the choice's last two windows, or 0 before those

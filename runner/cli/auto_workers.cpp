@@ -51,6 +51,8 @@ void check_auto_workers(const TrainOptions& options) {
   require(!options.given.contains("--learner-threads"),
           "--workers auto chooses the learner's threads too: omit --learner-threads, and give --shards to divide the "
           "updates");
+  require(options.trace.empty(),
+          "--trace draws a fixed set of threads, and --workers auto starts and ends them: give a number of workers");
   require(c.grain == 0 && c.balance == Balance::kNone && !options.slow_worker && c.threads_per_worker == 1 &&
               c.inference == InferencePlace::kWorkers,
           "--workers auto divides the environments among its threads itself: omit --grain, --balance, --slow-worker, "
@@ -75,8 +77,8 @@ void print_chosen_threads(const RunConfiguration& c, const TrainingResult& resul
   std::map<ThreadCounts, long> rounds_with;
   for (const ThreadChange& change : result.thread_changes) rounds_with[change.threads] += change.rounds;
   const auto [usual, rounds] = *std::ranges::max_element(rounds_with, {}, [](const auto& use) { return use.second; });
-  fmt::print("  threads     {} collected and {} learned in {} of {} rounds; at most {} and {} were possible\n",
-             usual.collecting, usual.learning, rounds, result.counted_rounds(), c.workers, c.learner_threads);
+  fmt::print("  threads     {} of {} for rollouts and {} of {} for learning, in {} of {} rounds\n", usual.collecting,
+             c.workers, usual.learning, c.learner_threads, rounds, result.counted_rounds());
   const double learning_share = result.sum().learn / result.sum().total();
   if (usual.learning < c.learner_threads || learning_share < 0.5 || !could_use_twice_the_shards(c)) return;
   fmt::print(

@@ -13,22 +13,24 @@ namespace {
 
 constexpr double kNotableLostShare = 0.1;
 constexpr double kShortestJudgedSeconds = 0.5;
-constexpr const char* kFreeTheCores = "run fewer programs at a time, or give this one more cores";
 
-// The ranks of a host are children of their launcher.
-int root_of_run(bool uses_mpi) { return uses_mpi && launched_ranks() > 0 ? getppid() : getpid(); }
+std::string remedy_for_contention(int threads, bool could_adapt) {
+  if (threads == 1) return "run fewer programs at a time, or give this one more cores";
+  std::string remedy = could_adapt ? "try --workers auto in place of this mode" : "give fewer --workers";
+  if (core_policy() != CorePolicy::kUnpinned) remedy += ", or PRL_CORES=unpinned if other cores are free";
+  return remedy;
+}
 
 }  // namespace
 
-ContentionReport::ContentionReport(int workers, bool uses_mpi)
-    : watch_(root_of_run(uses_mpi)),
-      remedy_(workers > 1 ? "give fewer --workers, or let them move to free cores with PRL_CORES=unpinned"
-                          : kFreeTheCores) {}
-
-ContentionReport::ContentionReport(const RunConfiguration& c) : ContentionReport(1, mode_of(c).uses_mpi) {
-  if (c.auto_workers || core_demand_of(c).shares == 1) return;
-  remedy_ = "try --workers auto in place of this mode, or PRL_CORES=unpinned if other cores are free";
+ContentionReport::ContentionReport(int threads, bool uses_mpi, bool could_adapt)
+    : watch_(uses_mpi && launched_ranks() > 0 ? launcher_of_this_rank() : getpid()),
+      remedy_(remedy_for_contention(threads, could_adapt)) {
+  read_if_due();
 }
+
+ContentionReport::ContentionReport(const RunConfiguration& c)
+    : ContentionReport(c.auto_workers ? 1 : core_demand_of(c).shares, mode_of(c).uses_mpi, !mode_of(c).asynchronous) {}
 
 void ContentionReport::read_if_due() {
   // A run that takes turns is stopped while the others work.

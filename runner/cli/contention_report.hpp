@@ -11,8 +11,8 @@ namespace prl {
 class ContentionReport {
  public:
   explicit ContentionReport(const RunConfiguration& configuration);
-  // This constructor is for a tabular run.
-  ContentionReport(int workers, bool uses_mpi);
+  // `could_adapt` says whether the run's algorithm would take --workers auto.
+  ContentionReport(int threads, bool uses_mpi, bool could_adapt = false);
 
   // Worker 0 calls this often while the workers are alive.
   void read_if_due();

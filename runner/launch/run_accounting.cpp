@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/accounting/cpu_history.hpp"
-#include "core/process/trace.hpp"
 #include "runner/config/learner_choice.hpp"
 #include "runner/config/mode_descriptor.hpp"
 #include "runner/io/checkpoint.hpp"
@@ -76,9 +75,6 @@ std::vector<std::string> merged_parts(const RunConfiguration& c, const ThreadTim
 void begin_accounting(const RunConfiguration& c) {
   // The spare accounts are for progress threads, a pool's further threads, and workers that replace dead ones.
   constexpr int kSpareAccounts = 16;
-  // Only threads with an account appear in a trace, and each change of --workers auto starts new ones.
-  constexpr int kAccountsForChanges = 4096;
-  if (c.auto_workers && tracing) return start_accounts(kAccountsForChanges, false);
   const int workers_here = mode_of(c).uses_mpi ? 1 : c.workers;
   const int threads = 2 * workers_here * c.threads_per_worker + mode_of(c).learner_threads + kSpareAccounts;
   start_accounts(static_cast<std::size_t>(threads), begins_with_warm_up(c) && actors_see_end_of_warm_up(c));

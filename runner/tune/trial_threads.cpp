@@ -28,6 +28,9 @@ int train(const std::vector<std::string>& words) {
                                     words.rend() - 1);  // without "train"; CLI11 takes them from the back
   app.parse(reversed);
   const ModeDescriptor mode = mode_of(without_shorthand(options).base);
+  if (options.base.auto_workers) {
+    throw UsageError("--place threads needs trials that collect serially: omit --workers auto, or use --place processes");
+  }
   if (!mode.one_worker || mode.collects_on_gpu) {
     throw UsageError("--place threads needs trials that collect serially: omit --collect, or use --place processes");
   }

@@ -79,6 +79,7 @@ def test_the_mask_and_the_quota_limit_the_threads(tmp_path, quota, threads):
         ("--algorithm impala", "async"),
         ("--agreement all-reduce", "--agreement"),
         ("--learner-threads 2", "--learner-threads"),
+        ("--trace t.json", "--trace"),
         ("--grain 1", "--grain"),
         ("--algorithm q-learning", "table"),
     ],

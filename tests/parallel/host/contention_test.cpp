@@ -49,6 +49,8 @@ TEST_CASE("waiting counts as lost as far as other programs had the run's CPUs") 
   const Contention crowded = watched(0.75, 0.25, 0.0);
   CHECK(std::abs(crowded.lost_share() - 0.25) < 1e-6);
   CHECK(std::abs(crowded.others_seconds / crowded.seconds - 0.5) < 1e-6);
+  // Steps that block are not lost time.
+  CHECK(std::abs(watched(0.01, 0.1, 0.0).lost_share() - 0.2) < 1e-6);
   // These threads wait for each other on one CPU, while the other is idle.
   CHECK(watched(0.5, 0.5, 1.0).lost_share() < 1e-6);
   // Here another program has a CPU that the run does not want.

@@ -76,9 +76,11 @@ TEST_CASE("the tuner leaves cores to other programs, and takes them back") {
   }
 }
 
-TEST_CASE("the tuner keeps threads that do not wait for their cores") {
+TEST_CASE("the tuner keeps threads that do not wait for their cores, or mostly sleep") {
   ThreadTuner tuner({1, 2}, {1, 2});
   tuner.add_contention({.seconds = 1, .running_seconds = 1, .others_seconds = 1}, 2);
+  CHECK(tuner.threads().cores() == 2);
+  tuner.add_contention({.seconds = 1, .running_seconds = 0.05, .lost_seconds = 0.4, .others_seconds = 1.9}, 2);
   CHECK(tuner.threads().cores() == 2);
 }
 
