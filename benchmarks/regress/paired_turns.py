@@ -24,6 +24,7 @@ from prl.launcher import BenchmarkError
 
 _TIMED_BY_THE_WALL = re.compile(r"/(real_time|manual_time)(/|$)")
 _NAMES_ONE_THREAD = re.compile(r"/(threads:1|cores:1|serial)/")
+_PAIRED_REPETITIONS = 4
 _NOTABLE_WAITING = 1.01
 _ROUNDS_BETWEEN_SOLOS = 10
 # A row of the base that waits longer has its work done by another process, whose CPU time is not reported.
@@ -58,7 +59,7 @@ class PairedTurns(Turns):
             # A round of plain launches finds the rows that cannot run, and how long the others take.
             for name, seconds in super().take(names).items():
                 fitting = round(2 * self._min_time_seconds / max(seconds))
-                self._repetitions[name] = min(REPETITIONS, max(1, fitting))
+                self._repetitions[name] = min(_PAIRED_REPETITIONS, max(1, fitting))
             names = list(self._repetitions)
         taken = {}
         for name in names:
@@ -96,7 +97,7 @@ class PairedTurns(Turns):
             raise SideFailedError(side, str(error)) from error
         results = measured_repetitions(side, document)
         starts_slowly = time.monotonic() - started > _SLOW_START_SECONDS + 2 * self._min_time_seconds
-        if starts_slowly and self._repetitions[name] == REPETITIONS:
+        if starts_slowly and self._repetitions[name] == _PAIRED_REPETITIONS:
             self._repetitions[name] *= 2
         return max(1.0, median(float(result["real_time"]) / max(result["cpu_time"], 1e-9) for result in results))
 

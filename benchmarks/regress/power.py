@@ -55,6 +55,7 @@ def parse_arguments() -> argparse.Namespace:
     runs.add_argument("--percent", type=int, nargs="+", default=list(LEVELS), metavar="PERCENT")
     runs.add_argument("--runs", type=int, default=10, metavar="N")
     runs.add_argument("--rounds", type=int, default=LEAST_ROUNDS, metavar="N")
+    runs.add_argument("--threshold", type=float, default=100 * THRESHOLD, metavar="PERCENT")
     runs.add_argument("--min-time", type=float, default=0.05, metavar="SECONDS")
     samples = parts.add_parser("samples", help="slowdowns multiplied into samples of equal sides")
     samples.add_argument("records", type=Path, nargs="+", metavar="FILE")
@@ -98,13 +99,18 @@ def checked_run(
     return batches, load
 
 
+def _threshold(arguments: argparse.Namespace) -> float:
+    """Callers of earlier releases pass none."""
+    return float(getattr(arguments, "threshold", 100 * THRESHOLD)) / 100
+
+
 def planted_runs(arguments: argparse.Namespace) -> list[str]:
     """A line a level."""
     plant = PLANTS[arguments.kernel]
     commit = git("rev-parse", "HEAD")
     programs = [f"benchmarks/{plant.program}"]
     base = build_at("base", FOLDER / "base", commit, programs)
-    setting = MeasureSetting(arguments.rounds, arguments.min_time, THRESHOLD, len(QUICK_SET), stop_early=True, paired=True)
+    setting = MeasureSetting(arguments.rounds, arguments.min_time, _threshold(arguments), len(QUICK_SET), stop_early=True, paired=True)
     table = []
     for percent in arguments.percent:
         head = build_at("planted", FOLDER / "planted", commit, programs, arguments.kernel, percent)
@@ -127,7 +133,7 @@ def equal_runs(arguments: argparse.Namespace) -> list[str]:
     base = build_at("base", FOLDER / "base", commit, None)
     benchmarks = chosen(find_benchmarks(base.programs), None)
     sides = paired(benchmarks, benchmarks).sides
-    setting = MeasureSetting(arguments.rounds, arguments.min_time, THRESHOLD, paired=True)
+    setting = MeasureSetting(arguments.rounds, arguments.min_time, _threshold(arguments), paired=True)
     red = 0
     for run in range(arguments.runs):
         batches, load = checked_run(sides, setting, arguments.output, "equal", commit)
