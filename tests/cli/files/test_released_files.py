@@ -128,6 +128,16 @@ def test_a_users_module_is_resumed_evaluated_and_exported_as_it_was(tmp_path, st
             assert new.get_tensor(name) == pytest.approx(old.get_tensor(name), abs=tolerance)
 
 
+@pytest.mark.preloaded("torch")
+def test_a_module_with_raw_entries_is_resumed_as_it_was(tmp_path):
+    folder = ROOT / "tests/released/da23f242"
+    shutil.copy(folder / "network.py", tmp_path)
+    named = ["--env", "py:network.py:environment", "--network", "py:network.py:Network"]
+    record_of(tmp_path, "train", *named, "--resume", folder / "mixed.checkpoint", "--save-policy", "new.policy")
+    old = record_of(tmp_path, "evaluate", folder / "mixed.policy", *named, "--episodes", 8)
+    assert record_of(tmp_path, "evaluate", "new.policy", *named, "--episodes", 8)["returns"] == old["returns"]
+
+
 def test_trainer_advice_is_shown_and_a_subject_record_opens():
     advice = prl.load_record(THIRD / "trainer-advice.json")
     assert advice["advised"]["code"] in text(advice) and advice["advised"]["mode"] in page(advice)
