@@ -22,7 +22,7 @@ import traceback
 from pathlib import Path
 
 from benchmarks.programs import BenchmarkError
-from benchmarks.regress.batches import MeasureSetting
+from benchmarks.regress.batches import LOOKS, MeasureSetting
 from benchmarks.regress.building import BuildSetting
 from benchmarks.regress.check import FailedRowsError, Request, check_counts, declare_counts, run_check
 from benchmarks.regress.decision import LEAST_ROUNDS
@@ -103,6 +103,8 @@ def request_of(arguments: argparse.Namespace) -> Request:
     thrifty = not (arguments.time_all or arguments.history)
     # A record that may serve as a base, or enter the history, needs more samples than a clear verdict does.
     fewest_rounds = 0 if thrifty else arguments.rounds // 2
+    if arguments.strict:
+        fewest_rounds = arguments.rounds * 2**LOOKS  # No batch gets that far, so only an interval passes a row.
     measure = MeasureSetting(
         arguments.rounds, arguments.min_time, arguments.threshold / 100, stop_early=True, fewest_rounds=fewest_rounds, paired=True
     )

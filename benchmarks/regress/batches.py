@@ -31,7 +31,7 @@ class MeasureSetting:
     threshold: float  # 0.1: 10 %
     judged_together: int | None = None  # that the first batch is corrected for; its own number where None
     stop_early: bool = False  # whether rows that are clear get fewer than `rounds`
-    fewest_rounds: int = 0  # that such a row gets all the same
+    fewest_rounds: int = 0  # before which the signs of its rounds clear no row
     paired: bool = False  # whether the sides run at once or in short turns (paired_turns.py)
 
     @property

@@ -19,16 +19,16 @@ from benchmarks.regress.interleaving import Sides, Turns, sides_in_turn
 from benchmarks.regress.pairing import Repetitions, SideFailedError, measured_repetitions, run_duet, run_in_turns
 from benchmarks.regress.verdicts import FAILED, Finding
 from benchmarks.repetitions import REPETITIONS
-from benchmarks.table import SECONDS
+from plots.render.formats import SECONDS
 from prl.launcher import BenchmarkError
 
 _TIMED_BY_THE_WALL = re.compile(r"/(real_time|manual_time)(/|$)")
-_NAMES_ONE_THREAD = re.compile(r"/(threads:1|cores:1|serial)/")
+_NAMES_ONE_THREAD = re.compile(r"/(threads:1|cores:1|serial)(/|$)")
 _PAIRED_REPETITIONS = 4
 _NOTABLE_WAITING = 1.01
 _ROUNDS_BETWEEN_SOLOS = 10
-# A row of the base that waits longer has its work done by another process, whose CPU time is not reported.
-_MOST_WAITING_OF_A_DUET = 1.2
+# A row of the base that waits longer mostly sleeps, or works in a process whose CPU time is not reported.
+_MOST_WAITING_OF_A_DUET = 5.0
 # Programs that take this long to start drift apart meanwhile, so their timed parts must be longer to overlap.
 _SLOW_START_SECONDS = 0.25
 
@@ -99,7 +99,8 @@ class PairedTurns(Turns):
         starts_slowly = time.monotonic() - started > _SLOW_START_SECONDS + 2 * self._min_time_seconds
         if starts_slowly and self._repetitions[name] == _PAIRED_REPETITIONS:
             self._repetitions[name] *= 2
-        return max(1.0, median(float(result["real_time"]) / max(result["cpu_time"], 1e-9) for result in results))
+        # Other programs only ever add to the wall time, so the least disturbed repetition counts.
+        return max(1.0, min(float(result["real_time"]) / max(result["cpu_time"], 1e-9) for result in results))
 
     def _measure_waiting(self, name: str, rows: Mapping[str, Benchmark]) -> None:
         known = self._wall_per_cpu.get(name)

@@ -11,7 +11,7 @@ from __future__ import annotations
 import json
 import tempfile
 from collections.abc import Mapping, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
@@ -71,11 +71,15 @@ def run_in_turns(rows: Mapping[str, Benchmark], options: Sequence[str], seconds:
         programs = {side: stack.enter_context(WarmProgram()) for side in rows}
         for side, row in rows.items():
             programs[side].start(_command(row, options, folder / side))
-        try:
-            for program in programs.values():
+        for side, program in programs.items():
+            try:
                 program.await_answer(seconds, lambda: None)
-        except BenchmarkError:
-            return {}
+            except BenchmarkError as error:
+                # A program that cannot pause has run to its end, and so has left its results.
+                with suppress(SideFailedError):
+                    _repetitions(side, folder)
+                    return {}
+                raise SideFailedError(side, str(error)) from error
         waiting = list(rows)
         try:
             while waiting:

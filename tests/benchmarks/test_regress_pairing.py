@@ -2,6 +2,7 @@
 
 import math
 import os
+from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
@@ -35,6 +36,8 @@ def test_programs_with_workers_take_turns(name):
 
 def test_a_program_that_cannot_pause_is_noticed():
     assert run_in_turns(real("returns", "returns/gae/16"), OPTIONS, HANG_SECONDS) == {}
+    with pytest.raises(SideFailedError):
+        run_in_turns(dict.fromkeys(SIDES, Benchmark(Path("/bin/false"), "a")), OPTIONS, HANG_SECONDS)
 
 
 def test_both_sides_of_a_duet_get_one_cpu_and_a_failure_names_its_side(tmp_path):
@@ -94,10 +97,9 @@ def test_a_base_without_turns_is_still_compared(check):
 
 
 def test_an_undecided_row_gets_more_rounds_and_fails_only_a_strict_check(check):
-    for strict in ("", "--strict"):
-        outcome = check(SERIAL, f"--time-all {strict}", work=1.09, scatter=0.3)
-        assert outcome.named("undecided") and len(outcome.batches.first[SERIAL]) > 20
-        assert outcome.red == bool(strict)
+    outcome = check(SERIAL, "--strict", work=1.09, scatter=0.3)
+    assert outcome.named("undecided") and len(outcome.batches.first[SERIAL]) > 20
+    assert outcome.red and not replace(outcome, strict=False).red
 
 
 def test_the_slowdown_that_the_report_names_is_found(check):
