@@ -128,6 +128,11 @@ Json seconds_json(const TrainingResult& result) {
   }
   json["workers"] = Json::array();
   for (const double seconds : result.worker_collect_seconds) json["workers"].push_back({{"collect", seconds}});
+  for (const CurvePoint& point : result.curve) {
+    if (!point.evaluation) continue;
+    const std::optional<double>& ended_at = point.evaluation->ended_at;
+    json["evaluated_at"].push_back(ended_at ? Json(*ended_at) : Json(nullptr));
+  }
   return json;
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cmath>
 #include <stdexcept>
 
@@ -30,6 +31,11 @@ bool holds(const std::vector<CurvePoint>& curve, double target) {
     ++reached;
   }
   return reached == kInARow;
+}
+
+// A program that launched the run can subtract its own reading of this clock.
+double unix_seconds() {
+  return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
 }
 
 // Workers wait for as many rounds as the run has: they learn that it ends before.
@@ -75,6 +81,7 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     const std::span<const float> parameters = rounds.parameters();
     const LoopThreadsScope lending(&evaluation_threads);
     std::optional<Evaluation> evaluation = evaluate_run(c, layout, environment, parameters, purpose, stop);
+    if (evaluation) evaluation->ended_at = unix_seconds();
     if (evaluation && evaluated) evaluated(*evaluation, parameters);
     result.evaluate_seconds += monotonic_seconds() - begin;
     result.environment_failed = !evaluation && !stop.load();

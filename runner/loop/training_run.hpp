@@ -21,6 +21,7 @@ namespace prl {
 struct Evaluation {
   std::vector<double> returns;
   std::map<std::string, double> info = {};  // means over the episodes that had the key in their last step
+  std::optional<double> ended_at = {};      // in Unix time; checkpoints do not keep it
   double mean() const;
   double standard_error() const;  // of the mean; 0 for fewer than two episodes
 };
