@@ -41,6 +41,7 @@ struct RulePreset {
   int steps_per_round = 2048;    // of rules whose rounds are a fixed number of steps
   int environments = 0;          // 0: the run's default
   std::string_view caveat = {};  // what a user who chose it for this environment should know
+  bool stagger_resets = false;
 };
 
 inline constexpr std::string_view kNotTuned = "it has no settings for this environment and uses those of CartPole-v1";

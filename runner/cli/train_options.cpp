@@ -363,6 +363,7 @@ RunConfiguration configure(const TrainOptions& typed) {
     c.environments = preset.environments;
     give_each_worker_an_environment(c);
   }
+  if (preset.stagger_resets && !options.given.contains("--stagger-resets")) c.stagger_resets = true;
   c.rule = preset.setting;
   apply_rule_options(options.settings, c);
   if (!options.given.contains("--evaluation-action") && is_atari_game(c.environment)) {
