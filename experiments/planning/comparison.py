@@ -194,6 +194,22 @@ def _counted(entry: Mapping[str, Any], earlier: int = 0) -> int:
     return count
 
 
+def _values(names: Iterable[str], combination: Iterable[Any]) -> dict[str, Any]:
+    """An item of `for_each` that is a table gives the value NAME_KEY for each of its keys, as in a table's rows."""
+    values = {}
+    for name, item in zip(names, combination, strict=True):
+        values[name] = item
+        if isinstance(item, dict):
+            values |= {f"{name}_{key}": value for key, value in item.items()}
+    return values
+
+
+def _arguments(entry: Mapping[str, Any], values: Mapping[str, Any]) -> dict[str, Any]:
+    """An argument that is a name of `for_each` in braces takes that value, which stays a number."""
+    places = {f"{{{name}}}": value for name, value in values.items()}
+    return {name: places.get(str(value), value) for name, value in entry.get("arguments", {}).items()}
+
+
 def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
     """One declaration for each combination of the entry's `for_each`. Raises ValueError."""
     _check_keys(entry)
@@ -206,12 +222,12 @@ def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
     for_each = entry.get("for_each", {})
     optional = {
         key: entry[key]
-        for key in ("arguments", "inverse", "bound", "among", "fastest", "only_if", "basis", "optional")
+        for key in ("inverse", "bound", "among", "fastest", "only_if", "basis", "optional")
         if key in entry
     }
     declarations = []
     for combination in itertools.product(*for_each.values()):
-        values = dict(zip(for_each, combination, strict=True))
+        values = _values(for_each, combination)
         declaration = Declaration(
             id=f"{study}.{fill(entry['id'], values)}",
             study=study,
@@ -220,6 +236,7 @@ def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
             baseline=tuple(fill(prefix + name, values) for name in _names(entry, "baseline")),
             differs=tuple(differs),
             estimator=_estimator(entry),
+            arguments=_arguments(entry, values),
             **optional,
         )
         _check_functions(declaration)

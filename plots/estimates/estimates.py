@@ -17,6 +17,7 @@ from plots.estimates import checks
 from plots.estimates.declared import comparisons_named, note_read
 from plots.estimates.endings import error_of
 from plots.estimates.measured import Measured
+from plots.estimates.missed import with_misses
 from plots.estimates.pairing import Runs, in_turns, pairs_of, ratio_in_pairs
 from plots.estimates.quantities import bound_of, kind_of, quantity_of
 from plots.estimates.target_window import WINDOWED, Window, window_of
@@ -39,6 +40,8 @@ _OVER_SEEDS: dict[str, Statistic] = {
     "difference_of_means": lambda first, second: mean(first) - mean(second),
     "difference_of_interquartile_means": lambda first, second: interquartile_mean(first) - interquartile_mean(second),
 }
+# These quantities count a seed that misses the target with its whole run, so their values do not show the miss.
+_RESTRICTED = ("restricted_steps_to_target", "plots.verdicts.rules:restricted_seconds_to_target")
 _EMULATING_OPTIONS = ("step-cost", "reset-cost", "stand-in", "bandwidth", "delay")
 
 
@@ -141,7 +144,15 @@ def _estimate(
         return as_share_of_time(estimate) if is_share else _with_open_end(estimate)
     # Seeds that miss a target are infinite, and the ratio of two such medians is not a number.
     with np.errstate(divide="ignore", invalid="ignore"):
-        return bootstrap(groups, _OVER_SEEDS[estimator], tail, positive=estimator.startswith(("ratio", "median")))
+        statistic = _OVER_SEEDS[estimator]
+        estimate = bootstrap(groups, statistic, tail, positive=estimator.startswith(("ratio", "median")))
+        if estimator == "ratio_of_medians" and math.isnan(estimate.low) and not math.isnan(estimate.value):
+            # A resample in which both medians are infinite could have any ratio, so it counts against both ends.
+            lowest = bootstrap(groups, lambda *drawn: np.fmax(statistic(*drawn), 0.0), tail, positive=True)
+            highest = bootstrap(groups, lambda *drawn: np.fmin(statistic(*drawn), math.inf), tail, positive=True)
+            if not math.isnan(highest.high):
+                return replace(estimate, low=lowest.low, high=highest.high)
+        return estimate
 
 
 def _is_recorded(declaration: Declaration, needed: int, quantity: Function, sides: list[Runs]) -> bool:
@@ -241,6 +252,13 @@ class Estimates:
             return partial(window.measure, declaration.quantity, arguments["target"]), 1
         return quantity_of(declaration, self.method), arguments.get("in_a_row", self.method.in_a_row)
 
+    def _missed(self, declaration: Declaration, subject: str, runs: Runs) -> list[bool]:
+        """Whether each run missed the target."""
+        if declaration.quantity in _RESTRICTED:
+            declaration = replace(declaration, quantity="steps_to_target")
+        quantity, _ = self._quantity(declaration, subject)
+        return [quantity(run) == math.inf for run in runs.values()]
+
     def head_to_head(self, declaration: Declaration, subject: str, rival: str, among: int) -> Estimate | None:
         """The subject's gain over any other configuration, without the checks of a declared row."""
         sides, error = self._paired(
@@ -284,6 +302,8 @@ class Estimates:
         ):
             estimate = _within_the_runs(declaration.quantity, estimate, sides[0])
         measured = self._traced(estimate, cells, declaration.estimator in TIMING_ESTIMATORS)
+        if kind.from_returns and declaration.estimator != "of_pairs":
+            measured = with_misses(measured, declaration, [self._missed(declaration, subject, runs) for runs in sides])
         faults = list(measured.faults)
         if bound := self._bound(declaration, sides):
             faults += checks.bound_faults(estimate, bound)

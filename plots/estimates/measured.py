@@ -29,6 +29,7 @@ class Measured(Estimate):
     among: int = 1  # the interval is widened, so that its confidence holds for so many intervals at once
     limit: float | None = None  # of a censored median: the steps or seconds up to which the runs tell it
     depends_on: Dependence = "timing"  # from the kind of its quantity
+    unreached: tuple[str, ...] = ()  # of "subject" and "baseline", those in which at least half of the seeds missed
 
     def scaled(self, factor: float) -> Measured:
         plain = super().scaled(factor)

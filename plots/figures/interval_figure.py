@@ -15,6 +15,7 @@ from plots.estimates.measured import FAILED_CHECK, faults_of
 from plots.figures.canvas import PHONE_INCHES, open_canvas
 from plots.figures.drawing import BLACK, BLUE, GREY
 from plots.render.blocks import Figure, Table
+from plots.render.cells import unreached_cell
 from plots.render.formats import Bounds, with_interval
 from prl.statistics import Estimate
 
@@ -81,7 +82,7 @@ def dots_figure(
     logarithmic: bool = False,
 ) -> Figure:
     """Groups are keyed by a heading and a note, which may be empty. A dotted line stands at `mark`."""
-    estimates = [dot.estimate for dots in groups.values() for dot in dots]
+    estimates = [dot.estimate for dots in groups.values() for dot in dots if not unreached_cell(dot.estimate)]
     with open_canvas(name, (PHONE_INCHES, 1)) as canvas:
         (axes,) = canvas.panels
         if mark is not None:
@@ -97,7 +98,8 @@ def dots_figure(
                 figures = with_interval(dot.estimate)
                 below = _write(axes, label, place, max(20, _LETTERS - len(figures)))
                 _write(axes, figures, place, side="right")
-                _draw_dot(axes, dot, below - 0.25)
+                if not unreached_cell(dot.estimate):
+                    _draw_dot(axes, dot, below - 0.25)
                 axes.axhline(below + 0.3, color=GREY, linewidth=0.3)
                 place = below + 1.05
             place += 0.6

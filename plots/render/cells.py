@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from prl.statistics import Estimate
 
 NOTHING = "\N{EN DASH}"
+NOT_REACHED = "not reached"
 
 
 @dataclass(frozen=True)
@@ -57,9 +58,17 @@ def number_cell(value: float, form: Format) -> Number:
     return cell
 
 
+def unreached_cell(estimate: Estimate) -> str:
+    """What stands in the place of the figure if at least half of the seeds missed the target, and otherwise ''."""
+    unreached = getattr(estimate, "unreached", ())
+    if "subject" in unreached:
+        return NOT_REACHED
+    return f"{NOT_REACHED} by the baseline" if unreached else ""
+
+
 def bounds_cell(estimate: Estimate, low: Format, high: Format, is_known: bool = True) -> Bounds:
     """An interval that is not known still shows that its estimate failed a check."""
-    if is_known:
+    if is_known and not unreached_cell(estimate):
         cell = Bounds(f"[{low.digits(estimate.low)}, {high.digits(estimate.high)}]{high.unit}{estimate.caveat}")
         cell.ends = (number_cell(estimate.low, low), number_cell(estimate.high, high))
     elif getattr(estimate, "faults", ()):

@@ -6,7 +6,7 @@ import math
 
 from plots.render.cells import NOTHING as NOTHING
 from plots.render.cells import Bounds as Bounds
-from plots.render.cells import Format, bounds_cell, number_cell
+from plots.render.cells import Format, bounds_cell, number_cell, unreached_cell
 from plots.render.cells import inline as inline
 from prl.statistics import Estimate
 
@@ -47,8 +47,13 @@ def whole_interval(estimate: Estimate) -> str:
     return bounds_cell(estimate, Format(), Format(), is_known=not math.isnan(estimate.low))
 
 
+def figure_of(estimate: Estimate, digits: int = 3) -> str:
+    """The estimate's value, or the words that say that its target was not reached."""
+    return unreached_cell(estimate) or number(estimate.value, digits)
+
+
 def with_interval(estimate: Estimate | None, digits: int = 3) -> str:
-    return "not run" if estimate is None else inline(number(estimate.value, digits), interval(estimate, digits))
+    return "not run" if estimate is None else inline(figure_of(estimate, digits), interval(estimate, digits))
 
 
 def percent(value: float, digits: int = 2) -> str:
@@ -61,7 +66,7 @@ def percent_interval(estimate: Estimate, digits: int = 2) -> str:
 
 def estimate_cells(estimate: Estimate | None, digits: int = 3) -> tuple[str, str, str]:
     """The figure, its interval and its number of replicates."""
-    return (number(estimate.value, digits), interval(estimate, digits), str(estimate.n)) if estimate else NO_ESTIMATE
+    return (figure_of(estimate, digits), interval(estimate, digits), str(estimate.n)) if estimate else NO_ESTIMATE
 
 
 def share_cells(share: Estimate | None) -> tuple[str, str, str]:
@@ -80,7 +85,7 @@ def tenths(value: float) -> str:
 def hundredths_with_interval(estimate: Estimate) -> str:
     form = Format(decimals=2)
     bounds = bounds_cell(estimate, form, form, is_known=not math.isnan(estimate.low))
-    return inline(number_cell(estimate.value, form), bounds)
+    return inline(unreached_cell(estimate) or number_cell(estimate.value, form), bounds)
 
 
 def milliseconds(seconds: float, digits: int = 3) -> str:

@@ -12,6 +12,7 @@ from plots.estimates.measured import Measured
 from plots.records import RecordSet
 from plots.render import formats
 from plots.render.blocks import Row, Table
+from plots.render.cells import unreached_cell
 from plots.render.data import INTERVAL
 from plots.render.formats import NOTHING
 from plots.render.text import literal
@@ -28,6 +29,8 @@ def _figure_and_bounds(column: Column, estimate: Measured) -> tuple[str, str]:
     if estimate.limit is not None:
         limit = column.scale * estimate.limit
         return formats.censored(estimate.value, limit), formats.censored_interval(estimate, limit)
+    if words := unreached_cell(estimate):
+        return words, formats.interval(estimate)
     if column.format == "number":
         return formats.number(estimate.value, column.digits or 3), formats.interval(estimate, column.digits or 3)
     figure = formats.size(estimate.value) if column.format == "size" else formats.whole(estimate.value)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from plots.estimates.measured import faults_of
 from plots.pages.verdict_table import reason_cell
 from plots.render.blocks import Block, Row, Table
-from plots.render.cells import WithBounds
+from plots.render.cells import WithBounds, unreached_cell
 from plots.render.formats import NOTHING, with_interval
 from plots.verdicts import Kind, Verdict
 from plots.verdicts.evidence import Judged
@@ -53,8 +53,8 @@ def document_table(name: str, title: str, rows: Sequence[Cells], texts: int = 1)
 
 
 def sound(estimate: Estimate | None) -> Estimate | None:
-    """No sentence rests on an estimate that fails a check."""
-    return None if estimate is None or faults_of(estimate) else estimate
+    """No sentence rests on an estimate that fails a check, or whose target was not reached."""
+    return None if estimate is None or faults_of(estimate) or unreached_cell(estimate) else estimate
 
 
 def answer_sentence(

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
-from plots.render.formats import NOTHING, inline, interval, number, percent, percent_interval
+from plots.render.formats import NOTHING, figure_of, inline, interval, percent, percent_interval
 from plots.verdicts import Verdict
 from prl.statistics import Estimate
 
@@ -42,7 +42,7 @@ class Judged:
 def evidence_of(where: str, what: str, estimate: Estimate | None, verdict: Verdict) -> Evidence:
     if estimate is None:
         return no_evidence(where, what, verdict)
-    return Evidence(where, what, number(estimate.value), interval(estimate), estimate.n, verdict)
+    return Evidence(where, what, figure_of(estimate), interval(estimate), estimate.n, verdict)
 
 
 def share_evidence(where: str, what: str, estimate: Estimate, verdict: Verdict) -> Evidence:

@@ -13,6 +13,7 @@ from experiments.criteria.documents import Documents
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence, share_evidence
 from plots.studies.ppo.learning import Learning, judge_effect
 from plots.records import RecordSet
+from plots.render.cells import unreached_cell
 from plots.render.formats import interval, number, percent, whole
 from plots.studies.ppo.programs import mode_name
 from plots.studies.ppo.side_by_side import WITHOUT_DESIGN, has_design, out_of_reach
@@ -131,7 +132,7 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
             note = f"A mean saving of the reported {whole(parameters['reported_saving'])} steps is excluded."
         reached = " and ".join(learning.held_cell(name, threshold) for name in (cell, single))
         what = f"steps to -200, difference ({reached} held it)"
-        evidence.append(Evidence(where, what, whole(steps.value), interval(steps, 1), steps.n, parts[0]))
+        evidence.append(Evidence(where, what, unreached_cell(steps) or whole(steps.value), interval(steps, 1), steps.n, parts[0]))
         evidence.append(evidence_of(where, "final return, difference", final, parts[1]))
         verdicts[cell] = by_parts(parts)
     decides = parameters["decides"]
