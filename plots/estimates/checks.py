@@ -45,7 +45,7 @@ def _phase_over_window(record: Record) -> str:
     longest = steps / record["steps_per_second"] * _WINDOW_TOLERANCE + _WINDOW_TOLERANCE_SECONDS
     # Tabular workers have no phases, only a total.
     workers = [worker for worker in seconds.get("workers", ()) if isinstance(worker, dict)]
-    # The wait at each pause of asynchronous workers is timed at their joint pace (runner/trainers/pause_charge.hpp).
+    # Older records timed the wait at each pause of asynchronous workers at their joint pace (pause_charge.hpp).
     # A slower worker then collects for longer than the window, and only the fastest one cannot.
     is_charged = "turns" in record and record["configuration"]["schedule"] == "free-running"
     bounded = min if is_charged else max

@@ -5,6 +5,7 @@
 #include "core/accounting/time_account.hpp"
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/io/checkpoint.hpp"
+#include "runner/process/turns.hpp"
 #include "runner/trainers/free_learner_plan.hpp"
 
 namespace prl {
@@ -56,7 +57,7 @@ bool AsynchronousRounds::count_report(RoundOutcome& outcome) {
 bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
   if (start_failure_) std::rethrow_exception(start_failure_);
   clock_.start();
-  outcome.seconds.collect = 0.0;
+  outcome.seconds.collect = rounds_of_a_turn() > 0 ? pause_charge_.charge_in_full() : 0.0;
   counts_->begin_round(outcome);
   open_until(segments_open_in(configuration_, round_, first_round_));
   for (int taken = 0; taken < configuration_.workers;) {

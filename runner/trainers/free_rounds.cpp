@@ -11,6 +11,7 @@
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/process/interrupt.hpp"
+#include "runner/process/turns.hpp"
 #include "runner/trainers/central_rounds.hpp"
 #include "runner/trainers/starting_parameters.hpp"
 
@@ -85,7 +86,8 @@ bool FreeRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome)
   if (start_failure_) std::rethrow_exception(start_failure_);
   clock_.start();
   // A slow worker that finishes during a pause spares the learner a wait at the bound, which must not look like speed.
-  double pause_seconds = actors_->lag_gate() != nullptr ? pause_charge_.charge_in_full() : 0.0;
+  const bool pays_whole_waits = actors_->lag_gate() != nullptr || rounds_of_a_turn() > 0;
+  double pause_seconds = pays_whole_waits ? pause_charge_.charge_in_full() : 0.0;
   if (!std::exchange(started_, true)) actors_->publish(publish_ ? policy_ : acting_.span());
   outcome.worker_collect_seconds.assign(static_cast<std::size_t>(workers_), 0.0);
   updates_ = 0;

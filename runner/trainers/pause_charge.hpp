@@ -8,6 +8,9 @@
 //
 // Workers that share cores get faster as the others come to rest, so T is multiplied by the workers for each core.
 // The pauses never cost more than their waits took.
+//
+// A run that takes turns (runner/process/turns.hpp) pauses every few rounds, so T would be much of its window. Such a run
+// is timed to be compared with others, and pays its whole waits, as a pipeline does.
 #pragma once
 
 #include <utility>
@@ -24,7 +27,8 @@ class PauseCharge {
   void add_wait(double seconds) { uncharged_seconds_ += seconds; }
   // Counts a segment that took `seconds`, and returns what its `seconds_in_pause` add to the window.
   double add_segment(int worker, double seconds, double seconds_in_pause);
-  // Returns all of the waits that is still uncharged, for a run in which the slowest worker holds up the others.
+  // Returns all of the waits that is still uncharged, for a run that takes turns, or in which the slowest worker holds
+  // up the others.
   double charge_in_full() { return std::exchange(uncharged_seconds_, 0.0); }
 
  private:

@@ -61,6 +61,20 @@ def test_a_run_times_all_of_its_steps_and_none_of_its_pauses(tmp_path, mode):
     assert all(worker["collect"] <= in_turns for worker in seconds["workers"])
 
 
+@pytest.mark.parametrize("agreement", ["none", "hogwild"])
+def test_an_asynchronous_run_pays_its_whole_wait_for_a_slow_worker(tmp_path, agreement):
+    """The slow worker's rollouts fall almost wholly into the pauses, so a partial charge leaves a shorter window."""
+    mode = f"--algorithm a2c --preset stable --collect threads --workers 2 --schedule async --agreement {agreement}"
+    sizes = "--envs 4 --steps-per-round 16 --rounds 6 --warmup-rounds 0 --final-episodes 0"
+    options = f"--env CartPole-v1 {mode} {sizes} --step-cost wait:0.5ms --slow-worker 1:20".split()
+    launch = Launch([str(PRL), "train", *options, "--record", str(tmp_path / "record")], lambda: HANG_SECONDS)
+    TurnTaking(1).run([launch])
+    assert not launch.failure
+    record = json.loads((tmp_path / "record").read_text())
+    window = record["counts"]["environment_steps"] / record["steps_per_second"]
+    assert window >= 0.95 * record["seconds"]["workers"][1]["collect"]
+
+
 @pytest.mark.parametrize("place", ["processes", "mpi"])
 def test_a_paused_run_is_stopped_and_ends_with_its_parent(tmp_path, place):
     script = f"""
