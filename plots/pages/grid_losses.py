@@ -8,7 +8,7 @@ from dataclasses import replace
 from experiments.criteria.quantities import LOSS_QUANTITIES
 from experiments.planning.quick import GRID_STUDY
 from plots.estimates.estimates import Estimates
-from plots.estimates.losses import LOSS_COMPARISONS, ByComparison, agreed_loss, losses_in
+from plots.estimates.losses import LOSS_COMPARISONS, ByComparison, agreed_loss, has_losses, losses_in
 from plots.estimates.measured import Measured
 from plots.figures.loss_bars import loss_figure
 from plots.pages.grid import Grid, csv_label
@@ -46,6 +46,15 @@ def main_loss(records: RecordSet, speedup: Measured) -> str:
     if not agreed_loss(records, estimates):
         return ""
     return CAUSE_NAMES[largest_cause(losses_in(estimates), list(records.runs[speedup.subject].values()))]
+
+
+def largest_losses(records: RecordSet, speedup: Measured) -> str:
+    """The largest losses of a study's standard speedup with their sizes, or '' if its records have none."""
+    estimates = loss_estimates(records, speedup)
+    if not has_losses(estimates):
+        return ""
+    runs = list(records.runs[speedup.subject].values())
+    return losses.with_sizes(losses_in(estimates), runs, bool(agreed_loss(records, estimates)))
 
 
 def _table(name: str, title: str, cells: _Cells, columns: Sequence[Column]) -> Table:
@@ -111,6 +120,6 @@ def grid_loss_blocks(grid: Grid, records: RecordSet) -> list[Block]:
         Heading(2, "Why the speedups are below the ideal"),
         figure,
         Paragraph(losses.METHOD),
-        Details("The largest losses, and options against them", (largest,)),
+        Details("The largest losses", (largest,)),
         Details("The sizes of all losses", (_sizes_table(cells), Paragraph(_REMAINDER))),
     ]

@@ -32,7 +32,6 @@ LOSS_NAMES = {
 # The hand-over to a module's interpreter is a part of transfer, but other options reduce it.
 CAUSE_NAMES = LOSS_NAMES | {"hand_over": "module hand-over"}
 _MEASURED_LOSSES = ("serial", "uneven", "transfer", "synchronisation")
-_CLEARLY = 1.1
 # One of two equal workers is always the slower one in at least half of the runs, so a majority would say nothing.
 _STRAGGLERS_SHARE_OF_RUNS = 0.75
 # The algorithms that learn from rollouts of any length, as --cut-stragglers needs.
@@ -52,9 +51,7 @@ class Losses:
 
     @property
     def largest(self) -> str:
-        """Slower work is named only if it is clearly the largest, since a slow worker's extra time counts as such."""
-        measured = max(_MEASURED_LOSSES, key=self.sizes.__getitem__)
-        return "slower_work" if self.sizes["slower_work"] > _CLEARLY * self.sizes[measured] else measured
+        return max(self.sizes, key=self.sizes.__getitem__)
 
 
 def can_explain(record: Record, baseline: Record) -> bool:
@@ -160,12 +157,7 @@ def beats_other_losses(loss: str, pairs: Sequence[tuple[Record, Record]]) -> boo
     """Whether its lead over each other loss has an interval above 0, in these pairs of a run and its serial run."""
     if len(pairs) < FEWEST:
         return False
-    by_pair = []
-    for run, baseline in pairs:
-        sizes = losses_of([run], _speedup(run, baseline), [baseline]).sizes
-        # Slower work has the same handicap as in Losses.largest.
-        sizes["slower_work"] /= _CLEARLY
-        by_pair.append(sizes)
+    by_pair = [losses_of([run], _speedup(run, baseline), [baseline]).sizes for run, baseline in pairs]
     for rival in LOSS_NAMES.keys() - {loss}:
         # Positive leads would get an interval of their logarithms, which could never include 0.
         deficits = [sizes[rival] - sizes[loss] for sizes in by_pair]
@@ -340,5 +332,5 @@ def _option_against(loss: str, runs: Sequence[Record]) -> str:
 
 
 def remedy(loss: str, runs: Sequence[Record]) -> str:
-    """The option of `prl train` that addresses this loss in the mode of these runs. It is empty if none does."""
+    """The option that may address this loss, or ''. It is untried, so only CSV and JSON files have it."""
     return with_conditions(_option_against(loss, runs), runs[0]["configuration"])

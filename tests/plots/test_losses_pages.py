@@ -108,9 +108,13 @@ def test_a_row_has_a_main_loss_only_if_its_pairs_agree():
     assert main_loss(records, estimates_of(records, "threads-4")["speedup"]) == LOSS_NAMES["serial"]
 
 
-def test_the_table_gives_no_option_for_a_loss_on_which_the_pairs_disagree():
-    two, four, *_ = page_of(*with_alternating_losses())[1]["mine.g.losses"].rows
-    assert "--" not in "".join(two.cells) and "--" in "".join(four.cells)
+def test_the_table_gives_two_sizes_where_the_pairs_disagree_and_no_untried_option():
+    table = page_of(*with_alternating_losses())[1]["mine.g.losses"]
+    two, four, *_ = ("".join(row.cells) for row in table.rows)
+    assert all(part in two for part in (LOSS_NAMES["serial"], "0.10", LOSS_NAMES["uneven"], "0.05"))
+    assert LOSS_NAMES["serial"] in four and LOSS_NAMES["uneven"] not in four
+    assert "--" not in two + four
+    assert max(map(len, render_table(table).splitlines())) <= WIDTH
 
 
 def test_transfer_that_the_serial_run_has_too_is_no_loss():

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from experiments.criteria.quantities import LOSS_QUANTITIES
-from plots.estimates.losses import NO_AGREED_LOSS, losses_in
+from plots.estimates.losses import losses_in
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.table_data import data_table
 from plots.pages.standard.tables import Column, baseline_words, estimate_column, fields_of, group_table
+from plots.records import Record
 from plots.render.blocks import Table
 from plots.render.cells import Format, number_cell
 from plots.render.formats import NOTHING, number, whole
-from prl.losses import CAUSE_NAMES, LOSS_NAMES, actors_wait_for_each_other, largest_cause, remedy, waiting_side
+from prl.losses import CAUSE_NAMES, LOSS_NAMES, Losses, actors_wait_for_each_other, largest_cause, remedy, waiting_side
 from prl.thread_traits import ACTORS, LEARNER
 
 METHOD = (
@@ -20,7 +22,7 @@ METHOD = (
     "have nothing to do. Under uneven work, they wait for a slower one. "
     "Transfer is the copying and sending of data, and "
     "synchronisation is the rest of the waiting. Slower work is what the same work takes beyond its time in the serial "
-    "run. A largest loss is named only if the pairs agree. Its option follows from a rule, and was not tried."
+    "run. Where the pairs do not agree on the largest loss, the two largest are given."
 )
 
 
@@ -59,8 +61,15 @@ def _who_waits(cell: Cell) -> str:
     return waits.get(waiting_side(runs), NOTHING)
 
 
-def _text_column(heading: str, field: str, unclear: str = NOTHING) -> Column:
-    return heading, lambda cell: (str(diagnosis(cell)[field]) or NOTHING) if cell.has_clear_loss else unclear
+def with_sizes(losses: Losses, runs: Sequence[Record], is_clear: bool) -> str:
+    """The largest loss and its size, and the second one too unless the pairs agree on the first."""
+    first, second, *_ = sorted(losses.sizes, key=losses.sizes.__getitem__, reverse=True)
+    text = f"{CAUSE_NAMES[largest_cause(losses, runs)]} ({losses.sizes[first]:z.2f})"
+    return text if is_clear else f"{text} and {LOSS_NAMES[second]} ({losses.sizes[second]:z.2f})"
+
+
+def largest_losses(cell: Cell) -> str:
+    return with_sizes(losses_in(cell.estimates), list(cell.runs.values()), cell.has_clear_loss)
 
 
 def _size_column(heading: str, comparison: str) -> Column:
@@ -69,11 +78,7 @@ def _size_column(heading: str, comparison: str) -> Column:
 
 _IDEAL: Column = ("ideal", lambda cell: whole(losses_in(cell.estimates).ideal))
 _SPEEDUP = _size_column("speedup", "speedup")
-TEXT_COLUMNS = (
-    _text_column("largest loss", "largest_loss", NO_AGREED_LOSS),
-    _text_column("option for it", "option"),
-    ("who waits for whom", _who_waits),
-)
+TEXT_COLUMNS = (("largest loss", largest_losses), ("who waits for whom", _who_waits))
 START_UP = estimate_column("start-up (s)", "start_up_seconds", lambda seconds: number(seconds.value, 2))
 SIZE_COLUMNS = (_IDEAL, _SPEEDUP, *(_size_column(LOSS_NAMES[loss], name) for loss, name in LOSS_QUANTITIES.items()))
 LARGEST_COLUMNS = (_IDEAL, _SPEEDUP, *TEXT_COLUMNS, START_UP)
