@@ -5,7 +5,7 @@
 
 Give your own environment (--env gym:ID or py:FILE:CALLABLE), or one whose steps cost as much (--step-cost). Every mode is
 launched in turns with the serial code, and the table's intervals are so wide that all of them hold at once with 95 %. The
-fastest mode then gets further pairs, until its speedup is within 5 % or the budget is spent, and is reported from those.
+fastest mode then gets further pairs, until its speedup is within 5 % or the budget is spent. In a tie, the simplest is named.
 It runs as a study of `prl reproduce`, whose file, records and page go to OUTPUT/study.
 Raw samples go to OUTPUT/modes.json. Exit status: 0; 1 if the serial code or every parallel mode failed; 2 on bad input; 130
 after Ctrl-C.
@@ -32,9 +32,9 @@ from prl.interleave import control_speeds
 from prl.measuring.control import NAMES as CONTROL_NAMES
 from prl.measuring.control import OPTIONS as CONTROL_OPTIONS
 from prl.measuring.control import control_text
-from prl.measuring.decisions import Side, compared
-from prl.measuring.estimates import fastest_over_fastest
+from prl.measuring.decisions import compared
 from prl.measuring.placement import by_placement
+from prl.measuring.ranking import Standings, rank
 from benchmarks.targets.rows import Sample
 from experiments.machine.build import Build, BuildError, describe_build
 from experiments.planning.profile import load_profile
@@ -228,28 +228,41 @@ def table(measured: Sequence[Measured], passes: int) -> Table:
     return Table("modes", title, columns, tuple(rows), frozenset(range(1, 7)))
 
 
+def _standings(measured: Sequence[Measured]) -> Standings[str]:
+    by_label = {one.mode.label: one for one in measured}
+
+    def ratio(first: str, second: str, rivals: int) -> Estimate | None:
+        if first in by_label and second in by_label:
+            return times_as_fast(by_label[first].speeds, by_label[second].speeds, rivals + 1)
+        # Without the serial code's samples, each mode's gain stands for them.
+        return by_label[first].gain if first in by_label else None
+
+    return rank({label: given_options(one.mode.options.split()) for label, one in by_label.items()}, _SERIAL, ratio)
+
+
 def conclusion(measured: Sequence[Measured], problem: Sequence[str]) -> list[str]:
     """Which mode is the fastest, which can't be told from it, and how it is run."""
     if all(one.mode.label == _SERIAL for one in measured):
         return ["no parallel mode could be run: the reasons stand above"]
     parallel = {one.mode.label: one for one in measured if one.mode.label != _SERIAL}
     serial = [sample for one in measured if one.mode.label == _SERIAL for sample in one.samples]
-    if min(len(one.samples) for one in measured) < FEWEST_LAUNCHES:
+    standings = _standings(measured)
+    if standings.winner is None:
         return ["so few launches can't tell which mode is faster than the serial code: give --passes 5 or more"]
-    label, gain = measured[0].mode.label, measured[0].gain
-    if serial:
-        label, _, gain = fastest_over_fastest({name: one.speeds for name, one in parallel.items()}, {_SERIAL: _speeds(serial)})
-    best, figure = parallel.pop(label), f"{number(gain.value)} {interval(gain)} times the serial code in {gain.n} pairs"
-    if (side := compared(gain)) is not Side.ABOVE:
-        return ["no mode is clearly faster than the serial code", f"the most promising: {label}, {figure}: {side.value}"]
-    said = [f"the fastest: {label}, {figure}"]
+    pays = standings.winner != _SERIAL
+    label = standings.winner if pays else next(iter(parallel))
+    best = parallel[label]
+    figure = f"{number(best.gain.value)} {interval(best.gain)} times the serial code in {best.gain.n} pairs"
+    level = [f"as fast, as far as these launches show: {'; '.join(standings.tied)}"] if standings.tied else []
+    if not pays:
+        promising = f"the most promising: {label}, {figure}: {compared(best.gain).value}"
+        return ["no mode is clearly faster than the serial code", promising, *level]
+    is_outrun = any(parallel[other].gain.value > best.gain.value for other in standings.tied)
+    said = [f"{'the simplest of the fastest' if is_outrun else 'the fastest'}: {label}, {figure}"]
     looks = [sample["cores"] for sample in (*best.samples, *serial) if "cores" in sample]
     for name, (share, own) in by_placement(best.speeds, _speeds(serial), placements(looks)).items():
         said.append(f"with the cores {name}, for {percent(share)} of the time: {number(own.value)} in {own.n} pairs")
-    level = [label for label, one in parallel.items() if compared(times_as_fast(best.speeds, one.speeds, len(measured))) is not Side.ABOVE]
-    if level:
-        said.append(f"as fast, as far as these launches show: {'; '.join(level)}")
-    return [*said, f"build/prl train {shlex.join(problem)} {best.mode.options}"]
+    return [*said, *level, f"build/prl train {shlex.join(problem)} {best.mode.options}"]
 
 
 def document_of(build: Build, problem: Sequence[str], samples: dict[str, list[Sample]], refused: dict[str, str]) -> dict[str, Any]:

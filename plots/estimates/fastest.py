@@ -1,22 +1,18 @@
-"""Which of a comparison's configurations is fastest.
-
-Every two configurations, the baseline among them, are compared in all their own pairs. One that beats each rival is the
-fastest. Otherwise those that nobody beats are named together. The intervals are widened for the number of rivals, so
-that this set contains the truly fastest one (subset selection; Gupta, Technometrics 7, 1965).
-"""
+"""Which of a comparison's configurations is fastest, by the rule of prl/measuring/ranking.py."""
 
 from __future__ import annotations
 
 import math
 from dataclasses import dataclass, replace
-from itertools import permutations
+from functools import partial
 
 from experiments.planning.comparison import Declaration
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.estimates.quantities import quantity_of
-from prl.measuring.decisions import Side, compared
+from plots.records import RecordSet
 from prl.measuring.estimates import FEWEST
+from prl.measuring.ranking import Settings, rank
 
 
 @dataclass(frozen=True)
@@ -28,6 +24,8 @@ class Fastest:
     qualified: bool  # false if no subject meets the comparison's `only_if`
     winner: str = ""  # the subject or the baseline that beats each rival, if there is one
     baseline_is_beaten: bool = False
+    simplest: str = ""  # the one to use of all that nobody beats, which may be the baseline
+    beaten: frozenset[str] = frozenset()  # all that a rival beats, which may include the baseline
 
     @property
     def named(self) -> tuple[str, ...]:
@@ -35,14 +33,10 @@ class Fastest:
         return (self.speedup.subject, *self.tied) if self.baseline_is_beaten else ()
 
 
-def _victories(estimates: Estimates, declaration: Declaration, cells: list[str]) -> set[tuple[str, str]]:
-    """Each pair of these configurations in which the first is shown to be faster than the second."""
-    found = set()
-    for first, second in permutations(cells, 2):
-        ratio = estimates.head_to_head(declaration, first, second, among=len(cells) - 1)
-        if ratio is not None and compared(ratio) is Side.ABOVE:
-            found.add((first, second))
-    return found
+def settings_of(records: RecordSet, cell: str) -> Settings:
+    """The configuration in the cell's records. Of another program, only the plan knows the workers."""
+    workers = records.plan["cells"].get(cell, {}).get("workers", 1)
+    return {"workers": workers, **next(iter(records.runs[cell].values())).get("configuration", {})}
 
 
 def _qualifies(estimates: Estimates, declaration: Declaration, cell: str) -> bool:
@@ -80,12 +74,13 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
         return None
     baseline = _fastest_baseline(rows)
     by_subject = {row.subject: row for row in rows if row.baseline == baseline}
-    rivals = [*by_subject, baseline]
-    victories = _victories(estimates, declaration, rivals)
-    beaten = {second for _, second in victories}
-    unbeaten = [cell for cell in by_subject if cell not in beaten]
+    modes = {cell: settings_of(estimates.records, cell) for cell in by_subject}
+    standings = rank(modes, baseline, partial(estimates.head_to_head, declaration))
+    leaders = (standings.winner, *standings.tied)
+    unbeaten = [cell for cell in by_subject if cell in leaders]
     best = max((by_subject[cell] for cell in unbeaten or by_subject), key=_gain)
-    winners = [cell for cell in rivals if all((cell, other) in victories for other in rivals if other != cell)]
+    simplest = standings.winner or ""
+    beats_each_rival = sum(first == simplest for first, _ in standings.victories) == len(by_subject)
 
     widened = estimates.measure(replace(declaration, among=declaration.among * len(rows)), best.subject, baseline)
     assert widened is not None
@@ -94,6 +89,8 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
         speedup=replace(widened, id=f"{comparison}:fastest", cells=cells, faults=best.faults),
         tied=tuple(cell for cell in unbeaten if cell != best.subject),
         qualified=bool(qualified),
-        winner=winners[0] if winners else "",
-        baseline_is_beaten=baseline in beaten,
+        winner=simplest if beats_each_rival else "",
+        baseline_is_beaten=bool(simplest) and baseline not in leaders,
+        simplest=simplest,
+        beaten=frozenset(second for _, second in standings.victories),
     )

@@ -2,36 +2,42 @@
 
     speedup to the target = speedup in steps/s / factor,    factor = steps to the target / the serial run's
 
-A row with the serial run's digest has the factor 1. Any other takes the geometric mean over the seeds that its plan
-stores (experiments/running/stored_steps.py). Timings and seeds are independent, so the half-widths of their intervals
-add in quadrature on the logarithmic scale (Zou and Donner, Statistics in Medicine 27, 2008).
+A row with the serial run's digest has the factor 1. So has, in the ranking, a row with the serial run's batches and
+updates, such as all-reduce: its shards only stratify the minibatches, and a factor from few seeds would be noise.
+Any other row takes the geometric mean over the seeds that its plan stores (experiments/running/stored_steps.py).
+Timings and seeds are independent, so the half-widths of their intervals add in quadrature on the logarithmic scale
+(Zou and Donner, Statistics in Medicine 27, 2008).
 """
 
 from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from experiments.running.freshness import RecordError
 from plots.estimates.estimates import Estimates
+from plots.estimates.fastest import settings_of
 from plots.estimates.measured import Measured
 from plots.estimates.pairing import pairs_of
 from plots.records import RecordSet
-from prl.measuring.decisions import Side, compared
-from prl.measuring.estimates import FEWEST, geometric_mean
+from prl.measuring.estimates import geometric_mean
+from prl.measuring.ranking import rank
 from prl.statistics import Estimate
 
 FEWEST_SEEDS = 20
 _EXACTLY_ONE = Estimate(1.0, 1.0, 1.0, 0)
+# These settings divide the work of a round, and leave its batches and updates as they are.
+_DIVIDING = {"collect", "workers", "inference", "grain", "shards", "learner_threads", "all_reduce", "merge_rate"}
 
 
 @dataclass(frozen=True)
 class Ranked:
     speedup: Measured  # in steps/s
-    factor: Measured | None  # None for a row with the serial digest
+    factor: Measured | None  # None for a row that needs no stored seeds
     to_target: Measured
+    by_speed: bool = False  # it is ranked by `speedup`, although it lacks the serial digest
 
 
 @dataclass(frozen=True)
@@ -42,6 +48,7 @@ class Ranking:
     rows: dict[str, Ranked]
     winner: str = ""  # it may be the baseline, and is empty if the timings are too few
     tied: tuple[str, ...] = ()  # the others that nobody beats
+    excluded: dict[str, str] = field(default_factory=dict)  # why a row was not ranked
 
 
 def stored_steps(records: RecordSet, cell: str) -> dict[str, Any]:
@@ -70,8 +77,17 @@ def _learn_the_same(records: RecordSet, cell: str, other: str) -> bool:
     return all(ours.get("parameters_digest", "") == theirs.get("parameters_digest") for ours, theirs in pairs)
 
 
+def _has_same_updates(records: RecordSet, cell: str, baseline: str) -> bool:
+    ours = settings_of(records, cell)
+    theirs = settings_of(records, baseline)
+    differing = {key for key in ours.keys() | theirs.keys() if ours.get(key) != theirs.get(key)}
+    if ours.get("agreement") == "all-reduce":
+        differing.discard("agreement")
+    return ours.get("schedule") == "lock-step" and differing <= _DIVIDING
+
+
 def _factor(records: RecordSet, cell: str, other: str, among: int = 1) -> Estimate | None:
-    if _learn_the_same(records, cell, other):
+    if cell == other or _learn_the_same(records, cell, other):
         return _EXACTLY_ONE
     seeds = zip(_steps_by_seed(records, cell), _steps_by_seed(records, other), strict=False)
     ratios = [ours / theirs for ours, theirs in seeds]
@@ -94,45 +110,38 @@ def _derived(speedup: Measured, name: str, estimate: Estimate) -> Measured:
 
 
 def _ranked(records: RecordSet, speedup: Measured) -> Ranked | None:
-    factor = _factor(records, speedup.subject, speedup.baseline)
-    if factor is None or speedup.faults:
-        return None
+    cell = speedup.subject
+    baseline = speedup.baseline
+    factor = _factor(records, cell, baseline)
     if factor is _EXACTLY_ONE:
         return Ranked(speedup, None, speedup)
-    if stored_steps(records, speedup.subject) == stored_steps(records, speedup.baseline):
-        # The row should have had the serial digest, so the stored seeds do not describe what it learned.
-        return None
-    to_target = _derived(speedup, "speedup_to_target", quotient(speedup, factor))
-    return Ranked(speedup, _derived(speedup, "steps_factor", factor), replace(to_target, basis="projected"))
-
-
-def _unbeaten(records: RecordSet, comparison: str, cells: list[str], rivals: int) -> list[str]:
-    """The rule of fastest.py, applied to the time to the target."""
-    estimates = Estimates(records)
-    declaration = estimates.declared(comparison)[0]
-
-    def beats(first: str, second: str) -> bool:
-        speed = estimates.head_to_head(declaration, first, second, rivals)
-        factor = _factor(records, first, second, rivals)
-        return bool(speed and factor and compared(quotient(speed, factor)) is Side.ABOVE)
-
-    return [cell for cell in cells if not any(beats(rival, cell) for rival in cells if rival != cell)]
-
-
-def _merit(row: Ranked) -> float:
-    """Lucky seeds must not decide, so a factor counts with its worse end. An unclear gain ranks behind the baseline."""
-    if row.to_target.low <= 1:
-        return row.to_target.low
-    return row.speedup.value / (row.factor or _EXACTLY_ONE).high
+    by_speed = _has_same_updates(records, cell, baseline)
+    # With the serial run's own entry, the row should have had its digest, so the seeds do not describe what it learned.
+    if factor is None or stored_steps(records, cell) == stored_steps(records, baseline):
+        return Ranked(speedup, None, speedup, by_speed) if by_speed else None
+    to_target = replace(_derived(speedup, "speedup_to_target", quotient(speedup, factor)), basis="projected")
+    return Ranked(speedup, _derived(speedup, "steps_factor", factor), to_target, by_speed)
 
 
 def ranking_of(records: RecordSet, baseline: str, speedups: Sequence[Measured]) -> Ranking:
-    rows = {speedup.subject: row for speedup in speedups if (row := _ranked(records, speedup))}
-    merits = {cell: _merit(row) for cell, row in rows.items() if row.speedup.n >= FEWEST}
-    if not merits:
-        return Ranking(baseline, rows)
-    merits = {baseline: 1.0} | merits
-    cells = sorted(merits, key=merits.__getitem__, reverse=True)
-    comparison = next(iter(rows.values())).speedup.comparison
-    winner, *tied = _unbeaten(records, comparison, cells, len(speedups)) or cells
-    return Ranking(baseline, rows, winner, tuple(tied))
+    rows = {}
+    excluded = {}
+    for speedup in speedups:
+        if speedup.faults:
+            excluded[speedup.subject] = "it failed a check"
+        elif row := _ranked(records, speedup):
+            rows[speedup.subject] = row
+        else:
+            excluded[speedup.subject] = "it learns differently and may need more steps"
+    estimates = Estimates(records)
+    learns_as = {cell: baseline if row.by_speed else cell for cell, row in rows.items()} | {baseline: baseline}
+
+    def times_as_soon(first: str, second: str, among: int) -> Estimate | None:
+        speed = estimates.head_to_head(estimates.declared(speedups[0].comparison)[0], first, second, among)
+        factor = _factor(records, learns_as[first], learns_as[second], among)
+        if speed is None or factor is None:
+            return None
+        return speed if factor is _EXACTLY_ONE else quotient(speed, factor)
+
+    standings = rank({cell: settings_of(records, cell) for cell in rows}, baseline, times_as_soon, excluded)
+    return Ranking(baseline, rows, standings.winner or "", standings.tied, standings.excluded)

@@ -8,17 +8,14 @@ from experiments.planning.configuration import PLACEHOLDER
 from experiments.running.stored_steps import TIMING_OPTIONS
 from plots.estimates.to_target import ranking_of
 from plots.pages.recommendation import options_of_run, recommendation, train_command
-from plots.pages.standard.groups import Group
+from plots.pages.standard.groups import Cell, Group, why_undecided, workload_name
+from plots.pages.standard.notes import titles
 from plots.records import Record
 from plots.render.blocks import Block, Recommendation
 from plots.render.text import literal
 
 # A timing switches these off or brings them forward, and a training takes them from the study's own options.
 _OF_A_TIMING = (*TIMING_OPTIONS, "learning-starts", "evaluate-every", "final-episodes")
-_ONLY_EXACT = (
-    "This ranks only the modes that learned bitwise as the serial run did, since those need the same steps to any "
-    "target. The tables compare the other modes."
-)
 
 
 def _command(group: Group, cell: str, study_options: Record) -> list[Block]:
@@ -35,6 +32,22 @@ def _command(group: Group, cell: str, study_options: Record) -> list[Block]:
     return [train_command(options, "prl")]
 
 
+def _problem(group: Group) -> str:
+    return workload_name(cell.configuration for cell in group.measured)
+
+
+def _overruled(groups: Sequence[Group], fastest: Cell, study_options: Record) -> list[Block]:
+    """The answer of whole trainings in which the mode with the most steps/s was clearly later at the target."""
+    for group in groups:
+        twins = {cell.name for cell in group.cells if cell.title == fastest.title}
+        for race in group.winners("soonest") if group.timed and group.scaling == "strong" else ():
+            if twins & race.beaten and not why_undecided(race):
+                text = f"Use **{titles([group.known[race.simplest]])}**. Steps/s favour {titles([fastest])}, "
+                text += f"but that held the target clearly later in the trainings of '{literal(group.title)}'."
+                return [Recommendation(text), *_command(group, race.simplest, study_options)]
+    return []
+
+
 def problem_answer(groups: Sequence[Group], study_options: Record) -> list[Block]:
     """The answer for the first group in which the workers share one problem."""
     for group in groups:
@@ -47,12 +60,15 @@ def problem_answer(groups: Sequence[Group], study_options: Record) -> list[Block
         ranking = ranking_of(group.records, baseline.name, speedups)
         if not ranking.winner:
             continue
+        same_problem = [other for other in groups if _problem(other) == _problem(group)]
+        if overruled := _overruled(same_problem, group.known[ranking.winner], study_options):
+            return overruled
         labels = {baseline.name: "the serial run"}
         for cell in group.having("speedup"):
             labels[cell.name] = literal(cell.title + (", oversubscribed" if cell.oversubscribed else ""))
         text = recommendation(group.records, ranking, labels)
-        if len(ranking.rows) < len(speedups):
-            text += f" {_ONLY_EXACT}"
-        text += f" Of the parallel configurations, this run timed {len(speedups)} and ranked {len(ranking.rows)}."
+        for reason in dict.fromkeys(ranking.excluded.values()):
+            cells = [group.known[name] for name, why in ranking.excluded.items() if why == reason]
+            text += f" A mode is not ranked if {reason}: {titles(cells)}."
         return [Recommendation(text), *_command(group, ranking.winner, study_options)]
     return []

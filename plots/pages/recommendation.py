@@ -7,43 +7,21 @@ from collections.abc import Mapping, Sequence
 
 from experiments.planning.study import ROOT
 from experiments.problem.study_text import Options, options_of
-from plots.estimates.losses import has_losses, losses_in
-from plots.estimates.measured import Measured
 from plots.estimates.to_target import Ranking
-from plots.pages.grid_losses import loss_estimates, main_loss
+from plots.pages.grid_losses import largest_losses
 from plots.records import RecordSet
-from plots.render.blocks import Command, Paragraph
+from plots.render.blocks import Command
 from plots.render.formats import with_interval
-from plots.render.terminal import WIDTH, blocks_for_terminal
+from plots.render.terminal import WIDTH
 from plots.render.text import literal
-from prl.losses import LOSS_NAMES
 from prl.measuring.estimates import FEWEST
 
-# A task's paragraph names as many tied modes as fit into these lines, so that four tasks fit one screen.
-_MOST_LINES = 4
 # A checkout has no `prl` on the PATH, and an installed package has no build folder.
 _PROGRAM = "build/prl" if (ROOT / "Makefile").is_file() else "prl"
 
 
 def _with_tied(text: str, labels: Sequence[str]) -> str:
-    paragraph = f"{text} No other ranked mode is tied with it."
-    for count in range(len(labels), 0, -1):
-        rest = f"; and {len(labels) - count} more" if count < len(labels) else ""
-        paragraph = f"{text} Tied with it: {'; '.join(labels[:count])}{rest}."
-        if len(blocks_for_terminal([Paragraph(paragraph)]).splitlines()) <= _MOST_LINES:
-            break
-    return paragraph
-
-
-def _loss_sentence(records: RecordSet, speedup: Measured) -> str:
-    if loss := main_loss(records, speedup):
-        return f"Its main loss is {loss}."
-    estimates = loss_estimates(records, speedup)
-    if not has_losses(estimates):
-        return "Its losses are unknown."
-    sizes = losses_in(estimates).sizes
-    first, second, *_ = sorted(sizes, key=sizes.__getitem__, reverse=True)
-    return f"Its main loss is unclear; {LOSS_NAMES[first]} and {LOSS_NAMES[second]} lead."
+    return f"{text} Tied with it: {'; '.join(labels)}." if labels else f"{text} No other ranked mode is tied with it."
 
 
 def recommendation(records: RecordSet, ranking: Ranking, labels: Mapping[str, str], lead: str = "") -> str:
@@ -54,21 +32,18 @@ def recommendation(records: RecordSet, ranking: Ranking, labels: Mapping[str, st
     if ranking.winner == ranking.baseline:
         return _with_tied(f"{lead}Use **the serial run**, since no ranked mode is clearly faster.", tied)
     row = ranking.rows[ranking.winner]
-    speed = f"{with_interval(row.to_target)} times as fast as the serial run"
-    if row.factor:
-        speed += ", as predicted with stored steps"
+    text = f"{lead}The simplest of the leading modes is" if tied else f"{lead}The fastest mode is"
+    speedup = row.speedup if row.by_speed else row.to_target
+    text += f" **{labels[ranking.winner]}**, {with_interval(speedup)} times as fast as the serial run"
+    if speedup.basis == "projected":
+        text += ", as predicted with stored steps"
     if row.speedup.basis == "emulated":
-        speed += ", under an emulated cost"
-    loss = _loss_sentence(records, row.speedup)
-    if ranking.baseline in ranking.tied:
-        lead += "No mode clearly beats the serial run. The most promising is"
-    elif any(ranking.rows[cell].to_target.value > row.to_target.value for cell in ranking.tied):
-        lead += "The surest of the fastest modes is"
-    elif tied:
-        lead += "The leading mode is"
-    else:
-        lead += "The fastest mode is"
-    return _with_tied(f"{lead} **{labels[ranking.winner]}**, {speed}. {loss}", tied)
+        text += ", under an emulated cost"
+    if row.by_speed:
+        text += ". It has that run's batches but not bitwise its parameters, and is ranked by steps/s"
+    if losses := largest_losses(records, row.speedup):
+        text += f". Of the ideal speedup, it loses most to {losses}"
+    return _with_tied(f"{text}.", tied)
 
 
 def options_of_run(records: RecordSet, cell: str, without: Sequence[str]) -> Options:

@@ -127,11 +127,11 @@ def test_a_mode_that_surely_pays_is_named_beside_one_with_a_lucky_launch() -> No
     assert said[1] == "as fast, as far as these launches show: lucky"
 
 
-def test_the_fastest_is_reported_from_the_pairs_that_did_not_choose_it() -> None:
+def test_two_lucky_launches_do_not_make_a_mode_the_fastest() -> None:
     said = modes.conclusion(judged(early=[300.0, 300.0, 120.0, 120.0, 120.0], steady=[110.0] * 5), [])
-    assert said[0].startswith("the fastest: early, 1.20 ")
+    assert "steady, 1.10 " in said[0] and said[1].endswith("early")
     said = modes.conclusion(judged(early=[300.0, 300.0, 101.0, 102.0, 101.0], steady=[101.0] * 5), [])
-    assert said[0] == "no mode is clearly faster than the serial code" and said[1].endswith("equal within 5 %")
+    assert said[0] == "no mode is clearly faster than the serial code"
 
 
 def test_two_launches_that_lie_far_apart_have_no_interval() -> None:

@@ -172,14 +172,14 @@ def test_advice_explains_a_modes_speedup():
     }
     losses = findings._losses(race, mode)
     assert (losses["largest"], losses["sizes"]["slower_work"]) == ("serial", pytest.approx(0.25))
-    assert "--agreement all-reduce" in " ".join(answer._losses({"losses": losses}))
+    assert losses["option"] == "--agreement all-reduce" and "--" not in " ".join(answer._losses({"losses": losses}))
     assert findings._losses(race, SERIAL) is None and answer._losses({}) == []
 
 
-def test_a_slow_worker_among_two_is_named_as_uneven_work_although_slower_work_ties():
+def test_the_largest_loss_is_the_one_with_the_largest_size():
     sizes = {"serial": 0.0, "uneven": 0.708, "transfer": 0.0, "synchronisation": 0.0}
-    assert Losses(0.579, sizes | {"slower_work": 0.713}).largest == "uneven"
-    assert Losses(0.292, sizes | {"slower_work": 1.0}).largest == "slower_work"
+    assert Losses(0.579, sizes | {"slower_work": 0.713}).largest == "slower_work"
+    assert Losses(0.592, sizes | {"slower_work": 0.7}).largest == "uneven"
 
 
 def test_slow_resets_make_a_straggler():

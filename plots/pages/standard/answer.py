@@ -9,7 +9,7 @@ from experiments.planning.page import MOST_FINDINGS
 from plots.estimates.fastest import Fastest
 from plots.estimates.losses import losses_in
 from plots.pages.standard.groups import Group, unbeaten, why_undecided, work_factor
-from plots.pages.standard.losses import largest_loss_words
+from plots.pages.standard.losses import largest_loss_words, largest_losses
 from plots.pages.standard.notes import listed, titles
 from plots.pages.standard.tables import clear_interval, held_seeds
 from plots.render.formats import number, percent, with_interval
@@ -25,7 +25,8 @@ def _outcome(group: Group, race: Fastest, beat: str) -> str:
     if race.winner:
         return f"{names[0]} {beat} each of its rivals"
     if len(names) > 1:
-        return f"{listed(names)} were tied, and no other configuration clearly {beat} these"
+        choice = f"the one to use is {literal(group.known[race.simplest].title)}"
+        return f"{listed(names)} were tied, and no other configuration clearly {beat} these; {choice}"
     baseline = literal(group.known[race.speedup.baseline].title)
     return f"No configuration clearly {beat} {listed(names, 'or') or baseline}"
 
@@ -91,8 +92,11 @@ def _time_sentences(group: Group) -> Iterator[str]:
         cell = max(sound, key=lambda cell: cell.estimates["speedup"].value)
         losses = losses_in(cell.estimates)
         size = f"{number(losses.sizes[losses.largest], 2)} of an ideal speedup of {losses.ideal}"
-        if cell.has_clear_loss and losses.speedup < losses.ideal:
-            yield f"With {titles([cell])}, the largest loss was {largest_loss_words(cell)}, which cost {size}."
+        if losses.speedup < losses.ideal:
+            largest = f"losses from an ideal speedup of {losses.ideal} were {largest_losses(cell)}"
+            if cell.has_clear_loss:
+                largest = f"loss was {largest_loss_words(cell)}, which cost {size}"
+            yield f"With {titles([cell])}, the largest {largest}."
             return
     for cell in group.baselines[:1] or group.measured[:1]:
         collecting = cell.estimates.get("collecting_microseconds")

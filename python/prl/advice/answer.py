@@ -11,6 +11,7 @@ from prl.advice.phrases import Section as Section
 from prl.advice.phrases import duration as duration
 from prl.advice.phrases import ratio_text as ratio_text
 from prl.losses import CAUSE_NAMES, LOSS_NAMES
+from prl.measuring.decisions import PRECISION
 from prl.records import Record
 
 _STEP_WITH_HAND_OVER = "The step was timed alone, with a hand-over to Python. In training, many steps share that cost."
@@ -86,9 +87,8 @@ def _losses(mode: Record) -> list[str]:
         return []
     sizes = ", ".join(f"{words} {losses['sizes'][loss]:z.2f}" for loss, words in LOSS_NAMES.items())
     lines = [f"Losses from the ideal speedup of {losses['ideal_speedup']}: {sizes}."]
-    if losses["option"] and losses.get("largest_is_clear", True):
-        cause = CAUSE_NAMES[losses.get("cause", losses["largest"])]
-        lines.append(f"The largest loss is {cause}, which this addresses: {losses['option']}.")
+    if losses.get("largest_is_clear"):
+        lines.append(f"The largest loss is {CAUSE_NAMES[losses.get('cause', losses['largest'])]}.")
     return lines
 
 
@@ -96,7 +96,10 @@ def _rival(row: Record, best: Record) -> str:
     """Compares a mode with the advised one over their shared passes, which are more than those with the serial run."""
     own = row.get("speed_over_leader")
     ratio = own["value"] if own else row["speedup"]["value"] / best["speedup"]["value"]
-    tie = ", a tie" if round(ratio, 2) >= 1 else ""
+    # Findings of earlier releases do not say which modes are tied.
+    tie = ", a tie" if row.get("tied", round(ratio, 2) >= 1) else ""
+    if round(ratio, 2) > 1 and row.get("not_ranked"):
+        tie = f", not ranked since {row['not_ranked']}"
     return f"also timed: {row['mode']}, {ratio:.2f} of its steps/s{tie}"
 
 
@@ -112,15 +115,19 @@ def _advice(found: Record) -> Section:
         title = f"Predicted, not measured: {best['mode']}, {best['speedup']:.2f} times serial."
         return title, [best["command"], *_notes(found, best), _caution(found)]
     others = [row for row in found["measured"] if row["mode"] not in (best["mode"], "serial")]
+    others.sort(key=lambda row: not row.get("tied"))
     lines = [best["command"]]
     if best["mode"] == "serial":
-        title = "Serial is the fastest of the modes that were timed." if others else "Only the serial mode can run."
+        title = "No mode that was timed is clearly faster than serial." if others else "Only the serial mode can run."
     else:
-        title = f"Fastest with the serial run's batches: {best['mode']}, {ratio_text(best['speedup'])} times serial"
+        lead = "Simplest of the fastest" if any(row.get("tied") for row in others) else "Fastest"
+        title = f"{lead} with the serial run's batches: {best['mode']}, {ratio_text(best['speedup'])} times serial"
         pairs = best["speedup"]["launches"]
         title += " in 1 pair." if pairs == 1 else f" in {pairs} pairs."
         if (best["speedup"]["low"] or 0) <= 1:
             lines.append("These launches do not prove it faster than serial.")
+    if any(row.get("tied") and row["speed_over_leader"]["value"] > 1 + PRECISION for row in others):
+        lines.append("A tied mode looked faster, and a larger --budget may tell them apart.")
     lines += [*_sameness(found), *_losses(best), *_notes(found, best)]
     return title, [*lines, *(_rival(row, best) for row in others[:3])]
 

@@ -74,6 +74,8 @@ def _measured(question: Question, workload: Workload, race: Race) -> list[Record
             "predicted_speedup": speedup(workload, one, Machine(workload.cores)),
             "shards": race.configurations[one]["shards"],
             "losses": _losses(race, one),
+            "tied": one in race.standings().tied,
+            "not_ranked": race.standings().excluded.get(one),
         }
         for one, speeds in race.speeds.items()
         if one not in race.failures

@@ -14,7 +14,9 @@ from prl.advice.problem import Budget, Problem
 from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds
 from prl.errors import Error
 from prl.measuring import race as measuring
+from prl.measuring.ranking import Standings, rank
 from prl.modes import FEWEST_LAUNCHES, times_as_fast
+from prl.options import typed
 from prl.records import Record
 from prl.statistics import Estimate
 
@@ -115,9 +117,18 @@ class Race:
         self._finalists = race.narrow(modes, run_pass, keep, _MOST_PASSES)
 
     def time_the_winner(self, share: float) -> None:
-        """Fixes the leader as the winner, and times it against the serial run in fresh pairs."""
-        run_pass = partial(self.run_pass, share=share)
-        self._finalists = self._standings.confirm([self.leader()], SERIAL, run_pass, _MOST_FRESH_PAIRS)
+        """Times the simplest of the tied modes and the one that looks fastest in fresh pairs with the serial run."""
+
+        def pick(ranking: list[Candidate]) -> list[Candidate]:
+            standings = self._rank(ranking)
+            parallel = [mode for mode in (standings.winner, *standings.tied) if mode and mode != SERIAL]
+            return [*parallel[:1], *ranking[:1]]
+
+        if (finalists := self._remaining())[0] != SERIAL:
+            self.budget.say(f"fresh pairs of {finalists[0].mode.label}")
+            run_pass = partial(self.run_pass, share=share)
+            timed = self._standings.confirm(finalists, SERIAL, run_pass, _MOST_FRESH_PAIRS, pick)
+            self._finalists = [*finalists, *timed]
 
     def ratio(self, one: Candidate, other: Candidate) -> Estimate:
         """The speedup of one mode over another, from fresh pairs if any. Without a shared pass it has no interval."""
@@ -127,11 +138,23 @@ class Race:
     def score(self, one: Candidate) -> float:
         return self._standings.scores()[one]
 
-    def leader(self) -> Candidate:
-        """The fastest of the modes that were never dropped, or of all modes if those have failed."""
+    def _remaining(self) -> list[Candidate]:
+        """The modes that were never dropped, or all modes if one of those has failed. The best score comes first."""
         passes = max(map(len, self.speeds.values()))
         finalists = self._finalists or [mode for mode, speeds in self.speeds.items() if len(speeds) == passes]
-        return (self._standings.ranked(finalists) or self._standings.ranked(self.speeds))[0]
+        return self._standings.ranked(finalists if self.failures.keys().isdisjoint(finalists) else self.speeds)
+
+    def _rank(self, running: Sequence[Candidate]) -> Standings[Candidate]:
+        modes = {mode: typed(mode.mode.options.split()) for mode in self.speeds}
+        dropped = {mode: "it fell behind in the race" for mode in modes if mode not in (*running, SERIAL)}
+        return rank(modes, SERIAL, self._standings.speedup, dropped | self.failures)
+
+    def standings(self) -> Standings[Candidate]:
+        return self._rank(self._remaining())
+
+    def leader(self) -> Candidate:
+        """The winner, or the mode with the best score while the launches are too few for one."""
+        return self.standings().winner or self._remaining()[0]
 
 
 def by_promise(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate]:
@@ -202,7 +225,6 @@ def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate],
     running, waiting = [SERIAL, *waiting[:count]], waiting[count:]
     budget.say(f"racing {len(running)} of {len(modes)} modes")
     race.narrow(running, waiting, share)
-    if race.speeds and race.leader() != SERIAL:
-        budget.say(f"fresh pairs of {race.leader().mode.label}")
+    if race.speeds:
         race.time_the_winner(share)
     return race

@@ -35,7 +35,7 @@ class Race(Generic[Key]):
         self.first_fresh_pass = 0  # the first pass after the choice; 0 until then
 
     def handicap(self, entrant: Key, /) -> float:
-        """What an entrant's speed is divided by in the ranking. Subclasses let the simpler one win a tie."""
+        """What an entrant's speed is divided by in `ranked`. Subclasses let the simpler one stay in the race."""
         return 1.0
 
     def take_pass(self, setups: Sequence[Key], trial: Callable[[Key], Record]) -> bool:
@@ -61,13 +61,13 @@ class Race(Generic[Key]):
         shared = self.trials.get(one, {}).keys() & self.trials.get(other, {}).keys()
         return [self.trials[one][index]["steps_per_second"] for index in sorted(shared) if index >= first]
 
-    def speedup(self, one: Key, usual: Key) -> Estimate | None:
-        """The speedup from the fresh pairs if there are enough, or else with an interval for all entrants at once."""
+    def speedup(self, one: Key, usual: Key, rivals: int = 0) -> Estimate | None:
+        """The speedup from the fresh pairs if there are enough, or else with an interval for all rivals at once."""
         first = self.first_fresh_pass
         if first and len(fresh := self.speeds(one, usual, first)) >= FEWEST:
             return times_as_fast(fresh, self.speeds(usual, one, first), 1)
         if speeds := self.speeds(one, usual):
-            return times_as_fast(speeds, self.speeds(usual, one), len(self.trials))
+            return times_as_fast(speeds, self.speeds(usual, one), rivals + 1 if rivals else len(self.trials))
         return None
 
     def scores(self) -> dict[Key, float]:

@@ -1,0 +1,88 @@
+"""The one rule for the fastest mode, which `prl advise`, `make modes` and all reports use.
+
+Every two modes, the baseline among them, are compared in their own pairs. The intervals are widened for the number of
+rivals, so that the modes which nobody beats include the truly fastest one (subset selection; Gupta, Technometrics 7,
+1965). Those modes are tied, and the simplest of them is the winner.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from itertools import permutations
+from typing import Any, Generic
+
+from prl.measuring.decisions import Side, compared
+from prl.measuring.estimates import FEWEST, Key
+from prl.statistics import Estimate
+
+# How many times as fast the first is as the second in their pairs, with an interval that holds for so many rivals.
+PairedRatio = Callable[[Key, Key, int], Estimate | None]
+Settings = Mapping[str, Any]
+TOO_FEW_PAIRS = f"it has fewer than {FEWEST} timings"
+
+_PLACES = ("serial", "threads", "processes", "mpi")
+
+
+@dataclass(frozen=True)
+class Standings(Generic[Key]):
+    winner: Key | None  # it may be the baseline, and is None if no other mode could be ranked
+    tied: tuple[Key, ...]  # the others that nobody beats, in the order in which they would be named
+    excluded: dict[Key, str]  # why a mode was not ranked
+    victories: frozenset[tuple[Key, Key]]  # each pair in which the first is shown to be faster than the second
+
+
+def _complexity(settings: Settings) -> tuple[int, ...]:
+    """Sorts the simplest mode first: by what it changes in the training, then by its workers, then by their place."""
+    named = {key.removeprefix("--").replace("-", "_"): value for key, value in settings.items()}
+    agreement = named.get("agreement", "none")
+    has_learner_threads = agreement == "none" and int(named.get("learner_threads", 1)) > 1
+    place = named.get("collect", "serial")
+    return (
+        named.get("schedule") in ("free-running", "async"),
+        named.get("schedule") == "pipelined",
+        agreement not in ("none", "all-reduce"),
+        named.get("device", "cpu") != "cpu",
+        agreement == "all-reduce",
+        # Without --shards, each learner thread takes a shard, which changes the parameters.
+        has_learner_threads and str(named.get("shards")) != "1",
+        has_learner_threads,
+        named.get("inference") == "learner",
+        int(named.get("workers", 1)),
+        _PLACES.index(place) if place in _PLACES else len(_PLACES),
+    )
+
+
+def rank(
+    modes: Mapping[Key, Settings], baseline: Key, ratio: PairedRatio[Key], excluded: Mapping[Key, str] | None = None
+) -> Standings[Key]:
+    """`modes` has each rival's options or its record's configuration. `excluded` has the caller's own reasons."""
+    reasons = dict(excluded or {})
+    gains = {}
+    for mode in modes:
+        if mode == baseline or mode in reasons:
+            continue
+        gain = ratio(mode, baseline, 1)
+        if gain is None or gain.n < FEWEST:
+            reasons[mode] = TOO_FEW_PAIRS
+        else:
+            gains[mode] = -math.inf if math.isnan(gain.value) else gain.value
+    if not gains:
+        return Standings(None, (), reasons, frozenset())
+
+    victories = set()
+    for first, second in permutations([baseline, *gains], 2):
+        lead = ratio(first, second, len(gains))
+        if lead is not None and compared(lead) is Side.ABOVE:
+            victories.add((first, second))
+    beaten = {second for _, second in victories}
+
+    def preference(mode: Key) -> tuple[bool, tuple[int, ...], float]:
+        # Scattered timings keep a mode unbeaten, so one that is shown to beat the baseline comes before it.
+        return (mode, baseline) not in victories, _complexity(modes[mode]), -gains[mode]
+
+    order = [baseline, *sorted(gains, key=preference)]
+    # Pairs from different passes can make a circle of victories, which leaves nobody unbeaten.
+    winner, *tied = [mode for mode in order if mode not in beaten] or order
+    return Standings(winner, tuple(tied), reasons, frozenset(victories))

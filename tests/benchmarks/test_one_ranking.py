@@ -1,0 +1,155 @@
+"""All commands name the same fastest mode, and the same ties, from equal samples."""
+
+import random
+import shutil
+
+import pytest
+from model_study import PAIR, change, study_and_records
+from program import ROOT
+
+from benchmarks import modes
+from plots.estimates.to_target import ranking_of
+from plots.pages.problem_answer import problem_answer
+from plots.pages.standard.answer import answer
+from plots.pages.standard.groups import groups_of
+from plots.records import load_records
+from prl.advice.candidates import SERIAL, Candidate
+from prl.advice.race import Race
+from prl.measuring.estimates import speedup
+from prl.measuring.ranking import TOO_FEW_PAIRS, rank
+from prl.modes import ALL_REDUCE
+
+# The simplest mode comes last, so that no order of rows can name it by chance.
+CANDIDATES = {
+    "all-reduce": Candidate("threads", 2, ALL_REDUCE),
+    "processes": Candidate("processes", 2),
+    "threads": Candidate("threads", 2),
+    "serial": SERIAL,
+}
+STUDY = """
+[groups.g.cells]
+all-reduce = { collect = "threads", agreement = "all-reduce", workers = 2 }
+processes = { collect = "processes", workers = 2 }
+threads = { collect = "threads", workers = 2 }
+serial = {}
+"""
+
+
+def samples(centres, noise, seed=1, pairs=9):
+    generator = random.Random(seed)
+    by_mode = zip(CANDIDATES, (*centres, 1.0), strict=True)
+    return {name: [centre * generator.lognormvariate(0, noise) for _ in range(pairs)] for name, centre in by_mode}
+
+
+def by_advise(speeds):
+    race = Race(None, "", None, {CANDIDATES[name]: values for name, values in speeds.items()})
+    names = {mode: name for name, mode in CANDIDATES.items()}
+    return names[race.leader()], {names[mode] for mode in race.standings().tied}
+
+
+def by_make_modes(speeds):
+    chosen = {name: mode.mode for name, mode in CANDIDATES.items()} | {"serial": modes.modes([])[0]}
+    taken = {chosen[name].label: [{"steps_per_second": value} for value in values] for name, values in speeds.items()}
+    said = modes.conclusion(modes.judge(list(chosen.values()), taken), [])
+    winner = next((name for name, mode in chosen.items() if said[-1].endswith(mode.options)), "serial")
+    tied = " ".join(line for line in said if line.startswith("as fast"))
+    return winner, {name for name, mode in chosen.items() if mode.label in tied}
+
+
+def group_of(speeds):
+    _, records = study_and_records(STUDY, seeds=len(speeds["serial"]))
+    for name, values in speeds.items():
+        for run, value in zip(records.runs[f"mine.g-{name}"].values(), values, strict=True):
+            run.update(steps_per_second=value, seconds={}, parameters_digest=str(name == "all-reduce"))
+            run["configuration"]["schedule"] = "lock-step"
+    return groups_of(records, "mine")[0]
+
+
+def by_study(speeds):
+    (race,) = group_of(speeds).winners("fastest")
+    winner = race.simplest.removeprefix("mine.g-")
+    return winner, {cell.removeprefix("mine.g-") for cell in (race.speedup.subject, *race.tied)} - {winner}
+
+
+def ranking_in(group):
+    speedups = [cell.estimates["speedup"] for cell in group.having("speedup")]
+    return ranking_of(group.records, speedups[0].baseline, speedups)
+
+
+def by_grid(speeds):
+    ranking = ranking_in(group_of(speeds))
+    return ranking.winner.removeprefix("mine.g-"), {cell.removeprefix("mine.g-") for cell in ranking.tied}
+
+
+COMMANDS = (by_advise, by_make_modes, by_study, by_grid)
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize(
+    ("centres", "winner", "tied"),
+    [
+        ((1.8, 1.4, 1.4), "all-reduce", set()),
+        ((1.52, 1.51, 1.5), "threads", {"processes", "all-reduce"}),
+        ((1.52, 1.5, 1.2), "processes", {"all-reduce"}),
+        ((1.02, 0.7, 0.7), "serial", {"all-reduce"}),
+    ],
+)
+def test_the_simplest_of_the_unbeaten_modes_is_named(command, centres, winner, tied):
+    assert command(samples(centres, noise=0.005)) == (winner, tied)
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_the_commands_agree_on_noisy_samples(seed):
+    speeds = samples((1.5, 1.35, 1.2), noise=0.08, seed=seed, pairs=4 + seed)
+    first, *others = (command(speeds) for command in COMMANDS)
+    assert others == [first] * len(others)
+
+
+def test_a_studys_answer_names_the_simplest_of_a_tie_last():
+    group = group_of(samples((1.52, 1.5, 1.2), noise=0.005))
+    _, _, after_the_tie = answer([group])[0].rpartition("**")
+    assert group.known["mine.g-processes"].title in after_the_tie
+
+
+def test_a_scattered_mode_is_tied_but_not_named_and_exclusions_have_reasons():
+    speeds = {"serial": [1] * 5, "scattered": [0.9] * 4 + [9], "sure": [1.5] * 5, "short": [3] * 2, "broken": [4] * 5}
+    settings = {name: {"workers": workers} for workers, name in enumerate(speeds, 1)}
+    standings = rank(settings, "serial", lambda a, b, among: speedup(speeds[a], speeds[b], among), {"broken": "why"})
+    assert (standings.winner, standings.tied) == ("sure", ("scattered",))
+    assert standings.excluded == {"short": TOO_FEW_PAIRS, "broken": "why"}
+
+
+@pytest.mark.parametrize("setting", [{"codec": "fp16"}, {"environments": 128}, {"schedule": "pipelined"}])
+def test_a_mode_that_differs_in_more_than_shards_is_not_ranked_by_its_speed(setting):
+    group = group_of(samples((1.8, 1.4, 1.2), noise=0.005))
+    for run in group.records.runs["mine.g-all-reduce"].values():
+        run["configuration"] |= setting
+    ranking = ranking_in(group)
+    assert (ranking.winner, list(ranking.excluded)) == ("mine.g-processes", ["mine.g-all-reduce"])
+
+
+@pytest.mark.parametrize(("seconds", "advised"), [(0.5, "mpi"), (3.0, "threads")])
+def test_a_mode_that_was_clearly_later_at_the_target_is_not_advised(seconds, advised):
+    _, records = study_and_records(PAIR)
+    records.plan["runs"] = []
+    for cell in ("serial", "threads", "mpi"):
+        change(records, cell, turns={}, parameters_digest="same")
+        records.plan["runs"].append({"cell": f"mine.g-{cell}", "command": f"prl train --collect {cell}"})
+    for cell, factor in (("serial", 1.0), ("threads", 0.8), ("mpi", seconds)):
+        for run in records.runs[f"mine.g-{cell}"].values():
+            run["configuration"]["schedule"] = "lock-step"
+            for point in run["curve"]:
+                point["seconds"] *= factor
+    _, command = problem_answer(groups_of(records, "mine"), {})
+    assert command.lines[-1].endswith(advised)
+
+
+def test_the_references_transformer_is_advised_to_use_all_reduce(tmp_path):
+    for name in ("plan", "workers"):
+        shutil.copy(ROOT / f"results/reference/amd-epyc-avx2-2-cores/records/{name}.tar.xz", tmp_path)
+    records = load_records(tmp_path)
+    (group,) = (group for group in groups_of(records, "workers") if group.name == "transformer")
+    # Only a user's study gets a recommendation.
+    records.plan["studies"] = {"workers": {}}
+    _, command = problem_answer([group], {})
+    assert "--agreement all-reduce" in " ".join(command.lines).replace("\\", "")
