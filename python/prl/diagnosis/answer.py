@@ -15,6 +15,7 @@ from prl.sb3_keywords import ALGORITHMS
 
 _LARGEST_BOUND = 10  # beyond it, a small error in a share is a large one in the bound
 _IDLE_CORES = 0.02
+_OF_THE_VECTOR = ("serial steps", "blocking steps", "messages")  # the causes that another vector class removes
 _IN_SUBPROCESSES = (
     "A short run cannot show all that subprocesses break. Each gets its own copy of globals and shared objects, so "
     "later changes, as by a curriculum, no longer reach the environments. `.envs` is gone, and files, connections and "
@@ -242,13 +243,27 @@ def _zoo_advice(found: Record) -> list[str]:
     return ["This times prl's parallel modes with the zoo's file:", Code(shlex.join([*words, "--zoo", file]))]
 
 
+def _race_refutes(found: Record, cause: str) -> bool:
+    """Whether the race tried the remedy for this cause, and no set-up with it was faster than the script."""
+    rows = [row for row in found["race"]["measured"] if row["speedup"]] if found["race"] else []
+    if cause in _OF_THE_VECTOR:
+        tried = [row for row in rows if not row["mode"].startswith(found["run"]["environment"]["class"] or "")]
+    elif cause == "threads":
+        tried = [row for row in rows if row["variables"]]
+    else:
+        tried = [row for row in rows if cause == "small network on a GPU" and row["mode"].endswith("cpu")]
+    return bool(tried) and all(row["speedup"]["value"] <= 1 for row in tried)
+
+
 def _next_step(found: Record) -> list[Section]:
     raced = found["race"]
     if raced and raced["advised"]:
         return _raced(raced)
     step, lines = _without_cause(found), []
     for cause in found["causes"][:1]:
-        if cause["name"] in ("serial steps", "blocking steps", "messages") and found["run"]["environment"]["class"]:
+        if _race_refutes(found, cause["name"]):
+            break
+        if cause["name"] in _OF_THE_VECTOR and found["run"]["environment"]["class"]:
             if _alters_training(raced):
                 break
             lines.append("Another vector class alters the training if the environments share state.")
