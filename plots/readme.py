@@ -16,8 +16,7 @@ from experiments import freeze
 from experiments.running.freshness import read_json, write_whole
 from plots.pages import manual, quick
 from plots.pages.answers import tally_table
-from plots.pages.grid import grid_of
-from plots.pages.grid_answer import target_figure
+from plots.pages.grid import grid_of, grids_figure
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
@@ -90,7 +89,7 @@ def _grid_figure(grid_run: Material) -> str:
     grid = grid_of(grid_run.records)
     if grid is None:
         raise ValueError("the stored run of the grid has no speedups to draw")
-    return target_figure(grid, grid_run.records).svg.decode()
+    return grids_figure("grid", {"steps/s in the long run": grid}).svg.decode()
 
 
 def published_files(reference: Material, amendments: Amendments) -> dict[Path, str]:

@@ -38,6 +38,7 @@ from plots.pages.not_run import without_empty_rows
 from plots.pages.overview import TITLE, claim_tables, overview_blocks, stored_study_blocks
 from plots.pages.run import run_page
 from plots.pages.stale import stale_blocks, stale_text
+from plots.pages.stopwatch import with_stopwatch_link
 from plots.pages.study import StudyPage, build_page, commands_table
 from plots.pages.unequal_cores import unequal_cores_note
 from plots.render.blocks import Block, Figure, FilesOnly, Paragraph, Table
@@ -91,8 +92,8 @@ def _amendment_files(material: Material, amendments: Amendments) -> Files:
     return _files(material, "amendments", AMENDMENTS_TITLE, amendments_page(amendments), latex=False)
 
 
-def _grid_files(material: Material, latex: bool) -> Files:
-    blocks = grid_page(material.records.as_measured(GRID_STUDY))
+def _grid_files(material: Material, output: Path, latex: bool) -> Files:
+    blocks = with_stopwatch_link(grid_page(material.records.as_measured(GRID_STUDY)), output)
     return _files(material, "grid", GRID_TITLE, blocks, latex) if blocks else {}
 
 
@@ -127,13 +128,13 @@ def _write_all(material: Material, output: Path, with_claims: bool, print_only: 
     amendments = amendments_of(material)
     pages = {study.name: build_page(material, amendments, study) for study in material.studies}
     figures = {block.name: block for page in pages.values() for block in page.exported if isinstance(block, Figure)}
-    overview = overview_blocks(material, amendments, figures)
+    overview = with_stopwatch_link(overview_blocks(material, amendments, figures), output)
     overview[2:2] = stale_blocks(material.records)
     files = _files(material, "run", TITLE, run_page(material), latex)
     files |= _study_files(material, pages, latex)
     files |= _amendment_files(material, amendments)
     files |= _files(material, "report", TITLE, overview, latex)
-    files |= _grid_files(material, latex)
+    files |= _grid_files(material, output, latex)
     # Git has only the Markdown of the other stored reports, so each format links to the pages that it finds.
     for name in ("report.md", "report.html"):
         if links := stored_study_blocks(material, output / name):
@@ -158,9 +159,10 @@ def _write_chosen(material: Material, output: Path, print_only: list[str], latex
     is_whole = pages.keys() == set(records.plan.get("only_studies", ()))
     if is_whole and GRID_STUDY in pages and (grid := grid_page(records)):
         # A stored copy of this study exists for its grid, and the other groups keep their files.
-        pages[GRID_STUDY] = StudyPage(grid, [*pages[GRID_STUDY].exported, *grid], grid[:1])
+        shown = with_stopwatch_link((block for block in grid if not isinstance(block, FilesOnly)), output / "studies")
+        pages[GRID_STUDY] = StudyPage(shown, [*pages[GRID_STUDY].exported, *grid], grid[:1])
     elif GRID_STUDY in pages:
-        write_files(output, _grid_files(material, latex))
+        write_files(output, _grid_files(material, output, latex))
     written = {*pages, "../report", "../amendments"} if is_whole else set(pages)
 
     def exists(page: str) -> bool:
@@ -174,7 +176,7 @@ def _write_chosen(material: Material, output: Path, print_only: list[str], latex
     if amendments:
         write_files(output, _amendment_files(material, amendments))
     blocks = _with_warning(material, first_page(records, {name: page.shown for name, page in pages.items()}))
-    write_files(output, page_files("report", material.studies[0].title, blocks))
+    write_files(output, page_files("report", material.studies[0].title, with_stopwatch_link(blocks, output)))
     write_json(output / "estimates.json", estimates_document(records, material.estimates))
     return _printed(material, texts, output, ["report"])
 
@@ -183,7 +185,7 @@ def _write_quick(folder: Path, output: Path, latex: bool) -> str:
     material = quick.quick_material(folder)
     check = check_digests(folder)
     results = quick.results_of(material)
-    page = results.page(Paragraph(f"**{quick.outcome(check)}**"))
+    page = with_stopwatch_link(results.page(Paragraph(f"**{quick.outcome(check)}**")), output)
     write_files(output, _files(material, "report", quick.TITLE, page + quick.closing_blocks(material, check), latex))
     write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
     sentences = [*(mismatch.sentence for mismatch in check.first_mismatches), *check.remarks]

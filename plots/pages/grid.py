@@ -43,10 +43,14 @@ class Grid:
     serial_speeds: dict[str, Measured]  # by task
     speedups: dict[str, dict[str, Measured]]  # by mode, and then by task
 
-    def label(self, mode: str) -> str:
-        if any(speedup.oversubscribed for speedup in self.speedups[mode].values()):
-            return f"{_MODES[mode]} (oversubscribed)"
+    def name(self, mode: str) -> str:
         return _MODES[mode]
+
+    def is_oversubscribed(self, mode: str) -> bool:
+        return any(speedup.oversubscribed for speedup in self.speedups[mode].values())
+
+    def label(self, mode: str) -> str:
+        return f"{_MODES[mode]} (oversubscribed)" if self.is_oversubscribed(mode) else _MODES[mode]
 
 
 def grid_of(records: RecordSet) -> Grid | None:
@@ -97,7 +101,8 @@ def grid_caveats(grid: Grid, records: RecordSet) -> list[Table]:
             updates = [median(map(updates_per_step, records.runs[cell].values())) for cell in speedup.cells]
             if max(updates) > SAME_WORK * min(updates):
                 rows.append(Row((_MODES[mode], literal(task), "Its updates per step differ from the serial run's.")))
-            if differ_in_length(*(records.runs[cell] for cell in speedup.cells)):
+            # A round of asynchronous PPO has a batch for each worker, so the same rounds have more steps.
+            if mode != "asynchronous" and differ_in_length(*(records.runs[cell] for cell in speedup.cells)):
                 rows.append(Row((_MODES[mode], literal(task), "It timed other rounds than the serial run.")))
     return [Table("caveats", "Speedups to distrust", ("parallel mode", "task", "reason"), tuple(rows))] if rows else []
 
@@ -106,7 +111,7 @@ def unlike_rounds(machines: Sequence[RecordSet]) -> list[Paragraph]:
     """A warning if these runs' grids do not have the same work."""
     lengths: dict[str, set[int]] = {}
     for records in machines:
-        for cell in filter(is_in_grid, records.runs):
+        for cell in (name for name in records.runs if is_in_grid(name) and name.endswith("-serial")):
             of_task = lengths.setdefault(records.plan["cells"][cell]["title"], set())
             of_task.update(run["configuration"]["steps_per_round"] for run in records.runs[cell].values())
     tasks = "; ".join(literal(task) for task, of_task in lengths.items() if len(of_task) > 1)
@@ -151,7 +156,7 @@ def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
             axes.axvline(1, color=BLACK, linewidth=1, linestyle=":")
             axes.set_title(task, fontsize=9.5, loc="right")
             # The estimates set the scale, because the interval of two or three pairs can be a hundred times as wide.
-            axes.set(xlabel="speedup", xlim=(0, 1.25 * max(1.0, *(speedup.value for speedup in speedups))))
+            axes.set(xlabel="speedup", xlim=(0, 1.25 * max([1.0, *(speedup.value for speedup in speedups)])))
             label_rows(axes, [_MODES[mode] for mode in modes])
         for index, ((machine, grid), (colour, marker)) in enumerate(zip(grids.items(), looks, strict=False)):
             axes.plot([], [], marker, color=colour, label=legend_label(f"{machine}, {grid.workers} workers"))

@@ -9,8 +9,7 @@ from pathlib import Path
 from experiments.planning.quick import GRID_STUDY
 from experiments.planning.study import Study
 from plots.pages.answers import opening, stated_claims, tally_table
-from plots.pages.grid import grid_of
-from plots.pages.grid_answer import answer_blocks, target_figure
+from plots.pages.grid_answer import answer_blocks
 from plots.pages.headline import answered_tables, brief, document_blocks
 from plots.pages.verdict_table import reason_cell, verdict_cell
 from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
@@ -82,7 +81,7 @@ def stored_study_blocks(material: Material, first_page: Path) -> list[Block]:
         for page in sorted(stored.rglob(f"{study.name}/{first_page.name}")):
             links.append(Link(_title(study), f"../{page.relative_to(stored).with_suffix('')}"))
     if stored.name == "reference" and (stored / "grid" / first_page.name).is_file():
-        links.append(Link("The same four tasks in a longer run, which ranks the modes more surely", "../grid/report"))
+        links.append(Link("The same four tasks in a longer run, with narrower intervals", "../grid/report"))
     return [Paragraph("Separate runs measured these studies:"), Bullets(tuple(links))] if links else []
 
 
@@ -93,11 +92,10 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     failed = (
         [Paragraph("**Some runs failed.** The page of all figures lists them.")] if records.plan["failures"] else []
     )
-    grid_records = records.as_measured(GRID_STUDY)
-    answer = answer_blocks(grid_records)
-    if grid := grid_of(grid_records):
-        evidence = Link("The method, every mode's speedup and losses, and the grid's amendments", "grid")
-        answer += [target_figure(grid, grid_records), Paragraph(evidence), Heading(2, "Further findings")]
+    answer = answer_blocks(records.as_measured(GRID_STUDY))
+    if answer:
+        evidence = Link("Every mode's interval and losses, and the grid's amendments", "grid")
+        answer += [Paragraph(evidence), Heading(2, "Further findings")]
     return [
         Heading(1, TITLE),
         Paragraph(

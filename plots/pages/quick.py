@@ -15,7 +15,7 @@ from plots.estimates.estimates import FinalRecords
 from plots.estimates.measured import Measured
 from plots.pages.grid import controls_table, grid_caveats, grid_of, grid_table, grids_figure, unlike_rounds
 from plots.pages.grid_amdahl import amdahl_limits, amdahl_table
-from plots.pages.grid_answer import answer_blocks, target_blocks
+from plots.pages.grid_answer import answer_blocks, grid_appendix
 from plots.pages.grid_losses import grid_loss_blocks
 from plots.pages.headline import answered_tables_of
 from plots.pages.not_run import without_empty_rows
@@ -35,16 +35,15 @@ REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "amd-
 _STUDIES = (TABLES_STUDY, GRID_STUDY)
 _PARTS = {"wait": "the PPO report's timings", "learning": "the convergence table"}
 _METHOD = (
-    "Each row was timed in turns with the serial run. Brackets hold 95 % intervals, unless they are marked as less "
-    "certain for lack of timings. The manual's page `docs/reproducing.md` explains the method."
+    "Each row was timed in turns with the serial run. Square brackets hold 95 % intervals, unless they are marked as "
+    "less certain for lack of timings. The manual's page `docs/reproducing.md` explains the method."
 )
 _GRID = (
     "Rollout workers only collect experience, and with all-reduce they also share the learning. Pipelined and "
     "asynchronous workers collect while the learner learns, so they act with older weights, and the learner needs one "
-    "more core. An oversubscribed mode has more busy threads than cores. The timings leave out start-up. An "
-    "asynchronous run starts with empty queues, which can lower its speedup by up to a tenth. Threads that share "
-    "each update take a network each where there are two, so they exchange far less than processes do. The pipeline "
-    "that fits the cores has one worker less, which leaves a core to its learner."
+    "more core. An asynchronous run starts with empty queues, which can lower its speedup by up to a tenth. Threads "
+    "that share each update take a network each where there are two, so they exchange far less than processes do. The "
+    "pipeline that fits the cores has one worker less, which leaves a core to its learner."
 )
 # The title of each table, and the column of timings that the reference has too.
 _PPO_TABLES = {
@@ -114,14 +113,15 @@ def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]
     theirs = grid_of(reference) if reference else None
     title = f"Speedup over the serial run with {grid.workers} workers"
     grids = {"this run": grid, "the reference machine": theirs} if theirs else {"this run": grid}
-    blocks: list[Block] = [Heading(2, "Steps per second"), grids_figure("grid", grids)]
+    blocks: list[Block] = [Heading(2, "The speedups and their intervals"), grids_figure("grid", grids)]
     blocks += [Paragraph(_GRID), *controls_table(grid, records), *grid_caveats(grid, records)]
     tables = [grid_table(grid, "grid", title), amdahl_table(grid, records)]
     if reference and theirs:
         title = f"The reference for comparison: {theirs.workers} workers on {_machine(reference)}"
         tables.append(_figures_only(grid_table(theirs, "reference_grid", title)))
         blocks += unlike_rounds([records, reference])
-    return [*blocks, Details("The speedups in steps/s as tables", tuple(tables)), *grid_loss_blocks(grid, records)]
+    blocks.append(Details("The speedups as tables", tuple(tables)))
+    return [*blocks, *grid_loss_blocks(grid, records), *grid_appendix(grid, records)]
 
 
 def _beside(table: Table, reference: Table, heading: str) -> Table:
@@ -201,7 +201,6 @@ def results_of(material: Material) -> _Results:
         reference = None
         warnings.append(f"The reference's timings are left out, because `{REFERENCE.name}` is missing or damaged.")
     evidence = [
-        *target_blocks(records),
         Paragraph(f"These runs were made on {_machine(records)}. {_METHOD}"),
         *curve_blocks(records),
         *_grid_blocks(records, reference.records if reference else None),

@@ -21,8 +21,7 @@ _PREFIX = f"{GRID_STUDY}.{CURVE_GROUP}-"
 _METHOD = (
     "The problem is the same for every count, and one worker is the serial run. The pipeline's learner counts as one "
     "of its workers. The best count is the smallest whose speedup no other count's whole interval exceeds. "
-    "These speedups are in steps/s: no steps "
-    "to a target are stored for this problem, and a pipeline may need more of them."
+    "These speedups are in steps/s, and a pipeline's stale weights may cost steps."
 )
 
 

@@ -78,7 +78,7 @@ def _inline(text: str) -> str:
     forms = {"text": "{}", "code": "<code>{}</code>", "bold": "<strong>{}</strong>"}
     marked = "".join(forms[style].format(escape(part, quote=False)) for style, part in spans(text))
     if isinstance(text, Link):
-        return f'<a href="{escape(text.page)}.html{"#" + _anchor(text.anchor) if text.anchor else ""}">{marked}</a>'
+        return f'<a href="{escape(text.file(".html"))}{"#" + _anchor(text.anchor) if text.anchor else ""}">{marked}</a>'
     return marked
 
 

@@ -23,7 +23,7 @@ def _inline(text: str) -> str:
         marked += {"text": escaped, "bold": f"**{escaped}**", "code": f"`{part}`"}[style]
     if isinstance(text, Link):
         anchor = "#" + re.sub(r"[^\w-]", "", text.anchor.lower()) if text.anchor else ""
-        return f"[{marked}]({text.page}.md{anchor})"
+        return f"[{marked}]({text.file('.md')}{anchor})"
     return marked
 
 

@@ -10,7 +10,10 @@ _CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]+")
 
 
 class Link(str):
-    """A table cell or list item that leads to another page. `page` has no suffix, since each format has its own."""
+    """A table cell or list item that leads to another page. `page` has no suffix, since each format has its own.
+
+    A page that exists only as Markdown is named with its suffix.
+    """
 
     page: str
     anchor: str
@@ -19,6 +22,9 @@ class Link(str):
         link = super().__new__(cls, text)
         link.page, link.anchor = page, anchor
         return link
+
+    def file(self, suffix: str) -> str:
+        return self.page if self.page.endswith(".md") else self.page + suffix
 
 
 def literal(text: object) -> str:

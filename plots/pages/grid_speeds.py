@@ -1,0 +1,112 @@
+"""The grid's answer: one table of measured steps/s, and the notes that say what it cannot show."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from statistics import geometric_mean
+
+from plots.estimates.measured import Measured
+from plots.pages.grid import Grid, serial_rows
+from plots.pages.standard.notes import listed
+from plots.pages.standard.table_data import data_table
+from plots.pages.stopwatch import STOPWATCH
+from plots.records import Record, RecordSet
+from plots.render.blocks import Block, Heading, Paragraph, Row, Table, figures_table
+from plots.render.formats import NOTHING, whole, with_interval
+from plots.render.text import literal
+from prl.modes import BY_NETWORK, MODES
+
+_STALE_MODES = {row.name for row in MODES if row.form.overlaps}
+
+
+def _configuration(records: RecordSet, cell: str) -> Record:
+    return dict(next(iter(records.runs[cell].values()))["configuration"])
+
+
+def _label(grid: Grid, mode: str) -> str:
+    applies = {"s": mode in _STALE_MODES, "o": grid.is_oversubscribed(mode)}
+    marks = ", ".join(letter for letter in applies if applies[letter])
+    return f"{grid.name(mode)} ({marks})" if marks else grid.name(mode)
+
+
+def _mean_speed(records: RecordSet, cell: str) -> float:
+    """The mean is geometric, as a speedup's is, so that two rows' speeds have the ratio that stands beside them."""
+    return geometric_mean(run["steps_per_second"] for run in records.runs[cell].values())
+
+
+def _cell(records: RecordSet, speedup: Measured | None) -> str:
+    if speedup is None:
+        return NOTHING
+    if speedup.faults:
+        return "failed a check"
+    return f"{whole(_mean_speed(records, speedup.subject))} ({speedup.value:.2f})"
+
+
+def _table(grid: Grid, records: RecordSet) -> Table:
+    serial_speeds = {task: _mean_speed(records, serial.subject) for task, serial in grid.serial_speeds.items()}
+    rows = [Row(("serial", *(f"{whole(speed)} (1.00)" for speed in serial_speeds.values())))]
+    data: list[dict[str, object]] = [
+        {"task": task, "mode": "serial", "steps_per_second": speed} for task, speed in serial_speeds.items()
+    ]
+    for mode, by_task in grid.speedups.items():
+        rows.append(Row((_label(grid, mode), *(_cell(records, by_task.get(task)) for task in serial_speeds))))
+        for task, speedup in by_task.items():
+            if not speedup.faults:
+                data.append({"task": task, "mode": mode, "steps_per_second": _mean_speed(records, speedup.subject)})
+    title = "Steps/s without start-up or evaluations, and in parentheses the speedup over the serial run"
+    table = figures_table("steps_per_second", title, ("mode", *map(literal, serial_speeds)), rows)
+    return replace(table, data=data_table(data))
+
+
+def _precision(grid: Grid, records: RecordSet) -> str:
+    pairs = min(speedup.n for by_task in grid.speedups.values() for speedup in by_task.values())
+    text = f"Each figure rests on {pairs} or more launches."
+    if controls := serial_rows(grid, records, "control").values():
+        furthest = max(controls, key=lambda control: abs(control.value - 1))
+        text += f" As a control, each serial run raced itself. The ratio furthest from 1 was {with_interval(furthest)}."
+    return text
+
+
+def _limits(grid: Grid, records: RecordSet) -> str:
+    serial_runs = [_configuration(records, speed.subject) for speed in grid.serial_speeds.values()]
+    settings = [configuration["hyperparameters"] for configuration in serial_runs]
+    sizes = sorted({setting.get("minibatch") or setting["batch"] for setting in settings})
+    text = (
+        f"These speedups hold for {grid.workers} workers, small networks and minibatches of "
+        f"{listed(list(map(str, sizes)), 'or')}. Larger minibatches favour all-reduce."
+    )
+    if BY_NETWORK.workers in grid.speedups:
+        text += (
+            f" A learner thread for each network (`--workers 2 {BY_NETWORK.options}`) needs separate policy and value "
+            "networks, and at most halves the learning time on any number of cores."
+        )
+    return text
+
+
+def _has_smaller_batches(records: RecordSet, speedup: Measured) -> bool:
+    """Whether an asynchronous learner took less than the serial run's batch, as it does in older records."""
+    row = _configuration(records, speedup.subject)
+    serial = _configuration(records, speedup.baseline)
+    return bool(row["algorithm"] == "ppo" and row["steps_per_round"] < row["workers"] * serial["steps_per_round"])
+
+
+def _marks(grid: Grid, records: RecordSet) -> list[Block]:
+    sentences = []
+    if any(map(grid.is_oversubscribed, grid.speedups)):
+        sentences.append("(o) The mode is oversubscribed: it has more busy threads than there are cores.")
+    if _STALE_MODES & grid.speedups.keys():
+        sentences.append("(s) The workers act with stale weights, so a training may need more steps.")
+    if any(_has_smaller_batches(records, speedup) for speedup in grid.speedups.get("asynchronous", {}).values()):
+        sentences.append("In these older records, asynchronous PPO had smaller batches and partly untimed pauses.")
+    return [Paragraph(" ".join(sentences))] if sentences else []
+
+
+def speed_blocks(grid: Grid, records: RecordSet) -> list[Block]:
+    return [
+        Heading(2, f"Measured steps/s with {grid.workers} workers"),
+        _table(grid, records),
+        *_marks(grid, records),
+        STOPWATCH,
+        Paragraph(_limits(grid, records)),
+        Paragraph(_precision(grid, records)),
+    ]

@@ -1,0 +1,73 @@
+"""The grid's table of measured steps/s, and its pointer to the stopwatch."""
+
+import copy
+import re
+from dataclasses import replace
+
+import pytest
+from program import ROOT
+
+from plots.pages import grid_answer
+from plots.pages.grid import grid_of, unlike_rounds
+from plots.pages.grid_speeds import speed_blocks
+from plots.pages.quick import REFERENCE
+from plots.pages.stopwatch import STOPWATCH, with_stopwatch_link
+from plots.records import load_records
+from plots.render.html import render_html
+from plots.render.markdown import render_markdown
+
+
+@pytest.fixture(scope="module")
+def records():
+    return load_records(REFERENCE)
+
+
+def with_asynchronous_rounds(records, factor):
+    """The records with so many of the serial run's batches in each asynchronous round."""
+    runs = dict(records.runs)
+    for cell in [name for name in runs if name.endswith("-asynchronous-2")]:
+        serial = runs[cell.replace("asynchronous-2", "serial")][1]["configuration"]
+        runs[cell] = copy.deepcopy(runs[cell])
+        for run in runs[cell].values():
+            run["configuration"]["steps_per_round"] = factor * serial["steps_per_round"]
+    return replace(records, runs=runs)
+
+
+def test_the_speeds_have_the_ratios_beside_them_and_stale_modes_are_marked(records):
+    grid = grid_of(records)
+    serial, *rows = speed_blocks(grid, records)[1].rows
+    for (mode, by_task), row in zip(grid.speedups.items(), rows, strict=True):
+        schedule = records.runs[next(iter(by_task.values())).subject][1]["configuration"]["schedule"]
+        assert ("(s" in row.cells[0]) == (schedule != "lock-step"), mode
+        for cell, serial_cell in zip(row.cells[1:], serial.cells[1:], strict=True):
+            speed, speedup = map(float, re.findall(r"[\d.]+", cell.replace(",", "")))
+            assert speed / float(serial_cell.split()[0].replace(",", "")) == pytest.approx(speedup, abs=0.006)
+
+
+def test_only_records_with_smaller_asynchronous_batches_get_a_note(records):
+    grid = grid_of(records)
+    older, newer = (with_asynchronous_rounds(records, factor) for factor in (1, 2))
+    assert len(speed_blocks(grid, older)[2].text) > len(speed_blocks(grid, newer)[2].text)
+    assert unlike_rounds([newer, newer]) == []
+
+
+@pytest.mark.parametrize(
+    ("folder", "in_markdown", "in_html"),
+    [
+        ("quick", "../reference/long_training/report.md", "../reference/long_training/report.md"),
+        ("reference/grid/studies", "../../long_training/report.md", "../../long_training/report.html"),
+    ],
+)
+def test_a_page_among_the_results_links_to_the_stopwatch(folder, in_markdown, in_html):
+    blocks = with_stopwatch_link([STOPWATCH], ROOT / "results" / folder)
+    assert f"]({in_markdown})" in render_markdown(blocks)
+    assert f'href="{in_html}"' in render_html("", blocks)
+
+
+def test_a_page_elsewhere_has_no_dead_link(tmp_path):
+    assert "](" not in render_markdown(with_stopwatch_link([STOPWATCH], tmp_path))
+
+
+def test_the_released_figure_and_table_of_predictions_are_still_made(records):
+    figure, table = grid_answer.target_blocks(records)
+    assert figure.svg and table.rows
