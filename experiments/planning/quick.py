@@ -14,7 +14,7 @@ TABLES_STUDY = "ppo"
 GRID_STUDY = "workers"
 # No run continues after this many seconds. A slow machine then gets fewer pairs of timings.
 MEASURING_SECONDS = 330.0
-_CURVE_SECONDS = 180.0  # on top of those, where there is a curve
+_CURVE_SECONDS = 240.0  # on top of those, where there is a curve
 _FEWEST_CURVE_CORES = 4
 _WORKERS_PER_TURN_ROUND = 16
 CURVE_GROUP = "curve"

@@ -114,7 +114,7 @@ MODES = (
     _Row("processes-all-reduce", "all-reduce, processes", "processes", ALL_REDUCE, _GRID),
     _Row("mpi-all-reduce", "all-reduce, MPI shared memory", "mpi", ALL_REDUCE, _BOTH),
     _Row("mpi-messages", "all-reduce, MPI messages", "mpi", MESSAGES, _GRID),
-    _Row("learner-threads", "a learner thread for each network", "threads", BY_NETWORK, _GRID),
+    _Row("learner-threads", "a learner thread for each network", "threads", BY_NETWORK, _BOTH),
     _Row("processes-learner-threads", "processes, a learner thread for each network", "processes", BY_NETWORK),
     _Row("fitted-pipeline", "pipeline that fits the cores", "threads", PIPELINED, _BOTH, spares_a_core=True),
     _Row("pipelined", "pipelined threads", "threads", PIPELINED, _GRID),

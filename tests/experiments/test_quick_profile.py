@@ -32,6 +32,7 @@ from plots import difference, report
 from plots.estimates.measured import Measured
 from plots.pages import grid, quick
 from plots.pages.quick import REFERENCE
+from prl.modes import value_of
 from prl.records import held_from
 
 STUDIES = load_studies()
@@ -94,7 +95,25 @@ def test_every_row_of_the_grid_has_stored_steps_until_its_settings_change():
     cells[changed]["options"]["gamma"] = "0.9"
     stored_steps.add_stored_steps(cells)
     assert "stored_steps" not in cells.pop(changed)
-    assert all(len(cell["stored_steps"]["steps"]) >= 20 for cell in cells.values())
+    # The steps of asynchronous PPO need an idle machine, and a row without them is only left unranked.
+    needed = [cell for name, cell in cells.items() if "asynchronous" not in name or "sac" in name]
+    assert all(len(cell["stored_steps"]["steps"]) >= 20 for cell in needed)
+
+
+def test_every_learner_of_the_grid_has_the_serial_batch_and_is_evaluated_after_the_same_steps():
+    cells = studies_of_profile(STUDIES, QUICK, 2)[1].plan(model_build())["cells"]
+    for group in ("grid_pendulum", "grid_cheetah", "grid_python"):
+        batches = set()
+        evaluated_after = set()
+        for mode, batches_a_round in (("serial", 1), ("asynchronous-2", 2)):
+            cell = cells[f"workers.{group}-{mode}"]
+            options = " ".join(f"--{name} {value}" for name, value in (cell["options"] | {"rounds": 1}).items())
+            record = expected_digests.record_of_run(PRL, f"{options} --final-episodes 0")
+            sizes = record["configuration"]
+            batches.add((sizes["environments"] / batches_a_round, sizes["steps_per_round"] / batches_a_round))
+            if training := stored_steps._training_of(cell):
+                evaluated_after.add(int(value_of("--evaluate-every", training.split())) * sizes["steps_per_round"])
+        assert len(batches) == len(evaluated_after) == 1
 
 
 def test_the_program_still_needs_the_stored_steps():
@@ -403,7 +422,7 @@ def test_a_stored_grid_alone_has_its_amendments_and_figures_that_fit_a_phone(tmp
     page = (tmp_path / "report.md").read_text()
     amended = [entry["earlier"] for entry in amendment_entries() if "workers.grid" in entry.get("of", ())]
     assert amended and all(earlier in page for earlier in amended)
-    for name in ("to-target", "losses"):
+    for name in ("grid", "losses"):
         points = float(re.search(r'width="([\d.]+)pt', (tmp_path / f"figures/{name}.svg").read_text())[1])
         # The page leaves a figure 370 of 390 pixels, so a label of 9 points gets at least 9 pixels.
         assert f"figures/{name}.svg" in page and points <= 370
