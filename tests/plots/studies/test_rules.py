@@ -20,6 +20,7 @@ from plots.verdicts.evidence import Judged
 from plots.pages.not_run import without_rows_not_run
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Paragraph, Table
+from plots.render.cells import NOT_REACHED
 from plots.render.formats import censored
 from plots.render.terminal import WIDTH, render_table
 from plots.verdicts.rules import Rules, first_episode_steps, judge_reached, mean_over_run
@@ -230,16 +231,19 @@ def test_a_form_that_some_seeds_do_not_learn_in_is_not_confirmed(runs: Runs) -> 
     assert judged(runs)["D3.c3"].verdict.kind is Kind.REFUTED
 
 
-@pytest.mark.parametrize(("crosses_at", "ratio"), [(40_000, 4.0), (STEPS + 1, 5.0)])
-def test_seconds_are_synchronous_over_asynchronous_and_the_whole_run_where_it_never_got_there(
-    runs: Runs, crosses_at: int, ratio: float
+@pytest.mark.parametrize(("crosses_at", "ratio"), [(40_000, 4.0), (STEPS + 1, None)])
+def test_seconds_are_synchronous_over_asynchronous_and_no_figure_where_it_never_got_there(
+    runs: Runs, crosses_at: int, ratio: float | None
 ) -> None:
     pair = load_experiments()["D3.c3"].parameters["ratios"][0]
     for form, steps in (("synchronous", crosses_at), ("asynchronous", 10_000)):
         cell = cell_named(pair[form])
         runs[cell.name] = {seed: record(cell, seed, steps) for seed in range(1, SEEDS + 1)}
     (measured,) = (e.measured for e in judged(runs)["D3.c3"].evidence if e.where == pair["where"] and "seconds" in e.what)
-    assert float(measured) == pytest.approx(ratio, rel=0.05)
+    if ratio is None:
+        assert measured.startswith(NOT_REACHED)
+    else:
+        assert float(measured) == pytest.approx(ratio, rel=0.05)
 
 
 def test_many_actors_that_never_get_there_are_not_confirmed_by_being_fast(runs: Runs) -> None:
