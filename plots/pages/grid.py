@@ -137,7 +137,7 @@ def grid_table(grid: Grid, name: str, title: str) -> Table:
 
 
 def _title(speedups: Sequence[Measured]) -> str:
-    text = "Speedup over the serial run on the same machine, with 95 % intervals"
+    text = "Speedup over the serial run on the same machine,\nwith 95 % intervals"
     if any(math.isnan(speedup.low) or speedup.confidence < 0.95 for speedup in speedups):
         text += ", or rough ones where the table says so"
     return f"{text}.\nHollow marks had more busy threads than cores, and grey ones failed a check."
