@@ -11,9 +11,16 @@ from dataclasses import replace
 from experiments.machine.build import Build
 from experiments.machine.hosts import Host
 from experiments.machine.software import missing_memory_for_module, missing_software
-from experiments.planning.configuration import fill
+from experiments.planning.configuration import fill, whole_number
 from experiments.planning.runner_check import Refused, ask_runner
-from experiments.problem.modes import GPU_LEARNER, Mode, candidates, weak_scaling_options, with_gpu_learner
+from experiments.problem.modes import (
+    GPU_LEARNER,
+    Mode,
+    candidates,
+    weak_scaling_options,
+    with_gpu_learner,
+    with_serial_batches,
+)
 from experiments.problem.probe import Probe
 from experiments.problem.sizing import (
     Timings,
@@ -119,7 +126,13 @@ def _training_group(trainings: Trainings) -> Group:
         "replicates": trainings.seeds,
     }
     comment = "Each replicate is a whole training with its own seed. Raise `steps` if the curves are still rising."
-    return _group("learning", comment, keys, trainings.modes, trainings.seconds)
+    group = _group("learning", comment, keys, trainings.modes, trainings.seconds)
+    every = whole_number(trainings.evaluation["evaluate-every"])
+    for mode in trainings.modes:
+        if every and mode.batches_per_round > 1:
+            # Longer rounds must not make the evaluations rarer.
+            group.cells[f"{mode.name}-{{workers}}"]["evaluate-every"] = max(1, every // mode.batches_per_round)
+    return group
 
 
 class Design:
@@ -140,6 +153,7 @@ class Design:
         """The study's groups. Raises ValueError if no parallel mode can run the problem, and OutOfTime."""
         environments = self._probe.workload.environments
         modes = candidates(environments, self._build.physical_cores, self._mpi_cores, counts, self._build.modes)
+        modes = with_serial_batches(modes, self._probe.configuration)
         if takes_lag_correction(self._probe.configuration, given(words_of(self._probe.options))):
             modes = [replace(mode, corrects_lag=mode.form.overlaps) for mode in modes]
         if self._build.gpus and "--device" not in given(words_of(self._probe.options)):
@@ -196,10 +210,12 @@ class Design:
         """Asks the runner about unchecked modes, and returns whether there were any. Asking loads the environment."""
         new = [mode for mode in modes if mode not in self._refusals]
         for mode in new:
-            options = self._probe.options | mode.options | {"workers": mode.workers}
+            of_mode = mode.options | {"workers": "{workers}"}
             if mode.weak:
-                sizes = weak_scaling_options(self._probe.workload.profile, self._probe.options)
-                options |= {key: fill(size, {"workers": mode.workers}) for key, size in sizes.items()}
+                of_mode |= weak_scaling_options(self._probe.workload.profile, self._probe.options)
+            options = self._probe.options | {
+                key: fill(text, {"workers": mode.workers}) for key, text in of_mode.items()
+            }
             try:
                 ask_runner(self._build, words_of(options), self._budget.left())
                 self._refusals[mode] = ""
