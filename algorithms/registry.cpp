@@ -8,6 +8,7 @@
 #include "algorithms/normalisation/learner_wrappers.hpp"
 #include "algorithms/presets/atari.hpp"
 #include "algorithms/presets/cleanrl.hpp"
+#include "algorithms/presets/solve.hpp"
 #include "algorithms/presets/stable.hpp"
 #include "algorithms/presets/zoo.hpp"
 
@@ -108,6 +109,7 @@ std::vector<RulePreset> presets_of(std::string_view rule, std::string_view envir
     presets.push_back(*library);
     if (descriptor_of(defaults).capabilities.images) presets.push_back(with_nature_cnn(*library));
   }
+  if (const auto solving = solve_preset(defaults, environment, actions)) presets.push_back(*solving);
   return presets;
 }
 
