@@ -12,7 +12,7 @@ from operator import itemgetter
 
 from experiments.criteria import kinds
 from prl.losses import LOSS_NAMES, can_explain, losses_of
-from prl.records import Record, held_from, return_key
+from prl.records import COMMAND, Record, held_from, return_key
 
 Function = Callable[..., float]
 
@@ -65,6 +65,28 @@ def evaluation_steps(record: Record) -> list[int]:
     return [point["steps"] for point in record.get("curve", ()) if point.get(return_key(record)) is not None]
 
 
+def evaluation_times(record: Record) -> list[float]:
+    """The seconds from the launch to the end of each evaluation, read from the clock."""
+    if record["kind"] == COMMAND:
+        start_up = record["seconds"]["start_up"]
+        return [start_up + point["seconds"] for point in record["curve"]]
+    return [ended_at - record["started_at"] for ended_at in record["seconds"]["evaluated_at"]]
+
+
+def _seconds_from_launch(record: Record, target: float, in_a_row: int) -> float:
+    """The seconds until the first of the evaluations that hold the target has ended."""
+    steps = _steps_to_target(record, target, in_a_row)
+    if math.isinf(steps):
+        return math.inf
+    return evaluation_times(record)[evaluation_steps(record).index(int(steps))]
+
+
+def _steps_per_second_from_launch(record: Record) -> float:
+    """The speed up to the last evaluation, with the start-up and all evaluations."""
+    times = evaluation_times(record)
+    return evaluation_steps(record)[-1] / times[-1] if times else math.nan
+
+
 @kinds.measures(kinds.RETURN)
 def last_training_return(record: Record) -> float:
     """The mean return of the training episodes in the last rounds, as many rounds as make LAST_EPISODES."""
@@ -95,6 +117,12 @@ def _traffic_of_round(kind: str, key: str, factor: float, record: Record) -> flo
     if not counts["bytes"] and not counts[key]:
         return math.nan
     return float(factor * counts[key] / record["counts"]["rounds"])
+
+
+def _step_bytes(record: Record) -> float:
+    """All of worker 0's traffic, per environment step."""
+    sent = sum(counts["bytes"] for counts in record["communication"].values())
+    return float(sent / record["counts"]["environment_steps"])
 
 
 def communication_share(time: str, record: Record) -> float:
@@ -248,6 +276,9 @@ _STANDARD: dict[str, tuple[kinds.QuantityKind, Function]] = {
     "ends_at_target": (kinds.SUCCESS, _ends_at_target),
     "updates": (kinds.COUNT, _updates),
     "seconds_to_target": (kinds.SECONDS_TO_TARGET, _seconds_to_target),
+    "seconds_from_launch": (kinds.SECONDS_TO_TARGET, _seconds_from_launch),
+    "steps_per_second_from_launch": (kinds.WHOLE_RUN_SPEED, _steps_per_second_from_launch),
+    "step_bytes": (kinds.BYTES, _step_bytes),
     "last_return": (kinds.RETURN, _last_return),
     "last_error": (kinds.DEVIATION, itemgetter("error")),
     "worker_steps_per_second": (kinds.SPEED, _worker_steps_per_second),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from importlib.util import find_spec
+from pathlib import Path
 
 from experiments.machine.build import Build
 from prl.modes import INTERPRETER_BYTES
@@ -45,11 +46,25 @@ def missing_torch(build: Build | None = None, options: Mapping[str, str] | None 
     return ""
 
 
+def missing_gpu(build: Build, options: Mapping[str, str]) -> str:
+    """Why a row on the GPU cannot run here, or ''. Unlike one with `only_with_gpu`, the row stays on the page."""
+    if not build.gpus:
+        return "this machine has no GPU"
+    return "SAC learns only on the CPU" if options.get("algorithm") == "sac" else build.cuda_reason
+
+
+def missing_stable_baselines(build: Build, options: Mapping[str, str]) -> str:
+    """Why a study's command with Stable-Baselines3 cannot run here, or ''."""
+    if not Path(".venv/bin/python").exists():
+        return "it runs only in a checkout of prl, after `make prerequisites`"
+    return "" if find_spec("stable_baselines3") else "it needs Stable-Baselines3: run `make prerequisites`"
+
+
 def missing_software(options: Mapping[str, str], build: Build | None = None) -> str:
     """What to install before a run with these options of `prl train`; empty if nothing."""
     environment = options.get("env", "").removeprefix("gym:")
     needs = {
-        ("mujoco", "mujoco"): is_mujoco_task(environment),
+        ("mujoco", "mujoco"): is_mujoco_task(environment) or environment.startswith("InvertedDoublePendulum"),
         ("Box2D", "box2d"): environment.startswith(_BOX2D_TASKS),
         ("ale_py", "atari"): environment.startswith("ALE/"),
         ("torch", "torch"): options.get("backpropagation") == "autograd" or environment.startswith("ALE/"),

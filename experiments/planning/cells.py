@@ -9,7 +9,7 @@ from typing import Any
 
 from experiments.command.cell import PROGRAM, command_options
 from experiments.costs.calibration import StepCosts
-from experiments.planning.configuration import ALL_HOSTS, PLACEHOLDER, REPEATED_OPTIONS, SHOWN, Configuration
+from experiments.planning.configuration import ALL_HOSTS, PLACEHOLDER, REPEATED_OPTIONS, SHOWN, STOPWATCH, Configuration
 from experiments.planning.study_file import Table, check_names, listed, option_text, split_cell
 from experiments.planning.worker_counts import sweep_sizes
 from prl.modes import TABULAR
@@ -54,6 +54,15 @@ def _training_options(name: str, given: dict[str, Any]) -> dict[str, str]:
     return options
 
 
+def _check_stopwatch(keys: Table) -> None:
+    if len(listed(keys["shows"])) > 1:
+        raise ValueError("a stopwatch has its own three tables: omit the other values of 'shows'")
+    if "target_return" not in keys:
+        raise ValueError("a stopwatch runs until a target is held: give target_return")
+    if not keys.get("timed", "seconds" not in keys) or keys.keys() & {"turn_rounds", "shared_launch", "warm"}:
+        raise ValueError("a stopwatch times whole launches: give timed = true, without turn_rounds, shared_launch, warm")
+
+
 def _configuration(prefix: str, name: str, group: str, content: Table) -> Configuration:
     overridden, given = split_cell(content, content["cells"][name])
     keys = {**content, **overridden}
@@ -68,6 +77,10 @@ def _configuration(prefix: str, name: str, group: str, content: Table) -> Config
             keys["kind"] = "timing"
     else:
         options = _training_options(name, given)
+    if STOPWATCH in listed(keys.get("shows", ())):
+        _check_stopwatch(keys)
+        if not program:
+            options.setdefault("stop-at-return", str(keys["target_return"]))
     hosts = keys.get("hosts", 1)
     if program or options.get("collect") != "mpi" or options.get("spawn-actors") == "true":
         if overridden.get("hosts", 1) != 1:
@@ -151,7 +164,7 @@ def check_placeholders(cell: Configuration, amounts: Iterable[str]) -> None:
 def check_design(cells: Sequence[Configuration]) -> None:
     """Raises ValueError where the standard page would describe the runs as something that they are not."""
     for cell in cells:
-        if cell.option("seed").isdecimal() and "convergence" in cell.shows and cell.replicates != 1:
+        if cell.option("seed").isdecimal() and cell.shows_learning and cell.replicates != 1:
             raise ValueError(f"{place_of(cell)}: with the option 'seed' all replicates are one run: use first_seed")
         sizes = {other.option("envs") + other.option("n-envs") for other in cells if other.group == cell.group}
         if cell.scaling == "weak" and len(sizes) == 1 and "workers}" not in min(sizes) and not cell.program:

@@ -19,6 +19,7 @@ LENGTHS = ("steps", "rounds", "trials")
 REPEATED = "env-arg"
 REPEATED_OPTIONS = (REPEATED, "network-arg")  # each is given once for each line of its value
 SHOWN = ("speedup", "convergence", "communication")
+STOPWATCH = "stopwatch"  # a further value of `shows`
 ALL_HOSTS = 0
 PLACEHOLDER = re.compile(r"\{(?:(?P<factor>\d+) ?\* ?)?(?P<name>\w+)\}")
 _FACTORS = {"": 1, "k": 10**3, "m": 10**6, "g": 10**9}
@@ -99,6 +100,10 @@ class Configuration:
     @property
     def is_command(self) -> bool:
         return self.record_kind == COMMAND
+
+    @property
+    def shows_learning(self) -> bool:
+        return "convergence" in self.shows or STOPWATCH in self.shows
 
     @property
     def ranks(self) -> int:

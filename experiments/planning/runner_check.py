@@ -117,7 +117,7 @@ def _warn_of_growing_problems(study: Study) -> None:
 def _default_options(study: Study, cell: StudyCell, run: Run, build: Build) -> dict[str, str]:
     """The options that a cell lacks: evaluations for a curve, or for a timing a warm-up that fills any replay."""
     options = given(run.arguments)
-    learns = "convergence" in cell.shows
+    learns = cell.shows_learning
     if ("--evaluate-every" if learns else "--warmup-rounds") in options:
         return {}
     try:
@@ -168,7 +168,7 @@ def checked(study: Study, profile: Profile, build: Build, records: Path) -> Stud
             if not study.directory:
                 continue
             _warn_of_one_worker(cell, answer)
-            has_target = cell.target_return is not None and "convergence" in cell.shows
+            has_target = cell.target_return is not None and cell.shows_learning
             if answer and has_target and cell.group not in warned_groups:
                 every = given(run.arguments).get("--evaluate-every", "0")
                 if warn_of_few_evaluations(place_of(cell), answer["rounds"], every):

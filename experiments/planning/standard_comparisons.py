@@ -9,13 +9,15 @@ from typing import Any
 
 from experiments.criteria.quantities import COMMAND_QUANTITIES, LOSS_QUANTITIES, TRAFFIC_KINDS
 from experiments.planning.comparison import MODE_OPTIONS, Declaration
-from experiments.planning.configuration import Configuration, fill
+from experiments.planning.configuration import STOPWATCH, Configuration, fill
 
 # These options say where and when the work is done. Any other option may change the work itself.
 PLACING_OPTIONS = frozenset({*MODE_OPTIONS, "schedule", "threads-per-worker", "all-reduce", "broadcast", "device"})
 # These options may grow with the workers under weak scaling.
 SIZE_OPTIONS = frozenset({"envs", "steps-per-round", "minibatch", "episodes", "steps", "rounds"})
 _FEWEST_SWEPT_WORKERS = 2
+# A stopwatch holds commands to the rule by which --stop-at-return ends a training of prl.
+_IN_A_ROW = 5
 
 _PHASES = ("collecting_microseconds", "learning_microseconds")
 _TRAFFIC = (
@@ -35,6 +37,10 @@ STANDARD = {
     "held_share": ("holds_target", "share"),
     "held_steps": ("steps_to_target", "median"),
     "held_seconds": ("seconds_to_target", "median"),
+    "launch_seconds": ("seconds_from_launch", "median"),
+    "launch_speedup": ("seconds_from_launch", "ratio_by_digest"),
+    "launch_throughput": ("steps_per_second_from_launch", "typical"),
+    "step_bytes": ("step_bytes", "typical"),
     "last_return": ("last_return", "mean"),
     "last_return_gain": ("last_return", "paired_difference"),
     "last_error": ("last_error", "mean"),
@@ -66,6 +72,8 @@ def _workers(cell: Configuration) -> int:
 
 def _is_serial(cell: Configuration) -> bool:
     defaults = {"collect": "serial", "learner-threads": "1", "threads-per-worker": "1"}
+    if cell.option("workers") == "auto":
+        return False
     if "{workers}" in cell.name or cell.option("schedule", "sync") not in ("sync", "lock-step"):
         return False
     return _workers(cell) == 1 and all(cell.option(key, value) == value for key, value in defaults.items())
@@ -130,6 +138,18 @@ def _of_each(study: str, group: list[Configuration]) -> Iterator[Declaration]:
         yield _declare(study, "held_seconds", [cell for cell in aiming if cell.timed], arguments={"target": target})
 
 
+def _stopwatch(study: str, group: list[Configuration]) -> Iterator[Declaration]:
+    """The estimates of whole trainings that need no baseline."""
+    cells = [cell for cell in group if STOPWATCH in cell.shows]
+    if not cells:
+        return
+    arguments = {"target": cells[0].target_return, "in_a_row": _IN_A_ROW}
+    for name in ("launch_seconds", "held_share", "held_steps"):
+        yield _declare(study, name, cells, arguments=arguments)
+    for name in ("launch_throughput", "last_return", "step_bytes", "transfer_share", "waiting_share"):
+        yield _declare(study, name, cells)
+
+
 def _is_same_program(cell: Configuration, baseline: Configuration) -> bool:
     """A gain over another command is not that of the workers, so it gives no efficiency."""
     return not (cell.is_command or baseline.is_command) or cell.option("command") == baseline.option("command")
@@ -147,6 +167,14 @@ def _against(study: str, subjects: list[Configuration], baseline: Configuration,
     yield replace(speedup, id=f"{study}.fastest_{suffix}", fastest=True, only_if="has_cores")
     for name in LOSS_QUANTITIES.values():
         yield _declare(study, name, on_same_device, **sides)
+
+    if stopped := [cell for cell in subjects if STOPWATCH in cell.shows]:
+        arguments = {"target": baseline.target_return, "in_a_row": _IN_A_ROW}
+        sooner = _declare(study, "launch_speedup", stopped, arguments=arguments, inverse=True, **sides)
+        yield sooner
+        yield replace(
+            sooner, id=f"{study}.soonest_from_launch_{suffix}", estimator="paired_ratio", fastest=True, only_if="has_cores"
+        )
 
     learning = [cell for cell in subjects if "convergence" in cell.shows]
     among = len(learning)
@@ -204,6 +232,7 @@ def standard_comparisons(
     for group_name in dict.fromkeys(cell.group for cell in shown):
         group = [cell for cell in shown if cell.group == group_name]
         found += _of_each(study_name, group)
+        found += _stopwatch(study_name, group)
         by_baseline: dict[str, list[Configuration]] = {}
         for cell in group:
             chosen = [name for speedup in speedups for name in speedup.baselines_of(cell.name) if name]

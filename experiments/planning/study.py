@@ -7,6 +7,7 @@ the runner, a program beside it, or a Python module of this repository.
 
 from __future__ import annotations
 
+import math
 import re
 import tomllib
 from collections import Counter
@@ -41,9 +42,16 @@ from prl.options import name_of
 
 ROOT = Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "experiments" / "studies"
+EARLIER_FOLDER = ROOT / "experiments" / "released"
 _LAST = 1000  # the order of a study that gives none
 # For the groups of a study from outside the tree.
 _OUTSIDE_DEFAULTS = {"timed": True, "hosts": "all", "first_seed": 1}
+
+
+def _shared_out(value: str, workers: int) -> str:
+    """An option's value, in which {8/workers} stands for that quotient, rounded up."""
+    share = re.fullmatch(r"\{(\d+) ?/ ?workers\}", value)
+    return str(math.ceil(int(share[1]) / workers)) if share else value
 
 
 class StudyCell(Configuration):
@@ -107,7 +115,7 @@ class Study:
             for workers in counts if "{workers}" in cell.name else [1]:
                 values = {**sweep_sizes(most_cores), "workers": workers, "all_cores": build.physical_cores}
                 values["one_worker_less"] = max(1, workers - 1)
-                options = tuple((key, fill(value, values)) for key, value in cell.options)
+                options = tuple((key, _shared_out(fill(value, values), workers)) for key, value in cell.options)
                 cells.append(self._placed(replace(cell, name=fill(cell.name, values), options=options)))
         if twice := [name for name, count in Counter(cell.name for cell in cells).items() if count > 1]:
             raise ValueError(f"{self.path}: two cells are named '{twice[0]}' once {{workers}} is filled in: rename one")
@@ -390,3 +398,21 @@ def load_studies(folder: Path = FOLDER) -> tuple[Study, ...]:
 def built_in_studies() -> dict[str, Study]:
     """The studies of the tree by name, read once."""
     return {study.name: study for study in load_studies()}
+
+
+@cache
+def _earlier_studies() -> list[Study]:
+    return [load_study(path) for path in sorted(EARLIER_FOLDER.glob("*.toml"))]
+
+
+def studies_of_plan(plan: dict[str, Any]) -> dict[str, Study]:
+    """The studies of the tree by name. One that was rebuilt has its earlier form, if the plan has that form's groups."""
+    studies = dict(built_in_studies())
+    for earlier in _earlier_studies():
+        prefix = f"{earlier.name}."
+        planned = {name.removeprefix(prefix).partition("-")[0] for name in plan.get("cells", ()) if name.startswith(prefix)}
+        old_groups = {cell.group for cell in earlier.cells}
+        new_groups = {cell.group for cell in studies[earlier.name].cells}
+        if planned & (old_groups - new_groups) and not planned & (new_groups - old_groups):
+            studies[earlier.name] = earlier
+    return studies

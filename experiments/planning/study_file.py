@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from experiments.planning.configuration import LENGTHS, REPEATED, REPEATED_OPTIONS, SHOWN, whole_number
+from experiments.planning.configuration import LENGTHS, REPEATED, REPEATED_OPTIONS, SHOWN, STOPWATCH, whole_number
 from experiments.planning.profile import profile_names
 from experiments.running.progress import warn
 
@@ -188,7 +188,7 @@ def _check_table(place: str, table: Any, kinds: Mapping[str, _Kind], required: I
         if key not in table:
             raise ValueError(f"{place}: the key '{key}' is missing")
     if "replicates" in kinds:
-        check_names(f"{place}.shows", "value", listed(table.get("shows", ())), SHOWN)
+        check_names(f"{place}.shows", "value", listed(table.get("shows", ())), (*SHOWN, STOPWATCH))
     for key in ("omit_in", "on_request_in"):
         check_names(f"{place}.{key}".removeprefix("."), "profile", listed(table.get(key, ())), _PROFILES)
 

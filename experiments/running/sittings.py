@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from experiments.planning.configuration import Configuration, fill
+from experiments.planning.configuration import STOPWATCH, Configuration, fill
 from experiments.planning.runs import Run, Stage
 from experiments.running.freshness import read_measurement
 
@@ -21,7 +21,7 @@ def compared_cells(stages: Sequence[Stage]) -> list[set[str]]:
     sets: list[set[str]] = []
     for stage in stages:
         cells = [run.cell for run in stage.runs if isinstance(run.cell, Configuration)]
-        if stage.shared_launch or not any(cell.timed and "speedup" in cell.shows for cell in cells):
+        if stage.shared_launch or not any(cell.timed and {"speedup", STOPWATCH} & {*cell.shows} for cell in cells):
             continue
         names = {cell.name for cell in cells}
         names |= {fill(cell.baseline, {"workers": cell.workers}) for cell in cells if cell.baseline}

@@ -14,7 +14,7 @@ from typing import Any
 from experiments.planning.comparison import Declaration, declarations_of
 from experiments.planning.own_functions import permitted_for
 from experiments.planning.study import built_in_studies as built_in_studies
-from experiments.planning.study import stored_tables
+from experiments.planning.study import stored_tables, studies_of_plan
 from experiments.planning.table import DeclaredTable
 
 _read: ContextVar[set[str] | None] = ContextVar("comparisons_read", default=None)
@@ -38,14 +38,14 @@ def _stored_declarations(plan: dict[str, Any]) -> list[Declaration]:
 
 def declarations(plan: dict[str, Any]) -> list[Declaration]:
     """Every [[comparison]] of the plan's studies. Raises ValueError for a stored one that is malformed."""
-    studies = [study for name, study in built_in_studies().items() if name not in plan.get("studies", ())]
+    studies = [study for name, study in studies_of_plan(plan).items() if name not in plan.get("studies", ())]
     return [declaration for study in studies for declaration in study.comparisons] + _stored_declarations(plan)
 
 
 def comparisons_named(plan: dict[str, Any], comparison: str) -> list[Declaration]:
     study = comparison.partition(".")[0]
     if study in built_in_studies() and study not in plan.get("studies", ()):
-        candidates = list(built_in_studies()[study].comparisons)
+        candidates = list(studies_of_plan(plan)[study].comparisons)
     else:
         candidates = _stored_declarations(plan)
     return [declaration for declaration in candidates if declaration.id == comparison]
@@ -58,7 +58,7 @@ def built_in_table(study: str, table: str) -> DeclaredTable:
 def declared_tables(plan: dict[str, Any]) -> list[DeclaredTable]:
     """Every [[table]] of the plan's studies."""
     stored = plan.get("studies", {})
-    tables = [table for name, study in built_in_studies().items() if name not in stored for table in study.views]
+    tables = [table for name, study in studies_of_plan(plan).items() if name not in stored for table in study.views]
     for name, entry in stored.items():
         tables += stored_tables(name, entry.get("source", ""))
     return tables

@@ -18,7 +18,7 @@ from plots.estimates.declared import comparisons_named, note_read
 from plots.estimates.endings import error_of
 from plots.estimates.measured import Measured
 from plots.estimates.missed import with_misses
-from plots.estimates.pairing import Runs, in_turns, pairs_of, ratio_in_pairs
+from plots.estimates.pairing import Runs, in_turns, learn_the_same, pairs_of, ratio_in_pairs
 from plots.estimates.quantities import bound_of, kind_of, quantity_of
 from plots.estimates.target_window import WINDOWED, Window, window_of
 from plots.records import RecordSet
@@ -284,6 +284,9 @@ class Estimates:
         # Returns from training are never compared with returns from evaluation.
         if kind.from_returns and len({return_key(run) for runs in sides for run in runs.values()}) > 1:
             return None
+        if declaration.estimator == "ratio_by_digest":
+            estimator = "paired_ratio" if learn_the_same(*sides) else "ratio_of_medians"
+            declaration = replace(declaration, estimator=estimator)
         sides, error = self._paired(declaration, cells, sides)
         quantity, needed = self._quantity(declaration, subject)
         if declaration.optional and not _is_recorded(declaration, needed, quantity, sides):

@@ -18,6 +18,12 @@ def pairs_of(first: Runs, second: Runs) -> list[tuple[Record, Record]]:
     return [(first[replicate], second[replicate]) for replicate in sorted(first.keys() & second.keys())]
 
 
+def learn_the_same(first: Runs, second: Runs) -> bool:
+    """Whether both runs of every pair ended with bitwise the same parameters."""
+    digests = [(ours.get("parameters_digest"), theirs.get("parameters_digest")) for ours, theirs in pairs_of(first, second)]
+    return bool(digests) and all(ours and ours == theirs for ours, theirs in digests)
+
+
 def split_pairs(pairs: Sequence[tuple[Record, Record]]) -> list[bool]:
     """Which pairs have runs from two calls of the suite, or a run of another pair between their two."""
     starts = [run.get("started_at", math.nan) for pair in pairs for run in pair]

@@ -67,7 +67,7 @@ def shaped(section: Sequence[Block], figure: str = "", table: str = "") -> Shape
     shown: list[Block] = [*figures[:1], *tables[:1]]
     # An open table of speedups is followed by the table that says what limits them.
     explanations = [block.id.removesuffix(".speedup") + ".losses" for block in tables[:1]]
-    shown += [block for block in tables[1:] if block.id in explanations]
+    shown += [block for block in tables[1:] if block.id in explanations or ".stopwatch_" in block.id]
     sentences = tuple(item for block in _all(section, Answer) for item in block.items)
     answer = Answer(sentences or ("These records do not answer this question.",))
     advice: list[Block] = [block for block in section if isinstance(block, Recommendation | Command)]

@@ -21,7 +21,7 @@ from typing import Any
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
-from experiments.planning.study import Study
+from experiments.planning.study import EARLIER_FOLDER, Study
 from plots.records import RecordSet
 from plots.render.blocks import Block
 from plots.verdicts.evidence import Judged
@@ -36,6 +36,8 @@ class StoredStudy(Study):
 def own_function(study: Study, name: str) -> Any:
     """The function of this name that the study's module defines, or None."""
     module = f"plots.studies.{study.name}"
+    if study.path and study.path.parent == EARLIER_FOLDER:
+        module = f"plots.released.studies.{study.name}"
     spec = None if isinstance(study, StoredStudy) else importlib.util.find_spec(module)
     # A module of which only the released names are left has no file here.
     return vars(importlib.import_module(module)).get(name) if spec and spec.has_location else None

@@ -12,7 +12,7 @@ from typing import Any
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents, load_documents
 from experiments.freeze import tested_claims
-from experiments.planning.study import Study, load_studies
+from experiments.planning.study import Study, studies_of_plan
 from plots.estimates.declared import comparisons_read
 from plots.estimates.estimates import FinalRecords
 from plots.estimates.export import declared_estimates
@@ -114,7 +114,7 @@ def not_measured(experiments: dict[str, Experiment], documents: Documents, judge
 def _studies(records: RecordSet) -> list[Study]:
     """The studies of the tree, and then those that the plan brings along."""
     stored = records.plan.get("studies", {})
-    studies = [study for study in load_studies() if study.name not in stored]
+    studies = [study for study in studies_of_plan(records.plan).values() if study.name not in stored]
     for name, entry in stored.items():
         if not re.fullmatch(r"[\w-]+", name):
             raise ValueError(f"plan.json: {name!r} cannot be a study's name, since files are named after it")

@@ -160,6 +160,10 @@ class Group:
         return any(entry.quantity == "learning_microseconds" for entry in self.declared)
 
     @property
+    def has_stopwatch(self) -> bool:
+        return any(entry.quantity == "seconds_from_launch" for entry in self.declared)
+
+    @property
     def doubt_of_steps(self) -> str:
         """Why steps and steps/s cannot rank its rows, or '' if they can."""
         cells = [*self.measured, *self.baselines]
@@ -187,10 +191,12 @@ def why_undecided(race: Fastest) -> str:
 
 
 def unbeaten(race: Fastest) -> tuple[str, ...]:
-    """The winner, or else the subjects that nobody beats, if the baseline is beaten."""
+    """The winner, or else the subjects that nobody beats, if the baseline is beaten. The simplest comes first."""
     if why_undecided(race):
         return ()
-    return (race.winner,) if race.winner else race.named
+    if race.winner:
+        return (race.winner,)
+    return tuple(sorted(race.named, key=lambda cell: cell != race.simplest))
 
 
 def workload_name(configurations: Iterable[dict[str, Any]]) -> str:
@@ -229,6 +235,8 @@ def work_factor(cell: Cell, baseline: Cell) -> float:
 
 def _mode(settings: dict[str, Any]) -> str:
     parts = [words.get(settings[key], settings[key]) for key, words in _WORDS.items() if key in settings]
+    if settings.get("auto_workers"):
+        return "auto"
     if settings.get("learner_threads", 1) > 1 and settings.get("agreement", "none") == "none":
         parts.append(f"{settings['learner_threads']} learner threads")
     if settings.get("device", "cpu").startswith("cuda"):
@@ -253,6 +261,7 @@ def _cell(records: RecordSet, name: str, estimates: dict[str, Measured], target:
         return Cell(name, "", planned["workers"], 1, options, runs, estimates, target, is_command=True)
     # The record also knows what an alias or a default stood for.
     actual = options | planned | record.get("configuration", {})
+    actual["auto_workers"] = options.get("workers") == "auto"
     implied = _NAMED_BY_MODE | SIZE_OPTIONS if planned["scaling"] == "weak" else _NAMED_BY_MODE
     settings = {key: value for key, value in options.items() if key not in implied}
     hosts = hosts_of(record) if record else planned["hosts"]

@@ -89,8 +89,13 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
     step_times = ", ".join(f"{key} {time_text(uneven[key])}" for key in ("median", "p99", "max") if key in uneven)
     sizes = ("environments", "steps_per_round")
     is_resized = any(cell.configuration.get(size) != baseline.configuration.get(size) for size in sizes)
+    if cell.configuration.get("schedule") == "free-running":
+        # Each asynchronous worker needs the baseline's sizes, for its rollouts to be the baseline's batches.
+        sizes_of_worker = [cell.configuration.get(size, 0) / cell.workers for size in sizes]
+        is_resized = is_resized and sizes_of_worker != [baseline.configuration.get(size) for size in sizes]
     is_called_strong = is_compared and group.scaling == "strong" and cell.workers > baseline.workers
     load = max(run.get("other_load", 0.0) for run in cell.runs.values())
+    has_fixed_length = group.is_users and not group.has_stopwatch
     applies = {
         "out of turn": cell.out_of_turn,
         "no update": "steps_per_second" in wanted and cell.record.get("counts", {}).get("updates") == 0,
@@ -99,7 +104,7 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
         "not weak scaling": is_compared and group.scaling == "weak" and is_uneven,
         "not strong scaling": group.is_users and is_called_strong and is_resized,
         "too few resets": group.is_users and group.timed and run_traits.lack_resets(cell.runs),
-        "other length": group.is_users and has_return and run_traits.differ_in_length(cell.runs, baseline.runs),
+        "other length": has_fixed_length and has_return and run_traits.differ_in_length(cell.runs, baseline.runs),
         f"uneven steps: {step_times}": group.is_users and group.timed and uneven,
         "too few evaluations": "holds_target" in wanted and not held,
         "seeds missed the target": held and held.value < 1,

@@ -14,7 +14,7 @@ from plots.estimates.declared import declarations, declared_tables
 from plots.estimates.estimates import Estimates
 from plots.estimates.fastest import fastest
 from plots.pages.problem_answer import problem_answer
-from plots.pages.standard import commands, figures, losses, notes, tables
+from plots.pages.standard import commands, figures, losses, notes, stopwatch, tables
 from plots.pages.standard.answer import answer
 from plots.pages.standard.groups import Group, groups_of, is_standard, load_warning, unbeaten
 from plots.records import RecordSet
@@ -138,7 +138,9 @@ def standard_blocks(study: Study, records: RecordSet, special: Sequence[Block] =
     # The smoke runs of the built-in studies are too short to show anything, and that profile must stay quick.
     is_smoke = records.plan.get("profile", {}).get("name") == "smoke"
     made = _opening(study, records, groups)
-    for group in measured:
+    made += stopwatch.blocks([group for group in measured if group.has_stopwatch])
+    in_parts = [group for group in measured if not group.has_stopwatch]
+    for group in in_parts:
         made += [Heading(3, literal(group.title)), *_results(group, with_figures=not (is_smoke and is_built_in))]
     made += special
     with_prl = [group for group in measured if group.commands != group.measured]
@@ -147,7 +149,7 @@ def standard_blocks(study: Study, records: RecordSet, special: Sequence[Block] =
     remarks = [table for group in groups for table in notes.remarks_table(group, lists_missing=not is_built_in)]
     remarks += [] if is_built_in else notes.warnings_table(records, study.name)
     made += _under("Settings and remarks", [*settings, *remarks])
-    return [*made, MethodNotes(tuple(_method(measured)))] if measured else made
+    return [*made, MethodNotes(tuple(_method(in_parts)))] if in_parts else made
 
 
 def _own_comparisons(study: Study, records: RecordSet) -> list[Table]:

@@ -31,6 +31,9 @@ COMPARISONS_BY_TABLE = {
         "thread_gradient_bytes",
         "thread_exchange_share",
     ),
+    "stopwatch_speedup": ("launch_seconds", "launch_speedup", "launch_throughput"),
+    "stopwatch_convergence": ("held_steps", "held_share", "last_return"),
+    "stopwatch_communication": ("step_bytes", "transfer_share", "waiting_share"),
     "transfer": (*(f"{kind}_milliseconds" for kind in TRAFFIC_KINDS), "transfer_share"),
 }
 
@@ -50,6 +53,8 @@ def estimate_fields(name: str, estimate: Measured | None) -> dict[str, object]:
     figures = [
         str(value) if math.isinf(value) else number(value, 5) for value in (estimate.value, estimate.low, estimate.high)
     ]
+    if estimate.unreached:
+        figures[1:] = ["", ""]
     return dict(zip(columns, (*figures, _confidence(estimate), estimate.n), strict=True))
 
 

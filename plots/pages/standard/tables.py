@@ -21,7 +21,7 @@ from plots.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.cells import Bounds, Format, WithBounds, number_cell
 from plots.render.data import INTERVAL
-from plots.render.formats import NOTHING, interval, number, percent, percent_interval, whole
+from plots.render.formats import NOTHING, figure_of, interval, number, percent, percent_interval, whole
 from plots.render.text import literal, plain
 from prl.records import return_key
 from prl.statistics import Estimate
@@ -51,7 +51,7 @@ COUNTS = (
 PAIRED = "A speedup is estimated within pairs of runs, so it need not equal the ratio in the steps/s column."
 HELD = (
     "A target is held from the first of {} evaluations in a row that reach it. "
-    "A seed that misses it counts as infinite, so the median is not held if at least half of them do."
+    "A seed that misses it counts as infinite, so the target is not reached if at least half of them do."
 )
 
 
@@ -60,7 +60,7 @@ def estimate_column(heading: str, comparison: str, text: Callable[[Measured], st
 
 
 def _value(estimate: Measured) -> str:
-    return "not held" if math.isinf(estimate.value) else number(estimate.value)
+    return figure_of(estimate)
 
 
 def _bounds(estimate: Measured) -> str:

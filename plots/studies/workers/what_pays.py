@@ -16,7 +16,7 @@ from plots.figures.drawing import BLUE, GREEN, GREY, VERMILION
 from plots.figures.interval_figure import Dot, dots_figure
 from plots.records import RecordSet
 from plots.render.blocks import Block, Figure, Row, Table
-from plots.render.formats import NOTHING, interval, number, with_interval
+from plots.render.formats import NOTHING, figure_of, interval, number, with_interval
 from plots.render.text import plain
 from plots.studies.whole_training.rankings import minibatch_text, stated_entries, stated_modes
 from plots.verdicts import Kind, judge_above
@@ -96,7 +96,7 @@ def what_pays_table(found: list[Situation]) -> Table:
     for situation in found:
         for way in situation.ways:
             unmeasured = ("not run" if way.changes_learning else NOTHING, NOTHING)
-            sooner = (number(way.sooner.value), interval(way.sooner)) if way.sooner else unmeasured
+            sooner = (figure_of(way.sooner), interval(way.sooner)) if way.sooner else unmeasured
             verdict = FAILED_CHECK if faults_of(way.gain) else compared(way.gain).value
             gain = (number(way.gain.value), interval(way.gain), str(way.gain.n), verdict)
             rows.append(Row((situation.when, situation.against, way.label, *gain, *sooner, way.held)))

@@ -1,0 +1,156 @@
+"""The part of the standard page for whole trainings that are timed from their launch: one figure and three tables."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import numpy as np
+from matplotlib.axes import Axes
+
+from experiments.criteria.quantities import evaluation_returns, evaluation_times
+from plots.estimates.measured import Measured
+from plots.figures.canvas import open_canvas, plain_ticks
+from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label
+from plots.pages.standard.figures import DASHES
+from plots.pages.standard.groups import Cell, Group
+from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
+from plots.pages.standard.tables import Column, estimate_column, held_seeds
+from plots.render.blocks import Block, Figure, MethodNotes, Row, Table
+from plots.render.cells import unreached_cell
+from plots.render.formats import NOTHING, inline, number, percent, whole, whole_interval, with_interval
+from plots.render.text import literal
+
+_CURVE_POINTS = 200
+_METHOD = (
+    "The clock runs from the launch to the end of the first of five evaluations in a row that reach the target. "
+    "It includes the start-up and the evaluations. The rows take turns, seed by seed.",
+    "Seconds and steps are medians over the seeds, and a seed that misses the target counts as infinite. "
+    "Steps/s are those of the whole run, with its start-up and evaluations.",
+    "A row that learns bitwise the same as its baseline is compared with it seed by seed. Any other row has learning "
+    "curves of its own, so its speedup is a ratio of medians that includes the luck of its seeds.",
+    "Communication is that of worker 0. What threads and processes read in place counts as bytes, but takes no "
+    "transfer time. Gradients between threads are not counted.",
+)
+
+
+def _whole_with_interval(estimate: Measured) -> str:
+    return unreached_cell(estimate) or inline(whole(estimate.value), whole_interval(estimate))
+
+
+def _speedup(cell: Cell) -> str:
+    if "launch_speedup" in cell.estimates:
+        return with_interval(cell.estimates["launch_speedup"])
+    return NOTHING
+
+
+def _is_identical(cell: Cell) -> str:
+    if "launch_speedup" not in cell.estimates:
+        return NOTHING
+    return "yes" if cell.estimates["launch_speedup"].estimator == "paired_ratio" else "no"
+
+
+def _share(estimate: Measured) -> str:
+    return percent(estimate.value)
+
+
+_TABLES: dict[str, tuple[str, list[Column]]] = {
+    "speedup": (
+        "Speedup: seconds from the launch to the target",
+        [
+            estimate_column("seconds", "launch_seconds", with_interval),
+            ("speedup", _speedup),
+            estimate_column("steps/s", "launch_throughput", lambda speed: whole(speed.value)),
+        ],
+    ),
+    "convergence": (
+        "Convergence: steps to the target, and the mean return at the end",
+        [
+            estimate_column("steps", "held_steps", _whole_with_interval),
+            estimate_column("seeds that got there", "held_share", held_seeds),
+            estimate_column("final return", "last_return", lambda final: whole(final.value)),
+            ("bitwise as the baseline", _is_identical),
+        ],
+    ),
+    "communication": (
+        "Communication: bytes, and shares of the training time",
+        [
+            estimate_column("bytes per step", "step_bytes", lambda size: number(size.value)),
+            estimate_column("transfer", "transfer_share", _share),
+            estimate_column("waiting", "waiting_share", _share),
+        ],
+    ),
+}
+
+
+def _label(cell: Cell) -> str:
+    return cell.title + (", oversubscribed" if cell.oversubscribed else "")
+
+
+def _table(groups: Sequence[Group], part: str) -> list[Block]:
+    """Each group's title is a row of its own. The speedups also have the rows that did not run."""
+    title, columns = _TABLES[part]
+    name = f"stopwatch_{part}"
+    rows = []
+    fields = []
+    for group in groups:
+        cells = list(group.cells) if part == "speedup" else group.measured
+        if part == "communication":
+            cells = [cell for cell in group.having("step_bytes") if cell.estimates["step_bytes"].value]
+        if cells:
+            rows.append(Row((literal(group.title), *("" for _ in columns)), strong=True))
+        for cell in cells:
+            texts = [text(cell) for _, text in columns]
+            rows.append(Row((literal(_label(cell)), texts[0] if cell.runs else "not run", *texts[1:])))
+            row: dict[str, object] = {"group": group.name, "configuration": cell.label, "workers": cell.workers}
+            for comparison in COMPARISONS_BY_TABLE[name]:
+                row |= estimate_fields(comparison, cell.estimates.get(comparison))
+            fields.append(row)
+    if not rows:
+        return []
+    headings = ("configuration", *(heading for heading, _ in columns))
+    numeric = frozenset(range(1, len(headings)))
+    with_intervals = frozenset({"speedup": (1, 2), "convergence": (1,)}.get(part, ()))
+    return [Table(f"{groups[0].study}.{name}", title, headings, tuple(rows), numeric, with_intervals, data_table(fields))]
+
+
+def _draw_median(axes: Axes, cell: Cell, look: dict[str, Any]) -> None:
+    """A seed that has stopped keeps its last return, and the line ends when half of the seeds have stopped."""
+    curves = [(evaluation_times(run), evaluation_returns(run)) for run in cell.runs.values()]
+    start = float(np.median([times[0] for times, _ in curves]))
+    end = float(np.median([times[-1] for times, _ in curves]))
+    seconds = np.geomspace(start, end, _CURVE_POINTS)
+    returns = np.median([np.interp(seconds, times, values) for times, values in curves], axis=0)
+    axes.plot(seconds, returns, label=legend_label(cell.title), **look)
+
+
+def returns_figure(groups: Sequence[Group]) -> Figure:
+    """A configuration has the same look in every panel."""
+    titles = list(dict.fromkeys(cell.title for group in groups for cell in group.having("launch_seconds")))
+    colours = (BLACK, *PALETTE, GREY)
+    columns = min(3, len(groups))
+    rows = -(-len(groups) // columns)
+    inches = (max(8.0, 4.2 * columns), 0.8 + 3.2 * rows)
+    with open_canvas(f"{groups[0].study}.stopwatch", inches, nrows=rows, ncols=columns) as canvas:
+        for axes, group in zip(canvas.panels, groups, strict=False):
+            cells = group.having("launch_seconds")
+            for cell in cells:
+                index = titles.index(cell.title)
+                dashes = DASHES[index // len(colours) % len(DASHES)]
+                _draw_median(axes, cell, {"color": colours[index % len(colours)], "linestyle": dashes})
+            axes.axhline(cells[0].target or 0, color=GREY, linewidth=1, linestyle="dotted", label="target")
+            axes.set(title=legend_label(group.title), xscale="log", ylabel="evaluation return")
+            axes.set_xlabel(f"seconds from the launch, on {group.records.usable_cores} cores")
+            plain_ticks(axes.xaxis)
+        canvas.legend(columns=5)
+        caption = "Each line is the median over the seeds, and ends when half of them have stopped."
+        return canvas.figure(caption, "The return over seconds for each configuration", fit=True)
+
+
+def blocks(groups: Sequence[Group]) -> list[Block]:
+    if not groups:
+        return []
+    with_times = [group for group in groups if group.having("launch_seconds")]
+    figures = [returns_figure(with_times)] if with_times else []
+    tables = [table for part in _TABLES for table in _table(groups, part)]
+    return [*figures, *tables, MethodNotes(_METHOD)]
