@@ -9,11 +9,19 @@ from pathlib import Path
 from prl.suite_path import PACKAGES, SUITE, remove_suite_from
 
 
+def _with_suite() -> list[str]:
+    """With -P, Python finds the suite only on PYTHONPATH, which `prl reproduce` sets and `make reproduce` does not."""
+    paths = list(filter(None, os.environ.get("PYTHONPATH", "").split(os.pathsep)))
+    if any(Path(path).resolve() == SUITE for path in paths):
+        return []
+    return ["env", f"PYTHONPATH={os.pathsep.join([str(SUITE), *paths])}"]
+
+
 def import_settings(program: Sequence[str]) -> list[str]:
     """The words to put before a cell's program. It may import the suite, unless that would hide the user's modules."""
     modules = [SUITE / word.replace(".", "/") for word in program if word.partition(".")[0] in PACKAGES]
     if not program or any(module.is_dir() or module.with_suffix(".py").is_file() for module in modules):
-        return []
+        return _with_suite() if "-P" in program else []
     variables = dict(os.environ)
     remove_suite_from(variables)
     paths = list(filter(None, variables.get("PYTHONPATH", "").split(os.pathsep)))
