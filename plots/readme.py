@@ -1,7 +1,7 @@
 """Writes the stored results into README.md and the manual.
 
 It fills the parts between comments (plots/pages/parts.py), refreshes the figures that sentences quote
-(plots/pages/quoted_figures.py), and draws the README's figure from the stored long run of the grid.
+(plots/pages/quoted_figures.py), and draws the README's figure from the stored run of the stopwatch.
 """
 
 from __future__ import annotations
@@ -16,10 +16,11 @@ from experiments import freeze
 from experiments.running.freshness import read_json, write_whole
 from plots.pages import manual, quick
 from plots.pages.answers import tally_table
-from plots.pages.grid import grid_of, grids_figure
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
+from plots.pages.standard.groups import groups_of
+from plots.pages.standard.stopwatch import returns_figure
 from plots.render.blocks import Block
 from plots.render.markdown import render_markdown
 from plots.verdicts.amendments import Amendments, amendments_of
@@ -29,9 +30,10 @@ from prl.advice import answer
 
 ROOT = Path(__file__).resolve().parent.parent
 README = ROOT / "README.md"
-GRID_FIGURE = ROOT / "docs/grid.svg"
+_FIGURE = ROOT / "docs/stopwatch.svg"
 REFERENCE = freeze.REFERENCE
 LONG_GRID = REFERENCE.with_name("grid")
+_STOPWATCH = REFERENCE.with_name("long_training")
 BENCH_SAMPLES = REFERENCE.with_name(f"bench-{REFERENCE.name}")
 COMPARE_SAMPLES = REFERENCE.with_name(f"compare-{REFERENCE.name}")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
@@ -85,13 +87,6 @@ def manual_pages() -> dict[Path, str]:
     return {page: _filled(page, parts) for page in sorted(ROOT.glob("docs/*.md"))}
 
 
-def _grid_figure(grid_run: Material) -> str:
-    grid = grid_of(grid_run.records)
-    if grid is None:
-        raise ValueError("the stored run of the grid has no speedups to draw")
-    return grids_figure("grid", {"steps/s in the long run": grid}).svg.decode()
-
-
 def published_files(reference: Material, amendments: Amendments) -> dict[Path, str]:
     """The README, its figure and the manual's pages, as the stored results give them. Raises ValueError."""
     quick_run = quick.quick_material(quick.REFERENCE)
@@ -103,6 +98,8 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
     tally = part_text(tally_table(reference.claims, amendments))
     grid_run = quick.quick_material(LONG_GRID / "records")
     stored[str(LONG_GRID.relative_to(ROOT))] = grid_run.estimates
+    stopwatch_run = gather(_STOPWATCH / "records")
+    stored[str(_STOPWATCH.relative_to(ROOT))] = stopwatch_run.estimates
     parts: dict[str, str | None] = {**sample_parts(), **document_parts(reference), _TALLY: tally}
     files = {}
     for page in (README, *sorted(ROOT.glob("docs/*.md"))):
@@ -111,7 +108,8 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
             raise ValueError(f"{page.name} links a figure to {missing[0]}, which does not exist")
     if loose := figures_without_estimate(files[README]):
         raise ValueError(f"README.md links these figures to no estimate: {', '.join(loose)}")
-    return files | {GRID_FIGURE: _grid_figure(grid_run)}
+    figure = returns_figure(groups_of(stopwatch_run.records, _STOPWATCH.name))
+    return files | {_FIGURE: figure.svg.decode()}
 
 
 def main(arguments: list[str] | None = None) -> int:

@@ -17,7 +17,7 @@ from prl.measuring.estimates import speedup
 TITLE = "whole runs with evaluations"
 _GOAL = 0.97
 # Options, and their length. Pendulum-v1 trains for prl's default number of steps. HalfCheetah-v5 is the beginning of a
-# run of experiments/studies/long_training.toml.
+# run of experiments/released/long_training.toml.
 _WORK = {
     "PPO tuned, Pendulum-v1": (
         "--env Pendulum-v1 --preset tuned --envs 16 --evaluation-episodes 16",

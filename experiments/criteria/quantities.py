@@ -68,7 +68,8 @@ def evaluation_steps(record: Record) -> list[int]:
 def evaluation_times(record: Record) -> list[float]:
     """The seconds from the launch to the end of each evaluation, read from the clock."""
     if record["kind"] == COMMAND:
-        start_up = record["seconds"]["start_up"]
+        # Without a known start-up, a command's curve counts from its launch.
+        start_up = record["seconds"].get("start_up", 0.0)
         return [start_up + point["seconds"] for point in record["curve"]]
     return [ended_at - record["started_at"] for ended_at in record["seconds"]["evaluated_at"]]
 

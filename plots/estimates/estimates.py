@@ -151,7 +151,10 @@ def _estimate(
             lowest = bootstrap(groups, lambda *drawn: np.fmax(statistic(*drawn), 0.0), tail, positive=True)
             highest = bootstrap(groups, lambda *drawn: np.fmin(statistic(*drawn), math.inf), tail, positive=True)
             if not math.isnan(highest.high):
-                return replace(estimate, low=lowest.low, high=highest.high)
+                estimate = replace(estimate, low=lowest.low, high=highest.high)
+        if estimator == "ratio_of_medians" and estimate.low < 0 <= min(map(min, groups)):
+            # The rough interval of a few seeds is symmetric if one of them missed the target.
+            estimate = replace(estimate, low=0.0)
         return estimate
 
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from experiments.planning.quick import GRID_STUDY
-from experiments.planning.study import Study
+from experiments.planning.study import Study, built_in_studies
 from plots.pages.answers import opening, stated_claims, tally_table
 from plots.pages.grid_answer import answer_blocks
 from plots.pages.headline import answered_tables, brief, document_blocks
@@ -78,8 +78,10 @@ def stored_study_blocks(material: Material, first_page: Path) -> list[Block]:
     stored = first_page.resolve().parent.parent
     links = []
     for study in _unmeasured(material) if stored.name == "reference" else ():
+        # The stored page is of today's study, even where these records have its earlier form.
+        title = _title(built_in_studies().get(study.name, study))
         for page in sorted(stored.rglob(f"{study.name}/{first_page.name}")):
-            links.append(Link(_title(study), f"../{page.relative_to(stored).with_suffix('')}"))
+            links.append(Link(title, f"../{page.relative_to(stored).with_suffix('')}"))
     if stored.name == "reference" and (stored / "grid" / first_page.name).is_file():
         links.append(Link("The same four tasks in a longer run, with narrower intervals", "../grid/report"))
     return [Paragraph("Separate runs measured these studies:"), Bullets(tuple(links))] if links else []

@@ -10,6 +10,8 @@ from plots.pages.parts import names_of_parts, with_parts
 from plots.released.pages.answers import answers
 from plots.render.blocks import Bullets, Paragraph
 
+GRID_FIGURE = readme.ROOT / "docs/stopwatch.svg"
+
 
 def with_tables(text: str, records: Path) -> str:
     """Raises ValueError if the text has no part, an unknown one, or one without an end."""

@@ -234,3 +234,13 @@ def test_the_example_gives_both_libraries_the_same_settings(call, monkeypatch):
     expected = {"minibatch": model.batch_size, "epochs": model.n_epochs, "clip": model.clip_range(1)}
     expected |= {name: getattr(model, name) for name in ("learning_rate", "gamma", "gae_lambda")}
     assert {name: ours["configuration"]["hyperparameters"][name] for name in expected} == pytest.approx(expected)
+
+
+def test_a_command_runs_without_the_import_path_that_prl_reproduce_sets(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("PYTHONPATH", raising=False)
+    script = "import os; assert 'PYTHONPATH' not in os.environ\n"
+    script += """for count in (1, 2, 3): print('{"steps": %d, "seconds": %f}' % (count, count / 1000))"""
+    Path("train.py").write_text(script)
+    Path("own.toml").write_text(f'[groups.own]\nreplicates = 1\ncells.one.command = "{sys.executable} train.py"\n')
+    assert reproduce.main(["--study", "own.toml", "--output", "out", "--prl", str(PRL)]) == 0

@@ -128,10 +128,16 @@ def test_every_released_table_keeps_its_file_and_the_order_of_its_columns(redraw
     assert changed_headers(redrawn, "reference") == {}
 
 
-@pytest.mark.parametrize("study", ["long_training", "learning_at_scale"])
-def test_the_tables_of_the_full_profile_keep_their_columns(tmp_path, monkeypatch, study):
+@pytest.mark.parametrize(
+    ("study", "records"),
+    [
+        ("long_training", "tests/released/da23f242/long_training"),
+        ("learning_at_scale", "results/reference/full-amd-epyc-avx2-2-cores/learning_at_scale/records"),
+    ],
+)
+def test_the_tables_of_the_full_profile_keep_their_columns(tmp_path, monkeypatch, study, records):
     monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
-    write_report(ROOT / "results/reference/full-amd-epyc-avx2-2-cores" / study / "records", tmp_path, only=[study])
+    write_report(ROOT / records, tmp_path, only=[study])
     assert changed_headers(tmp_path, study) == {}
 
 

@@ -69,7 +69,7 @@ def _late_speed(cell: Cell) -> float:
 
 def recommendation(group: Group, lead: str) -> list[Block]:
     """The time to the target decides if it tells the rows apart. Otherwise steps/s do, unless it contradicts them."""
-    if not group.commands or not group.timed or len(group.cells) < 2:
+    if not group.commands or not group.timed or len(group.cells) < 2 or group.has_stopwatch:
         return []
     if crashed := [cell for cell in group.commands if cell.traceback]:
         lead += f"A worker of {titles(crashed)} may have died, which would void this comparison. "

@@ -166,6 +166,8 @@ class Group:
     @property
     def doubt_of_steps(self) -> str:
         """Why steps and steps/s cannot rank its rows, or '' if they can."""
+        if self.has_stopwatch:
+            return ""  # Only its seconds rank its rows.
         cells = [*self.measured, *self.baselines]
         if any(cell.lacks_unit for cell in cells):
             return "the unit of the steps is unknown (add `--steps-factor` or `--steps-tag`)"

@@ -51,6 +51,8 @@ _WARNINGS = {
     "The table of remarks has the later speed.",
     "traceback": "Some commands **printed a traceback**, so a worker may have died. The table of remarks quotes it.",
 }
+# A stopwatch times each training as a whole, so these remarks do not bear on it.
+_OF_STEADY_SPEED = ("other length", "too few resets", "uneven steps", "partly reported", "changing speed")
 
 
 def listed(parts: Sequence[str], conjunction: str = "and") -> str:
@@ -95,7 +97,6 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
         is_resized = is_resized and sizes_of_worker != [baseline.configuration.get(size) for size in sizes]
     is_called_strong = is_compared and group.scaling == "strong" and cell.workers > baseline.workers
     load = max(run.get("other_load", 0.0) for run in cell.runs.values())
-    has_fixed_length = group.is_users and not group.has_stopwatch
     applies = {
         "out of turn": cell.out_of_turn,
         "no update": "steps_per_second" in wanted and cell.record.get("counts", {}).get("updates") == 0,
@@ -104,7 +105,7 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
         "not weak scaling": is_compared and group.scaling == "weak" and is_uneven,
         "not strong scaling": group.is_users and is_called_strong and is_resized,
         "too few resets": group.is_users and group.timed and run_traits.lack_resets(cell.runs),
-        "other length": has_fixed_length and has_return and run_traits.differ_in_length(cell.runs, baseline.runs),
+        "other length": group.is_users and has_return and run_traits.differ_in_length(cell.runs, baseline.runs),
         f"uneven steps: {step_times}": group.is_users and group.timed and uneven,
         "too few evaluations": "holds_target" in wanted and not held,
         "seeds missed the target": held and held.value < 1,
@@ -131,7 +132,8 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
         applies[f"traceback: {cell.traceback}"] = cell.traceback
         applies["stopped at its time limit"] = any(run.get("stopped") for run in cell.runs.values())
         applies["no seed"] = has_return and is_unseeded(cell.record)
-    return [remark for remark, is_true in applies.items() if is_true]
+    ignored = _OF_STEADY_SPEED if group.has_stopwatch else ()
+    return [remark for remark, is_true in applies.items() if is_true and not remark.startswith(ignored)]
 
 
 def limits(group: Group) -> Iterator[str]:
@@ -140,7 +142,7 @@ def limits(group: Group) -> Iterator[str]:
     for remark, warning in _WARNINGS.items():
         if remark in remarks:
             yield warning.format(in_a_row=group.records.method.in_a_row, unit_advice=UNIT_ADVICE)
-    if group.commands and len(group.measured) > 1:
+    if group.is_users and group.commands and len(group.measured) > 1:
         yield (
             "prl **cannot check whether these programs do the same work**. More workers may also mean a larger batch, "
             "or fewer updates for each step."

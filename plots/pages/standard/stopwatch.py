@@ -27,8 +27,9 @@ _METHOD = (
     "It includes the start-up and the evaluations. The rows take turns, seed by seed.",
     "Seconds and steps are medians over the seeds, and a seed that misses the target counts as infinite. "
     "Steps/s are those of the whole run, with its start-up and evaluations.",
-    "A row that learns bitwise the same as its baseline is compared with it seed by seed. Any other row has learning "
-    "curves of its own, so its speedup is a ratio of medians that includes the luck of its seeds.",
+    "A row that learns bitwise the same as its baseline is compared with it seed by seed, and a seed with which both "
+    "miss the target counts as a speedup of 1. Any other row has learning curves of its own, "
+    "so its speedup is a ratio of medians that includes the luck of its seeds.",
     "Communication is that of worker 0. What threads and processes read in place counts as bytes, but takes no "
     "transfer time. Gradients between threads are not counted.",
 )
@@ -36,12 +37,6 @@ _METHOD = (
 
 def _whole_with_interval(estimate: Measured) -> str:
     return unreached_cell(estimate) or inline(whole(estimate.value), whole_interval(estimate))
-
-
-def _speedup(cell: Cell) -> str:
-    if "launch_speedup" in cell.estimates:
-        return with_interval(cell.estimates["launch_speedup"])
-    return NOTHING
 
 
 def _is_identical(cell: Cell) -> str:
@@ -59,7 +54,7 @@ _TABLES: dict[str, tuple[str, list[Column]]] = {
         "Speedup: seconds from the launch to the target",
         [
             estimate_column("seconds", "launch_seconds", with_interval),
-            ("speedup", _speedup),
+            estimate_column("speedup", "launch_speedup", with_interval),
             estimate_column("steps/s", "launch_throughput", lambda speed: whole(speed.value)),
         ],
     ),

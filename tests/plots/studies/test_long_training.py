@@ -1,11 +1,11 @@
-"""The page of long trainings, from records whose start-up, speed and luck are known."""
+"""The page that the long trainings of earlier releases get, from records whose start-up, speed and luck are known."""
 
 from unittest import mock
 
 import pytest
 
 from experiments.criteria.documents import load_documents
-from experiments.planning.study import study_named
+from experiments.planning.study import studies_of_plan
 from plots.pages.section import section_blocks
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Table
@@ -47,23 +47,10 @@ def test_the_page_sets_the_time_to_the_first_evaluation_beside_the_short_timing(
     plan = {"cells": {cell: {} for cell in runs}, "machine": {"usable_cores": 2}}
     with mock.patch("matplotlib.figure.Figure.savefig"):
         records = RecordSet(plan, {}, runs, {}, None)
-        blocks = section_blocks(study_named("long_training"), load_documents(), records, None)
+        blocks = section_blocks(studies_of_plan(plan)["long_training"], load_documents(), records, None)
     prediction, target = ([row.cells for row in block.rows if row.measured] for block in blocks if type(block) is Table)
     figures = [[float(cell.split()[0]) for cell in row[2:5]] for row in prediction]
     assert figures == [[2.0, 1.25, 0.625], [1.6, 1.6, 1.0]]
     assert [(float(row[2]), row[6]) for row in target[1:]] == [(8.0, "3 of 3"), (2.5, "0 of 3")]
     last_sentence = [item for block in blocks if isinstance(block, Answer) for item in block.items][-1]
     assert "0.625" in last_sentence and "1.00" in last_sentence
-
-
-def test_a_short_timing_has_the_settings_of_its_long_training_and_the_modes_of_the_grid():
-    cells = {cell.name.partition(".")[2]: dict(cell.options) for cell in study_named("long_training").cells}
-    grid = {cell.name: dict(cell.options) for cell in study_named("workers").cells}
-    shorts = {name: options for name, options in cells.items() if name.startswith("short_")}
-    assert shorts
-    of_task = {"env", "preset", "envs", "steps-per-round", "rounds", "stagger-resets"}
-    for name, short in shorts.items():
-        assert (cells[name.removeprefix("short_")] | {"rounds": short["rounds"], "seed": "1"}).items() >= short.items()
-        in_grid = grid[f"workers.grid_cheetah-{name.partition('-')[2]}"]
-        for option in (short.keys() | in_grid.keys()) - of_task:
-            assert short.get(option) == in_grid.get(option), (name, option)
