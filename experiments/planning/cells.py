@@ -60,7 +60,9 @@ def _check_stopwatch(keys: Table) -> None:
     if "target_return" not in keys:
         raise ValueError("a stopwatch runs until a target is held: give target_return")
     if not keys.get("timed", "seconds" not in keys) or keys.keys() & {"turn_rounds", "shared_launch", "warm"}:
-        raise ValueError("a stopwatch times whole launches: give timed = true, without turn_rounds, shared_launch, warm")
+        raise ValueError(
+            "a stopwatch times whole launches: give timed = true, without turn_rounds, shared_launch, warm"
+        )
 
 
 def _configuration(prefix: str, name: str, group: str, content: Table) -> Configuration:

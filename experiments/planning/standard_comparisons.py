@@ -173,7 +173,11 @@ def _against(study: str, subjects: list[Configuration], baseline: Configuration,
         sooner = _declare(study, "launch_speedup", stopped, arguments=arguments, inverse=True, **sides)
         yield sooner
         yield replace(
-            sooner, id=f"{study}.soonest_from_launch_{suffix}", estimator="paired_ratio", fastest=True, only_if="has_cores"
+            sooner,
+            id=f"{study}.soonest_from_launch_{suffix}",
+            estimator="paired_ratio",
+            fastest=True,
+            only_if="has_cores",
         )
 
     learning = [cell for cell in subjects if "convergence" in cell.shows]

@@ -72,7 +72,7 @@ class ShortFirstEpisode(gymnasium.Wrapper[Any, Any, Any, Any]):
         return observation, reward, terminated, truncated or self._steps_left == 0, info
 
 
-class StopAtReturn(BaseCallback):
+class StopAtReturn(BaseCallback):  # type: ignore[misc]
     """Evaluates between an update and the next rollout, always from the same start states."""
 
     def __init__(self, options: argparse.Namespace, envs: VecEnv) -> None:

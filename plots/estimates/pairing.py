@@ -20,7 +20,9 @@ def pairs_of(first: Runs, second: Runs) -> list[tuple[Record, Record]]:
 
 def learn_the_same(first: Runs, second: Runs) -> bool:
     """Whether both runs of every pair ended with bitwise the same parameters."""
-    digests = [(ours.get("parameters_digest"), theirs.get("parameters_digest")) for ours, theirs in pairs_of(first, second)]
+    digests = [
+        (ours.get("parameters_digest"), theirs.get("parameters_digest")) for ours, theirs in pairs_of(first, second)
+    ]
     return bool(digests) and all(ours and ours == theirs for ours, theirs in digests)
 
 

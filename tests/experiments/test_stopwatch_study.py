@@ -41,7 +41,7 @@ def test_asynchronous_ppo_has_the_serial_batch_and_as_many_steps_between_evaluat
 
 
 @pytest.mark.parametrize("group", SERIAL)
-def test_stable_baselines_has_the_settings_and_the_stopping_rule_of_the_serial_row(group, monkeypatch):
+def test_stable_baselines_has_the_settings_and_the_stopping_rule_of_the_serial_row(group):
     pytest.importorskip("stable_baselines3")
     from experiments.subjects import sb3_training
 
@@ -53,11 +53,12 @@ def test_stable_baselines_has_the_settings_and_the_stopping_rule_of_the_serial_r
         assert given[f"--{name}"] == serial.option(name)
     assert given["--steps"] == serial.option("steps").replace("k", "000")
 
-    monkeypatch.setenv("PRL_BUILD_DIR", str(PRL.parent))
     algorithm = serial.option("algorithm", "ppo")
     keywords = sb3_training.KEYWORDS[given["--env"]] | {"n_envs": sb3_training.ENVIRONMENTS}
     if algorithm == "ppo":
         keywords |= {"normalise_observations": True, "normalise_rewards": True}
+    else:
+        keywords["initial_log_std"] = 0  # SAC uses it only with gSDE.
     record = prl.train(env=serial.option("env"), algorithm=algorithm, preset="sb3-defaults", rounds=1, **keywords)
     theirs = record["configuration"]
     ours = configuration_of(serial)

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Sequence
 from typing import Any
 
 import numpy as np
 from matplotlib.axes import Axes
+from matplotlib.ticker import LogLocator
 
 from experiments.criteria.quantities import evaluation_returns, evaluation_times
 from plots.estimates.measured import Measured
@@ -22,6 +24,7 @@ from plots.render.formats import NOTHING, inline, number, percent, whole, whole_
 from plots.render.text import literal
 
 _CURVE_POINTS = 200
+_TITLE_LETTERS = 36
 _METHOD = (
     "The clock runs from the launch to the end of the first of five evaluations in a row that reach the target. "
     "It includes the start-up and the evaluations. The rows take turns, seed by seed.",
@@ -106,7 +109,9 @@ def _table(groups: Sequence[Group], part: str) -> list[Block]:
     headings = ("configuration", *(heading for heading, _ in columns))
     numeric = frozenset(range(1, len(headings)))
     with_intervals = frozenset({"speedup": (1, 2), "convergence": (1,)}.get(part, ()))
-    return [Table(f"{groups[0].study}.{name}", title, headings, tuple(rows), numeric, with_intervals, data_table(fields))]
+    return [
+        Table(f"{groups[0].study}.{name}", title, headings, tuple(rows), numeric, with_intervals, data_table(fields))
+    ]
 
 
 def _draw_median(axes: Axes, cell: Cell, look: dict[str, Any]) -> None:
@@ -116,7 +121,7 @@ def _draw_median(axes: Axes, cell: Cell, look: dict[str, Any]) -> None:
     end = float(np.median([times[-1] for times, _ in curves]))
     seconds = np.geomspace(start, end, _CURVE_POINTS)
     returns = np.median([np.interp(seconds, times, values) for times, values in curves], axis=0)
-    axes.plot(seconds, returns, label=legend_label(cell.title), **look)
+    axes.plot(seconds, returns, label=legend_label(_label(cell)), **look)
 
 
 def returns_figure(groups: Sequence[Group]) -> Figure:
@@ -134,10 +139,13 @@ def returns_figure(groups: Sequence[Group]) -> Figure:
                 dashes = DASHES[index // len(colours) % len(DASHES)]
                 _draw_median(axes, cell, {"color": colours[index % len(colours)], "linestyle": dashes})
             axes.axhline(cells[0].target or 0, color=GREY, linewidth=1, linestyle="dotted", label="target")
-            axes.set(title=legend_label(group.title), xscale="log", ylabel="evaluation return")
+            axes.set(
+                title=textwrap.fill(legend_label(group.title), _TITLE_LETTERS), xscale="log", ylabel="evaluation return"
+            )
             axes.set_xlabel(f"seconds from the launch, on {group.records.usable_cores} cores")
+            axes.xaxis.set_major_locator(LogLocator(subs=(1, 3)))
             plain_ticks(axes.xaxis)
-        canvas.legend(columns=5)
+        canvas.legend(columns=max(3, columns + 1))
         caption = "Each line is the median over the seeds, and ends when half of them have stopped."
         return canvas.figure(caption, "The return over seconds for each configuration", fit=True)
 
