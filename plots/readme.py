@@ -33,7 +33,7 @@ README = ROOT / "README.md"
 _FIGURE = ROOT / "docs/stopwatch.svg"
 REFERENCE = freeze.REFERENCE
 LONG_GRID = REFERENCE.with_name("grid")
-_STOPWATCH = REFERENCE.with_name("long_training")
+_STOPWATCH = ROOT / "results/reference/long_training"
 BENCH_SAMPLES = REFERENCE.with_name(f"bench-{REFERENCE.name}")
 COMPARE_SAMPLES = REFERENCE.with_name(f"compare-{REFERENCE.name}")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
@@ -108,7 +108,8 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
             raise ValueError(f"{page.name} links a figure to {missing[0]}, which does not exist")
     if loose := figures_without_estimate(files[README]):
         raise ValueError(f"README.md links these figures to no estimate: {', '.join(loose)}")
-    figure = returns_figure(groups_of(stopwatch_run.records, _STOPWATCH.name))
+    (study,) = stopwatch_run.only
+    figure = returns_figure(groups_of(stopwatch_run.records, study))
     return files | {_FIGURE: figure.svg.decode()}
 
 

@@ -87,7 +87,8 @@ def _has_smaller_batches(records: RecordSet, speedup: Measured) -> bool:
     """Whether an asynchronous learner took less than the serial run's batch, as it does in older records."""
     row = _configuration(records, speedup.subject)
     serial = _configuration(records, speedup.baseline)
-    return bool(row["algorithm"] == "ppo" and row["steps_per_round"] < row["workers"] * serial["steps_per_round"])
+    has_replay = "learning_starts" in row["hyperparameters"]
+    return bool(not has_replay and row["steps_per_round"] < row["workers"] * serial["steps_per_round"])
 
 
 def _marks(grid: Grid, records: RecordSet) -> list[Block]:

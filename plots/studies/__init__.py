@@ -38,9 +38,12 @@ def own_function(study: Study, name: str) -> Any:
     module = f"plots.studies.{study.name}"
     if study.path and study.path.parent == EARLIER_FOLDER:
         module = f"plots.released.studies.{study.name}"
-    spec = None if isinstance(study, StoredStudy) else importlib.util.find_spec(module)
-    # A module of which only the released names are left has no file here.
-    return vars(importlib.import_module(module)).get(name) if spec and spec.has_location else None
+    if isinstance(study, StoredStudy):
+        return None
+    spec = importlib.util.find_spec(module)
+    # A module of which only the released names are left has no file here, and is an alias once it was imported.
+    is_own = spec and spec.has_location and spec.name == module
+    return vars(importlib.import_module(module)).get(name) if is_own else None
 
 
 def claims_of(study: Study, documents: Documents, records: RecordSet) -> list[Judged]:

@@ -57,7 +57,7 @@ def seeds_at_target(rules: Rules, row: Values) -> str:
 
 
 def _if_held(seconds: Measured | None) -> Measured | str | None:
-    return "not held" if seconds and math.isinf(seconds.value) else seconds
+    return "not reached" if seconds and math.isinf(seconds.value) else seconds
 
 
 def time_to_target(rules: Rules, row: Values) -> Measured | str | None:
