@@ -54,9 +54,18 @@ def _training_options(name: str, given: dict[str, Any]) -> dict[str, str]:
     return options
 
 
-def _check_stopwatch(keys: Table) -> None:
-    if len(listed(keys["shows"])) > 1:
-        raise ValueError("a stopwatch has its own three tables: omit the other values of 'shows'")
+def _stopped_at_target(options: dict[str, str], target: float) -> dict[str, str]:
+    if "stop-at-return" in options:
+        raise ValueError("a stopwatch stops each training at the group's target_return: omit stop-at-return")
+    if not options.keys() & {"evaluate-every", "config"}:
+        raise ValueError("a stopwatch sees the target only in evaluations: give the option evaluate-every")
+    return options | {"stop-at-return": str(target)}
+
+
+def _check_stopwatch(group: Table, keys: Table) -> None:
+    """`keys` are the group's, with those that the cell overrides."""
+    if {listed(table.get("shows", ())) for table in (group, keys)} != {(STOPWATCH,)}:
+        raise ValueError("a stopwatch is for a whole group, and has its own tables: omit the other values of 'shows'")
     if "target_return" not in keys:
         raise ValueError("a stopwatch runs until a target is held: give target_return")
     if not keys.get("timed", "seconds" not in keys) or keys.keys() & {"turn_rounds", "shared_launch", "warm"}:
@@ -79,10 +88,10 @@ def _configuration(prefix: str, name: str, group: str, content: Table) -> Config
             keys["kind"] = "timing"
     else:
         options = _training_options(name, given)
-    if STOPWATCH in listed(keys.get("shows", ())):
-        _check_stopwatch(keys)
+    if STOPWATCH in (*listed(content.get("shows", ())), *listed(keys.get("shows", ()))):
+        _check_stopwatch(content, keys)
         if not program:
-            options.setdefault("stop-at-return", str(keys["target_return"]))
+            options = _stopped_at_target(options, keys["target_return"])
     hosts = keys.get("hosts", 1)
     if program or options.get("collect") != "mpi" or options.get("spawn-actors") == "true":
         if overridden.get("hosts", 1) != 1:

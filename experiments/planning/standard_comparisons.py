@@ -83,6 +83,10 @@ def _baseline_of(cell: Configuration, group: list[Configuration]) -> str:
     """The most similar serial configuration on the same environment, or else the first with the fewest workers."""
     if cell.baseline:
         return cell.baseline
+    if STOPWATCH in cell.shows:
+        for other in group:
+            if not other.is_command and _is_serial(other):
+                return other.name
     # What a command trains on is unknown, so the first one is the baseline of its whole group.
     if first := next((other for other in group if other.is_command), None):
         return fill(first.name, {"workers": _workers(first)})

@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 from scipy import special
 
-from experiments.criteria.quantities import LOSS_QUANTITIES, QUANTITIES, Function, evaluation_returns
+from experiments.criteria.quantities import LOSS_QUANTITIES, QUANTITIES, Function, evaluation_returns, evaluation_times
 from experiments.planning.comparison import Declaration
 from plots.estimates import checks
 from plots.estimates.declared import comparisons_named, note_read
@@ -21,7 +21,7 @@ from plots.estimates.missed import with_misses
 from plots.estimates.pairing import Runs, in_turns, learn_the_same, pairs_of, ratio_in_pairs
 from plots.estimates.quantities import bound_of, kind_of, quantity_of
 from plots.estimates.target_window import WINDOWED, Window, window_of
-from plots.records import RecordSet
+from plots.records import Record, RecordSet
 from plots.records.method import Method
 from prl.losses import ideal_speedup, losses_of
 from prl.measuring.estimates import ERROR
@@ -158,6 +158,11 @@ def _estimate(
         return estimate
 
 
+def _or_last_evaluation(seconds_to_target: Function, record: Record) -> float:
+    """Identical runs that miss the target have done the same work by their last evaluation, so their times compare."""
+    return min(seconds_to_target(record), evaluation_times(record)[-1])
+
+
 def _is_recorded(declaration: Declaration, needed: int, quantity: Function, sides: list[Runs]) -> bool:
     """A run with fewer evaluations than are `needed` to hold a target has not missed it."""
     runs = [run for side in sides for run in side.values()]
@@ -287,11 +292,13 @@ class Estimates:
         # Returns from training are never compared with returns from evaluation.
         if kind.from_returns and len({return_key(run) for runs in sides for run in runs.values()}) > 1:
             return None
+        is_identical = declaration.estimator == "ratio_by_digest" and learn_the_same(*sides)
         if declaration.estimator == "ratio_by_digest":
-            estimator = "paired_ratio" if learn_the_same(*sides) else "ratio_of_medians"
-            declaration = replace(declaration, estimator=estimator)
+            declaration = replace(declaration, estimator="paired_ratio" if is_identical else "ratio_of_medians")
         sides, error = self._paired(declaration, cells, sides)
         quantity, needed = self._quantity(declaration, subject)
+        if is_identical and declaration.quantity == "seconds_from_launch":
+            quantity = partial(_or_last_evaluation, quantity)
         if declaration.optional and not _is_recorded(declaration, needed, quantity, sides):
             return None
         estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides, error)

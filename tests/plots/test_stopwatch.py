@@ -11,6 +11,7 @@ from program import PRL
 from experiments import reproduce
 from experiments.criteria.quantities import QUANTITIES
 from experiments.planning.study import load_study
+from plots.records.method import Method
 from plots.report import write_report
 
 STUDY = """
@@ -88,6 +89,18 @@ def test_a_row_in_which_most_seeds_miss_has_no_figure(redraw):
     assert "not reached" in printed
 
 
+def test_identical_runs_that_both_miss_are_compared_by_their_times_to_the_last_evaluation(redraw):
+    rows, _ = redraw(missing={("serial", 1), ("threads", 1)})
+    # The seeds give (4 + 2) / (2 + 2), 2 and 4. A tie of 1 in the first one's place would widen the interval.
+    assert float(rows[1]["launch_speedup_low"]) == pytest.approx(Method().ratio([6, 8, 40], [4, 4, 10]).low, 1e-3)
+
+
+def test_the_serial_run_is_the_baseline_even_beside_a_command(tmp_path):
+    source = STUDY.replace("serial = {}", 'script = { command = "true {seed}" }\nserial = {}')
+    study = load_study(tmp_path / "timed.toml", outside=True, source=source)
+    assert {name for comparison in study.comparisons for name in comparison.baseline} == {"timed.pole-serial"}
+
+
 def test_the_clock_of_a_command_includes_its_start_up():
     curve = [{"steps": 10 * number, "seconds": number, "evaluation_return": number} for number in range(1, 9)]
     record = {"kind": "command", "return_kind": "evaluation", "seconds": {"start_up": 2.5}, "curve": curve}
@@ -99,6 +112,9 @@ def test_the_clock_of_a_command_includes_its_start_up():
     [
         ("target_return = 5", "", "target_return"),
         ('"stopwatch"]', '"stopwatch", "speedup"]', "shows"),
+        (", evaluate-every = 2", "", "evaluate-every"),
+        ("serial = {}", "serial = { stop-at-return = 1 }", "stop-at-return"),
+        ("serial = {}", 'serial = { shows = ["speedup"] }', "shows"),
         ("replicates = 3", "timed = false", "timed"),
         ("replicates = 3", "turn_rounds = 2", "turn_rounds"),
     ],

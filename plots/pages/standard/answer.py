@@ -62,8 +62,23 @@ def speed_sentences(group: Group) -> Iterator[str]:
         yield f"With {titles(cells[:1])}, training ran at {speed} steps/s."
 
 
+def _stopwatch_sentences(group: Group) -> Iterator[str]:
+    """The baseline's seconds, and then the race if any seed held the target."""
+    for cell in (group.baselines or group.measured)[:1]:
+        if seconds := cell.estimates.get("launch_seconds"):
+            held = f"{held_seeds(cell.estimates['held_share'])} seeds held a return of {cell.target:g}"
+            median = "" if seconds.unreached else f", after a median of {with_interval(seconds)} seconds"
+            yield f"With {titles([cell])}, {held}{median}."
+    if any(cell.estimates["held_share"].value for cell in group.having("held_share")):
+        for race in group.winners("soonest"):
+            yield f"{_outcome(group, race, 'held the target sooner than')}."
+
+
 def learning_sentences(group: Group) -> Iterator[str]:
     """The final results answer where no seed held a target."""
+    if group.has_stopwatch:
+        yield from _stopwatch_sentences(group)
+        return
     holding = [cell for cell in group.having("held_share") if cell.estimates["held_share"].value]
     races = group.winners("soonest") if holding else []
     for race in races:

@@ -94,7 +94,9 @@ def _results(group: Group, with_figures: bool) -> Iterator[Block]:
     yield from _under("Communication", communication, 4)
 
 
-def _method(groups: Sequence[Group]) -> Iterator[str]:
+def _method(groups: Sequence[Group], beside_stopwatch: bool) -> Iterator[str]:
+    if beside_stopwatch:
+        yield "The following notes are for the groups without a stopwatch."
     if any(group.commands for group in groups):
         yield commands.METHOD
     if any(group.timed and group.commands != group.measured for group in groups):
@@ -149,7 +151,7 @@ def standard_blocks(study: Study, records: RecordSet, special: Sequence[Block] =
     remarks = [table for group in groups for table in notes.remarks_table(group, lists_missing=not is_built_in)]
     remarks += [] if is_built_in else notes.warnings_table(records, study.name)
     made += _under("Settings and remarks", [*settings, *remarks])
-    return [*made, MethodNotes(tuple(_method(in_parts)))] if in_parts else made
+    return [*made, MethodNotes(tuple(_method(in_parts, in_parts != measured)))] if in_parts else made
 
 
 def _own_comparisons(study: Study, records: RecordSet) -> list[Table]:

@@ -26,15 +26,16 @@ from plots.render.text import literal
 _CURVE_POINTS = 200
 _TITLE_LETTERS = 36
 _METHOD = (
-    "The clock runs from the launch to the end of the first of five evaluations in a row that reach the target. "
+    "The stopwatch runs from the launch to the end of the first of five evaluations in a row that reach the target. "
     "It includes the start-up and the evaluations. The rows take turns, seed by seed.",
     "Seconds and steps are medians over the seeds, and a seed that misses the target counts as infinite. "
     "Steps/s are those of the whole run, with its start-up and evaluations.",
-    "A row that learns bitwise the same as its baseline is compared with it seed by seed, and a seed with which both "
-    "miss the target counts as a speedup of 1. Any other row has learning curves of its own, "
-    "so its speedup is a ratio of medians that includes the luck of its seeds.",
+    "A row that learns bitwise the same as its baseline is compared with it seed by seed. Where both miss the target, "
+    "their times to the last evaluation are compared. Any other row has learning curves of its own, so its speedup is "
+    "a ratio of medians that includes the luck of its seeds. Missed targets can widen that interval to 0 and ∞, or "
+    "leave a row of few seeds without one.",
     "Communication is that of worker 0. What threads and processes read in place counts as bytes, but takes no "
-    "transfer time. Gradients between threads are not counted.",
+    "transfer time apart from waking them. Gradients between threads are not counted.",
 )
 
 

@@ -21,13 +21,15 @@ _CAPTION = (
 
 def _sentence(ranking: Ranking) -> str:
     names = {cell: label.replace(", ", " with ") for cell, label in ranking.labels.items()}
-    chosen, *tied = [f"**{names[cell]}**" for cell in ranking.fastest] or [names[ranking.chosen]]
-    speedup = ranking.speedups[ranking.chosen]
+    first = ranking.simplest or ranking.chosen
+    chosen = f"**{names[first]}**" if ranking.fastest else names[first]
+    tied = [f"**{names[cell]}**" for cell in ranking.fastest if cell != first]
+    speedup = ranking.speedups[first]
     scope = "start-up included" if ranking.whole_training else "in the first rounds"
     sentence = f"On {ranking.workload}, {chosen} trained {with_interval(speedup)} times as fast as serial PPO, {scope}"
     if speedup.oversubscribed:
         return f"{sentence}, with more workers than cores."
-    return f"{sentence}, and were not clearly faster than {listed(tied)}." if tied else f"{sentence}."
+    return f"{sentence}, and were tied with {listed(tied)}." if tied else f"{sentence}."
 
 
 def opening_sentences(records: RecordSet) -> list[str]:

@@ -32,6 +32,7 @@ class Ranking:
     speedups: dict[str, Measured] = field(default_factory=dict)
     chosen: str = ""  # the one with the highest speedup among those that nobody beats
     fastest: tuple[str, ...] = ()  # all that nobody beats, the chosen one first; none unless the baseline is beaten
+    simplest: str = ""  # the one of those to use
 
     @property
     def whole_training(self) -> bool:
@@ -81,7 +82,8 @@ def _ranked(records: RecordSet, ranking: Ranking) -> Ranking:
     ranking = replace(ranking, speedups=speedups, chosen=chosen)
     if choice.speedup.oversubscribed or choice.speedup.faults or not choice.qualified:
         return ranking
-    return replace(ranking, fastest=tuple(cell for cell in choice.named if cell in speedups))
+    unbeaten = tuple(cell for cell in choice.named if cell in speedups)
+    return replace(ranking, fastest=unbeaten, simplest=choice.simplest if choice.simplest in unbeaten else "")
 
 
 def short_timing(records: RecordSet, stated: dict[str, Any]) -> Ranking:
