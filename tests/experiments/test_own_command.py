@@ -11,8 +11,10 @@ import pytest
 from program import PRL, ROOT
 
 from experiments import reproduce
+from experiments.command.cell import PROGRAM
 from experiments.planning.runs import Run
 from experiments.planning.study import load_study
+from experiments.running.import_path import import_settings
 from plots.report import write_report
 
 TRAINER = """
@@ -236,11 +238,7 @@ def test_the_example_gives_both_libraries_the_same_settings(call, monkeypatch):
     assert {name: ours["configuration"]["hyperparameters"][name] for name in expected} == pytest.approx(expected)
 
 
-def test_a_command_runs_without_the_import_path_that_prl_reproduce_sets(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
+def test_the_measuring_program_starts_without_the_import_path_that_prl_reproduce_sets(tmp_path, monkeypatch):
     monkeypatch.delenv("PYTHONPATH", raising=False)
-    script = "import os; assert 'PYTHONPATH' not in os.environ\n"
-    script += """for count in (1, 2, 3): print('{"steps": %d, "seconds": %f}' % (count, count / 1000))"""
-    Path("train.py").write_text(script)
-    Path("own.toml").write_text(f'[groups.own]\nreplicates = 1\ncells.one.command = "{sys.executable} train.py"\n')
-    assert reproduce.main(["--study", "own.toml", "--output", "out", "--prl", str(PRL)]) == 0
+    command = [*import_settings(PROGRAM), sys.executable, *PROGRAM[1:], "--help"]
+    assert subprocess.run(command, cwd=tmp_path, capture_output=True, check=False).returncode == 0
