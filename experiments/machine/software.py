@@ -48,9 +48,7 @@ def missing_torch(build: Build | None = None, options: Mapping[str, str] | None 
 
 def missing_gpu(build: Build, options: Mapping[str, str]) -> str:
     """Why a row on the GPU cannot run here, or ''. Unlike one with `only_with_gpu`, the row stays on the page."""
-    if not build.gpus:
-        return "this machine has no GPU"
-    return "SAC learns only on the CPU" if options.get("algorithm") == "sac" else build.cuda_reason
+    return build.cuda_reason if build.gpus else "this machine has no GPU"
 
 
 def missing_stable_baselines(build: Build, options: Mapping[str, str]) -> str:
