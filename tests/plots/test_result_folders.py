@@ -17,6 +17,7 @@ from released_columns import changed_headers
 from traced_intervals import formatted_intervals, untraced
 
 from experiments.check_report import missing
+from experiments.planning.study import EARLIER_FOLDER, load_studies
 from plots import difference
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import _rankings
@@ -190,9 +191,10 @@ def test_the_kept_results_stay_within_15_megabytes():
     assert 0 < sum((ROOT / name).stat().st_size for name in kept.splitlines()) <= 15e6
 
 
-def test_amendments_name_experiments_and_judge_those_of_41c9800a_again(reference, amendments):
+def test_amendments_name_experiments_and_judge_those_of_41c9800a_again(amendments):
     entries = tomllib.loads((ROOT / "experiments/amendments.toml").read_text())["amendment"]
-    assert {name for entry in entries for name in entry.get("of", [])} <= reference.experiments.keys()
+    known = {name for study in (*load_studies(), *load_studies(EARLIER_FOLDER)) for name in study.by_id}
+    assert {name for entry in entries for name in entry.get("of", [])} <= known
     for claim in ("D0.c5", "D0.c6", "D3.c5", "D3.c7", "D4.c2"):
         (one,) = [one for one in amendments[claim] if one.commit == "41c9800a"]
         assert one.then and one.outcome.startswith(("confirmed", "refuted", "mixed", "inconclusive", "not comparable"))
