@@ -6,6 +6,7 @@ The grid, the scaling curve, `prl reproduce --env`, `prl advise` and `make modes
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -107,23 +108,48 @@ class _Row:
 _GRID = ("grid",)
 _BOTH = ("grid", "curve")
 MODES = (
-    _Row("threads", "rollout threads", "threads", SYNCHRONOUS, _BOTH),
-    _Row("processes", "rollout processes", "processes", SYNCHRONOUS, _GRID),
-    _Row("mpi", "rollout MPI ranks", "mpi", SYNCHRONOUS, _GRID),
-    _Row("threads-all-reduce", "threads that share each update", "threads", ALL_REDUCE, _BOTH),
-    _Row("processes-all-reduce", "all-reduce, processes", "processes", ALL_REDUCE, _GRID),
-    _Row("mpi-all-reduce", "all-reduce, MPI shared memory", "mpi", ALL_REDUCE, _BOTH),
-    _Row("mpi-messages", "all-reduce, MPI messages", "mpi", MESSAGES, _GRID),
-    _Row("learner-threads", "a learner thread for each network", "threads", BY_NETWORK, _BOTH),
-    _Row("processes-learner-threads", "processes, a learner thread for each network", "processes", BY_NETWORK),
-    _Row("fitted-pipeline", "pipeline that fits the cores", "threads", PIPELINED, _BOTH, spares_a_core=True),
+    _Row("threads", "threads", "threads", SYNCHRONOUS, _BOTH),
+    _Row("processes", "processes", "processes", SYNCHRONOUS, _GRID),
+    _Row("mpi", "MPI", "mpi", SYNCHRONOUS, _GRID),
+    _Row("threads-all-reduce", "all-reduce threads", "threads", ALL_REDUCE, _BOTH),
+    _Row("processes-all-reduce", "all-reduce processes", "processes", ALL_REDUCE, _GRID),
+    _Row("mpi-all-reduce", "all-reduce MPI", "mpi", ALL_REDUCE, _BOTH),
+    _Row("mpi-messages", "all-reduce MPI messages", "mpi", MESSAGES, _GRID),
+    _Row("learner-threads", "learner threads", "threads", BY_NETWORK, _BOTH),
+    _Row("processes-learner-threads", "processes with learner threads", "processes", BY_NETWORK),
+    _Row("fitted-pipeline", "pipelined threads, one fewer", "threads", PIPELINED, _BOTH, spares_a_core=True),
     _Row("pipelined", "pipelined threads", "threads", PIPELINED, _GRID),
     _Row("processes-pipelined", "pipelined processes", "processes", PIPELINED),
-    _Row("mpi-pipelined", "pipelined MPI ranks", "mpi", PIPELINED),
+    _Row("mpi-pipelined", "pipelined MPI", "mpi", PIPELINED),
     _Row("asynchronous", "asynchronous threads", "threads", ASYNCHRONOUS, _GRID),
     _Row("processes-asynchronous", "asynchronous processes", "processes", ASYNCHRONOUS),
-    _Row("mpi-asynchronous", "asynchronous MPI ranks", "mpi", ASYNCHRONOUS),
+    _Row("mpi-asynchronous", "asynchronous MPI", "mpi", ASYNCHRONOUS),
 )
+# The five modes by their names in benchmarks. The other rows of MODES are their variants.
+FIVE_MODES = {"serial": "serial", "threads": "threads", "processes": "processes", "mpi": "MPI", "gpu": "GPU"}
+# Programs select the rows of CSV files by the labels of earlier releases, so the files keep them.
+_CSV_LABELS = {
+    "threads": "rollout threads",
+    "processes": "rollout processes",
+    "mpi": "rollout MPI ranks",
+    "threads-all-reduce": "all-reduce, threads",
+    "processes-all-reduce": "all-reduce, processes",
+    "mpi-all-reduce": "all-reduce, MPI ranks",
+    "mpi-messages": "all-reduce, MPI messages",
+    "learner-threads": "a learner thread for each network",
+    "fitted-pipeline": "pipeline that fits the cores",
+}
+
+
+def label_in_csv(label: str) -> str:
+    """What CSV files call the row of MODES that has this label. Any other label is returned as it is."""
+    return next((_CSV_LABELS.get(row.name, label) for row in MODES if row.label == label), label)
+
+
+def with_usual_spelling(text: str) -> str:
+    """A command or its options for printing, with the schedules spelled as in the help. Records keep the long words."""
+    text = re.sub(r"(--schedule[ =])free-running\b", r"\1async", text)
+    return re.sub(r"(--schedule[ =])lock-step\b", r"\1sync", text)
 
 
 def mode_of(workers: int, place: str, form: Form) -> Mode:
