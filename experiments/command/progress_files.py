@@ -150,7 +150,10 @@ class ProgressFiles:
         self.search(math.inf)
         self.measure()
         logs = defaultdict(list)
-        for path, lengths in sorted(self._lengths.items()):
+        # The coarse clock can date a file before the launch, and rows at such times would miss the curve.
+        earliest = min(_CLOCK_TICK_SECONDS, until_seconds)
+        for path, measured in sorted(self._lengths.items()):
+            lengths = [(lines, max(earliest, seconds)) for lines, seconds in measured]
             if lengths and path.is_file():
                 text = _text_of(path)
                 if was_stopped:

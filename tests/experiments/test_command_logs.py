@@ -196,6 +196,15 @@ def test_a_header_that_precedes_the_start_up_times_no_row(tmp_path, header):
     assert_right(figures(*logs))
 
 
+@pytest.mark.parametrize("run_seconds", [0.003, 1])
+@pytest.mark.parametrize("lag", [0, 0.004])
+def test_a_file_whose_coarse_time_precedes_the_launch_keeps_its_returns(tmp_path, lag, run_seconds):
+    (tmp_path / "a.csv").write_text("steps,return,seconds\n1,5,0.0001\n2,7,0.0002\n")
+    os.utime(tmp_path / "a.csv", (0, LAUNCH - lag))
+    (log,) = ProgressFiles(tmp_path, LAUNCH).read("", run_seconds, False)
+    assert [point["training_return"] for point in figures_of(log, run_seconds, False)["curve"]] == [5, 7]
+
+
 def test_minutes_in_a_buffered_file_are_not_taken_for_seconds(tmp_path):
     with pytest.raises(ValueError, match="at once"):
         figures(watched(tmp_path, "steps,time\n", "{0}000,0.{0:02}\n", flushes=False))
