@@ -72,7 +72,10 @@ class Table:
 
     def without(self, *starts: str) -> Table:
         """The table without the columns whose headings start with one of `starts`."""
-        kept = [index for index, column in enumerate(self.columns) if not column.startswith(starts)]
+        return self.with_columns([index for index, column in enumerate(self.columns) if not column.startswith(starts)])
+
+    def with_columns(self, kept: Sequence[int]) -> Table:
+        """The table with only the columns of these indices, in this order."""
         return replace(
             self,
             columns=tuple(self.columns[index] for index in kept),

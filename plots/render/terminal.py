@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import textwrap
 from collections.abc import Container, Iterable
+from dataclasses import replace
 from itertools import zip_longest
 
 from plots.render.blocks import Block, Command, Heading, Paragraph, Table
@@ -21,12 +22,16 @@ def _plain(content: str | Verdict) -> str:
     return plain(content.short() if isinstance(content, Verdict) else content)
 
 
-def _fit(widths: list[int], textual: list[int]) -> list[int]:
-    """Narrows the widest textual columns until a line fits."""
+def _line_width(widths: list[int]) -> int:
+    return sum(widths) + len(GAP) * (len(widths) - 1)
+
+
+def _fit(widths: list[int], textual: list[int], narrowest: int = _NARROWEST) -> list[int]:
+    """Narrows the widest textual columns until a line fits, or until none is wider than `narrowest`."""
     widths = list(widths)
-    while sum(widths) + len(GAP) * (len(widths) - 1) > WIDTH:
+    while _line_width(widths) > WIDTH:
         widest = max(textual, key=lambda column: widths[column])
-        if widths[widest] <= _NARROWEST:
+        if widths[widest] <= narrowest:
             break
         widths[widest] -= 1
     return widths
@@ -45,6 +50,13 @@ def _lines(cells: list[str], widths: list[int], numeric: frozenset[int], with_in
     return [table_line(parts, widths, numeric) for parts in zip_longest(*wrapped, fillvalue="")]
 
 
+def _halves(table: Table) -> tuple[Table, Table]:
+    """A table that is too wide as two, which both begin with the rows' names."""
+    middle = (len(table.columns) + 1) // 2
+    rest = table.with_columns([0, *range(middle, len(table.columns))])
+    return table.with_columns(range(middle)), replace(rest, title="")
+
+
 def render_table(table: Table) -> str:
     table, footnote = with_footnote(table)
     rows = [[_plain(cell) for cell in row.cells] for row in table.rows]
@@ -53,18 +65,21 @@ def render_table(table: Table) -> str:
     textual = [i for i in range(len(header)) if i not in table.numeric] or [0]
     # Headings wrap before any cell does.
     unbroken = [max(map(len, ["", *name.split(), *(row[i] for row in rows)])) for i, name in enumerate(header)]
-    while natural != unbroken and sum(natural) + len(GAP) * (len(natural) - 1) > WIDTH:
+    while natural != unbroken and _line_width(natural) > WIDTH:
         natural[max(range(len(natural)), key=lambda i: natural[i] - unbroken[i])] -= 1
     widths = _fit(natural, textual)
-    if sum(widths) + len(GAP) * (len(widths) - 1) > WIDTH:
+    if _line_width(widths) > WIDTH:
         # An interval may stand below its figure.
         parts = [
             [part for row in rows for part in (_parts(row[i]) if i in table.with_intervals else [row[i]])]
             for i in range(len(header))
         ]
         widths = _fit([max(map(len, ["", *name.split(), *parts[i]])) for i, name in enumerate(header)], textual)
+    if _line_width(widths) > WIDTH and len(header) > 2:
+        return "\n\n".join(map(render_table, _halves(table))) + "\n".join(["", *textwrap.wrap(footnote, WIDTH)])
+    widths = _fit(widths, list(range(len(header))), narrowest=1)
     lines = [*textwrap.wrap(plain(table.title), WIDTH), *_lines(header, widths, table.numeric)]
-    lines.append("-" * min(WIDTH, sum(widths) + len(GAP) * (len(widths) - 1)))
+    lines.append("-" * min(WIDTH, _line_width(widths)))
     for row in rows:
         lines += _lines(row, widths, table.numeric, table.with_intervals)
     lines += textwrap.wrap(footnote, WIDTH)

@@ -8,10 +8,11 @@ from html.parser import HTMLParser
 import pytest
 from markdown_it import MarkdownIt
 
-from plots.render.blocks import Bullets, Listing, Paragraph, Row, Table
+from plots.render.blocks import Bullets, Listing, Paragraph, Row, Table, figures_table
 from plots.render.data import render_csv
 from plots.render.html import render_html
 from plots.render.markdown import render_markdown
+from plots.render.terminal import WIDTH, render_table
 from plots.render.text import literal
 from plots.verdicts import not_run
 
@@ -64,3 +65,12 @@ def test_csv_has_numbers_and_no_formulas():
         ["'=1+1", "-1234.5", "1000", "> 2000"],
         ['a,"b" **c**', "4 %", "3 %", "5 %"],
     ]
+
+
+@pytest.mark.parametrize("figures", [1, 7, 8, 20])
+def test_a_table_never_exceeds_the_terminal_and_breaks_no_figure(figures):
+    cells = [f"{column:02},456,789.0" for column in range(figures)]
+    columns = ("mode", *(f"seed {column}" for column in range(figures)))
+    printed = render_table(figures_table("wide", "Wide", columns, [Row(("all-reduce MPI messages", *cells))]))
+    assert max(map(len, printed.splitlines())) <= WIDTH
+    assert all(cell in printed for cell in cells)
