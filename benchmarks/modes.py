@@ -52,6 +52,7 @@ from plots.render.terminal import render_table
 from prl.core_distance import placements
 from prl.modes import FEWEST_LAUNCHES, FORMS, MODE_OPTIONS, MODES, TABULAR, Mode, mode_of, times_as_fast, value_of, worker_counts
 from prl.modes import PLACES as _PLACES
+from prl.modes import with_usual_names
 from prl.modes import Form as Form
 from prl.options import given as given_options
 from prl.statistics import Estimate
@@ -61,6 +62,7 @@ ROOT = Path(__file__).resolve().parent.parent
 SCHEMA_VERSION = 1
 _ENVIRONMENTS = 16  # of `prl train`, where --envs is not given
 _SERIAL = "the serial code"
+_FORM_NAMES = {"synchronous": "threads, processes, MPI", "all-reduce-messages": "messages", "learner-threads": "learner threads"}
 
 
 class UsageError(ValueError):
@@ -222,7 +224,7 @@ def table(measured: Sequence[Measured], passes: int) -> Table:
         gain = ("1", NOTHING) if serial else (number(one.gain.value), interval(one.gain))
         shares = [percent(one.share(phase)) for phase in ("collect", "learn", "move")]
         speed = whole(median(one.speeds))
-        rows.append(TableRow((one.mode.label, speed, *gain, *shares), strong=serial))
+        rows.append(TableRow((with_usual_names(one.mode.label), speed, *gain, *shares), strong=serial))
     columns = ("mode", "steps/s", "times serial", "95 % interval", "collects", "learns", "moves data")
     title = f"Steps/s of this run, at least {passes} launches each; how worker 0 spends its rounds, where collecting includes waiting for others"
     return Table("modes", title, columns, tuple(rows), frozenset(range(1, 7)))
@@ -298,14 +300,14 @@ def main() -> int:
     measured = judge(chosen, samples)
     print(f"\n{render_table(table(measured, arguments.passes))}\n")
     for form in dict.fromkeys([*FORMS, *(row.form for row in MODES)]):
-        print(f"modes: {form.workers}: {form.meaning}")
+        print(f"modes: {_FORM_NAMES.get(form.workers, form.workers)}: {form.meaning}")
     serial_runs = load_records(kept / "records").runs[f"modes.{_cell_name(_SERIAL)}"].values()
     if not all(run.get("module", {}).get("exact", True) for run in serial_runs):
         print("modes: this module's rounding depends on the mode, so none of them is exact")
     for label, reason in refused.items():
-        print(f"modes: not run: {label}: {reason}")
+        print(f"modes: not run: {with_usual_names(label)}: {reason}")
     for line in [*conclusion(measured, problem), control_text(*control), watch.load().text(), f"samples in {arguments.output / 'modes.json'}"]:
-        print(f"modes: {line}")
+        print(f"modes: {with_usual_names(line)}")
     write_report(kept / "records", kept)
     print(f"modes: tables and figures in {kept / 'report.html'}")
     return 0 if len(measured) > 1 else 1

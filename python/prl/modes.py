@@ -146,10 +146,54 @@ def label_in_csv(label: str) -> str:
     return next((_CSV_LABELS.get(row.name, label) for row in MODES if row.label == label), label)
 
 
+def with_usual_names(text: str) -> str:
+    """A text for printing, in which the labels of mode_of() give way to those of MODES.
+
+    The former stay in JSON, in the names of cells and in stored answers.
+    """
+    text = text.replace(", synchronous, a learner thread for each network", f", {BY_NETWORK.workers}")
+    names = {(row.place, row.form): row.label for row in MODES if not row.spares_a_core}
+    names["mpi", BY_NETWORK] = "MPI with learner threads"  # only prl advise tries it
+    for (place, form), name in names.items():
+        stored = rf"\b(\d+) {PLACES[place]}?, {form.workers}(?![\w-])"  # also "1 thread"
+        text = re.sub(stored, rf"{name} (\1 workers)", text)
+    return with_usual_spelling(text.replace("(1 workers)", "(1 worker)"))
+
+
 def with_usual_spelling(text: str) -> str:
     """A command or its options for printing, with the schedules spelled as in the help. Records keep the long words."""
     text = re.sub(r"(--schedule[ =])free-running\b", r"\1async", text)
     return re.sub(r"(--schedule[ =])lock-step\b", r"\1sync", text)
+
+
+# The rows of MODES that are not timed as ALGORITHM/round/PLACE_ENDING. A round with mpi_split sends messages.
+_OTHER_BENCHMARKS = {
+    "mpi-all-reduce": "agreement/update/mpi_shared_memory",
+    "learner-threads": "ppo/end_to_end/tuned/environments:16/cores:2",
+    "processes-learner-threads": "",
+    "fitted-pipeline": "",
+}
+_ENDINGS = {PIPELINED: "_pipelined", ASYNCHRONOUS: "_free", ALL_REDUCE: "_split", MESSAGES: "_split"}
+
+
+def flags_and_benchmarks() -> dict[str, tuple[str, str]]:
+    """By each mode's name, its flags for two cores and how its benchmarks' names begin. The five modes come first."""
+    modes = {name: (f"--collect {place}", f"ppo/round/{place}") for place, name in FIVE_MODES.items()}
+    for row in MODES:
+        flags = with_usual_spelling(mode_of(2 - row.spares_a_core, row.place, row.form).options)
+        whole_round = f"ppo/round/{row.place}{_ENDINGS.get(row.form, '')}"
+        modes[row.label] = flags, _OTHER_BENCHMARKS.get(row.name, whole_round)
+    return modes | {"auto": ("--workers auto", "")}
+
+
+def names_table() -> str:
+    """The Markdown table with which docs/modes.md opens."""
+    lines = ["| name | flags of `prl train` | benchmark name |", "| --- | --- | --- |"]
+    for name, (flags, benchmark) in flags_and_benchmarks().items():
+        shown = f"**{name}**" if name in FIVE_MODES.values() else name
+        timed = f"`{benchmark}`" if benchmark else "none"
+        lines.append(f"| {shown} | `{flags}` | {timed} |")
+    return "\n".join(lines) + "\n"
 
 
 def mode_of(workers: int, place: str, form: Form) -> Mode:

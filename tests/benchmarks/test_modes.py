@@ -58,10 +58,10 @@ def test_the_fastest_mode_is_named_with_its_command(
     assert run(build, monkeypatch, "--workers", "2,4", "--passes", "3", "--step-cost", "wait:1ms") == 0
     said = capsys.readouterr().out
     assert said.startswith(f"modes: {len(modes.modes([2, 4]))} modes, 3 launches each; a line follows every launch\n")
-    assert "the fastest: 4 threads, synchronous, 4.00 [4.00, 4.00] times the serial code" in said
-    assert "as fast, as far as these launches show: 4 threads, learner-threads; 4 threads, pipelined; 4 threads, asynchronous" in said
+    assert "the fastest: threads (4 workers), 4.00 [4.00, 4.00] times the serial code" in said
+    assert "as fast, as far as these launches show: learner threads (4 workers); pipelined threads (4 workers); asynchronous threads (4 workers)" in said
     assert "build/prl train --step-cost wait:1ms --collect threads --workers 4\n" in said
-    assert "not run: 4 MPI ranks, synchronous: there is no such thing (exit status 1)" in said
+    assert "not run: MPI (4 workers): there is no such thing (exit status 1)" in said
     document: dict[str, Any] = json.loads((build / "out" / "modes.json").read_text())
     assert len(document["samples"]) == 1 + 2 * sum(row.place != "mpi" for row in MODES)
     assert len(document["not_run"]) == 2 * sum(row.place == "mpi" for row in MODES)

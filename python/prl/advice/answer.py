@@ -12,6 +12,7 @@ from prl.advice.phrases import duration as duration
 from prl.advice.phrases import ratio_text as ratio_text
 from prl.losses import CAUSE_NAMES, LOSS_NAMES
 from prl.measuring.decisions import PRECISION
+from prl.modes import with_usual_names
 from prl.records import Record
 
 _STEP_WITH_HAND_OVER = "The step was timed alone, with a hand-over to Python. In training, many steps share that cost."
@@ -228,7 +229,7 @@ def sections(found: Record) -> list[Section]:
         made.append(_prediction(found))
     if found["not_run"]:
         made.append(("These modes failed:", [f"{mode}: {why}" for mode, why in list(found["not_run"].items())[:3]]))
-    return made
+    return [(with_usual_names(sentence), list(map(with_usual_names, lines))) for sentence, lines in made]
 
 
 def _wrapped(line: str, indent: str) -> str:

@@ -17,6 +17,7 @@ from prl.modes import (
     Mode,
     mode_of,
     takes_lag_correction,
+    with_usual_names,
 )
 
 _MOST_WORKERS = 256
@@ -54,6 +55,11 @@ class Candidate:
     def exact(self) -> bool:
         """Whether the result is bitwise identical to a serial run with the same batches and as many shards."""
         return self.form == SYNCHRONOUS or self.form.all_reduces
+
+    @property
+    def name(self) -> str:
+        """Its mode's label, as it is printed."""
+        return with_usual_names(self.mode.label)
 
     @property
     def mode(self) -> Mode:

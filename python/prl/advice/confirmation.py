@@ -85,7 +85,7 @@ def confirm(trainer: Trainer, winner: Candidate, own: Candidate, run_seconds: fl
         return [] if winner in failures or may_stop(sooner, 1.0) or sooner.n == LOOKS[1] else [winner, own]
 
     series = Series(take, {winner: 0, own: 0}, [undecided], budget.left())
-    budget.say(f"fresh seeds for {winner.mode.label}, and for {own.mode.label}")
+    budget.say(f"fresh seeds for {winner.name}, and for {own.name}")
     with suppress(OutOfTime):
         list(spread(series))
     return so_far()

@@ -10,6 +10,7 @@ import matplotlib
 from matplotlib.figure import Figure
 
 from prl.advice.answer import Section, heading, is_code, sections
+from prl.modes import with_usual_names
 from prl.plot import COLOURS, STYLE
 from prl.records import Record
 
@@ -40,7 +41,8 @@ def _scaling_curve(found: Record) -> str:
         for marker, row in zip(cycle("osD^v<>PX"), found["measured"]):
             rival = row.get("speed_over_leader") if row["mode"] != "serial" else None
             gain = advised * rival["value"] if advised and rival else row["speedup"]["value"]
-            axes.plot(row["workers"], gain, marker, color="black", fillstyle="none", label=f"measured: {row['mode']}")
+            label = f"measured: {with_usual_names(row['mode'])}"
+            axes.plot(row["workers"], gain, marker, color="black", fillstyle="none", label=label)
         axes.set_xscale("log", base=2)
         axes.set_xticks(workers, [str(count) for count in workers])
         axes.set(xlabel="rollout workers", ylabel="speedup over the serial run", ylim=(0, None))

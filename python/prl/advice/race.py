@@ -108,7 +108,7 @@ class Race:
         def keep(ranking: list[Candidate]) -> list[Candidate]:
             if not ranking:
                 return []
-            self.budget.say(f"pass {race.passes}: {len(ranking)} modes timed, {ranking[0].mode.label} leads")
+            self.budget.say(f"pass {race.passes}: {len(ranking)} modes timed, {ranking[0].name} leads")
             kept = survivors(self, [mode for mode in self.speeds if mode in ranking], race.passes)
             if race.passes == 1:
                 kept += reserves[: len(self.failures)]
@@ -125,7 +125,7 @@ class Race:
             return [*parallel[:1], *ranking[:1]]
 
         if (finalists := self._remaining())[0] != SERIAL:
-            self.budget.say(f"fresh pairs of {finalists[0].mode.label}")
+            self.budget.say(f"fresh pairs of {finalists[0].name}")
             run_pass = partial(self.run_pass, share=share)
             timed = self._standings.confirm(finalists, SERIAL, run_pass, _MOST_FRESH_PAIRS, pick)
             self._finalists = [*finalists, *timed]

@@ -118,7 +118,7 @@ class Search:
             far_slower = not one.batches and self.space.gain(first) > 2 * _TOO_SLOW * self.space.gain(one)
             if far_slower and first in self.curves and self._wall_seconds(first) > 0.05 * whole:
                 continue
-            self.budget.say(f"training: {one.mode.label}")
+            self.budget.say(f"training: {one.name}")
             limit = min(self._limit(list(self.curves), _PATIENCE * whole), _PATIENCE * whole)
             self._train(one, limit)
             if one not in self.curves:
@@ -141,7 +141,7 @@ class Search:
             own = [one for one in running[count:] if one == self.own and not self.curves[one][-1].cut]
             running, end = running[:count] + own, self.budget.used() + seconds
             wanted = _MOST_SEEDS if count == 2 else len(self.curves[running[0]]) + _SEEDS_A_RUNG
-            self.budget.say(f"more seeds for {len(running)} settings; {running[0].mode.label} leads")
+            self.budget.say(f"more seeds for {len(running)} settings; {running[0].name} leads")
             while min(len(self.curves[one]) for one in running) < wanted:
                 left = end - self.budget.used()
                 if sum(map(self._wall_seconds, running)) > left:
