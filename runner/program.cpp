@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
@@ -69,6 +70,24 @@ constexpr const char* kTuneExamples =
     "Ctrl-C stops a study and saves its finished trials; --resume continues it.\n"
     "docs/tuning.md has the file's form.";
 
+// Uses of the suite that need the source tree, and so are targets of its Makefile.
+struct MakeTarget {
+  const char* name;
+  const char* purpose;
+};
+
+constexpr std::array kMakeTargets = {MakeTarget{"bench", "runs the benchmarks that FILTER=regex selects"},
+                                     MakeTarget{"regress", "checks for performance regressions"},
+                                     MakeTarget{"plots", "redraws a report from its records"}};
+
+std::string program_footer() {
+  std::string text = "In the source folder (make help lists all targets):\n";
+  for (const MakeTarget& target : kMakeTargets) text += fmt::format("  make {:<19}{}\n", target.name, target.purpose);
+  return text +
+         "\nprl COMMAND --help has each command's options; prl --version names the build.\n"
+         "Exit status: 0; 1 the run failed; 2 bad input; 130 after Ctrl-C.";
+}
+
 struct CommandLine {
   CLI::App app{"Parallel reinforcement learning: any algorithm in any parallel mode, measured.", "prl"};
   TrainOptions train_options;
@@ -93,9 +112,7 @@ struct CommandLine {
     // These are listed here, and run() handles them before parsing.
     for (const PythonCommand& command : kPythonCommands) app.add_subcommand(command.name, command.description);
     app.add_subcommand("profile", "Time single steps and resets, as JSON; takes the options of train.");
-    app.footer(
-        "prl COMMAND --help has each command's options; prl --version names the build.\n"
-        "Exit status: 0; 1 the run failed; 2 bad input; 130 after Ctrl-C.");
+    app.footer(program_footer());
     if (tabular) {
       add_tabular_options(*train, tabular_options);
     } else {
@@ -149,6 +166,10 @@ const CLI::App& command_of(const CLI::App& app, const std::vector<std::string>& 
     names.push_back(command->get_name());
   }
   const std::string what = arguments.empty() ? "no command" : fmt::format("'{}' is no command", arguments.front());
+  for (const MakeTarget& target : kMakeTargets) {
+    if (arguments.empty() || !arguments.front().starts_with(target.name)) continue;
+    throw UsageError(fmt::format("{}: in the source folder, make {} {}", what, target.name, target.purpose));
+  }
   throw UsageError(fmt::format("{}: give one of {}; see prl --help", what, fmt::join(names, ", ")));
 }
 

@@ -1,9 +1,11 @@
 #include "envs/runtime/simulator_entry.hpp"
 
 #include <fmt/format.h>
+#include <sys/mman.h>
 
 #include <algorithm>
 #include <mutex>
+#include <new>
 #include <utility>
 #include <vector>
 
@@ -28,6 +30,15 @@ std::vector<std::vector<EpisodeRange>> deal_episodes(EpisodeRange episodes, cons
     dealt += count;
   }
   return batches;
+}
+
+using CauseHash = std::atomic<std::size_t>;
+
+// The hash lies in memory that forked workers share.
+std::shared_ptr<CauseHash> shared_cause_hash() {
+  void* const memory = mmap(nullptr, sizeof(CauseHash), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (memory == MAP_FAILED) throw std::bad_alloc();
+  return {new (memory) CauseHash{0}, [](CauseHash* hash) { munmap(hash, sizeof(CauseHash)); }};
 }
 
 class SimulatorEntry final : public EnvironmentEntry {
@@ -79,6 +90,11 @@ class SimulatorEntry final : public EnvironmentEntry {
   std::string failure() const override {
     const std::lock_guard lock(mutex_);
     return failure_.substr(0, failure_.find('\n'));
+  }
+
+  bool failed_in_one_line() const {
+    const std::lock_guard lock(mutex_);
+    return !failure_.empty() && failure_.find('\n') == std::string::npos;
   }
 
  private:
@@ -163,16 +179,19 @@ class SimulatorEntry final : public EnvironmentEntry {
                     context_.backend.name, kLongestEvaluationEpisode));
   }
 
-  // Threads often fail alike, and one traceback is enough.
+  // Workers often fail alike, and one traceback is enough.
   void fail(const std::string& cause) const {
     const std::lock_guard lock(mutex_);
-    if (std::exchange(failure_, cause) != cause) fmt::print(stderr, "prl: {}: {}\n", context_.backend.name, cause);
+    failure_ = cause;
+    const std::size_t hash = std::hash<std::string>{}(cause);
+    if (last_printed_->exchange(hash) != hash) fmt::print(stderr, "prl: {}: {}\n", context_.backend.name, cause);
   }
 
   SimulatorContext context_;
   mutable std::mutex mutex_;
   mutable std::vector<EvaluationSimulators> idle_;  // simulators that wait for the next evaluation
   mutable std::string failure_;
+  const std::shared_ptr<CauseHash> last_printed_ = shared_cause_hash();
   mutable std::atomic<int> next_number_{0};  // the index of the next evaluation environment
   mutable std::atomic<int> evaluation_batch_{kEvaluationBatch};
 };
@@ -181,6 +200,13 @@ class SimulatorEntry final : public EnvironmentEntry {
 
 std::shared_ptr<const EnvironmentEntry> make_simulator_entry(SimulatorBackend backend, const std::atomic<bool>& stop) {
   return std::make_shared<SimulatorEntry>(std::move(backend), stop);
+}
+
+std::string without_printed_cause(const EnvironmentEntry& environment, const std::string& error) {
+  const auto* const simulated = dynamic_cast<const SimulatorEntry*>(&environment);
+  if (simulated == nullptr || !simulated->failed_in_one_line()) return error;
+  const std::string cause = ": " + environment.failure();
+  return error.ends_with(cause) ? error.substr(0, error.size() - cause.size()) : error;
 }
 
 }  // namespace prl

@@ -15,4 +15,8 @@ inline constexpr int kEvaluationBatch = 8;
 // The entry must outlive its workers, and `stop` the entry. Failures are printed to standard error as they happen.
 std::shared_ptr<const EnvironmentEntry> make_simulator_entry(SimulatorBackend backend, const std::atomic<bool>& stop);
 
+// Removes the environment's failure from the end of `error` if it was printed as a single line. After a traceback, the
+// cause is worth repeating.
+std::string without_printed_cause(const EnvironmentEntry& environment, const std::string& error);
+
 }  // namespace prl

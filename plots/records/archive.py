@@ -14,6 +14,8 @@ from experiments.running.freshness import RecordError, read_json
 
 
 def _extract(archive: Path, scratch: Path) -> None:
+    if archive.suffix == ".json":
+        raise RecordError(f"{archive} is no result folder or archive: to draw a single run, use `prl plot {archive}`")
     try:
         with lzma.open(archive) as stream, tarfile.open(fileobj=stream) as members:
             for member in members:

@@ -109,6 +109,13 @@ def _hand_over(environment: Any, path: str) -> str:
     return f"py:{pickled.SOURCE}:{name if usable else 'make_env'}"
 
 
+def _without_repeats(messages: list[str]) -> list[str]:
+    """Omits a worker's 'NAME: CAUSE' if the last message gives that cause again."""
+    last = messages[-1:]
+    causes = {message: message.partition(": ")[2] or message for message in messages[:-1]}
+    return [message for message, cause in causes.items() if cause not in last[0]] + last
+
+
 def _run(command: list[str], options: dict[str, Any], folder: str, output: Any = None) -> None:
     options, warnings = _from_sb3(options)
     environment = variables() | announced(warnings)
@@ -143,7 +150,8 @@ def _run(command: list[str], options: dict[str, Any], folder: str, output: Any =
             process.communicate()
             raise
     if process.returncode != 0:
-        raise Error("\n".join(said) or f"prl ended with status {process.returncode}", process.returncode)
+        message = "\n".join(_without_repeats(said))
+        raise Error(message or f"prl ended with status {process.returncode}", process.returncode)
 
 
 def train(**options: Any) -> Record:

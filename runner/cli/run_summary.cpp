@@ -57,6 +57,17 @@ std::string network_text(const NetworkSpec& network) {
                      layout.parameter_count, network.masked ? ", action masks" : "");
 }
 
+// Whose time the shares divide, such as "8 processes" or "4 threads in 2 MPI ranks".
+std::string workers_text(const Accounting& accounting) {
+  const int count = accounting.ideal_speedup;
+  const ThreadTimes& last = accounting.threads.back();
+  const std::string threads = fmt::format("{} thread{}", count, count == 1 ? "" : "s");
+  if (last.process == 0) return threads;
+  const int process_count = last.process + 1;
+  const std::string processes = fmt::format("{} {}", process_count, last.rank > 0 ? "MPI ranks" : "processes");
+  return process_count == count ? processes : fmt::format("{} in {}", threads, processes);
+}
+
 }  // namespace
 
 std::string info_text(const Evaluation& evaluation) {
@@ -92,10 +103,10 @@ void print_summary(const RunConfiguration& configuration, const TrainingResult& 
 void print_shares(const Accounting& accounting) {
   const TimeShares& shares = accounting.shares;
   fmt::print(
-      "  time        of {} thread{}: work {:.0f} %, serial {:.0f} %, uneven {:.0f} %, transfer {:.0f} %, "
+      "  time        of {}: work {:.0f} %, serial {:.0f} %, uneven {:.0f} %, transfer {:.0f} %, "
       "synchronisation {:.0f} %\n",
-      accounting.ideal_speedup, accounting.ideal_speedup == 1 ? "" : "s", 100 * shares.work, 100 * shares.serial,
-      100 * shares.uneven, 100 * shares.transfer, 100 * shares.synchronisation);
+      workers_text(accounting), 100 * shares.work, 100 * shares.serial, 100 * shares.uneven, 100 * shares.transfer,
+      100 * shares.synchronisation);
   if (shares.hand_over > 0.0) {
     fmt::print("  hand-over   {:.0f} % of that time, counted in transfer, went to calling the module's interpreter\n",
                100 * shares.hand_over);

@@ -8,6 +8,7 @@
 
 #include "core/process/warning.hpp"
 #include "envs/registry.hpp"
+#include "envs/runtime/simulator_entry.hpp"
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/process_group.hpp"
 #include "parallel/transport/usable_cores.hpp"
@@ -142,7 +143,10 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   const CheckpointWatch kept(configuration.checkpoint.file);
   const auto ending = [&](const std::string& error) {
     const std::string& unwritten = outputs.errors().text();
-    return error + (unwritten.empty() ? "" : "; " + unwritten) + kept.way_to_go_on();
+    // Without progress, the reader is a program such as prl tune, which takes the cause from the last line.
+    const bool repeats_cause = options.progress == ProgressStyle::kNone;
+    const std::string told = repeats_cause ? error : without_printed_cause(environment, error);
+    return told + (unwritten.empty() ? "" : "; " + unwritten) + kept.way_to_go_on();
   };
   const auto train = [&](RoundRunner& rounds) {
     for (const std::string& warning : configuration.warnings) print_warning(warning);

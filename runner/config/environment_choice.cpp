@@ -71,6 +71,7 @@ const EnvironmentEntry& known_environment(const std::string& name) {
   std::string hint = suggestion(name, environment_names(),
                                 "give a name from prl list, ALE/GAME-v5, gym:ID or py:FILE_OR_MODULE:CALLABLE");
   if (name.find("-v") != std::string::npos) hint += fmt::format(" (for Gymnasium's, give --env gym:{})", name);
+  if (name.find(".py:") != std::string::npos) hint = fmt::format("for a Python file, give --env py:{}", name);
   throw UsageError(fmt::format("--env '{}' is unknown: {}", name, hint));
 }
 

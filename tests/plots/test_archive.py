@@ -18,3 +18,9 @@ def test_a_damaged_archive_is_named(tmp_path):
     (tmp_path / "records.tar.xz").write_text("not an archive")
     with pytest.raises(RecordError, match=r"records\.tar\.xz"):
         load_records(tmp_path / "records")
+
+
+def test_a_single_record_is_referred_to_prl_plot(tmp_path):
+    (tmp_path / "serial.json").write_text("{}")
+    with pytest.raises(RecordError, match="prl plot"):
+        load_records(tmp_path / "serial.json")

@@ -5,7 +5,7 @@ import signal
 
 import numpy as np
 import pytest
-from program import Program, expect_usage_error, read_json, run, skip_unless_it_spawns, train
+from program import PRL, Program, expect_usage_error, read_json, run, skip_unless_it_spawns, train
 from workloads import (
     ASYNCHRONOUS,
     FREE,
@@ -18,6 +18,8 @@ from workloads import (
     training_words,
     user_env,
 )
+
+import prl
 
 REFUSED = {
     "--env py:user_envs.py:needs_package": "no_such_simulator",
@@ -133,3 +135,21 @@ def test_a_hanging_interpreter_and_its_children_end_with_prl(tmp_path, number, s
     os.kill(program.process.pid, number)
     assert program.finish().status == status
     assert (tmp_path / "run.policy").exists() == (number == signal.SIGINT)
+
+
+@pytest.mark.parametrize("mode", ["", PROCESSES])
+@pytest.mark.preloaded("gymnasium")
+def test_a_fault_without_a_traceback_is_reported_once(tmp_path, mode):
+    words = training_words(user_env(tmp_path, "Faulty", fault="nan", who="all"), mode, "--rounds 5 --progress plain")
+    outcome = run(words, tmp_path)
+    assert outcome.status == 1 and outcome.errors.count("NaN") == 1
+    assert "NaN" in read_json(tmp_path / "record.json")["error"]
+
+
+def test_python_raises_such_a_fault_once(tmp_path, monkeypatch):
+    user_env(tmp_path, "Faulty")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PRL_PROGRAM", str(PRL))
+    with pytest.raises(prl.Error) as raised:
+        prl.train(env="py:user_envs.py:Faulty", env_arg={"fault": "nan", "who": "all"}, envs=2, hidden=[8], rounds=1)
+    assert str(raised.value).count("NaN") == 1

@@ -224,6 +224,9 @@ def test_action_values_refuse(tmp_path: Path, options: str, named: str) -> None:
     [
         ([], f"no command: give one of {COMMANDS}"),
         (["trian"], f"'trian' is no command: give one of {COMMANDS}"),
+        (["bench"], "make bench"),
+        (["regress"], "make regress"),
+        (["train", "--env", "thermo.py:Thermo"], "--env py:thermo.py:Thermo"),
         (["list", "--yaml"], "no option '--yaml': see prl list --help"),
         (["evaluate"], "--policy is required"),
         (["train", "--record"], "--record: 1 required FILE missing"),

@@ -121,3 +121,9 @@ def test_every_worker_is_one_thread_with_the_cpu_time_of_its_steps(tmp_path, mod
     assert len(accounting["cpu_seconds"]) == len(accounting["threads"]) == 4
     assert min(accounting["cpu_seconds"]) >= 0.9 * ROUND_STEPS * 200e-6
     assert max(accounting["cpu_seconds"]) <= 1.1 * accounting["window_seconds"]
+
+
+@pytest.mark.parametrize("place", ["threads", "processes"])
+def test_the_summary_calls_workers_what_they_are(tmp_path, place):
+    words = f"--rounds 2 --collect {place} --workers 4 --progress plain".split()
+    assert f"of 4 {place}:" in run(["train", *SMALL, *words], tmp_path).output
