@@ -1,34 +1,46 @@
-## make reproduce PROFILE=quick                 the PPO report's tables, the fastest mode for four tasks, and a pass or fail
-## make reproduce [PROFILE=smoke|default|full]  train, measure, and write results/PROFILE/report.md and report.html
-## make reproduce ONLY=real_workloads,...       the same, running only these studies
-## make reproduce OPTIONS="--env ..."           the three tables for your problem (docs/your-problem.md), or "--study FILE"
-## make test [PRESET=release]                   build and run the main tests: every algorithm and mode, gradients, stored files
-## make test ALL=1                              build and run every test; ALL=rest leaves out the main ones
-## make test-quick                              after make prl: train every algorithm in every CPU mode, and write a report
-## make plots [PROFILE=...|RESULTS=folder]      rebuild the report's tables and plots from records alone
-## make plots ONLY=workers FORMAT=pdf,latex     redraw these studies, also for a paper; STYLE=file applies a Matplotlib style
-## make difference [A=folder] [B=folder]        compare two result folders; by default the reference and your run
-## make difference STRICT=1                     the same, and fail if something that must repeat has changed
-## make bench [FILTER=regex]                    run the benchmarks: tables, a figure, one JSON file each
-## make limits [FILTER=regex]                   measure this machine's peak rates, with which `make bench` then compares its figures
-## make bench-targets                           measure what each parallel mode loses against an ideal (docs/speed-limits.md)
-## make modes [OPTIONS="--env ..."]             find the fastest parallel mode for a problem like yours (docs/your-problem.md)
-## make compare [ONLY=name,...]                 time other libraries beside prl on the same work (docs/other-libraries.md)
-## make regress [BASE=commit|record]            fail if this tree is slower than its base, or if its byte or message counts differ
-## make prl                                     build only the program, without LibTorch's autograd; this is the quickest start
-## make build [PRESET=release]                  build everything (presets: release dev portable asan-ubsan tsan)
-## make install [PREFIX=/usr/local]             install the runner, and the libraries for find_package(prl)
-## make prerequisites                           only install what the other targets need (see below)
-## make peers                                   install the libraries for make compare into .venv-peers
-## make docs                                    build the manual as a site in build/site/; a broken link is an error
-## make docs REPORTS=1                          the same, with the stored results' HTML reports and the regression history
-## make lint                                    run ruff, mypy, clang-format and clang-tidy on files added since the first release
-## make format, make check, make tidy           format the C++ code; check its format and layers; run clang-tidy
-## make clean, make distclean                   remove the builds; remove the Python environments too
+## The four uses
+##   make reproduce PROFILE=quick        time the parallel modes in a few minutes, on one page
+##   make reproduce                      measure everything, and write results/default/report.html
+##   make bench [FILTER=regex]           run one benchmark or many, with a table, a figure and JSON
+##   make plots [RESULTS=folder]         redraw a report's tables and plots from its records
+##   make regress [BASE=commit|record]   fail if this tree is slower, or its traffic has changed
 ##
-## Set-up is automatic: it installs system packages with apt-get, and Python packages and LibTorch into .venv.
-## CMAKE_ARGS=...   further arguments for CMake. For your own LibTorch: Torch_DIR=... or CMAKE_ARGS=-DCMAKE_PREFIX_PATH=...
-## PYTHON=...       the Python that .venv is made with      JOBS=...  compilers or tests at a time
+## Build
+##   make prl                            build only the program build/prl: the quickest start
+##   make build [PRESET=release]         build everything (also: dev portable asan-ubsan tsan)
+##   make install [PREFIX=/usr/local]    install prl, and the libraries for find_package(prl)
+##   make prerequisites                  only install what the other targets need
+##   make clean, make distclean          remove the builds; remove the Python environments too
+##
+## Your own problem (docs/your-problem.md)
+##   make reproduce OPTIONS="--env ..."  make the three tables for it, or for "--study FILE"
+##   make modes [OPTIONS="--env ..."]    find its fastest parallel mode
+##
+## More about reports (docs/reproducing.md)
+##   make reproduce PROFILE=smoke|full   measure less or more; make plots takes PROFILE too
+##   make reproduce ONLY=workers,...     run only these studies; make plots takes ONLY too
+##   make plots FORMAT=pdf,latex         also draw for a paper; STYLE=file is a Matplotlib style
+##   make difference [A=dir] [B=dir]     compare two results; by default the reference and yours
+##   make difference STRICT=1            also fail if something that must repeat has changed
+##
+## More measurements
+##   make limits [FILTER=regex]          measure this machine's peak rates, for make bench's tables
+##   make bench-targets                  measure what each parallel mode loses against an ideal
+##   make compare [ONLY=name,...]        time other libraries beside prl on the same work
+##   make peers                          only install those libraries, into .venv-peers
+##
+## Test and develop
+##   make test-quick                     train every algorithm in every CPU mode, and write a report
+##   make test [PRESET=release]          run the main tests; ALL=rest runs the others, ALL=1 both
+##   make docs [REPORTS=1]               build the manual in build/site/; REPORTS=1 adds the results
+##   make lint                           run ruff, mypy, clang-format and clang-tidy on newer files
+##   make format, make check, make tidy  format the C++; check its format and layers; run clang-tidy
+##
+## Set-up is automatic: system packages come through apt-get; Python's and LibTorch go into .venv.
+##   CMAKE_ARGS=...                      further arguments for CMake
+##   Torch_DIR=...                       your own LibTorch; or CMAKE_ARGS=-DCMAKE_PREFIX_PATH=...
+##   PYTHON=...                          the Python that .venv is made with
+##   JOBS=...                            how many compilers or tests run at a time
 
 # What a target needs is a stamp file, so nothing is done twice.
 SHELL := /bin/bash
@@ -65,7 +77,7 @@ build_dir := $(if $(filter release,$(PRESET)),build,build-$(PRESET))
 python := .venv/bin/python
 setup_log := build/setup.log
 packages := build/packages.stamp
-python_packages := .venv/requirements.stamp
+python_packages := .venv/requirements.stamp .venv/import-path.stamp
 libtorch := .venv/requirements-torch.stamp
 ray := .venv/requirements-ray.stamp
 peer_stamps := $(patsubst benchmarks/peers/requirements/%.txt,.venv-peers/%.stamp,$(wildcard benchmarks/peers/requirements/*.txt))
@@ -197,6 +209,12 @@ $(packages): tools/system_packages.sh
 
 .venv/requirements.stamp: requirements.txt tools/python_environment.sh | $(packages)
 	@tools/python_environment.sh .venv $< $(setup_log) "Python packages for environments, tests and plots (about 150 MB)"
+	@touch $@
+
+# Lets .venv import prl. The path is relative to site-packages, so it survives a move of the checkout. It comes after
+# PYTHONPATH and installed packages, so programs that bring their own copy of prl keep it.
+.venv/import-path.stamp: .venv/requirements.stamp
+	@for folder in .venv/lib/python3*/site-packages; do echo ../../../../python >"$$folder/prl-checkout.pth"; done
 	@touch $@
 
 .venv/requirements-torch.stamp: requirements-torch.txt tools/python_environment.sh | .venv/requirements.stamp

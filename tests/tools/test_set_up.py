@@ -88,3 +88,25 @@ def test_nothing_that_is_built_looks_for_libraries_in_the_working_folder():
     dynamic = subprocess.run(["readelf", "-d", *built], capture_output=True, text=True, check=False).stdout
     folders = [folder for paths in re.findall(r"PATH\).*\[(.*)\]", dynamic) for folder in paths.split(":")]
     assert folders and all(folder.startswith(("/", "$ORIGIN")) for folder in folders)
+
+
+def test_an_existing_environment_imports_its_checkouts_package_even_after_a_move(tmp_path):
+    checkout = tmp_path / "before"
+    (checkout / "python/prl").mkdir(parents=True)
+    (checkout / "python/prl/__init__.py").touch()
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", checkout / ".venv"], check=True)
+    (checkout / ".venv/requirements.stamp").touch()
+    variables = {"PATH": os.environ["PATH"]}
+    make = ["make", "-f", ROOT / "Makefile", "--old-file=.venv/requirements.stamp", "prerequisites"]
+    subprocess.run([*make, "packages=", "libtorch=", "ray="], cwd=checkout, env=variables, check=True)
+    moved = checkout.rename(tmp_path / "after")
+    script = [moved / ".venv/bin/python", "-c", "import prl; print(prl.__path__[0])"]
+    assert subprocess.check_output(script, cwd=tmp_path, env=variables, text=True).strip() == str(moved / "python/prl")
+    own_copy = variables | {"PYTHONPATH": str(ROOT / "python")}
+    assert subprocess.check_output(script, cwd=tmp_path, env=own_copy, text=True).strip() == str(ROOT / "python/prl")
+
+
+def test_the_help_names_every_target():
+    targets = re.search(r"^\.PHONY: help (.*) FORCE", (ROOT / "Makefile").read_text(), re.MULTILINE)[1].split()
+    text = subprocess.check_output(["make", "help"], cwd=ROOT, env={"PATH": os.environ["PATH"]}, text=True)
+    assert set(targets) <= set(re.findall(r"make ([\w-]+)", text))
