@@ -20,14 +20,15 @@ myst_heading_anchors = 4
 root_doc = "README"
 include_patterns = ["*.md", "docs/*.md", "results/README.md", "results/reference/**.md"]
 # The manual links to notes that lie beside the code.
-include_patterns += [f"{folder}/**README.md" for folder in ("core", "envs", "experiments", "parallel", "tests")]
+include_patterns += ["*/README.md"]
+include_patterns += [f"{folder}/**README.md" for folder in ("core", "experiments", "parallel", "tests")]
 exclude_patterns = [".*", "build*", "tests/released/*/**"]
 
 
 def _navigation(_: object, page: str, source: list[str]) -> None:
     """The README's table of pages is the site's menu, so the pages stay plain Markdown and are listed only once."""
     if page == root_doc:
-        table = source[0].partition("\n## The manual\n")[2]
+        table = source[0].partition("\n## Documentation\n")[2]
         for topic, links in re.findall(r"^\| (.*?) \| (\[.*) \|$", table, re.MULTILINE):
             pages = "\n".join(re.findall(r"\]\((.*?)\.md\)", links))
             source[0] += f"\n```{{toctree}}\n:hidden:\n:caption: {topic}\n\n{pages}\n```\n"
