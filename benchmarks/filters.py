@@ -8,6 +8,7 @@ from difflib import SequenceMatcher
 
 from benchmarks.programs import Benchmark
 from benchmarks.table import short_name
+from prl.modes import flags_and_benchmarks
 
 _SUGGESTIONS = 8
 # Published methods that are an algorithm in a parallel mode here. Their rows also answer to the method's name.
@@ -16,6 +17,23 @@ _METHODS = {
     "a3c": r"^a2c(?=/round/[a-z]+_hogwild_free/)",
     "apex": r"^dqn(?=/round/[a-z]+_free/|/update/apex/)",
 }
+_MODE_WORDS = {
+    "async(hronous)?|free-running": "free",
+    "all-reduce": "(?:split|all_reduce)",
+    "MPI": "mpi",
+    "GPU": "gpu",
+}
+
+
+def _in_benchmark_words(pattern: str) -> str:
+    """The pattern, with the modes' names and their flags' words spelled as the benchmarks' names spell them."""
+    variants = {name: benchmark for name, (_, benchmark) in flags_and_benchmarks().items() if " " in name}
+    for name in sorted(variants, key=len, reverse=True):
+        rows = variants[name].removeprefix("ppo/round/")  # for every algorithm
+        pattern = re.sub(name.replace(" ", "[ -]"), f"(?:{rows}(?:/|$))" if rows else name, pattern, flags=re.I)
+    for word, spelling in _MODE_WORDS.items():
+        pattern = re.sub(word, spelling, pattern)
+    return pattern
 
 
 def _names(row: Benchmark, pattern: str, with_clock: bool) -> list[str]:
@@ -41,6 +59,7 @@ def matching(rows: Sequence[Benchmark], pattern: str) -> list[Benchmark]:
         excluded = set(matching(rows, pattern[1:]))
         return [row for row in rows if row not in excluded]
     pattern = re.sub(r"(?i)impala|a3c|ape-?x", lambda method: method[0].lower().replace("-", ""), pattern)
+    pattern = _in_benchmark_words(pattern)
     # MPI rows have /iterations:N in their names only under mpirun.
     without_iterations = re.sub(r"(?<=\w)/iterations:\d+", "", pattern)
     found = _search(rows, without_iterations, with_clock="_time" in pattern)

@@ -10,6 +10,7 @@ both have the benchmarks' share of the limit. Exit status: 0, 1 if a benchmark f
 from __future__ import annotations
 
 import argparse
+import json
 import re
 import sys
 from itertools import groupby
@@ -43,7 +44,9 @@ def parse_arguments() -> argparse.Namespace:
                         help=f"repetitions of each benchmark (default: {REPETITIONS})")  # fmt: skip
     parser.add_argument("--min-time", type=float, default=0.1, metavar="SECONDS",
                         help="least time of a repetition (default: 0.1)")  # fmt: skip
-    parser.add_argument("--list", action="store_true", help="only print the names")
+    parser.add_argument("--list", action="store_true", help="only print the names, and their programs on standard error")
+    parser.add_argument("--draw", type=Path, metavar="PATH",
+                        help="measure nothing, and draw speedups.svg from the training_round.json in this folder or .tar.xz")  # fmt: skip
     return parser.parse_args()
 
 
@@ -108,12 +111,38 @@ def report(programs: dict[str, list[dict[str, Any]]], shares: Shares, load: Load
     print(f"bench: JSON and {figure.name} in {folder}")
 
 
+def stored_figure(samples: Path) -> bytes:
+    """The speedups of the rounds in a folder or an archive. Raises BenchmarkError."""
+    from benchmarks.matrix_figure import matrix_figure, origin_of, speedups
+    from plots.records.archive import unpacked
+
+    try:
+        with unpacked(samples) as files:
+            document = json.loads((files / "training_round.json").read_text(encoding="utf-8"))
+        matrix = speedups(summarise(document["benchmarks"]))
+        origin = origin_of(document)
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        raise BenchmarkError(f"{samples} has no readable training_round.json: {error}") from error
+    if not matrix:
+        raise BenchmarkError(f"{samples} has no rounds with two workers: measure them with --filter=/round/")
+    return matrix_figure(matrix, origin)
+
+
 def main() -> int:
     arguments = parse_arguments()
+    if arguments.draw:
+        figure_bytes = stored_figure(arguments.draw)
+        arguments.output.mkdir(parents=True, exist_ok=True)
+        write_whole(arguments.output / "speedups.svg", figure_bytes)
+        print(f"bench: speedup by algorithm and mode in {arguments.output / 'speedups.svg'}")
+        return 0
     everything = find_benchmarks(arguments.build / "benchmarks")
     chosen = select(everything, arguments.filter)
     if arguments.list:
-        print("\n".join(short_name(b.name) for b in chosen))
+        for program, rows in groupby(chosen, key=lambda b: b.program):
+            # Scripts read one name a line from standard output.
+            print(f"# {program}", file=sys.stderr, flush=True)
+            print("\n".join(short_name(b.name) for b in rows), flush=True)
         return 0
     if arguments.filter == ".":
         chosen = [b for b in chosen if not _BY_FILTER.search(b.name)]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import textwrap
 from collections.abc import Sequence
 from typing import Any
 
@@ -13,6 +14,7 @@ _NOT_RUN = "not run: "  # benchmarks/micro/support/harness.hpp
 _NEEDS_MPIRUN = "runs under mpirun"  # as released programs say it
 _LOSSES = ("serial", "uneven", "transfer", "synchronisation")
 _LEAST_LOSS = 0.005
+_NOTE_COLUMNS = 100
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
 
 
@@ -53,6 +55,7 @@ def _largest_loss(result: dict[str, Any]) -> str:
 
 def _row_with_speedup(result: dict[str, Any]) -> tuple[str, ...]:
     name, time, rate, *shares, remark = row(result)
+    remark = "" if was_not_run(result) else remark
     speedup = number(result["speedup"], 3) if "speedup" in result else ""
     efficiency = _share(result, "efficiency")
     return name, time, _share(result, "spread"), rate, speedup, efficiency, *shares, _largest_loss(result), remark
@@ -66,8 +69,10 @@ _ALWAYS_SHOWN = ("benchmark", "time", "rate", "")
 
 
 def render(results: Sequence[dict[str, Any]]) -> str:
-    """One table. A column that no row has anything in is left out."""
+    """One table. A column that no row has anything in is left out. The reasons for 'not run' stand below it."""
     rows = list(map(_row_with_speedup, results))
     columns = [at for at, title in enumerate(_HEADER[1]) if title in _ALWAYS_SHOWN or any(line[at] for line in rows)]
     header = _HEADER if any(_HEADER[0][column] for column in columns) else _HEADER[1:]
-    return text_table([[line[column] for column in columns] for line in (*header, *rows)], range(1, len(columns) - 1), len(header))
+    table = text_table([[line[column] for column in columns] for line in (*header, *rows)], range(1, len(columns) - 1), len(header))
+    reasons = dict.fromkeys(row(result)[-1] for result in results if was_not_run(result))
+    return "\n".join([table, *(textwrap.fill(_NOT_RUN + reason, _NOTE_COLUMNS, subsequent_indent="  ") for reason in reasons)])

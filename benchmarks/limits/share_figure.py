@@ -16,7 +16,7 @@ from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
 from matplotlib.colors import LinearSegmentedColormap
 from matplotlib.figure import Figure as Drawing
-from matplotlib.ticker import FuncFormatter, NullFormatter
+from matplotlib.ticker import FuncFormatter, LogLocator, NullFormatter
 
 from benchmarks.table import SECONDS, short_name
 from plots.figures.drawing import BLUE, GREY, style, svg_bytes
@@ -25,6 +25,7 @@ Results = Sequence[Mapping[str, Any]]
 
 _COLUMN_INCHES, _LABEL_INCHES, _GAP_INCHES = 6.6, 3.15, 0.25
 _ROW_INCHES, _PANEL_INCHES, _TOP_INCHES = 0.165, 0.78, 0.55
+_SHORT_AXIS = 100  # a shorter one may hold fewer than two powers of ten, so it has ticks at 2 and 5 too
 _SHADES = LinearSegmentedColormap.from_list("sizes", ["#b9dcf0", BLUE, "#00263d"])
 _SIZE = re.compile(r"(?:(\w+):)?(\d+)$")
 
@@ -84,6 +85,8 @@ def _draw(axes: Axes, panel: Panel, limits: tuple[float, float], of_limit: bool)
     axes.set_yticks(range(len(panel.rows)), panel.rows, fontsize=7.5)
     axes.tick_params(axis="x", labelsize=7.5)
     axes.tick_params(axis="y", length=0)
+    if limits[1] < _SHORT_AXIS * limits[0]:
+        axes.xaxis.set_major_locator(LogLocator(subs=(1, 2, 5)))
     axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: _share(value) if of_limit else _time(value)))
     axes.xaxis.set_minor_formatter(NullFormatter())
     if of_limit:
@@ -123,7 +126,8 @@ def benchmark_figure(programs: Mapping[str, Results]) -> bytes:
     }
     panels = [panel for program, results in timed.items() if (panel := panel_of(program, results, key)).rows]
     values = [value for panel in panels for points in panel.rows.values() for value in points.values()] or [1.0]
-    limits = 0.7 * min(values), 1.4 * max([*values, 1.0] if of_limit else values)
+    # Even around a single value, this margin holds two ticks.
+    limits = min(values) / 2.3, 2.3 * max([*values, 1.0] if of_limit else values)
     columns = _columns(panels) or [[]]
     height = _TOP_INCHES + max((sum(panel.inches for panel in column) for column in columns), default=1.0)
     width = len(columns) * _COLUMN_INCHES

@@ -1,0 +1,111 @@
+"""Each mode's one name leads to flags that prl takes, and to benchmarks that exist."""
+
+import re
+import sys
+from pathlib import Path
+
+import pytest
+from matplotlib.figure import Figure
+from program import PRL, ROOT, run
+
+from benchmarks import matrix_figure, run_all
+from benchmarks.filters import matching
+from benchmarks.limits import share_figure
+from benchmarks.programs import BenchmarkError, find_benchmarks
+from benchmarks.table import render, short_name
+from plots.readme import BENCH_SAMPLES
+from prl.modes import MODES, flags_and_benchmarks, mode_of, with_usual_names
+
+SERIAL = {"name": "ppo/round/serial/workers:1", "real_time": 1.0, "time_unit": "s", "steps/s": 10.0}
+GPU = {"name": "ppo/round/gpu/workers:1", "error_occurred": True, "error_message": "not run: " + "no driver " * 30}
+
+
+@pytest.fixture(scope="module")
+def rows():
+    return find_benchmarks(PRL.parent / "benchmarks")
+
+
+@pytest.mark.parametrize("name", flags_and_benchmarks())
+def test_a_modes_flags_parse(name, tmp_path):
+    flags, _ = flags_and_benchmarks()[name]
+    # The step cost is refused after the other flags were parsed, so nothing trains.
+    outcome = run(["train", *flags.split(), "--step-cost", "nothing"], tmp_path)
+    assert outcome.status == 2 and "--step-cost" in outcome.errors
+
+
+def test_a_modes_benchmark_exists_and_its_name_finds_it(rows):
+    for name, (_, benchmark) in flags_and_benchmarks().items():
+        own = {row for row in rows if f"{short_name(row.name)}/".startswith(f"{benchmark}/")}
+        assert not benchmark or (own and own <= set(matching(rows, name))), name
+
+
+@pytest.mark.parametrize(
+    ("words", "released"),
+    [
+        ("async", "_free"),
+        ("-asynchronous", "-_free"),
+        ("all-reduce", "_split|all_reduce"),
+        ("^ppo/.*(async|pipelined)", "^ppo/.*(_free|_pipelined)"),
+        ("asynchronous MPI", "/mpi_free/"),
+    ],
+)
+def test_a_filter_takes_the_words_of_the_flags(rows, words, released):
+    assert matching(rows, words) == [row for row in rows if matching([row], released)] != []
+
+
+def test_advice_and_make_modes_print_the_same_names():
+    for row in MODES:
+        mode = mode_of(3, row.place, row.form)
+        assert row.spares_a_core or with_usual_names(mode.label).startswith(f"{row.label} (3 ")
+        assert "free-running" not in with_usual_names(mode.options)
+
+
+def test_the_list_names_the_programs_beside_standard_output(rows, monkeypatch, capsys):
+    monkeypatch.setattr(run_all, "find_benchmarks", lambda _: rows)
+    monkeypatch.setattr(sys, "argv", ["run_all", "--list"])
+    assert run_all.main() == 0
+    listed = capsys.readouterr()
+    assert listed.out.splitlines() == [short_name(row.name) for row in rows]
+    manual = (ROOT / "docs/benchmarks.md").read_text()
+    for program in {row.program for row in rows}:
+        assert str(program) in listed.err and f"`{program.name}`" in manual
+
+
+def test_a_reason_does_not_widen_the_table():
+    table = render([SERIAL, GPU])
+    assert "no driver" in table and max(map(len, table.splitlines())) <= 100
+
+
+def drawn(module, monkeypatch) -> list[Figure]:
+    figures: list[Figure] = []
+    monkeypatch.setattr(module, "svg_bytes", figures.append)
+    return figures
+
+
+@pytest.mark.parametrize("seconds", [1.0, 0.0031, 0.045])
+def test_the_axis_of_a_single_time_has_two_ticks(seconds, monkeypatch):
+    figures = drawn(share_figure, monkeypatch)
+    share_figure.benchmark_figure({"program": [SERIAL | {"real_time": seconds}]})
+    (axes,) = figures[0].axes
+    low, high = axes.get_xlim()
+    assert sum(low <= tick <= high for tick in axes.get_xticks()) >= 2
+
+
+def test_the_picture_says_that_the_gpu_was_not_run(monkeypatch):
+    figures = drawn(matrix_figure, monkeypatch)
+    matrix_figure.matrix_figure(matrix_figure.speedups([SERIAL, GPU]))
+    assert "not run" in [text.get_text() for text in figures[0].axes[0].texts]
+
+
+@pytest.mark.parametrize("content", [None, "[", "[]", '{"benchmarks": []}'])
+def test_samples_without_rounds_are_refused(tmp_path: Path, content):
+    if content:
+        (tmp_path / "training_round.json").write_text(content)
+    with pytest.raises(BenchmarkError, match=re.escape(str(tmp_path))):
+        run_all.stored_figure(tmp_path)
+
+
+def test_the_manual_has_the_picture_of_the_stored_rounds():
+    stored = BENCH_SAMPLES / "rounds.tar.xz"
+    remedy = f"run python -m benchmarks.run_all --draw {stored} --output docs"
+    assert (ROOT / "docs/speedups.svg").read_bytes() == run_all.stored_figure(stored), remedy
