@@ -31,12 +31,13 @@ from plots.verdicts.material import Material, gather
 from plots.pages import quick
 from plots.pages.amendments import AMENDMENTS_TITLE, amendments_page
 from plots.pages.chosen import chosen_studies, first_page, page_for_terminal, relinked, study_names
-from plots.pages.grid_answer import GRID_TITLE, answer_blocks, grid_page
+from plots.pages.grid_answer import GRID_TITLE, grid_page, screen_blocks
 from plots.pages.headline import answered_tables
 from plots.pages.machines import write_comparison
 from plots.pages.not_run import without_empty_rows
 from plots.pages.overview import TITLE, claim_tables, overview_blocks, stored_study_blocks
 from plots.pages.run import run_page
+from plots.pages.screen import screen_text
 from plots.pages.stale import stale_blocks, stale_text
 from plots.pages.stopwatch import with_stopwatch_link
 from plots.pages.study import StudyPage, build_page, commands_table
@@ -55,6 +56,7 @@ from prl.records import void_timings
 
 ROOT = Path(__file__).resolve().parent.parent
 _NOT_IN_THE_TERMINAL = ("steps/s,", "ms,", "final return,", "minutes,", "verdict", "reason")
+_PRINTED_MISMATCHES = 3
 
 
 def _without_baseline(table: Table) -> Table:
@@ -109,7 +111,8 @@ def _study_files(material: Material, pages: dict[str, StudyPage], latex: bool) -
 
 
 def _printed(material: Material, texts: list[str], output: Path, pages: list[str]) -> str:
-    paths = "\n".join(f"report: {output}/{page}.html, {output}/{page}.md" for page in pages)
+    lines = (f"report: {output}/{page}.html, {output}/{page}.md" for page in pages)
+    paths = "\n".join(textwrap.fill(line, WIDTH, break_long_words=False, break_on_hyphens=False) for line in lines)
     notes = [unequal_cores_note(material.records), void_timings(material.records.plan["machine"])]
     wrapped = [textwrap.fill(note, WIDTH) for note in notes]
     return "\n\n".join(filter(None, [*texts, *wrapped, paths]))
@@ -124,7 +127,9 @@ def _study_text(material: Material, name: str, page: StudyPage) -> str:
     return page_for_terminal(page.printed)
 
 
-def _write_all(material: Material, output: Path, with_claims: bool, print_only: list[str], latex: bool) -> str:
+def _write_all(
+    material: Material, output: Path, with_claims: bool, print_only: list[str], print_claims: bool, latex: bool
+) -> str:
     amendments = amendments_of(material)
     pages = {study.name: build_page(material, amendments, study) for study in material.studies}
     figures = {block.name: block for page in pages.values() for block in page.exported if isinstance(block, Figure)}
@@ -144,10 +149,12 @@ def _write_all(material: Material, output: Path, with_claims: bool, print_only: 
     write_files(output, files)
     write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
     write_json(output / "verdicts.json", verdict_data(material, amendments))
+    stale = textwrap.fill(stale_text(material.records), WIDTH)
+    if with_claims and not print_only and not print_claims:
+        return screen_text(material, [_printed(material, [stale], output, ["report"])])
     texts = [_study_text(material, name, pages[name]) for name in print_only] or [terminal_text(material, with_claims)]
-    if not print_only or GRID_STUDY in print_only:
-        texts.append(blocks_for_terminal(answer_blocks(material.records)))
-    stale = textwrap.fill(stale_text(material.records), width=100)
+    if GRID_STUDY in print_only and any(map(is_in_grid, material.records.runs)):
+        texts.append(blocks_for_terminal(screen_blocks(material.records)))
     return _printed(material, [*texts, stale], output, [*(f"studies/{name}" for name in print_only), "report"])
 
 
@@ -157,7 +164,8 @@ def _write_chosen(material: Material, output: Path, print_only: list[str], latex
     amendments = amendments_of(material)
     pages = {study.name: build_page(material, amendments, study) for study in material.studies}
     is_whole = pages.keys() == set(records.plan.get("only_studies", ()))
-    if is_whole and GRID_STUDY in pages and (grid := grid_page(records)):
+    grid = grid_page(records) if is_whole and GRID_STUDY in pages else []
+    if grid:
         # A stored copy of this study exists for its grid, and the other groups keep their files.
         shown = with_stopwatch_link((block for block in grid if not isinstance(block, FilesOnly)), output / "studies")
         pages[GRID_STUDY] = StudyPage(shown, [*pages[GRID_STUDY].exported, *grid], grid[:1])
@@ -171,6 +179,8 @@ def _write_chosen(material: Material, output: Path, print_only: list[str], latex
     pages = {name: replace(page, shown=relinked(page.shown, exists)) for name, page in pages.items()}
     write_files(output, _study_files(material, pages, latex))
     texts = [page_for_terminal(page.printed) for name, page in pages.items() if not print_only or name in print_only]
+    if grid and (not print_only or GRID_STUDY in print_only):
+        texts.append(blocks_for_terminal(screen_blocks(records)))
     if not is_whole:
         return _printed(material, texts, output, [f"studies/{name}" for name in pages])
     if amendments:
@@ -188,13 +198,15 @@ def _write_quick(folder: Path, output: Path, latex: bool) -> str:
     page = with_stopwatch_link(results.page(Paragraph(f"**{quick.outcome(check)}**")), output)
     write_files(output, _files(material, "report", quick.TITLE, page + quick.closing_blocks(material, check), latex))
     write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
-    sentences = [*(mismatch.sentence for mismatch in check.first_mismatches), *check.remarks]
+    sentences = [mismatch.sentence for mismatch in check.first_mismatches[:_PRINTED_MISMATCHES]]
+    if others := check.first_mismatches[_PRINTED_MISMATCHES:]:
+        sentences.append(f"The page names {len(others)} more with other parameters.")
+    sentences += check.remarks
     if unavailable := len(material.records.plan["unavailable"]):
         sentences.append(f"Not checked: {unavailable} of the rows, which could not run here.")
     remarks = [textwrap.fill(plain(literal(text)), WIDTH) for text in sentences]
-    above = [blocks_for_terminal(results.ppo_tables), "\n".join(remarks)]
-    screen = blocks_for_terminal([*results.warnings, *results.answer])
-    return "\n".join([_printed(material, [*above, screen], output, ["report"]), quick.outcome(check)])
+    closing = _printed(material, [blocks_for_terminal(results.warnings), "\n".join(remarks)], output, ["report"])
+    return screen_text(material, [f"{closing}\n{quick.outcome(check)}"])
 
 
 def write_report(
@@ -205,6 +217,7 @@ def write_report(
     only: Sequence[str] = (),
     print_only: Sequence[str] = (),
     latex: bool = False,
+    print_claims: bool = False,
 ) -> str:
     """Writes the report of the records in `records` into `output`; returns its tables for a terminal."""
     plan = plan_in(records)
@@ -219,7 +232,7 @@ def write_report(
         # Their records are read when a page asks for them, so archives stay unpacked until the end.
         with unpacked(records_in(records)) as folder:
             return _write_chosen(gather(folder, chosen), output, printed, latex)
-    return _write_all(gather(records), output, with_claims, printed, latex)
+    return _write_all(gather(records), output, with_claims, printed, print_claims, latex)
 
 
 def open_claims(records: Path) -> dict[str, list[str]]:
@@ -234,7 +247,7 @@ def _run(options: argparse.Namespace) -> str:
     with figure_options(read_style(options.style) if options.style else None, pdf="pdf" in options.format):
         if len(options.folders) > 1:
             return write_comparison(options.folders, options.output, options.only, latex)
-        choices = {"only": options.only, "print_only": options.print_only}
+        choices = {"only": options.only, "print_only": options.print_only, "print_claims": options.claims}
         return write_report(options.records, options.output, not options.tables_only, latex=latex, **choices)
 
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from matplotlib import pyplot as plt
@@ -14,10 +14,11 @@ from matplotlib.axis import Axis, XAxis
 from matplotlib.figure import Figure as Drawing
 from matplotlib.ticker import FixedLocator, LogLocator, NullLocator
 
-from plots.figures.drawing import style, svg_bytes
+from plots.figures.drawing import has_user_size, style, svg_bytes
 from plots.figures.user_style import PHONE_INCHES as PHONE_INCHES
 from plots.render.blocks import Figure
 
+WIDE_INCHES = 12.4  # fills the HTML page
 _PHONE_TITLE_LETTERS = 56
 
 
@@ -57,6 +58,12 @@ def open_canvas(name: str, inches: tuple[float, float], title: str = "", **grid:
         if title:
             drawing.suptitle(title, fontsize=10.5)
         yield Canvas(name, drawing, list(panels.flat))
+
+
+def for_both_widths(draw: Callable[[bool], Figure]) -> Figure:
+    """The figure for a phone, with its form for a wide window. `draw` is told whether to draw the wide one."""
+    figure = draw(False)
+    return figure if has_user_size() else replace(figure, wide=draw(True).svg)
 
 
 def plain_ticks(axis: Axis) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 import numpy as np
@@ -12,7 +13,7 @@ from matplotlib.axes import Axes
 from matplotlib.patches import Polygon
 from numpy.typing import ArrayLike
 
-from plots.figures.canvas import PHONE_INCHES, open_canvas, plain_ticks
+from plots.figures.canvas import PHONE_INCHES, for_both_widths, open_canvas, plain_ticks
 from plots.figures.drawing import GREY, has_user_size
 from plots.render.blocks import Figure
 from prl.statistics import Estimate
@@ -72,8 +73,17 @@ def lines_figure(
 ) -> Figure:
     """The panels of a row share their vertical axis if it has the same label in all of them.
 
-    A `narrow` figure has one column, which fits a phone, unless a user's style gives it a size.
+    A `narrow` figure has one column, which fits a phone, unless a window is wide or a style gives it a size.
     """
+    draw = partial(_draw_panels, name, title, panels, caption, description, rows)
+    if narrow:
+        return for_both_widths(lambda wide: draw(narrow=not wide))
+    return draw(narrow=False)
+
+
+def _draw_panels(
+    name: str, title: str, panels: Sequence[Panel], caption: str, description: str, rows: int, narrow: bool
+) -> Figure:
     narrow = narrow and not has_user_size()
     rows = len(panels) if narrow else rows
     columns = math.ceil(len(panels) / rows)

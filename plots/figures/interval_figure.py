@@ -12,7 +12,7 @@ import numpy as np
 from matplotlib.axes import Axes
 
 from plots.estimates.measured import FAILED_CHECK, faults_of
-from plots.figures.canvas import PHONE_INCHES, open_canvas
+from plots.figures.canvas import PHONE_INCHES, for_both_widths, open_canvas
 from plots.figures.drawing import BLACK, BLUE, GREY
 from plots.render.blocks import Figure, Table
 from plots.render.cells import unreached_cell
@@ -25,6 +25,7 @@ _LOWEST = 0.45
 # The letters that fit across the figure.
 _LETTERS = 66
 _BOLD_LETTERS = 56
+_WIDE_COLUMNS = 3
 
 
 @dataclass(frozen=True)
@@ -72,6 +73,22 @@ def _set_scale(axes: Axes, estimates: Sequence[Estimate], logarithmic: bool) -> 
         axes.set_autoscalex_on(False)
 
 
+def _draw_group(axes: Axes, heading: str, note: str, dots: Sequence[Dot], place: float) -> float:
+    """Draws from the line at `place` downwards, and returns the place of the next group."""
+    place = _write(axes, heading, place, _BOLD_LETTERS, weight="bold")
+    place = _write(axes, note, place, style="italic") + 0.3
+    for dot in dots:
+        label = f"{dot.label} ({FAILED_CHECK})" if faults_of(dot.estimate) else dot.label
+        figures = with_interval(dot.estimate)
+        below = _write(axes, label, place, max(20, _LETTERS - len(figures)))
+        _write(axes, figures, place, side="right")
+        if not unreached_cell(dot.estimate):
+            _draw_dot(axes, dot, below - 0.25)
+        axes.axhline(below + 0.3, color=GREY, linewidth=0.3)
+        place = below + 1.05
+    return place + 0.6
+
+
 def dots_figure(
     name: str,
     groups: Mapping[tuple[str, str], Sequence[Dot]],
@@ -83,33 +100,30 @@ def dots_figure(
 ) -> Figure:
     """Groups are keyed by a heading and a note, which may be empty. A dotted line stands at `mark`."""
     estimates = [dot.estimate for dots in groups.values() for dot in dots if not unreached_cell(dot.estimate)]
-    with open_canvas(name, (PHONE_INCHES, 1)) as canvas:
-        (axes,) = canvas.panels
-        if mark is not None:
-            axes.axvline(mark, color=BLACK, linewidth=1, linestyle=":")
-            axes.update_datalim([(mark, 0)])
-        _set_scale(axes, estimates, logarithmic)
-        place = 0.0
-        for (heading, note), dots in groups.items():
-            place = _write(axes, heading, place, _BOLD_LETTERS, weight="bold")
-            place = _write(axes, note, place, style="italic") + 0.3
-            for dot in dots:
-                label = f"{dot.label} ({FAILED_CHECK})" if faults_of(dot.estimate) else dot.label
-                figures = with_interval(dot.estimate)
-                below = _write(axes, label, place, max(20, _LETTERS - len(figures)))
-                _write(axes, figures, place, side="right")
-                if not unreached_cell(dot.estimate):
-                    _draw_dot(axes, dot, below - 0.25)
-                axes.axhline(below + 0.3, color=GREY, linewidth=0.3)
-                place = below + 1.05
-            place += 0.6
-        axis_label = "\n".join(textwrap.fill(line, _BOLD_LETTERS) for line in quantity.splitlines())
-        axes.set(ylim=(place - 1, -0.7), yticks=[], xlabel=axis_label)
-        axes.spines["left"].set_visible(False)
-        axes.minorticks_off()
-        canvas.drawing.set_figheight(1.3 + 0.16 * place)
-        canvas.legend(columns=2)
-        return canvas.figure(caption, description)
+    axis_label = "\n".join(textwrap.fill(line, _BOLD_LETTERS) for line in quantity.splitlines())
+
+    def draw(wide: bool) -> Figure:
+        columns = min(len(groups), _WIDE_COLUMNS) if wide else 1
+        with open_canvas(name, (columns * PHONE_INCHES, 1), ncols=columns, gridspec_kw={"wspace": 0.06}) as canvas:
+            for axes in canvas.panels:
+                if mark is not None:
+                    axes.axvline(mark, color=BLACK, linewidth=1, linestyle=":")
+                    axes.update_datalim([(mark, 0)])
+                _set_scale(axes, estimates, logarithmic)
+            places = dict.fromkeys(canvas.panels, 0.0)
+            for (heading, note), dots in groups.items():
+                shortest = min(places, key=places.__getitem__)
+                places[shortest] = _draw_group(shortest, heading, note, dots, places[shortest])
+            lines = max(places.values())
+            for axes in canvas.panels:
+                axes.set(ylim=(lines - 1, -0.7), yticks=[], xlabel=axis_label)
+                axes.spines["left"].set_visible(False)
+                axes.minorticks_off()
+            canvas.drawing.set_figheight(1.3 + 0.16 * lines)
+            canvas.legend(columns=2 * columns)
+            return canvas.figure(caption, description)
+
+    return for_both_widths(draw) if len(groups) > 1 else draw(False)
 
 
 def labelled_estimates(table: Table) -> list[tuple[str, Estimate]]:

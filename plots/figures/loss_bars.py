@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import Literal
 
 from matplotlib.axes import Axes
@@ -11,7 +12,7 @@ from matplotlib.ticker import MaxNLocator
 from experiments.criteria.quantities import LOSS_QUANTITIES
 from plots.estimates.losses import LOSS_COMPARISONS, ByComparison, losses_in
 from plots.estimates.measured import FAILED_CHECK
-from plots.figures.canvas import PHONE_INCHES, open_canvas
+from plots.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
 from plots.figures.drawing import BLACK, GREY
 from plots.figures.stacked_bars import draw_bars, star_note, starred
 from plots.render.blocks import Figure
@@ -80,14 +81,24 @@ def _draw_panel(axes: Axes, labels: Sequence[str], bars: Mapping[str, ByComparis
 def loss_figure(
     name: str, panels: Mapping[str, Mapping[str, ByComparison]], baseline: str, setting: str = ""
 ) -> Figure:
-    """`panels` stand above each other under their titles, and have their bars by label."""
+    """`panels` are keyed by their titles, and have their bars by label."""
+    draw = partial(_draw_panels, name, panels, baseline, setting)
+    return for_both_widths(draw) if len(panels) > 1 else draw(False)
+
+
+def _draw_panels(
+    name: str, panels: Mapping[str, Mapping[str, ByComparison]], baseline: str, setting: str, wide: bool
+) -> Figure:
     labels = list(dict.fromkeys(label for bars in panels.values() for label in bars))
     is_single = len(panels) == 1
     inches = (8.2, 2.6 + 0.28 * len(labels))
-    if not is_single:
+    rows, columns = (1, len(panels)) if wide else (len(panels), 1)
+    if wide:
+        inches = (WIDE_INCHES, 2.8 + 0.28 * len(labels))
+    elif not is_single:
         inches = (PHONE_INCHES, 3.8 + len(panels) * (0.8 + 0.2 * len(labels)))
     heading = f"Speedup over {baseline}, and where the rest of the time goes.\n{setting}".strip()
-    with open_canvas(name, inches, heading, nrows=len(panels), sharex=True) as canvas:
+    with open_canvas(name, inches, heading, nrows=rows, ncols=columns, sharex=True, sharey="row") as canvas:
         longest = 0.0
         for axes, (title, bars) in zip(canvas.panels, panels.items(), strict=True):
             longest = max(longest, _draw_panel(axes, labels, bars))
@@ -95,5 +106,5 @@ def loss_figure(
             axes.set_yticklabels(labels if is_single else map(starred, labels))
             axes.tick_params(labelbottom=True)
         canvas.panels[0].set_xlim(0, 1.05 * longest)
-        canvas.legend(columns=2 if is_single else 1, note="" if is_single else star_note(labels))
+        canvas.legend(columns=2 if is_single else columns, note="" if is_single else star_note(labels))
         return canvas.figure(_CAPTION, "Bars of each speedup and its losses.", fit=is_single)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import partial
 from itertools import cycle
 from statistics import median
 
@@ -13,26 +14,29 @@ from experiments.criteria.run_traits import differ_in_length
 from experiments.planning.quick import GRID_STUDY, is_in_grid
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
-from plots.figures.canvas import PHONE_INCHES, open_canvas
-from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label
+from plots.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
+from plots.figures.drawing import BLACK, BLUE, GREY, PALETTE, legend_label
 from plots.figures.stacked_bars import label_rows
 from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Paragraph, Row, Table
 from plots.render.formats import NOTHING, inline_cell, whole, with_interval
 from plots.render.text import literal
-from prl.modes import MODES
+from prl.modes import FIVE_MODES, MODES, label_in_csv
 
-_MODES = {row.name: row.label for row in MODES} | {"gpu-learner": "rollout threads, GPU learner"}
+GPU = "gpu-learner"
+NOT_RUN = "not run"
+# The five modes without the serial one. They stand before their variants.
+BASIC_MODES = {row.name: row.label for row in MODES if row.name in FIVE_MODES} | {GPU: FIVE_MODES["gpu"]}
+_MODES = BASIC_MODES | {row.name: row.label for row in MODES}
 _SERIAL_ROWS = {"control": "control: the serial run again", "serial-shards": "serial, each minibatch in two shards"}
-# Programs select the rows of CSV files by these labels, so the files keep them.
-_CSV_LABELS = {"threads-all-reduce": "all-reduce, threads", "mpi-all-reduce": "all-reduce, MPI ranks"}
 
 
 def csv_label(label: str) -> str:
-    for mode, released in _CSV_LABELS.items():
-        label = label.replace(_MODES[mode], released)
-    return label
+    """Programs select the rows of CSV files by the labels of earlier releases, so the files keep them."""
+    name, *mark = label.partition(" (oversubscribed)")
+    released = "rollout threads, GPU learner" if name == _MODES[GPU] else label_in_csv(name)
+    return "".join([released, *mark])
 
 
 @dataclass(frozen=True)
@@ -43,11 +47,16 @@ class Grid:
     serial_speeds: dict[str, Measured]  # by task
     speedups: dict[str, dict[str, Measured]]  # by mode, and then by task
 
+    @property
+    def modes(self) -> list[str]:
+        """The basic modes, whether or not they ran, and then the variants that ran."""
+        return [mode for mode in _MODES if mode in BASIC_MODES or mode in self.speedups]
+
     def name(self, mode: str) -> str:
         return _MODES[mode]
 
     def is_oversubscribed(self, mode: str) -> bool:
-        return any(speedup.oversubscribed for speedup in self.speedups[mode].values())
+        return any(speedup.oversubscribed for speedup in self.speedups.get(mode, {}).values())
 
     def label(self, mode: str) -> str:
         return f"{_MODES[mode]} (oversubscribed)" if self.is_oversubscribed(mode) else _MODES[mode]
@@ -118,9 +127,11 @@ def unlike_rounds(machines: Sequence[RecordSet]) -> list[Paragraph]:
     return [Paragraph(f"**The machines had rounds of different lengths** on these tasks: {tasks}.")] if tasks else []
 
 
-def grid_table(grid: Grid, name: str, title: str) -> Table:
+def grid_table(grid: Grid, name: str, title: str, with_serial: bool = True) -> Table:
+    """A page that already gives the serial run's steps/s omits that row."""
     tasks = list(grid.serial_speeds)
-    rows = [Row(("serial, in steps/s", *(whole(speed.value) for speed in grid.serial_speeds.values())))]
+    serial = Row(("serial, in steps/s", *(whole(speed.value) for speed in grid.serial_speeds.values())))
+    rows = [serial] if with_serial else []
     data = []
     for mode, by_task in grid.speedups.items():
         cells = [with_interval(by_task[task]) if task in by_task else NOTHING for task in tasks]
@@ -145,12 +156,18 @@ def _title(speedups: Sequence[Measured]) -> str:
 
 def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
     """The grids of several machines, by their names: a panel for each task, with a dot for each mode and machine."""
+    return for_both_widths(partial(_draw_grids, name, grids))
+
+
+def _draw_grids(name: str, grids: dict[str, Grid], wide: bool) -> Figure:
     modes = [mode for mode in _MODES if any(mode in grid.speedups for grid in grids.values())]
     tasks = sorted({task for grid in grids.values() for task in grid.serial_speeds})
     speedups = [speedup for grid in grids.values() for row in grid.speedups.values() for speedup in row.values()]
-    looks = zip(cycle(PALETTE), cycle("os^DvPX"))
-    inches = (PHONE_INCHES, 1.5 + len(tasks) * (0.7 + 0.07 * (len(grids) + 1.5) * len(modes)))
-    with open_canvas(name, inches, _title(speedups), nrows=len(tasks)) as canvas:
+    # Orange and green are losses in the figure that follows, so the second machine is black.
+    looks = zip(cycle((BLUE, BLACK, *PALETTE[1:])), cycle("os^DvPX"))
+    rows, columns = (1, len(tasks)) if wide else (len(tasks), 1)
+    inches = (WIDE_INCHES if wide else PHONE_INCHES, 1.5 + rows * (0.7 + 0.07 * (len(grids) + 1.5) * len(modes)))
+    with open_canvas(name, inches, _title(speedups), nrows=rows, ncols=columns, sharey="row") as canvas:
         panels = dict(zip(tasks, canvas.panels, strict=True))
         for task, axes in panels.items():
             axes.axvline(1, color=BLACK, linewidth=1, linestyle=":")
@@ -168,6 +185,6 @@ def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
                     fill = "white" if speedup.oversubscribed else edge
                     panels[task].plot([speedup.low, speedup.high], [place, place], color=edge, linewidth=1)
                     panels[task].plot(speedup.value, place, marker, color=edge, markerfacecolor=fill, markersize=4)
-        canvas.legend(columns=1)
+        canvas.legend(columns)
         caption = "A mark beyond the dotted line is faster than the serial run. Intervals end at the axis."
         return canvas.figure(caption, "Speedups by task, parallel mode and machine")

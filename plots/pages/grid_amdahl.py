@@ -59,7 +59,7 @@ def amdahl_table(grid: Grid, records: RecordSet) -> Table:
         share = inline(*share_cells(limit.collection_share)[:2])
         speedup = with_interval(measured[task]) if task in measured else NOTHING
         rows.append(Row((literal(task), share, with_interval(limit.speedup), speedup)))
-    title = f"What {grid.workers} rollout threads can gain, since they divide only the collection"
+    title = f"What {grid.workers} threads can gain, since they divide only the collection"
     columns = ("task", "collection's share of the serial run", "limit by Amdahl's law", "measured speedup")
     figures = frozenset({1, 2, 3})
     return Table("amdahl", title, columns, tuple(rows), figures, figures)

@@ -8,16 +8,23 @@ from experiments.freeze import amendment_entries
 from experiments.planning.quick import GRID_STUDY
 from plots.estimates.measured import Measured
 from plots.estimates.to_target import Ranking, ranking_of
-from plots.pages.grid import Grid, controls_table, grid_caveats, grid_of, grid_table, grids_figure
+from plots.pages.grid import BASIC_MODES, Grid, controls_table, grid_caveats, grid_of, grid_table, grids_figure
 from plots.pages.grid_losses import grid_loss_blocks
 from plots.pages.grid_speeds import speed_blocks
+from plots.pages.grid_summary import communication_table, convergence_table, short_answer
+from plots.pages.not_run import without_empty_rows
+from plots.pages.scaling_curve import curve_answer
 from plots.pages.standard.table_data import data_table, estimate_fields
+from plots.pages.stopwatch import STOPWATCH
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Details, FilesOnly, Heading, Row, Table, figures_table
+from plots.render.blocks import Block, Bullets, Details, FilesOnly, Heading, Paragraph, Row, Table, figures_table
 from plots.render.formats import with_interval
 from plots.render.text import literal
 
 GRID_TITLE = "The same parallel modes on four tasks"
+NO_GRID = Paragraph("The five modes were not measured side by side in this run. The quick profile measures them.")
+_WHAT_COUNTS = "The shares are those of worker 0, without the time that it waits for others."
+_THREADS = "The gradients that all-reduce threads exchange in their shared memory are not counted."
 
 
 def _rankings(grid: Grid, records: RecordSet) -> dict[str, Ranking]:
@@ -39,10 +46,38 @@ def target_estimates(records: RecordSet) -> list[Measured]:
     return estimates
 
 
-def answer_blocks(records: RecordSet) -> list[Block]:
-    """The table of steps/s with its notes. The list is empty for records without the grid."""
+def answer_blocks(records: RecordSet, brief: bool = False) -> list[Block]:
+    """The short answer and the three tables with their notes. The list is empty for records without the grid.
+
+    The `brief` form leaves the folded notes and the communication of the variants to the grid's own page.
+    """
     grid = grid_of(records)
-    return speed_blocks(grid, records) if grid else []
+    if grid is None:
+        return []
+    return [
+        short_answer(grid, records),
+        *(block for block in speed_blocks(grid, records) if not (brief and isinstance(block, Details))),
+        Heading(2, "Convergence"),
+        convergence_table(grid, records),
+        STOPWATCH,
+        Heading(2, "Communication"),
+        communication_table(grid, records, BASIC_MODES if brief else grid.modes),
+        Paragraph(_WHAT_COUNTS if brief else f"{_WHAT_COUNTS} {_THREADS}"),
+    ]
+
+
+def screen_blocks(records: RecordSet) -> list[Block]:
+    """The same for a terminal, which has no room for the notes or for the communication of the variants."""
+    records = records.as_measured(GRID_STUDY)
+    grid = grid_of(records)
+    if grid is None:
+        return [NO_GRID]
+    sentences = [*short_answer(grid, records).items, *(paragraph.text for paragraph in curve_answer(records))]
+    return [
+        Paragraph(" ".join(sentences)),
+        *(block for block in speed_blocks(grid, records) if not isinstance(block, Heading)),
+        *without_empty_rows([convergence_table(grid, records), communication_table(grid, records, BASIC_MODES)]),
+    ]
 
 
 def _rank(ranking: Ranking, cell: str) -> str:
@@ -90,10 +125,10 @@ def grid_page(records: RecordSet) -> list[Block]:
     grid = grid_of(records)
     if grid is None:
         return []
-    speedups = grid_table(grid, "grid", f"Speedup over the serial run with {grid.workers} workers")
+    speedups = grid_table(grid, "grid", f"Speedup over the serial run with {grid.workers} workers", with_serial=False)
     return [
         Heading(1, GRID_TITLE),
-        *speed_blocks(grid, records),
+        *answer_blocks(records),
         Heading(2, "The speedups and their intervals"),
         grids_figure("grid", {"this run": grid}),
         Details("The speedups as a table", (speedups,)),

@@ -6,12 +6,11 @@ from dataclasses import replace
 from statistics import geometric_mean
 
 from plots.estimates.measured import Measured
-from plots.pages.grid import Grid, serial_rows
+from plots.pages.grid import GPU, NOT_RUN, Grid, serial_rows
 from plots.pages.standard.notes import listed
 from plots.pages.standard.table_data import data_table
-from plots.pages.stopwatch import STOPWATCH
 from plots.records import Record, RecordSet
-from plots.render.blocks import Block, Heading, Paragraph, Row, Table, figures_table
+from plots.render.blocks import Block, Details, Heading, Paragraph, Row, Table, figures_table
 from plots.render.formats import NOTHING, whole, with_interval
 from plots.render.text import literal
 from prl.modes import BY_NETWORK, MODES
@@ -39,21 +38,23 @@ def _cell(records: RecordSet, speedup: Measured | None) -> str:
         return NOTHING
     if speedup.faults:
         return "failed a check"
-    return f"{whole(_mean_speed(records, speedup.subject))} ({speedup.value:.2f})"
+    return f"{speedup.value:.2f} ({whole(_mean_speed(records, speedup.subject))})"
 
 
 def _table(grid: Grid, records: RecordSet) -> Table:
     serial_speeds = {task: _mean_speed(records, serial.subject) for task, serial in grid.serial_speeds.items()}
-    rows = [Row(("serial", *(f"{whole(speed)} (1.00)" for speed in serial_speeds.values())))]
+    rows = [Row(("serial", *(f"1.00 ({whole(speed)})" for speed in serial_speeds.values())))]
     data: list[dict[str, object]] = [
         {"task": task, "mode": "serial", "steps_per_second": speed} for task, speed in serial_speeds.items()
     ]
-    for mode, by_task in grid.speedups.items():
-        rows.append(Row((_label(grid, mode), *(_cell(records, by_task.get(task)) for task in serial_speeds))))
+    for mode in grid.modes:
+        by_task = grid.speedups.get(mode, {})
+        cells = [_cell(records, by_task.get(task)) if by_task else NOT_RUN for task in serial_speeds]
+        rows.append(Row((_label(grid, mode), *cells), measured=bool(by_task)))
         for task, speedup in by_task.items():
             if not speedup.faults:
                 data.append({"task": task, "mode": mode, "steps_per_second": _mean_speed(records, speedup.subject)})
-    title = "Steps/s without start-up or evaluations, and in parentheses the speedup over the serial run"
+    title = f"Speedup with {grid.workers} workers, and in parentheses the steps/s without start-up or evaluations"
     table = figures_table("steps_per_second", title, ("mode", *map(literal, serial_speeds)), rows)
     return replace(table, data=data_table(data))
 
@@ -77,8 +78,8 @@ def _limits(grid: Grid, records: RecordSet) -> str:
     )
     if BY_NETWORK.workers in grid.speedups:
         text += (
-            f" A learner thread for each network (`--workers 2 {BY_NETWORK.options}`) needs separate policy and value "
-            "networks, and at most halves the learning time on any number of cores."
+            f" Learner threads (`--workers 2 {BY_NETWORK.options}`) need separate policy and value "
+            "networks, and at most halve the learning time on any number of cores."
         )
     return text
 
@@ -94,9 +95,11 @@ def _has_smaller_batches(records: RecordSet, speedup: Measured) -> bool:
 def _marks(grid: Grid, records: RecordSet) -> list[Block]:
     sentences = []
     if any(map(grid.is_oversubscribed, grid.speedups)):
-        sentences.append("(o) The mode is oversubscribed: it has more busy threads than there are cores.")
+        sentences.append("(o) The mode has more busy threads than there are cores.")
     if _STALE_MODES & grid.speedups.keys():
         sentences.append("(s) The workers act with stale weights, so a training may need more steps.")
+    if GPU in grid.speedups:
+        sentences.append("In the GPU's row, threads collect on the CPU and the learner is on the GPU.")
     if any(_has_smaller_batches(records, speedup) for speedup in grid.speedups.get("asynchronous", {}).values()):
         sentences.append("In these older records, asynchronous PPO had smaller batches and partly untimed pauses.")
     return [Paragraph(" ".join(sentences))] if sentences else []
@@ -104,10 +107,8 @@ def _marks(grid: Grid, records: RecordSet) -> list[Block]:
 
 def speed_blocks(grid: Grid, records: RecordSet) -> list[Block]:
     return [
-        Heading(2, f"Measured steps/s with {grid.workers} workers"),
+        Heading(2, "Speedup"),
         _table(grid, records),
         *_marks(grid, records),
-        STOPWATCH,
-        Paragraph(_limits(grid, records)),
-        Paragraph(_precision(grid, records)),
+        Details("Limits and precision", (Paragraph(_limits(grid, records)), Paragraph(_precision(grid, records)))),
     ]

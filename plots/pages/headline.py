@@ -15,6 +15,7 @@ from plots.tables.document_table import brief as brief
 from plots.verdicts import Kind, Verdict
 from plots.verdicts.material import Material
 
+THREE_TABLES = ("Speedup", "Convergence", "Communication")
 _READING = "'Reported' figures are the documents'. A round is one training iteration."
 
 
@@ -53,13 +54,20 @@ def _verdicts_as_text(table: Table) -> str:
     return " ".join(f"For {listed(labels)}: {sentence}" for sentence, labels in rows_of_sentence.items())
 
 
+def speedups_first(table: Table) -> Table:
+    """The steps/s follow the speedups, which a narrow screen would otherwise hide. The CSV file keeps its order."""
+    last = ("steps/s", "verdict", "reason")
+    order = sorted(range(len(table.columns)), key=lambda index: table.columns[index].startswith(last))
+    return replace(table.with_columns(order), data=table.data or table)
+
+
 def document_blocks(tables: Sequence[Answered], figures: Mapping[str, Figure]) -> list[Block]:
-    """`figures` are those of the studies' pages, by name."""
+    """`figures` are those of the studies' pages, by name. They come last, so that the tables stay together."""
     blocks: list[Block] = [Heading(2, "The documents' tables"), Paragraph(_READING)]
-    for answered in tables:
-        table = replace(answered.table.without(*answered.omits), data=answered.table)
+    for answered in sorted(tables, key=lambda answered: answered.heading not in THREE_TABLES):
+        table = speedups_first(replace(answered.table.without(*answered.omits), data=answered.table))
         sentence = _verdicts_as_text(table)
         judged: list[Block] = [table.without("verdict", "reason"), Paragraph(sentence)] if sentence else [table]
-        blocks += [Heading(3, answered.heading), *judged, *answered.notes]
-        blocks += [figures[answered.drawing]] if answered.drawing in figures else []
-    return blocks
+        blocks += [Heading(3, f"{answered.heading}, reported and measured"), *judged, *answered.notes]
+    drawn = [figures[answered.drawing] for answered in tables if answered.drawing in figures]
+    return [*blocks, Heading(3, "PPO's learning curves and scaling"), *drawn] if drawn else blocks

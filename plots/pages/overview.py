@@ -1,4 +1,4 @@
-"""The first page: the studies' main figures, the documents' tables, and one line for each claim."""
+"""The first page: the answer, its three tables, the documents' tables, the main figures, and one line for each claim."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from pathlib import Path
 from experiments.planning.quick import GRID_STUDY
 from experiments.planning.study import Study, built_in_studies
 from plots.pages.answers import opening, stated_claims, tally_table
-from plots.pages.grid_answer import answer_blocks
+from plots.pages.grid_answer import NO_GRID, answer_blocks
 from plots.pages.headline import answered_tables, brief, document_blocks
 from plots.pages.verdict_table import reason_cell, verdict_cell
-from plots.render.blocks import Block, Bullets, Figure, Heading, Paragraph, Row, Table
+from plots.render.blocks import Block, Bullets, Figure, FilesOnly, Heading, Paragraph, Row, Table
 from plots.render.text import Link, literal
 from plots.verdicts.amendments import Amendments
 from plots.verdicts.evidence import Judged
@@ -94,10 +94,10 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     failed = (
         [Paragraph("**Some runs failed.** The page of all figures lists them.")] if records.plan["failures"] else []
     )
-    answer = answer_blocks(records.as_measured(GRID_STUDY))
+    answer = answer_blocks(records.as_measured(GRID_STUDY), brief=True)
     if answer:
-        evidence = Link("Every mode's interval and losses, and the grid's amendments", "grid")
-        answer += [Paragraph(evidence), Heading(2, "Further findings")]
+        evidence = Link("Every mode's interval, communication and losses, with limits and amendments", "grid")
+        answer.append(Paragraph(evidence))
     return [
         Heading(1, TITLE),
         Paragraph(
@@ -107,12 +107,13 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         ),
         *earlier_release(material),
         *failed,
-        *answer,
+        *(answer or [NO_GRID]),
+        *document_blocks(answered_tables(material), figures),
+        Heading(2, "Further findings"),
         Bullets(opening(material)),
         *(block for hook in material.hooks("overview_section") for block in hook(records, figures)),
-        *document_blocks(answered_tables(material), figures),
         Heading(2, "Claims"),
-        tally_table(material.claims, amendments),
+        FilesOnly("", (tally_table(material.claims, amendments),)),
         Paragraph(_LEGEND),
         *claim_tables(material, amendments),
         *_evidence_blocks(material),

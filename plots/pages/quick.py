@@ -1,4 +1,4 @@
-"""The one page of the quick profile: the answer, the grid, the PPO report's tables, and whether the run reproduced."""
+"""The one page of the quick profile: the answer, its tables, the PPO report's tables, and whether the run reproduced."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from functools import cached_property
 from pathlib import Path
 
 from experiments.criteria.documents import load_documents
+from experiments.criteria.run_traits import differ_in_length
 from experiments.planning.quick import GRID_STUDY, TABLES_STUDY
 from experiments.planning.study import study_named
 from experiments.running.digest_check import DigestCheck
@@ -15,9 +16,9 @@ from plots.estimates.estimates import FinalRecords
 from plots.estimates.measured import Measured
 from plots.pages.grid import controls_table, grid_caveats, grid_of, grid_table, grids_figure, unlike_rounds
 from plots.pages.grid_amdahl import amdahl_limits, amdahl_table
-from plots.pages.grid_answer import answer_blocks, grid_appendix
+from plots.pages.grid_answer import NO_GRID, answer_blocks, grid_appendix
 from plots.pages.grid_losses import grid_loss_blocks
-from plots.pages.headline import answered_tables_of
+from plots.pages.headline import answered_tables_of, speedups_first
 from plots.pages.not_run import without_empty_rows
 from plots.pages.run import failed_check_blocks, failure_blocks
 from plots.pages.scaling_curve import curve_answer, curve_blocks
@@ -39,25 +40,31 @@ _METHOD = (
     "less certain for lack of timings. The manual's page `docs/reproducing.md` explains the method."
 )
 _GRID = (
-    "Rollout workers only collect experience, and with all-reduce they also share the learning. Pipelined and "
+    "Threads, processes and MPI divide only the collection, and with all-reduce also the learning. Pipelined and "
     "asynchronous workers collect while the learner learns, so they act with older weights, and the learner needs one "
-    "more core. An asynchronous run starts with empty queues, which can lower its speedup by up to a tenth. Threads "
-    "that share each update take a network each where there are two, so they exchange far less than processes do. The "
-    "pipeline that fits the cores has one worker less, which leaves a core to its learner."
+    "more core. An asynchronous run starts with empty queues, which can lower its speedup by up to a tenth. "
+    "All-reduce threads take a network each where there are two, so they exchange far less than processes do. A "
+    "pipeline with one fewer worker leaves a core to its learner."
 )
 # The title of each table, and the column of timings that the reference has too.
 _PPO_TABLES = {
     "speedup": ("Training speed of PPO on Pendulum-v1, with emulated steps", "speedup, prl"),
-    "scaling": ("Scaling of distributed PPO on MPI ranks, with emulated steps", "speedup, prl"),
     "convergence": ("Convergence of PPO on Pendulum-v1: five evaluations in a row must reach the return", ""),
     "communication": ("Communication in a round of distributed PPO on 8 ranks, with emulated steps", "ms, prl"),
+    "scaling": ("Scaling of distributed PPO on MPI ranks, with emulated steps", "speedup, prl"),
 }
 
 
 class _QuickMaterial(Material):
+    def _is_measurable(self, estimate: Measured) -> bool:
+        """This profile shortens the rounds of few ranks, so their share of transfers does not compare with others'."""
+        if estimate.comparison != f"{TABLES_STUDY}.share_growth":
+            return True
+        return not differ_in_length(*(self.records.runs[cell] for cell in estimate.cells))
+
     @cached_property
     def estimates(self) -> list[Measured]:
-        estimates = list(super().estimates)
+        estimates = list(filter(self._is_measurable, super().estimates))
         if grid := grid_of(self.records):
             for limit in amdahl_limits(grid, self.records).values():
                 estimates += [limit.collection_share, limit.speedup]
@@ -115,7 +122,7 @@ def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]
     grids = {"this run": grid, "the reference machine": theirs} if theirs else {"this run": grid}
     blocks: list[Block] = [Heading(2, "The speedups and their intervals"), grids_figure("grid", grids)]
     blocks += [Paragraph(_GRID), *controls_table(grid, records), *grid_caveats(grid, records)]
-    tables = [grid_table(grid, "grid", title), amdahl_table(grid, records)]
+    tables = [grid_table(grid, "grid", title, with_serial=False), amdahl_table(grid, records)]
     if reference and theirs:
         title = f"The reference for comparison: {theirs.workers} workers on {_machine(reference)}"
         tables.append(_figures_only(grid_table(theirs, "reference_grid", title)))
@@ -149,9 +156,10 @@ def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
         table = replace(ours[name], title=title)
         if timings and theirs:
             table = _beside(table, _figures_only(theirs[name]), timings)
-        tables += without_empty_rows([table])
-    if not tables:
-        return []
+        tables.append(Heading(3, f"{name.capitalize()}, reported and measured"))
+        tables += without_empty_rows([speedups_first(table)]) or [Paragraph("This table was not measured.")]
+    if not any(isinstance(block, Table) for block in tables):
+        return [Paragraph("The PPO report's tables were not measured.")]
     cost = milliseconds(material.records.calibration["step_cost_seconds"], 2)
     text = (
         "The columns marked 'reported' are from a report on PPO that used PyTorch and Ray. In prl's timings, every "
@@ -188,7 +196,7 @@ class _Results:
     ppo_tables: list[Block]
 
     def page(self, *verdict: Block) -> list[Block]:
-        return [Heading(1, TITLE), *verdict, *self.warnings, *self.answer, *self.evidence, *self.ppo_tables]
+        return [Heading(1, TITLE), *verdict, *self.warnings, *self.answer, *self.ppo_tables, *self.evidence]
 
 
 def results_of(material: Material) -> _Results:
@@ -201,11 +209,13 @@ def results_of(material: Material) -> _Results:
         reference = None
         warnings.append(f"The reference's timings are left out, because `{REFERENCE.name}` is missing or damaged.")
     evidence = [
+        Heading(2, "Method"),
         Paragraph(f"These runs were made on {_machine(records)}. {_METHOD}"),
         *curve_blocks(records),
         *_grid_blocks(records, reference.records if reference else None),
     ]
-    answer = [*answer_blocks(records), *curve_answer(records)]
+    opening, *tables = answer_blocks(records) or [NO_GRID]
+    answer = [opening, *curve_answer(records), *tables]
     return _Results(
         [*_left_out(records), *map(Paragraph, warnings)], answer, evidence, _ppo_blocks(material, reference)
     )

@@ -34,6 +34,7 @@ def _parser(program: str) -> argparse.ArgumentParser:
     add("--style", type=Path, metavar="FILE", help="a Matplotlib style sheet for the figures")
     add("--study", type=Path, metavar="FILE", help="the records' study file, whose Python functions may then run")
     add("--print-only", type=_names, default=[], metavar="STUDY,...", help="write all, but print only these studies")
+    add("--claims", action="store_true", help="print every claim's verdict and all tables of the documents")
     add("--tables-only", action="store_true", help="print the documents' tables without the claims")
     add("--open-claims", action="store_true", help="only print, as JSON, the configurations behind close verdicts")
     # Scripts abbreviate --style in these two ways, which --study would make ambiguous.

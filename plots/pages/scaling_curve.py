@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from itertools import cycle
 
 from experiments.planning.quick import CURVE_GROUP, GRID_STUDY, is_in_curve
@@ -14,7 +15,7 @@ from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, with_interval
 from plots.render.text import literal
 from prl.measuring.estimates import FEWEST
-from prl.modes import MODES
+from prl.modes import MODES, label_in_csv
 
 _Curve = dict[int, Measured]  # by the number of workers, with the learner of a pipeline that fits the cores
 _PREFIX = f"{GRID_STUDY}.{CURVE_GROUP}-"
@@ -52,7 +53,7 @@ def _problem(records: RecordSet) -> str:
     return str(records.plan["cells"][f"{_PREFIX}serial"]["title"])
 
 
-def curve_answer(records: RecordSet) -> list[Block]:
+def curve_answer(records: RecordSet) -> list[Paragraph]:
     """The best count of the synchronous modes, which need no more steps for their speed."""
     curves = _curves(records)
     counts = {row.label: best_count(curves.get(row.label, {})) for row in MODES if not row.form.overlaps}
@@ -101,4 +102,6 @@ def curve_blocks(records: RecordSet) -> list[Block]:
     numeric = frozenset(range(1, len(columns)))
     title = f"{_problem(records)}, at native cost"
     table = Table("scaling_curve", f"Speedup of {literal(title)}", columns, tuple(rows), numeric, numeric - {1})
+    released = tuple(Row((label_in_csv(str(row.cells[0])), *row.cells[1:])) for row in rows)
+    table = replace(table, data=replace(table, rows=released))
     return [Heading(2, "How many workers"), _figure(curves, counts, title), table, Paragraph(_METHOD)]

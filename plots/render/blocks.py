@@ -99,6 +99,7 @@ class Figure:
     svg: bytes
     caption: str
     description: str
+    wide: bytes = b""  # the same panels side by side, which HTML shows in a wide window
 
 
 @dataclass(frozen=True)

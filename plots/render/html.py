@@ -27,7 +27,7 @@ _STYLE = """
 * { box-sizing: border-box; }
 body { margin: 0 auto; max-width: 76rem; padding: 1rem 1rem 4rem; background: var(--page); color: var(--ink);
   font: 16px/1.55 system-ui, -apple-system, "Segoe UI", Roboto, sans-serif; overflow-wrap: break-word; }
-p, li { max-width: 46rem; }
+p, li { max-width: 60rem; }
 .question { font-size: 1.15rem; font-weight: 600; }
 ul { padding-left: 1.2rem; } li + li { margin-top: .4rem; }
 h1 { font-size: 1.7rem; line-height: 1.25; margin: 1rem 0; }
@@ -65,11 +65,12 @@ table:has(th:nth-child(2):last-child) { width: 100%; max-width: 46rem; table-lay
 th:first-child:nth-last-child(2) { width: 58%; }
 @media (max-width: 40rem) { .short, .number { white-space: normal; } td:not(.number), td:first-child { min-width: 0; }
   body { padding-inline: .6rem; } table { font-size: .75rem; } th, td { padding: .3rem .25rem; } }
-figure { margin: 1rem 0 2rem; }
+figure { display: inline-block; vertical-align: top; max-width: 100%; margin: 1rem 0; }
+@media (min-width: 40rem) { figure:has(+ figure) { margin-right: 1rem; } }
 .drawing { overflow-x: auto; background: #fff; border: 1px solid var(--line); border-radius: 6px; }
 .drawing img { display: block; max-width: 100%; margin: auto; height: auto; }
 @media (max-width: 40rem) { .drawing.wide img { max-width: 40rem; } }
-figcaption { color: var(--faint); font-size: .9rem; margin-top: .4rem; max-width: 46rem; }
+figcaption { color: var(--faint); font-size: .9rem; margin-top: .4rem; width: 0; min-width: min(100%, 46rem); }
 details { margin: 1rem 0; } summary { cursor: pointer; color: var(--faint); }
 """.strip()
 
@@ -132,15 +133,18 @@ def _table(table: Table, anchors: frozenset[str]) -> str:
     )
 
 
+def _embedded(svg: bytes) -> str:
+    return f"data:image/svg+xml;base64,{base64.b64encode(svg).decode()}"
+
+
 def _figure(figure: Figure, root: str) -> str:
-    embedded = f"data:image/svg+xml;base64,{base64.b64encode(figure.svg).decode()}"
-    source = escape(f"{root}{FIGURE_FOLDER}/{figure.name}.svg") if root else embedded
+    source = escape(f"{root}{FIGURE_FOLDER}/{figure.name}.svg") if root else _embedded(figure.svg)
+    image = f'<img alt="{escape(figure.description)}" src="{source}">'
+    if figure.wide:
+        image = f'<picture><source media="(min-width: 60rem)" srcset="{_embedded(figure.wide)}">{image}</picture>'
     width = re.search(rb'width="(\d+)', figure.svg)
     classes = "drawing wide" if width and int(width[1]) > _WIDE_POINTS else "drawing"
-    return (
-        f'<figure><div class="{classes}"><img alt="{escape(figure.description)}" src="{source}"></div>'
-        f"<figcaption>{_inline(figure.caption)}</figcaption></figure>"
-    )
+    return f'<figure><div class="{classes}">{image}</div><figcaption>{_inline(figure.caption)}</figcaption></figure>'
 
 
 def _contents(blocks: Iterable[Block]) -> str:
@@ -176,7 +180,9 @@ def _join(blocks: Iterable[Block], anchors: frozenset[str], root: str) -> str:
 
 def render_html(title: str, blocks: Sequence[Block], root: str = "") -> str:
     """`root`: the way from the page to the report's folder. A page in that folder holds its figures."""
-    anchors = frozenset(block.text for block in blocks if isinstance(block, Heading) and _anchor(block.text) == block.text)
+    anchors = frozenset(
+        block.text for block in blocks if isinstance(block, Heading) and _anchor(block.text) == block.text
+    )
     first = next((i for i, block in enumerate(blocks) if not isinstance(block, Paragraph | Bullets) and i), len(blocks))
     page = "\n".join([_join(blocks[:first], anchors, root), _contents(blocks), _join(blocks[first:], anchors, root)])
     return (

@@ -42,9 +42,17 @@ def _parts(cell: str) -> list[str]:
     return re.split(r" (?=\[)|(?<=[\]%]) (?=\()", cell) if " [" in cell else [cell]
 
 
-def _lines(cells: list[str], widths: list[int], numeric: frozenset[int], with_intervals: Container[int] = ()) -> list[str]:
+def _wrapped(cell: str, width: int) -> list[str]:
+    """A name such as all-reduce stays whole, unless the column is too narrow for a word."""
+    is_narrow = any(len(word) > width for word in cell.split())
+    return textwrap.wrap(cell, width, break_on_hyphens=is_narrow) or [""]
+
+
+def _lines(
+    cells: list[str], widths: list[int], numeric: frozenset[int], with_intervals: Container[int] = ()
+) -> list[str]:
     wrapped = [
-        _parts(cell) if i in with_intervals and len(cell) > width else textwrap.wrap(cell, width) or [""]
+        _parts(cell) if i in with_intervals and len(cell) > width else _wrapped(cell, width)
         for i, (cell, width) in enumerate(zip(cells, widths, strict=True))
     ]
     return [table_line(parts, widths, numeric) for parts in zip_longest(*wrapped, fillvalue="")]

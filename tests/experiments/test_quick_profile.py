@@ -308,7 +308,7 @@ def test_a_speedup_above_its_bound_or_with_other_work_is_named(value, updates, f
 
 def test_the_page_has_only_rows_that_were_measured_and_no_verdicts(measured):
     page = (measured / "report.md").read_text()
-    rows = [line for line in page.splitlines() if line.startswith("| ")]
+    rows = [line for line in page.splitlines() if line.startswith("| ") and not line.startswith("| GPU |")]
     assert rows and not any("not run" in row or "verdict" in row or "reported" in row for row in rows)
     assert not (measured / "verdicts.json").exists() and not (measured / "studies").exists()
 

@@ -35,13 +35,13 @@ def with_asynchronous_rounds(records, factor):
 
 def test_the_speeds_have_the_ratios_beside_them_and_stale_modes_are_marked(records):
     grid = grid_of(records)
-    serial, *rows = speed_blocks(grid, records)[1].rows
+    serial, *rows = (row for row in speed_blocks(grid, records)[1].rows if row.measured)
     for (mode, by_task), row in zip(grid.speedups.items(), rows, strict=True):
         schedule = records.runs[next(iter(by_task.values())).subject][1]["configuration"]["schedule"]
         assert ("(s" in row.cells[0]) == (schedule != "lock-step"), mode
         for cell, serial_cell in zip(row.cells[1:], serial.cells[1:], strict=True):
-            speed, speedup = map(float, re.findall(r"[\d.]+", cell.replace(",", "")))
-            assert speed / float(serial_cell.split()[0].replace(",", "")) == pytest.approx(speedup, abs=0.006)
+            speedup, speed = map(float, re.findall(r"[\d.]+", cell.replace(",", "")))
+            assert speed / float(re.sub(r"[(,)]", "", serial_cell.split()[1])) == pytest.approx(speedup, abs=0.006)
 
 
 def test_only_records_with_smaller_asynchronous_batches_get_a_note(records):

@@ -130,7 +130,7 @@ def test_a_failure_keeps_its_reason_and_an_empty_section_loses_its_heading():
     assert without_empty_rows([part, empty, table, full, text]) == [part, full, text]
 
 
-@pytest.mark.parametrize("study", ["workers", "learning_at_scale"])
+@pytest.mark.parametrize("study", ["workers"])
 def test_the_first_page_has_the_figure_of(material, study):
     figure = Figure(outlines()[study].figure, b"", "", "")
     assert figure in overview_blocks(material, {}, {figure.name: figure})

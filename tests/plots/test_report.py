@@ -108,8 +108,17 @@ def test_opening_names_the_claim_that_judges_an_oversubscribed_speed(report: Rep
 
 def test_terminal_tables_fit_a_hundred_columns(report: Report) -> None:
     assert max(map(len, report.terminal.splitlines())) <= 100
-    for table in ("Training speed", "Convergence", "Scaling", "Communication", "REINFORCE", *load_documents().claims):
+    assert len(report.terminal.splitlines()) < 80
+    for table in ("Speedup", "Convergence", "Communication"):
         assert table in report.terminal
+
+
+@pytest.mark.usefixtures("no_drawing")
+def test_an_option_prints_the_claims(results: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert report_main([str(results), "--output", str(tmp_path), "--claims"]) == 0
+    printed = capsys.readouterr().out
+    for table in ("Training speed", "Convergence", "Scaling", "Communication", "REINFORCE", *load_documents().claims):
+        assert table in printed
 
 
 def test_model_machine_is_found_again(records: RecordSet) -> None:
@@ -138,7 +147,10 @@ def test_every_claim_of_the_documents_has_a_verdict(results: Path) -> None:
 
 
 def test_claims_of_the_model_machine(records: RecordSet) -> None:
-    ours = {name: replace(one, parameters=one.parameters | {"ours_decides": True}) for name, one in load_experiments().items()}
+    ours = {
+        name: replace(one, parameters=one.parameters | {"ours_decides": True})
+        for name, one in load_experiments().items()
+    }
     claims = {claim.id: claim for claim in judge_claims(ours, load_documents(), records)}
     kinds = {name: claim.verdict.kind for name, claim in claims.items()}
     assert kinds["D4.c2"] is Kind.CONFIRMED  # 7.4 at 8, and less efficient at 16
@@ -252,7 +264,9 @@ def test_check_finds_every_table_and_names_what_lacks(
     assert check_report(["--report", str(tmp_path)]) == 0
     assert sum("has no measured row" not in line for line in missing(tmp_path / "nowhere")) == 2
     page = (tmp_path / "studies/ppo.html").read_text(encoding="utf-8")
-    (tmp_path / "studies/ppo.html").write_text(page.replace('data-table="D4.convergence"', 'data-table="x"'), encoding="utf-8")
+    (tmp_path / "studies/ppo.html").write_text(
+        page.replace('data-table="D4.convergence"', 'data-table="x"'), encoding="utf-8"
+    )
     for path in tmp_path.glob("tables/ppo/D4.scaling*.csv"):
         path.unlink()
     assert check_report(["--report", str(tmp_path)]) == 1
@@ -301,5 +315,7 @@ def test_text_from_records_adds_no_markup(copied: Path, tmp_path: Path) -> None:
 
 def test_archives_hold_the_same_records(results: Path, records: RecordSet, tmp_path: Path) -> None:
     assert reference.main(["--records", str(results / "records"), "--output", str(tmp_path), "--archives"]) == 0
-    assert {path.name for path in tmp_path.iterdir()} == {f"{name}.tar.xz" for name in ("plan", "ppo", "reinforce", "rules")}
+    assert {path.name for path in tmp_path.iterdir()} == {
+        f"{name}.tar.xz" for name in ("plan", "ppo", "reinforce", "rules")
+    }
     assert load_records(tmp_path) == records

@@ -114,7 +114,7 @@ def redrawn(reference, tmp_path_factory):
         patch.setattr(Figure, "savefig", lambda *_, **__: None)
         patch.setattr("plots.report.gather", lambda _: reference)
         patch.setattr("plots.report.amendments_of", lambda _: {})
-        write_report(REFERENCE, folder)
+        (folder / "printed.txt").write_text(write_report(REFERENCE, folder).replace(str(folder), "results/default"))
     return folder
 
 
@@ -123,6 +123,31 @@ def test_every_interval_on_every_page_is_a_row_of_the_estimates(redrawn, formatt
     pages = {page.name: page.read_text() for page in redrawn.rglob("*.md")}
     assert {name: lost for name, text in pages.items() if (lost := untraced(text, formatted, document))} == {}
     assert untraced(pages["report.md"], formatted, {"estimates": []})
+
+
+def test_the_default_report_prints_the_three_tables_twice_in_80_lines_of_100_columns(redrawn):
+    printed = (redrawn / "printed.txt").read_text()
+    assert len(printed.splitlines()) <= 80 and max(map(len, printed.splitlines())) <= 100
+    assert re.findall(r"^(?:PPO report: )?(Speedup|Convergence|Communication)\b", printed, re.MULTILINE) == 2 * [
+        "Speedup",
+        "Convergence",
+        "Communication",
+    ]
+
+
+def test_the_first_page_has_the_tables_before_any_figure_and_leaves_the_tally_to_its_file(redrawn):
+    page = (redrawn / "report.md").read_text()
+    tables = re.findall(r"<!-- (\w+) -->", page.partition("![")[0])
+    assert tables[:6] == [
+        "steps_per_second",
+        "final_parameters",
+        "transfers",
+        "speedup",
+        "convergence",
+        "communication",
+    ]
+    assert page.index("speedup, prl") < page.index("steps/s, prl")
+    assert "<!-- tally -->" not in page and (redrawn / "tables/report/tally.csv").is_file()
 
 
 def test_every_released_table_keeps_its_file_and_the_order_of_its_columns(redrawn):

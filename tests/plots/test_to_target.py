@@ -86,13 +86,13 @@ def test_the_best_count_is_neither_lucky_nor_oversubscribed():
     assert best_count({2: Measured(0.9, 0.8, 1.0, 5)}) == 1
 
 
-def test_a_released_quick_run_redraws_and_ends_with_one_screen(tmp_path):
+def test_a_released_quick_run_redraws_and_prints_every_task(tmp_path):
     printed = report.write_report(RELEASED, tmp_path).replace(str(tmp_path), "results/quick").splitlines()
     assert max(map(len, printed)) <= 100
     assert changed_headers(tmp_path, "quick") == {}
     with (tmp_path / "tables/report/to_target.csv").open() as file:
         rows = list(csv.DictReader(file))
-    screen = "\n".join(printed[-40:])
+    screen = "\n".join(printed)
     assert all(word in screen for row in rows for word in row["task"].split())
     assert "{" not in screen
     assert {row["mode"] for row in rows if row["speedup_to_target"]}.isdisjoint({"pipelined", "asynchronous"})

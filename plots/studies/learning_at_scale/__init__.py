@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.pages.standard.groups import load_warning
 from plots.records import RecordSet
-from plots.render.blocks import Answer, Block, Caveat, Figure, Heading
+from plots.render.blocks import Answer, Block, Caveat
 from plots.studies.learning_at_scale import figures, tables
 from plots.studies.learning_at_scale.answer import answers
 from plots.studies.learning_at_scale.critical_batch import critical_batches
@@ -35,7 +35,3 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> It
     for draw in (figures.seconds_figure, figures.rounds_figure, figures.equal_batch_figure, figures.lag_figure):
         yield from draw(results)
     yield from tables.all_tables(results, critical)
-
-
-def overview_section(records: RecordSet, drawn: Mapping[str, Figure]) -> list[Block]:
-    return [Heading(2, "How many workers are worth it"), drawn[figures.SECONDS]] if figures.SECONDS in drawn else []

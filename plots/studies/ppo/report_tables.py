@@ -11,7 +11,7 @@ from plots.records import RecordSet
 from plots.render.blocks import FilesOnly, Paragraph
 from plots.render.formats import NOTHING, inline, inline_cell, milliseconds, number, percent, share_cells, tenths, whole
 from plots.studies.ppo.communication_tables import transports_table
-from plots.studies.ppo.convergence_tables import judge_row, measured_rows
+from plots.studies.ppo.convergence_tables import WITHIN_SEEDS, judge_row, measured_rows
 from plots.studies.ppo.learning import HELD, Learning
 from plots.studies.ppo.side_by_side import Comparison, has_design, speedups, transfers
 from plots.studies.ppo.timing import Timing, shown_regime
@@ -29,6 +29,10 @@ _SPEED_TABLES = {
 _PROGRAMS = Paragraph(
     "'PyTorch' is the report's program, written again. Emulated steps give one process of each program about the "
     "reported speed, so prl sleeps longer, which raises its speedups."
+)
+_ONE_RUN_OR_MANY = Paragraph(
+    "The claim that parallel sampling converges sooner can still get a verdict below: this table asks whether one run "
+    "could have needed the reported steps, and the claim asks whether workers save steps on average over many seeds."
 )
 _SHARES = {
     Kind.EXCEEDED: "Ray's share of a round is lower than reported",
@@ -145,7 +149,8 @@ def convergence(experiments: Experiments, documents: Documents, records: RecordS
         title += "; the last two rows share their runs"
     table = document_table("convergence", title, rows)
     answer = convergence_answer(experiment, documents, learning, stated[1])
-    return Answered("Convergence", answer, table, figures, drawing="learning-over-steps")
+    notes = (_ONE_RUN_OR_MANY,) if WITHIN_SEEDS in figures.values() else ()
+    return Answered("Convergence", answer, table, figures, notes, drawing="learning-over-steps")
 
 
 def communication(experiments: Experiments, documents: Documents, records: RecordSet) -> Answered:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from plots.figures.drawing import ORANGE, SKY
+from plots.figures.drawing import BLUE, ORANGE
 from plots.figures.interval_figure import Dot, dots_figure
 from plots.pages.standard.notes import listed
 from plots.records import RecordSet
@@ -13,9 +13,9 @@ from plots.studies.whole_training.rankings import Ranking, headline_rankings, mi
 
 NAME = "fastest"
 _CAPTION = (
-    "Rollout threads only step the environments. With learner threads, the actor and the critic learn at the same "
+    "Threads and processes only step the environments. With learner threads, the actor and the critic learn at the same "
     "time. With all-reduce, processes and ranks divide each minibatch and sum their gradients. Two threads take a "
-    "network each instead, so their all-reduce is nearly the same computation as a learner thread for each network."
+    "network each instead, so their all-reduce is nearly the same computation as that of learner threads."
 )
 
 
@@ -41,7 +41,9 @@ def opening_sentences(records: RecordSet) -> list[str]:
 def _dot(ranking: Ranking, cell: str) -> Dot:
     speedup = ranking.speedups[cell]
     label = f"{ranking.labels[cell]} (oversubscribed)" if speedup.oversubscribed else ranking.labels[cell]
-    colour, meaning = (ORANGE, "fastest, or tied with the fastest") if cell in ranking.fastest else (SKY, "other modes")
+    colour, meaning = (
+        (ORANGE, "fastest, or tied with the fastest") if cell in ranking.fastest else (BLUE, "other modes")
+    )
     return Dot(label, speedup, colour, meaning)
 
 

@@ -12,7 +12,7 @@ from typing import Any
 from experiments.planning.quick import is_in_grid
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import FAILED_CHECK, faults_of
-from plots.figures.drawing import BLUE, GREEN, GREY, VERMILION
+from plots.figures.drawing import GREEN, GREY, PURPLE, VERMILION
 from plots.figures.interval_figure import Dot, dots_figure
 from plots.records import RecordSet
 from plots.render.blocks import Block, Figure, Row, Table
@@ -112,7 +112,9 @@ def what_pays_figure(found: list[Situation]) -> Figure:
         for way in situation.ways:
             dots.append(Dot(way.label, way.gain, *_KEY[way.kind]))
             if way.sooner:
-                dots.append(Dot(f"its speedup to the target ({way.held} seeds)", way.sooner, BLUE, "time to a target"))
+                dots.append(
+                    Dot(f"its speedup to the target ({way.held} seeds)", way.sooner, PURPLE, "time to a target")
+                )
     axis = "speedup over each situation's baseline,\nwith 95 % intervals"
     caption = "A time to target includes the luck of the seeds, and its row counts those that got there. An arrow marks a speedup or an interval beyond the axis."
     return dots_figure(NAME, groups, axis, caption, "Speedups by situation and parallel mode", logarithmic=True)

@@ -1,0 +1,98 @@
+"""The grid's short answer, and its tables of convergence and communication."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from statistics import median
+
+from experiments.criteria.quantities import QUANTITIES
+from plots.estimates.measured import Measured
+from plots.pages.grid import NOT_RUN, Grid
+from plots.pages.standard.notes import listed
+from plots.records import Record, RecordSet
+from plots.render.blocks import Answer, Row, Table, figures_table
+from plots.render.formats import NOTHING, percent, whole
+from plots.render.text import literal
+from prl.modes import BY_NETWORK, FIVE_MODES, MODES
+
+_DIVIDE_LEARNING = [row.name for row in MODES if row.form.all_reduces or row.form == BY_NETWORK]
+# By the serial row of a task, what it means to end with its parameters.
+_SAME_AS = {
+    "serial": "bitwise as in the serial run",
+    "serial-shards": "bitwise as in a serial run that halves each minibatch",
+}
+_DIFFERENT = "different from the serial run's"
+
+
+def _runs(records: RecordSet, cell: str) -> list[Record]:
+    return list(records.runs.get(cell, {}).values())
+
+
+def _outcome(records: RecordSet, speedup: Measured, run: Record) -> str:
+    """All launches of a task have the same seed, so a run compares with any serial one."""
+    if "parameters_digest" not in run:
+        return "not recorded"
+    for row, outcome in _SAME_AS.items():
+        serial_runs = _runs(records, speedup.baseline.removesuffix("serial") + row)
+        if any(serial.get("parameters_digest") == run["parameters_digest"] for serial in serial_runs):
+            return outcome
+    return _DIFFERENT
+
+
+def _outcomes(grid: Grid, records: RecordSet, mode: str) -> list[str]:
+    speedups = grid.speedups.get(mode, {}).values()
+    return [_outcome(records, speedup, run) for speedup in speedups for run in _runs(records, speedup.subject)]
+
+
+def convergence_table(grid: Grid, records: RecordSet) -> Table:
+    """Modes with the same outcome share a row. A mode whose runs disagree stands in several rows."""
+    modes_of_runs: dict[str, list[str]] = {}
+    for mode in grid.modes:
+        for outcome in _outcomes(grid, records, mode) or [NOT_RUN]:
+            modes_of_runs.setdefault(outcome, []).append(grid.name(mode))
+    rows = []
+    for outcome, modes in modes_of_runs.items():
+        runs = NOTHING if outcome == NOT_RUN else whole(len(modes))
+        rows.append(Row(("; ".join(dict.fromkeys(modes)), outcome, runs), measured=outcome != NOT_RUN))
+    title = "Convergence: the parameters after the timed rounds; steps to a target were not measured"
+    return Table("final_parameters", title, ("modes", "final parameters", "runs"), tuple(rows), frozenset({2}))
+
+
+def _traffic(records: RecordSet, speedup: Measured | None) -> str:
+    runs = [run for run in _runs(records, speedup.subject) if "communication" in run] if speedup else []
+    if not runs:
+        return NOTHING
+    size = median(map(QUANTITIES["step_bytes"], runs))
+    return f"{percent(median(map(QUANTITIES['transfer_share'], runs)))} ({whole(size)})"
+
+
+def communication_table(grid: Grid, records: RecordSet, modes: Iterable[str]) -> Table:
+    tasks = list(grid.serial_speeds)
+    rows = []
+    for mode in modes:
+        by_task = grid.speedups.get(mode)
+        cells = [_traffic(records, by_task.get(task)) if by_task else NOT_RUN for task in tasks]
+        rows.append(Row((grid.name(mode), *cells), measured=bool(by_task)))
+    title = "Communication: the median share of the time in transfers, and in parentheses the bytes per step"
+    return figures_table("transfers", title, ("mode", *map(literal, tasks)), rows)
+
+
+def _span(grid: Grid, modes: Iterable[str]) -> str:
+    """The lowest and the highest speedup of these modes with their tasks, or '' if none is sound."""
+    speedups = [found for mode in modes for found in grid.speedups.get(mode, {}).items()]
+    ranked = sorted((speedup.value, task) for task, speedup in speedups if not speedup.faults)
+    ends = dict.fromkeys(f"{value:.2f} ({literal(task)})" for value, task in ranked[:1] + ranked[-1:])
+    return " to ".join(ends)
+
+
+def short_answer(grid: Grid, records: RecordSet) -> Answer:
+    basic = [mode for mode in grid.speedups if mode in FIVE_MODES]
+    sentences = []
+    if span := _span(grid, basic):
+        names = listed([grid.name(mode) for mode in basic])
+        sentences.append(f"{names[0].upper()}{names[1:]} with {grid.workers} workers had speedups of {span}.")
+    if span := _span(grid, _DIVIDE_LEARNING):
+        sentences.append(f"The variants that also divide the learning had speedups of {span}.")
+    if same := [mode for mode in grid.speedups if set(_outcomes(grid, records, mode)) == {_SAME_AS["serial"]}]:
+        sentences.append(f"With {listed(list(map(grid.name, same)))}, prl learned bitwise what the serial run learned.")
+    return Answer(tuple(sentences))

@@ -1,0 +1,13 @@
+"""The section that the first page had on this study."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from plots.records import RecordSet
+from plots.render.blocks import Block, Figure, Heading
+from plots.studies.learning_at_scale.figures import SECONDS
+
+
+def overview_section(records: RecordSet, drawn: Mapping[str, Figure]) -> list[Block]:
+    return [Heading(2, "How many workers are worth it"), drawn[SECONDS]] if SECONDS in drawn else []

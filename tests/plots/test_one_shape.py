@@ -1,0 +1,101 @@
+"""The quick run's answer and three tables, in the terminal and on the page."""
+
+import copy
+import re
+from dataclasses import replace
+
+import pytest
+from matplotlib.figure import Figure
+
+from plots import report
+from plots.figures.compact_svg import compact_svg
+from plots.figures.interval_figure import Dot, dots_figure
+from plots.pages import quick
+from plots.pages.grid import GPU, csv_label, grid_of
+from plots.pages.grid_answer import answer_blocks
+from plots.pages.grid_summary import communication_table, convergence_table, short_answer
+from plots.pages.screen import screen_text
+from plots.render.blocks import Answer, Heading, Table
+from plots.render.html import render_html
+from prl.modes import FIVE_MODES
+from prl.statistics import Estimate
+
+THREE_TABLES = ["Speedup", "Convergence", "Communication"]
+
+
+@pytest.fixture(scope="module")
+def material():
+    return quick.quick_material(quick.REFERENCE)
+
+
+def without_runs(material, words):
+    runs = {cell: runs for cell, runs in material.records.runs.items() if words not in cell}
+    missing = dict.fromkeys(material.records.runs.keys() - runs.keys(), "no record yet")
+    return replace(material, records=replace(material.records, runs=runs, missing=missing))
+
+
+def test_a_passing_quick_run_prints_80_lines_of_100_columns_and_fails_no_check(tmp_path, monkeypatch):
+    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+    printed = report.write_report(quick.REFERENCE, tmp_path).replace(str(tmp_path), "results/quick")
+    lines = printed.splitlines()
+    # `make reproduce` adds two lines.
+    assert len(lines) <= 78 and max(map(len, lines)) <= 100
+    assert re.findall(rf"^(?:PPO report: )?({'|'.join(THREE_TABLES)})\b", printed, re.MULTILINE) == 2 * THREE_TABLES
+    assert lines[-1].startswith("Passed")
+    assert "Failed checks" not in (tmp_path / "report.md").read_text()
+
+
+def test_many_warnings_take_the_place_of_the_reported_tables(material):
+    warnings = "\n".join(["a warning"] * 25)
+    printed = screen_text(material, [warnings])
+    assert len(printed.splitlines()) <= 78 and printed.endswith(warnings)
+
+
+def test_the_page_opens_with_the_answer_and_the_five_modes_stand_together(material):
+    answer, *blocks = answer_blocks(material.records)
+    assert isinstance(answer, Answer) and answer.items
+    assert [block.text for block in blocks if isinstance(block, Heading)] == THREE_TABLES
+    rows = next(block for block in blocks if isinstance(block, Table)).rows[:5]
+    assert [row.cells[0] for row in rows] == list(FIVE_MODES.values())
+    assert set(rows[-1].cells[1:]) == {"not run"}
+
+
+def test_a_measured_gpu_keeps_its_place_and_its_label_in_csv_files(material):
+    grid = grid_of(material.records)
+    grid = replace(grid, speedups=grid.speedups | {GPU: grid.speedups["threads"]})
+    row = communication_table(grid, material.records, grid.modes).rows[3]
+    assert row.measured and csv_label(row.cells[0]) == "rollout threads, GPU learner"
+
+
+def test_a_table_that_was_not_measured_is_one_line(material):
+    printed = screen_text(without_runs(material, "learning."), [])
+    (paragraph,) = [text for text in printed.split("\n\n") if text.startswith("PPO report: Convergence")]
+    assert "\n" not in paragraph and "not measured" in paragraph
+    assert "not measured" in screen_text(without_runs(material, "grid_"), []).splitlines()[0]
+
+
+def test_one_run_with_other_parameters_is_counted_and_withdraws_the_answers_claim(material):
+    cell = "workers.grid_sac-mpi-2"
+    runs = copy.deepcopy(material.records.runs[cell])
+    runs[1]["parameters_digest"] = "0123"
+    changed = replace(material.records, runs=material.records.runs | {cell: runs})
+    grid = grid_of(material.records)
+    for records, is_same in ((material.records, True), (changed, False)):
+        (different,) = [row for row in convergence_table(grid, records).rows if row.cells[1].startswith("different")]
+        assert ("MPI" not in different.cells[0]) == ("MPI" in short_answer(grid, records).items[-1]) == is_same
+
+
+def test_a_wide_window_gets_the_panels_side_by_side():
+    dots = [Dot("threads", Estimate(1.5, 1.4, 1.6, 5))]
+    figure = dots_figure("dots", {("first", ""): dots, ("second", ""): dots}, "speedup", "", "")
+    narrow, wide = (float(re.search(rb'width="([\d.]+)', svg)[1]) for svg in (figure.svg, figure.wide))
+    assert wide > 1.5 * narrow
+    assert "<picture>" in render_html("", [figure])
+
+
+def test_the_ids_of_clip_paths_do_not_depend_on_matplotlibs_hash():
+    svg = b'<g clip-path="url(#p%s)"/><g clip-path="url(#p%s)"/><clipPath id="p%s"/><clipPath id="p%s"/>'
+    first, second = (compact_svg(svg % (2 * (digit * 10, b"f" * 10))) for digit in (b"0", b"a"))
+    assert first == second
+    assert len(set(re.findall(rb"url\(#(\w+)", first))) == 2
+    assert re.findall(rb"url\(#(\w+)", first) == re.findall(rb'id="(\w+)', first)
