@@ -12,7 +12,7 @@ from test_advice_model import workload
 from prl.advice import answer, checks, findings, page
 from prl.advice.problem import OutOfTime, Problem
 from prl.errors import Error
-from prl.modes import value_of
+from prl.modes import value_of, with_usual_names
 
 
 @pytest.fixture
@@ -95,7 +95,7 @@ def test_a_process_that_spins_is_other_load():
 def test_every_measured_point_has_its_mode_as_label(advise):
     found = advise()
     curve = page.page(found).partition("<svg")[2]
-    assert all(row["mode"] in curve for row in found["measured"])
+    assert all(with_usual_names(row["mode"]) in curve for row in found["measured"])
 
 
 def test_threads_of_a_python_environment_are_explained_and_no_time_reads_zero(advise):

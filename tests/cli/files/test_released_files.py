@@ -23,6 +23,7 @@ from prl.advice.answer import text, text_of
 from prl.advice.page import page
 from prl.diagnosis import answer
 from prl.diagnosis.page import page as page_of_diagnosis
+from prl.modes import with_usual_names
 
 RELEASED, SECOND, THIRD = (ROOT / "tests/released" / commit for commit in ("f21396c9", "1ba96ee3", "6e872db0"))
 FOURTH = ROOT / "tests/released/4d877aed"
@@ -177,7 +178,7 @@ def test_a_trace_is_drawn(tmp_path):
 
 def test_advice_opens_and_is_shown():
     advice = prl.load_record(SECOND / "advice.json")
-    assert advice["advised"]["command"] in text(advice) and advice["advised"]["mode"] in page(advice)
+    assert advice["advised"]["command"] in text(advice) and with_usual_names(advice["advised"]["mode"]) in page(advice)
 
 
 def test_a_profile_opens_and_has_no_field_that_a_new_one_lacks(tmp_path):
