@@ -6,6 +6,7 @@ import textwrap
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from functools import cache
 from typing import Any
 
 from matplotlib import pyplot as plt
@@ -63,7 +64,7 @@ def open_canvas(name: str, inches: tuple[float, float], title: str = "", **grid:
 def for_both_widths(draw: Callable[[bool], Figure]) -> Figure:
     """The figure for a phone, with its form for a wide window. `draw` is told whether to draw the wide one."""
     figure = draw(False)
-    return figure if has_user_size() else replace(figure, wide=draw(True).svg)
+    return figure if has_user_size() else replace(figure, wide=cache(lambda: draw(True).svg))
 
 
 def plain_ticks(axis: Axis) -> None:

@@ -1,4 +1,4 @@
-"""The first page: the answer, its three tables, the documents' tables, the main figures, and one line for each claim."""
+"""The first page: the answer and its tables, the documents' tables, the main figures, and one line for each claim."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The one page of the quick profile: the answer, its tables, the PPO report's tables, and whether the run reproduced."""
+"""The quick profile's page: the answer, its tables, the PPO report's tables, and whether the run reproduced."""
 
 from __future__ import annotations
 

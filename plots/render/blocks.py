@@ -5,7 +5,7 @@ Text may hold `code` and **bold**, nothing else (plots/render/text.py).
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from plots.verdicts import Verdict
@@ -99,7 +99,8 @@ class Figure:
     svg: bytes
     caption: str
     description: str
-    wide: bytes = b""  # the same panels side by side, which HTML shows in a wide window
+    # Draws the form for a wide window. Only HTML asks for it, so a figure that stands on no page is drawn once.
+    wide: Callable[[], bytes] | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)

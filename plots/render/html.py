@@ -141,7 +141,7 @@ def _figure(figure: Figure, root: str) -> str:
     source = escape(f"{root}{FIGURE_FOLDER}/{figure.name}.svg") if root else _embedded(figure.svg)
     image = f'<img alt="{escape(figure.description)}" src="{source}">'
     if figure.wide:
-        image = f'<picture><source media="(min-width: 60rem)" srcset="{_embedded(figure.wide)}">{image}</picture>'
+        image = f'<picture><source media="(min-width: 60rem)" srcset="{_embedded(figure.wide())}">{image}</picture>'
     width = re.search(rb'width="(\d+)', figure.svg)
     classes = "drawing wide" if width and int(width[1]) > _WIDE_POINTS else "drawing"
     return f'<figure><div class="{classes}">{image}</div><figcaption>{_inline(figure.caption)}</figcaption></figure>'

@@ -88,7 +88,7 @@ def test_one_run_with_other_parameters_is_counted_and_withdraws_the_answers_clai
 def test_a_wide_window_gets_the_panels_side_by_side():
     dots = [Dot("threads", Estimate(1.5, 1.4, 1.6, 5))]
     figure = dots_figure("dots", {("first", ""): dots, ("second", ""): dots}, "speedup", "", "")
-    narrow, wide = (float(re.search(rb'width="([\d.]+)', svg)[1]) for svg in (figure.svg, figure.wide))
+    narrow, wide = (float(re.search(rb'width="([\d.]+)', svg)[1]) for svg in (figure.svg, figure.wide()))
     assert wide > 1.5 * narrow
     assert "<picture>" in render_html("", [figure])
 

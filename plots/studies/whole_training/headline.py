@@ -13,8 +13,8 @@ from plots.studies.whole_training.rankings import Ranking, headline_rankings, mi
 
 NAME = "fastest"
 _CAPTION = (
-    "Threads and processes only step the environments. With learner threads, the actor and the critic learn at the same "
-    "time. With all-reduce, processes and ranks divide each minibatch and sum their gradients. Two threads take a "
+    "Threads and processes only step the environments. With learner threads, the actor and the critic learn at the "
+    "same time. With all-reduce, processes and ranks divide each minibatch and sum their gradients. Two threads take a "
     "network each instead, so their all-reduce is nearly the same computation as that of learner threads."
 )
 
